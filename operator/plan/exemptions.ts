@@ -1,6 +1,14 @@
 /**
- * Our webhook changes new pods: it adds a sidecar, or pins the pod to immutable copies of its config. That change may keep pods from starting. An
- * exemption then lets the workload create its next pods unchanged ("unmanaged"). If these start, our change was the cause.
+ * Our webhook changes new pods: it adds a sidecar, or pins the pod to immutable copies of its
+ * config. That change may keep pods from starting. An exemption then lets the workload create its
+ * next pods unchanged ("unmanaged"). It begins as `Trying`, and ends as `Proved` (our change was
+ * the cause) or `Cleared` (it was not, and new pods are managed again).
+ *
+ * | Cause      | Symptom                              | Proved                            |
+ * | ---------- | ------------------------------------ | --------------------------------- |
+ * | Refused    | the API server refuses new pods      | when it accepts an unmanaged pod  |
+ * | NotStarted | pods with the sidecar keep crashing  | when an unmanaged pod starts      |
+ * | NoImage    | the sidecar's image cannot be pulled | at once                           |
  */
 
 import { isQuarantined } from '../../lib/model/progress.ts';
@@ -17,13 +25,18 @@ import { loadState } from './stored-state.ts';
 
 /** An app may fail twice while it waits for its proxy or its database. */
 const FAILED_STARTS = 3;
-/** A pod whose third start comes later than this was running before, so it has no startup problem. */
+/**
+ * A pod whose third start comes later than this was running before, so it has no startup problem.
+ */
 const STARTUP_PERIOD_MS: Millis = 120_000;
 /** A pod without a readiness probe is Ready for a moment at each start. */
 const SETTLED_MS: Millis = 10_000;
 /** The time that the webhook needs to see a new status. */
 const WEBHOOK_LAG_MS: Millis = 2_000;
-/** A ReplicaSet retries with backoff. If it made no pod in this time, the unmanaged pod was refused too. */
+/**
+ * A ReplicaSet retries with backoff. If it made no pod in this time, the unmanaged pod was refused
+ * too.
+ */
 const TRIAL_TIMEOUT_MS: Millis = 300_000;
 /** A registry may be down for a moment. */
 const IMAGE_TIMEOUT_MS: Millis = 60_000;
@@ -76,7 +89,7 @@ function decideForWorkload(workload: StartingWorkload, input: ExemptionInput): E
   const isObsolete = isPinning && exemption?.cause === 'NotStarted';
   if (exemption !== undefined && !isObsolete) return judgeExemption(exemption, workload, now);
 
-  const symptom = findSymptom(workload, input, now);
+  const symptom = findRefusedPod(workload, input) ?? findCrashingPod(workload, input);
   if (symptom !== null) return begin({ verdict: 'Trying', ...symptom });
   return { ...NO_EXEMPTIONS, wakeAt: nextSymptomAt(workload, now) };
 }
@@ -105,38 +118,41 @@ function planWith(
   return { exemptions: [exemption], remove, wakeAt };
 }
 
-/** Returns the sign that the sidecar or the pin keeps pods from starting, or null. One managed pod that started rules out `NotStarted`. */
-function findSymptom(
+type Symptom = Pick<Exemption, 'cause' | 'message'>;
+
+function findRefusedPod(
   { pods, refused }: StartingWorkload,
-  { isPinning, progress, source }: Pick<ExemptionInput, 'isPinning' | 'progress' | 'source'>,
-  now: Millis,
-): Pick<Exemption, 'cause' | 'message'> | null {
-  const managed = pods.filter(({ isManaged }) => isManaged);
-  const live = source.kind === 'present' ? source.revision : null;
-  // A pod without a pin reads the live objects. It must not get a refused edit while other pods serve.
-  const isLiveRefused =
-    isPinning &&
-    live !== null &&
-    isQuarantined(progress, live) &&
-    pods.some(({ readySince }) => readySince !== null);
-  // A new admission rule may refuse pins although pinned pods exist. If pods with a sidecar exist, a full quota is the more likely cause.
-  const mayBeRefused = !isLiveRefused && (isPinning || managed.length === 0);
-  if (refused !== null && now >= refused.since + REFUSAL_GRACE_MS && mayBeRefused)
-    return { cause: 'Refused', message: `the pod was refused: ${refused.message}` };
+  { isPinning, progress, source, now }: ExemptionInput,
+): Symptom | null {
+  if (refused === null || now < refused.since + REFUSAL_GRACE_MS) return null;
+  const symptom: Symptom = { cause: 'Refused', message: `the pod was refused: ${refused.message}` };
+  // If pods with a sidecar exist, a full quota is the more likely cause.
+  if (!isPinning) return pods.some(({ isManaged }) => isManaged) ? null : symptom;
+  // A pod without a pin reads the live objects. It must not get a failed edit while others serve.
+  const hasFailedEdit = source.kind === 'present' && isQuarantined(progress, source.revision);
+  const isAnyReady = pods.some(({ readySince }) => readySince !== null);
+  return hasFailedEdit && isAnyReady ? null : symptom;
+}
+
+function findCrashingPod(
+  { pods }: StartingWorkload,
+  { isPinning, progress, now }: ExemptionInput,
+): Symptom | null {
   // A pinned pod reads the same bytes as any other, so its crash says nothing about the pin.
   if (isPinning) return null;
+  const managed = pods.filter(({ isManaged }) => isManaged);
   if (managed.some((pod) => hasStarted(pod, now))) return null;
   // A bad revision may be the reason why a pod does not start.
   if (loadState(progress).rollout.kind !== 'Idle') return null;
   const failed = managed.find(hasFailed);
-  return failed === undefined
-    ? null
-    : { cause: 'NotStarted', message: `the pod did not start: ${failed.trouble}` };
+  if (failed === undefined) return null;
+  return { cause: 'NotStarted', message: `the pod did not start: ${failed.trouble}` };
 }
 
 /**
- * Moves a `Trying` exemption to `Proved` if an unmanaged pod starts, or to `Cleared` if the sidecar or the pin makes no difference. Failed pods are
- * deleted, so that their successors show the result.
+ * Moves a `Trying` exemption to `Proved` if an unmanaged pod starts, or to `Cleared` if the sidecar
+ * or the pin makes no difference. Failed pods are deleted, so that their successors show the
+ * result.
  */
 function judgeExemption(
   exemption: Exemption,

@@ -1,4 +1,7 @@
-/** `mode: Observe` changes no pod. It records how the pods that start on an edit behave, and which wave would have stopped the edit. */
+/**
+ * `mode: Observe` changes no pod. It records how the pods that start on an edit behave, and which
+ * wave would have stopped the edit.
+ */
 
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import type {
@@ -26,127 +29,94 @@ const MAX_EDITS = 30;
 const REVISION_BEFORE_EDIT = 'before';
 
 export function observeEdits(situation: PlanInput, before: Progress): Plan {
-  const { source, now, requests } = situation;
-  const previousEdit = before.edits.at(-1);
-  const isNewEdit = source.kind === 'present' && source.revision !== previousEdit?.revision;
-  const edits = isNewEdit
-    ? [
-        ...before.edits,
-        {
-          revision: source.revision,
-          at: now,
-          isFirst: previousEdit === undefined,
-          pods: 0,
-          ready: 0,
-          wave: null,
-          message: null,
-        },
-      ]
-    : before.edits;
-  const last = edits.at(-1);
-  const judged = last === undefined ? null : judgeEdit(situation, last);
-  const [request] = requests;
+  const { edits, wakeAt } = judgeLastEdit(situation, withNewEdit(situation, before.edits));
+  const [request] = situation.requests;
+  const refused = 'the policy only observes (mode)';
   return {
-    progress: {
-      ...before,
-      edits: [
-        ...edits.slice(0, -1).filter(({ at }) => at > now - RETENTION_MS),
-        ...(judged === null ? [] : [judged.edit]),
-      ].slice(-MAX_EDITS),
-      phase: 'Healthy',
-      reasons: [{ reason: 'Observing' }],
-    },
+    progress: { ...before, edits, phase: 'Healthy', reasons: [{ reason: 'Observing' }] },
     assignments: [],
     ...NO_MOVES,
     exempted: NO_EXEMPTIONS,
-    answer:
-      request === undefined
-        ? null
-        : { reload: request.reload, refused: 'the policy only observes (mode)' },
+    answer: request === undefined ? null : { reload: request.reload, refused },
     measure: null,
     gates: [],
-
-    wakeAt: judged?.wakeAt ?? null,
+    wakeAt,
   };
 }
 
-/** Judges an edit like a canary: compares the pods that started on the edit with the pods that started before it. */
-function judgeEdit(
-  situation: PlanInput,
-  edit: ObservedEdit,
-): { readonly edit: ObservedEdit; readonly wakeAt: Millis | null } {
-  const { revision, at } = edit;
-  const startedAfterEdit = ({ pin }: TargetPod) => pin?.begunAt != null && isSince(pin.begunAt, at);
-  // Builds the rollout that would have run, so that the usual code can judge the pods.
-  const pods = situation.pods.map(
-    (pod): TargetPod => ({
-      ...pod,
-      managed: true,
-      running: {
-        revision: startedAfterEdit(pod) ? revision : REVISION_BEFORE_EDIT,
-        at: pod.bornAt,
-        proof: 'Booted',
-      },
-    }),
-  );
-  const progress: Progress = {
+function withNewEdit({ source, now }: PlanInput, edits: Progress['edits']): Progress['edits'] {
+  if (source.kind !== 'present' || source.revision === edits.at(-1)?.revision) return edits;
+  const { revision } = source;
+  const isFirst = edits.length === 0;
+  return [...edits, { revision, at: now, isFirst, pods: 0, ready: 0, wave: null, message: null }];
+}
+
+/** Treats the pods that started after the last edit as its canaries. Old edits are dropped. */
+function judgeLastEdit(situation: PlanInput, edits: Progress['edits']) {
+  const edit = edits.at(-1);
+  if (edit === undefined) return { edits, wakeAt: null };
+  const snapshot = imagineRollout(situation, edit);
+  const answers = snapshot.pods
+    .filter((pod) => startedAfter(edit, pod))
+    .toSorted((a, b) => (a.pin?.begunAt ?? 0) - (b.pin?.begunAt ?? 0))
+    .map((pod) => ({ pod, answer: readAnswer(snapshot, pod, edit.revision) }));
+  const hasVerdict = edit.message !== null;
+  const judged: ObservedEdit = {
+    ...edit,
+    pods: Math.max(edit.pods, answers.length),
+    ready: Math.max(edit.ready, countApplied(answers)),
+    ...(hasVerdict ? {} : describeFailure(snapshot, answers)),
+  };
+  const kept = edits.slice(0, -1).filter(({ at }) => at > situation.now - RETENTION_MS);
+  const deadlines = answers.map(({ answer }) => (answer.kind === 'awaited' ? answer.until : null));
+  return { edits: [...kept, judged].slice(-MAX_EDITS), wakeAt: earliest(deadlines) };
+}
+
+/** Builds the rollout that would have run, so that the usual code can judge the pods. */
+function imagineRollout(situation: PlanInput, edit: ObservedEdit): Snapshot {
+  const pods = situation.pods.map((pod): TargetPod => {
+    const revision = startedAfter(edit, pod) ? edit.revision : REVISION_BEFORE_EDIT;
+    return { ...pod, managed: true, running: { revision, at: pod.bornAt, proof: 'Booted' } };
+  });
+  const state = loadState({
     ...INITIAL_PROGRESS,
     rollout: 1,
     stable: REVISION_BEFORE_EDIT,
-    candidate: revision,
-    startedAt: at,
-  };
-  const snapshot: Snapshot = {
-    ...withState(situation, loadState(progress)),
-    pods,
-    releases: [],
-    owners: situation.workloads,
-  };
-  const answers = pods
-    .filter(startedAfterEdit)
-    .toSorted((a, b) => (a.pin?.begunAt ?? 0) - (b.pin?.begunAt ?? 0))
-    .map((pod) => ({ pod, answer: readAnswer(snapshot, pod, revision) }));
-  const isReady = ({ answer }: AnsweredPod) => answer.kind === 'applied';
-  const counted = {
-    ...edit,
-    pods: Math.max(edit.pods, answers.length),
-    ready: Math.max(edit.ready, answers.filter(isReady).length),
-  };
-  const wakeAt = earliest(
-    answers.map(({ answer }) => (answer.kind === 'awaited' ? answer.until : null)),
-  );
-  const firstFailedIndex = answers.findIndex(({ answer }) => answer.kind === 'failed');
-  const failed = answers[firstFailedIndex];
-  if (edit.message !== null || failed === undefined) return { edit: counted, wakeAt };
-  const evidence = weighFailures(snapshot, answers);
-  switch (evidence.kind) {
-    case 'undecided':
-      return { edit: counted, wakeAt };
-    case 'compare':
-      return {
-        edit: {
-          ...counted,
-          message: 'pods failed on it, and none on the content before is left to compare them with',
-        },
-        wakeAt,
-      };
-    case 'fail': {
-      const lastedMs = readyDurationMs(failed.pod, situation.now);
-      const wave = waveThatStops(situation.policy, {
-        size: pods.length,
-        healthy: answers.slice(0, firstFailedIndex).filter(isReady).length,
-        lastedMs,
-      });
-      const lateNote =
-        wave === null
-          ? `; it failed after ${formatDuration(lastedMs)}, when all waves had passed`
-          : '';
-      return {
-        edit: { ...counted, wave, message: `${evidence.failure.message}${lateNote}` },
-        wakeAt,
-      };
-    }
-  }
+    candidate: edit.revision,
+    startedAt: edit.at,
+  });
+  return { ...withState(situation, state), pods, releases: [], owners: situation.workloads };
+}
+
+/** Says how the edit failed, and which wave would have stopped it. Empty if it has not failed. */
+function describeFailure(
+  snapshot: Snapshot,
+  answers: readonly AnsweredPod[],
+): Partial<ObservedEdit> {
+  const { policy, pods, now } = snapshot;
+  const firstFailed = answers.find(({ answer }) => answer.kind === 'failed');
+  if (firstFailed === undefined) return {};
+  const { kind, failure } = weighFailures(snapshot, answers);
+  if (kind === 'undecided') return {};
+  if (kind === 'compare')
+    return {
+      message: 'pods failed on it, and none on the content before is left to compare them with',
+    };
+
+  const lastedMs = readyDurationMs(firstFailed.pod, now);
+  const healthy = countApplied(answers.slice(0, answers.indexOf(firstFailed)));
+  const wave = waveThatStops(policy, { size: pods.length, healthy, lastedMs });
+  if (wave !== null) return { wave, message: failure.message };
+  const tooLate = `it failed after ${formatDuration(lastedMs)}, when all waves had passed`;
+  return { wave, message: `${failure.message}; ${tooLate}` };
+}
+
+function startedAfter({ at }: ObservedEdit, { pin }: TargetPod): boolean {
+  return pin?.begunAt != null && isSince(pin.begunAt, at);
+}
+
+function countApplied(answers: readonly AnsweredPod[]): number {
+  return answers.filter(({ answer }) => answer.kind === 'applied').length;
 }
 
 /** How long the pod was Ready before it failed. */
@@ -155,7 +125,10 @@ function readyDurationMs({ pin, unreadySince }: TargetPod, now: Millis): Millis 
   return readyAt === null ? 0 : Math.max(0, (unreadySince ?? now) - readyAt);
 }
 
-/** Returns the first wave (from 1) that includes the failed pod and still bakes when the pod fails. Null if all waves would have passed. */
+/**
+ * Returns the first wave (from 1) that includes the failed pod and still bakes when the pod fails.
+ * Null if all waves would have passed.
+ */
 function waveThatStops(
   { waves }: Policy,
   seen: { readonly size: number; readonly healthy: number; readonly lastedMs: Millis },

@@ -1,6 +1,6 @@
 /**
- * The entry point of the planner. It is a pure function from the observed state of one policy to the
- * actions of one reconcile.
+ * The entry point of the planner. It is a pure function from the observed state of one policy to
+ * the actions of one reconcile.
  */
 
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
@@ -15,8 +15,8 @@ import { planExemptions } from './exemptions.ts';
 import { adoptForNewWorkload } from './new-workload.ts';
 import { observeEdits } from './observe-edits.ts';
 import { assignRevisions } from './pods/assign.ts';
-import { recoveredAt } from './pods/evidence.ts';
-import { cureProvedAt } from './pods/serving.ts';
+import { cureProvedAt } from './pods/cure.ts';
+import { recoveredAt } from './pods/other-cause.ts';
 import { findOnRefusedContent } from './pods/unpinned.ts';
 import { pairingTimes } from './releases/pairing.ts';
 import { recordPassed } from './releases/release-records.ts';

@@ -1,4 +1,8 @@
-/** Finds what keeps a bad edit from being stopped, for the condition `Protected`. */
+/**
+ * Writes the condition `Protected`. It is True if a bad edit would be stopped: every pod is pinned
+ * or has the sidecar, and the operator sees all their sources. A "gap" is a reason why that is not
+ * so.
+ */
 
 import type { TargetPod, Uid } from '../../lib/model/situation.ts';
 import type { Condition, Finding } from '../../lib/model/verdict.ts';
@@ -7,7 +11,10 @@ import type { PodVitals } from './pods/failing.ts';
 
 /** What the status needs to know, and the steps do not. */
 export type Sight = {
-  /** All pods that can serve: the target pods, the detached ones, and terminating ones that are still Ready. */
+  /**
+   * All pods that can serve: the target pods, the detached ones, and terminating ones that are
+   * still Ready.
+   */
   readonly serving: readonly PodVitals[];
   /** Those that are pinned, or have the policy's sidecar. */
   readonly guarded: ReadonlySet<Uid>;
@@ -25,49 +32,46 @@ export type Sight = {
   readonly liveBecause?: Harm | null;
 };
 
-/** What keeps a bad edit from being stopped, each with its remedy. */
-export function findGaps(
-  pods: readonly TargetPod[],
-  { guarded, whyLeftOut, jobs, unseen, liveBecause }: Sight,
-): readonly Finding[] {
+/** Lists the gaps, each with its remedy. The first one becomes the condition's reason. */
+export function findGaps(pods: readonly TargetPod[], sight: Sight): readonly Finding[] {
+  const { guarded, jobs, unseen, liveBecause } = sight;
   if (liveBecause != null) return findLiveGaps(pods, liveBecause);
   const leftOut = pods.filter(({ managed }) => !managed);
-  const older = pods.filter(({ managed, pin }) => managed && pin?.mayBeOlder === true);
+  const older = pods.filter(({ managed, pin }) => managed && pin?.mayBeOlder);
   const unpinned = pods.filter(
-    ({ uid, managed, pin }) => managed && !guarded.has(uid) && pin?.mayBeOlder !== true,
+    ({ uid, managed, pin }) => managed && !guarded.has(uid) && !pin?.mayBeOlder,
   );
-  const [why = null, ...otherWhys] = new Set(leftOut.map(whyLeftOut));
-  const advice =
-    why === null || otherWhys.length > 0
-      ? `kubectl reload doctor ${sortedNames(leftOut)[0]} says why`
-      : why;
-  const gap = (count: number, reason: Finding['reason'], text: string) =>
-    count === 0 ? [] : [{ reason, text }];
-  const some = (group: readonly TargetPod[]) => `${group.length} of ${pods.length} pods`;
-  const names = (group: readonly TargetPod[]) => firstThree(sortedNames(group));
-  return [
-    ...gap(pods.length + jobs === 0 ? 1 : 0, 'NoPods', 'the selector matches no pod'),
-    ...gap(
-      leftOut.length,
-      'Unmanaged',
-      `${some(leftOut)} take no part (${names(leftOut)}): ${advice}`,
-    ),
-    ...gap(
-      unseen.length,
-      'SecretsUnseen',
-      `the operator may not see these Secrets: ${firstThree(unseen)}. Switch the chart's value secrets.enabled on, or name the other sources in spec.sources`,
-    ),
-    ...gap(
-      older.length,
-      'PodsMayBeOlder',
-      `${some(older)} may run older content, since they started before the last edit (${names(older)}): kubectl reload pin restarts them in waves`,
-    ),
-    ...gap(
-      unpinned.length,
-      'PodsUnpinned',
-      `${some(unpinned)} read the live objects (${names(unpinned)}): kubectl reload pin restarts them in waves`,
-    ),
-  ];
+  const sayPods = (group: readonly TargetPod[], what: string, remedy: string) =>
+    `${group.length} of ${pods.length} pods ${what} (${firstThree(sortedNames(group))}): ${remedy}`;
+  const pinThem = 'kubectl reload pin restarts them in waves';
+
+  const gaps: Finding[] = [];
+  if (pods.length + jobs === 0)
+    gaps.push({ reason: 'NoPods', text: 'the selector matches no pod' });
+  if (leftOut.length > 0) {
+    const text = sayPods(leftOut, 'take no part', explainLeftOut(leftOut, sight));
+    gaps.push({ reason: 'Unmanaged', text });
+  }
+  if (unseen.length > 0) {
+    const text = `the operator may not see these Secrets: ${firstThree(unseen)}. Switch the chart's value secrets.enabled on, or name the other sources in spec.sources`;
+    gaps.push({ reason: 'SecretsUnseen', text });
+  }
+  if (older.length > 0) {
+    const what = 'may run older content, since they started before the last edit';
+    gaps.push({ reason: 'PodsMayBeOlder', text: sayPods(older, what, pinThem) });
+  }
+  if (unpinned.length > 0) {
+    const text = sayPods(unpinned, 'read the live objects', pinThem);
+    gaps.push({ reason: 'PodsUnpinned', text });
+  }
+  return gaps;
+}
+
+/** The webhook's reason, if it gave the same one for all these pods. */
+function explainLeftOut(pods: readonly TargetPod[], { whyLeftOut }: Sight): string {
+  const reasons = [...new Set(pods.map(whyLeftOut))];
+  const shared = reasons.length === 1 ? reasons[0] : null;
+  return shared ?? `kubectl reload doctor ${sortedNames(pods)[0]} says why`;
 }
 
 function findLiveGaps(pods: readonly TargetPod[], harm: Harm): readonly Finding[] {
@@ -81,33 +85,30 @@ function findLiveGaps(pods: readonly TargetPod[], harm: Harm): readonly Finding[
   return [{ reason: 'PinLeftOver', text }, readsLive];
 }
 
-export function sayProtection(
-  gaps: readonly Finding[],
-  { jobs, restless, warnings = [] }: Sight,
-): Condition {
-  const notes = [
-    ...(gaps.length > 0
-      ? []
-      : ['every pod is pinned or has the sidecar, and the operator sees the sources']),
-    ...(jobs === 0
-      ? []
-      : [
-          `${jobs === 1 ? '1 pod of a Job takes' : `${jobs} pods of Jobs take`} no part: Job pods are never reloaded`,
-        ]),
-    ...(restless.length === 0
-      ? []
-      : [
-          `${firstThree(restless)} changed more than 20 times within an hour: let the policy name its sources without it, or set trigger.minInterval`,
-        ]),
-    ...warnings.slice(0, 1),
-  ];
-  const status = gaps.length === 0 ? 'True' : 'False';
-  return {
-    type: 'Protected',
-    status,
-    reason: gaps[0]?.reason ?? 'Protected',
-    message: sayFindings(gaps, notes),
-  };
+export function sayProtection(gaps: readonly Finding[], sight: Sight): Condition {
+  const [gap] = gaps;
+  const notes = sideNotes(sight);
+  if (gap !== undefined) {
+    const message = sayFindings(gaps, notes);
+    return { type: 'Protected', status: 'False', reason: gap.reason, message };
+  }
+  const allIsWell = 'every pod is pinned or has the sidecar, and the operator sees the sources';
+  const message = [allIsWell, ...notes].join('; ');
+  return { type: 'Protected', status: 'True', reason: 'Protected', message };
+}
+
+/** What is worth saying, although it is no gap. */
+function sideNotes({ jobs, restless, warnings = [] }: Sight): readonly string[] {
+  const notes: string[] = [];
+  if (jobs > 0) {
+    const podsTake = jobs === 1 ? '1 pod of a Job takes' : `${jobs} pods of Jobs take`;
+    notes.push(`${podsTake} no part: Job pods are never reloaded`);
+  }
+  if (restless.length > 0) {
+    const remedy = 'let the policy name its sources without it, or set trigger.minInterval';
+    notes.push(`${firstThree(restless)} changed more than 20 times within an hour: ${remedy}`);
+  }
+  return [...notes, ...warnings.slice(0, 1)];
 }
 
 export function sayFindings(findings: readonly Finding[], more: readonly string[]): string {

@@ -32,7 +32,9 @@ export type ActiveStage =
   | { readonly kind: 'Rolling' }
   /** They all run it, and have to stay healthy and pass the gates. */
   | { readonly kind: 'Baking'; readonly since: Millis }
-  /** Pods have failed, and none is left on stable. A trial is finding out why: see pods/trial.ts. */
+  /**
+   * Pods have failed, and none is left on stable. A trial is finding out why: see pods/trial.ts.
+   */
   | { readonly kind: 'Comparing'; readonly since: Millis };
 
 type EndedRollout = RolloutRecord & EndedStage;

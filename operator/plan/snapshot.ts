@@ -42,11 +42,16 @@ export type Snapshot = Facts & {
   readonly owners: readonly Owner[];
 };
 
-/** The input of a step: the situation, one state, and the values that follow from both. Each value is computed once, here. */
+/**
+ * The input of a step: the situation, one state, and the values that follow from both. Each value
+ * is computed once, here.
+ */
 export type View = Snapshot & {
   /** The planner's input, with all pods and workloads, and with the policy's own waves. */
   readonly situation: PlanInput;
-  /** All started pods in the order of the rollout. Empty without a candidate, as are the next two. */
+  /**
+   * All started pods in the order of the rollout. Empty without a candidate, as are the next two.
+   */
   readonly order: readonly TargetPod[];
   /** The pods that the open wave reaches, in that order. */
   readonly reached: readonly TargetPod[];
@@ -108,7 +113,10 @@ export type Release = {
 /** `until`: the time when the wait becomes a failure. */
 export type PodAnswer =
   | { readonly kind: 'applied' }
-  /** `isOutside`: the pod has a problem that the revision cannot have caused, such as a missing node. */
+  /**
+   * `isOutside`: the pod has a problem that the revision cannot have caused, such as a missing
+   * node.
+   */
   | {
       readonly kind: 'awaited';
       readonly until: Millis | null;
@@ -122,7 +130,10 @@ export type AnsweredPod = { readonly pod: TargetPod; readonly answer: PodAnswer 
 
 /** The state of a trial, and its next step: see pods/trial.ts. */
 export type Trial = {
-  /** `keep`: the new pod on the candidate is healthy. `refuse`: that pod is unhealthy, and the pod on stable is healthy. `wait`: there is no result yet. */
+  /**
+   * `keep`: the new pod on the candidate is healthy. `refuse`: that pod is unhealthy, and the pod
+   * on stable is healthy. `wait`: there is no result yet.
+   */
   readonly verdict: 'keep' | 'refuse' | 'wait';
   /** Pods that the trial puts on stable, or has put there. */
   readonly onStable: ReadonlySet<Uid>;
@@ -143,7 +154,9 @@ export function pendingEdit(facts: Facts): Revision | null {
   return live === null || live === facts.stable || isQuarantined(facts, live) ? null : live;
 }
 
-/** The revision has an expired certificate, which the sources have replaced. It is never a way back. */
+/**
+ * The revision has an expired certificate, which the sources have replaced. It is never a way back.
+ */
 export function hasExpiredCertificate(
   { expiries, now }: Facts,
   revision: Revision | null,

@@ -1,16 +1,17 @@
 /**
- * When the status says what. "Pods" are all pods that can serve: also detached ones, and terminating ones that are still Ready.
+ * Gives the public status of a policy. The planner's steps propose a phase, and this file checks it
+ * against the pods. No decision of the planner depends on the result. The first matching row wins:
  *
- * - Healthy, and Ready: every pod is known to run the present content of all that it reads, and pods do not fail.
- *   With the reason `ReadsLive` it only says that pods do not fail.
- * - Progressing: a rollout moves, or pods catch up. Pods that fail do not change this, because the rollout may be the fix.
- * - Paused: a person, a window or another policy has to act, and pods do not fail. Ready is Unknown if we cannot know what pods run.
- * - Degraded, and Stalled: an edit failed and the sources still have it, or pods fail now.
- * - Protected: a bad edit would be stopped. All pods are pinned or have the sidecar, and the operator sees all their sources.
- * - The outcome is Succeeded after the last wave's bake (steps/wave.ts), and RolledBack when no pod serves the candidate (`awaitReturn`).
+ * | Proposed          | But                                           | Phase       |
+ * | ----------------- | --------------------------------------------- | ----------- |
+ * | after a failure   | the sources no longer have the failed edit    | Progressing |
+ * | Healthy or Paused | pods fail now                                 | Degraded    |
+ * | Healthy           | the sources or some pods differ from stable   | Progressing |
+ * | Healthy           | we cannot know what some pods run             | Paused      |
+ * | any               |                                               | as proposed |
  *
- * The steps only give reasons, and lib/model/reasons.ts has the phase of each reason.
- * `judgeStatus` checks that phase against the pods, and gives the public status. No decision of the planner depends on its result.
+ * Failing pods do not change Progressing, because the rollout may be the fix. A "finding" is
+ * something that this check adds to the planner's reasons.
  */
 
 import { isQuarantined } from '../../lib/model/progress.ts';
@@ -39,63 +40,94 @@ const INACTIVE: readonly ReasonCode[] = [
   'ClassUnusable',
 ];
 
-/** Pods return from a failed edit, or have just returned, and the sources have moved on. Degraded would make Flux and Helm fail the revert or the fix. */
-function afterRevert({ source }: Situation, progress: Progress): Progress {
-  const { candidate, outcome, stable, reasons, rollout, quarantined } = progress;
-  if (
-    candidate !== null ||
-    outcome === 'RollbackFailed' ||
-    stable === null ||
-    source.kind !== 'present'
-  )
-    return progress;
-  const [first] = reasons;
-  const failure = quarantined.find(
-    (it) => it.rollout === rollout && first?.reason === it.reason && first.revision === it.revision,
-  );
-  // A template can fail with the content of stable, which is never in quarantine. Then the template has to go back, and not the sources.
-  const isReverted =
-    failure !== undefined &&
-    (source.revision !== failure.revision || failure.reason === 'ReleaseUndone');
-  const hasMovedOn = isReverted && !isQuarantined(progress, source.revision);
-  return hasMovedOn
-    ? {
-        ...progress,
-        phase: 'Progressing',
-        reasons: [{ reason: 'GoingBack', revision: stable }, ...reasons],
-      }
-    : progress;
-}
+/** A phase, with the reason and the message of its conditions. */
+type Summary = Pick<Verdict, 'phase' | 'findings' | 'message'> & { readonly reason: string };
 
-export function judgeStatus(situation: Situation, planned: Progress, sight: Sight): Verdict {
+export function judgeStatus(situation: Situation, progress: Progress, sight: Sight): Verdict {
   const { pods, now } = situation;
-  const progress = afterRevert(situation, planned);
   const targets = new Set(pods.map(({ uid }) => uid));
-  const { failing, changesAt } = judgeHealth(
-    sight.serving.filter(({ uid }) => targets.has(uid)),
-    now,
-  );
-  const inactive = progress.reasons.filter(({ reason }) => INACTIVE.includes(reason));
+  const vitals = sight.serving.filter(({ uid }) => targets.has(uid));
+  const { failing, changesAt } = judgeHealth(vitals, now);
+  const inactive = whyInactive(progress);
   const isInForce = inactive.length === 0;
   const gaps = isInForce ? findGaps(pods, sight) : [];
 
-  const isAtRest = ['Healthy', 'Paused'].includes(progress.phase) && inactive[0]?.reason !== 'Left';
-  const failures = isAtRest
-    ? [...sayFailing(failing, pods.length, progress), ...sayOutage(situation, progress)]
-    : [];
-  const isCatchingUp = isInForce && progress.phase === 'Healthy' && isBehind(situation, progress);
-  const claimed: Progress = isCatchingUp ? { ...progress, phase: 'Progressing' } : progress;
-  const checked = checkClaim(claimed, failures, gaps);
-  const { phase, findings, message } = checked;
-
-  const ownReason = progress === planned ? codeOf(progress.reasons) : 'GoingBack';
-  const conditions = [
-    ...conditionsOfPhase(checked, findings[0]?.reason ?? ownReason),
-    isInForce ? sayProtection(gaps, sight) : sayInactive(inactive),
-  ];
+  const summary =
+    summarizeRevert(situation, progress) ?? checkPhase(situation, progress, failing, gaps);
+  const protection = isInForce ? sayProtection(gaps, sight) : sayInactive(inactive);
+  const conditions = [...conditionsOfPhase(summary), protection];
   const followsSources = isInForce && sight.unseen.length === 0 && sight.liveBecause == null;
   const protectedCount = followsSources ? sight.guarded.size : 0;
+  const { phase, findings, message } = summary;
   return { phase, findings, message, conditions, failing, protectedCount, changesAt };
+}
+
+/** The table's first row. Degraded would make Flux and Helm fail the revert or the fix. */
+function summarizeRevert({ source }: Situation, progress: Progress): Summary | null {
+  const { candidate, outcome, stable, reasons } = progress;
+  if (candidate !== null || outcome === 'RollbackFailed') return null;
+  if (stable === null || source.kind !== 'present') return null;
+  const failure = findReportedFailure(progress);
+  if (failure === undefined || isQuarantined(progress, source.revision)) return null;
+  // If a template failed with stable's content, the template is reverted and the sources stay.
+  const isReverted = source.revision !== failure.revision || failure.reason === 'ReleaseUndone';
+  if (!isReverted) return null;
+  const message = sayReasons([{ reason: 'GoingBack', revision: stable }, ...reasons]);
+  return { phase: 'Progressing', reason: 'GoingBack', message, findings: [] };
+}
+
+/** The failure of the last rollout, if the reasons still begin with it. */
+function findReportedFailure({ quarantined, rollout, reasons: [first] }: Progress) {
+  return quarantined.find(
+    (it) => it.rollout === rollout && first?.reason === it.reason && first.revision === it.revision,
+  );
+}
+
+/** The table's other rows. */
+function checkPhase(
+  situation: Situation,
+  progress: Progress,
+  failing: Health['failing'],
+  gaps: readonly Finding[],
+): Summary {
+  const { phase: proposed, reasons } = progress;
+  const isCatchingUp =
+    proposed === 'Healthy' && whyInactive(progress).length === 0 && isBehind(situation, progress);
+  const isOnlyUnmanaged = proposed === 'Paused' && codeOf(reasons) === 'Unmanaged';
+  const claimsAllIsWell = (proposed === 'Healthy' && !isCatchingUp) || isOnlyUnmanaged;
+  const summarize = (phase: Progress['phase'], findings: readonly Finding[] = []): Summary => {
+    const isContradicted = claimsAllIsWell && findings.length > 0;
+    const message = sayFindings(findings, isContradicted ? [] : [sayReasons(reasons)]);
+    return { phase, findings, message, reason: findings[0]?.reason ?? codeOf(reasons) };
+  };
+
+  const failures = failuresAtRest(situation, progress, failing);
+  if (failures.length > 0) return summarize('Degraded', failures);
+  if (isCatchingUp) return summarize('Progressing');
+  if (!claimsAllIsWell) return summarize(proposed);
+  const doubts = gaps.filter(({ reason }) => !HARMLESS_GAPS.includes(reason));
+  if (doubts.length > 0) return summarize('Paused', doubts);
+  // We do not follow live sources, so the status must not claim that pods are up to date.
+  const disclaimers = gaps.filter(({ reason }) => reason === 'ReadsLive');
+  return summarize(proposed, disclaimers);
+}
+
+function failuresAtRest(
+  situation: Situation,
+  progress: Progress,
+  failing: Health['failing'],
+): readonly Finding[] {
+  const isAtRest = progress.phase === 'Healthy' || progress.phase === 'Paused';
+  const hasLeft = whyInactive(progress)[0]?.reason === 'Left';
+  if (!isAtRest || hasLeft) return [];
+  return [
+    ...sayFailing(failing, situation.pods.length, progress),
+    ...sayOutage(situation, progress),
+  ];
+}
+
+function whyInactive({ reasons }: Progress): readonly Reason[] {
+  return reasons.filter(({ reason }) => INACTIVE.includes(reason));
 }
 
 /** The sources have moved on, or a sidecar has yet to answer for stable. */
@@ -105,35 +137,8 @@ function isBehind({ source, pods }: Situation, { stable }: Progress): boolean {
   return startedPods(pods).some(({ running }) => isOff(running?.revision));
 }
 
-type Checked = Pick<Verdict, 'phase' | 'findings' | 'message'>;
-
-/** Corrects the planner's phase by what the pods show. */
-function checkClaim(
-  progress: Progress,
-  failures: readonly Finding[],
-  gaps: readonly Finding[],
-): Checked {
-  const isOnlyUnmanaged = progress.phase === 'Paused' && codeOf(progress.reasons) === 'Unmanaged';
-  const claimsAllIsWell = progress.phase === 'Healthy' || isOnlyUnmanaged;
-  const checked = (phase: Progress['phase'], findings: readonly Finding[]): Checked => {
-    const isContradicted = claimsAllIsWell && findings.length > 0;
-    const ownWords = isContradicted ? [] : [sayReasons(progress.reasons)];
-    return { phase, findings, message: sayFindings(findings, ownWords) };
-  };
-  if (failures.length > 0) return checked('Degraded', failures);
-  if (!claimsAllIsWell) return checked(progress.phase, []);
-  const doubts = gaps.filter(({ reason }) => !HARMLESS_GAPS.includes(reason));
-  if (doubts.length > 0) return checked('Paused', doubts);
-  // We do not follow live sources, so the status must not claim that pods are up to date.
-  const disclaimers = gaps.filter(({ reason }) => reason === 'ReadsLive');
-  return checked(progress.phase, disclaimers);
-}
-
 /** kstatus reads these three. Reconciling and Stalled have a message only while they are True. */
-function conditionsOfPhase(
-  { phase, findings, message }: Checked,
-  reason: string,
-): readonly Condition[] {
+function conditionsOfPhase({ phase, findings, reason, message }: Summary): readonly Condition[] {
   const abnormal = (isTrue: boolean) =>
     ({ status: isTrue ? 'True' : 'False', reason, message: isTrue ? message : '' }) as const;
   const isInDoubt = phase === 'Paused' && findings.length > 0;

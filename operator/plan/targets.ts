@@ -1,6 +1,11 @@
 /**
- * Names targets, and keeps the history of those that were stable. Going back to one needs no waves.
- * In this file, `heldBack` lists the releases whose workloads count with their old template.
+ * A "target" is what pods run: a revision of the config, together with the pod specs of the
+ * workloads. This file names targets, and keeps the history of those that were stable (`earlier`).
+ * Going back to a recent one needs no waves. There are two ways back:
+ * - A "revert": somebody edits the sources back to what they were.
+ * - An "undo": `kubectl rollout undo` brings old templates back, and we bring back their config.
+ *
+ * A workload counts with its newest template, or with its old one if its release is in `heldBack`.
  */
 
 import { hash } from 'node:crypto';
@@ -54,7 +59,7 @@ export function wasStable(
   return state.earlier.some((it) => isSameTarget(it, target) && isRecent(snapshot, it));
 }
 
-/** Whether the sources go back without waves. A bare edit may do so only within a day. */
+/** Whether the sources go back without waves. Without a template, they may do so only for a day. */
 export function isRevert(snapshot: Snapshot, revision: Revision): boolean {
   const { state, releases, now } = snapshot;
   const bringsTemplate = releases.some(({ stage }) => stage !== 'passed');
@@ -64,7 +69,10 @@ export function isRevert(snapshot: Snapshot, revision: Revision): boolean {
   return wasStable(snapshot, revision) && (bringsTemplate || isOfToday);
 }
 
-/** The earlier target to which `kubectl rollout undo` has taken the workloads. Its content returns, too. */
+/**
+ * The earlier target to which `kubectl rollout undo` has taken the workloads. Its content returns,
+ * too.
+ */
 export function findUndoTarget(facts: Facts): EarlierTarget | null {
   const { state, workloads, kept, source } = facts;
   const found = earlierOfTemplates(state, workloads);

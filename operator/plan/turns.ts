@@ -1,12 +1,16 @@
 /**
- * Policies that read the same source take turns with an edit of it. One begins, and the others follow when its first wave has passed. If it refused the
- * edit, they wait for another edit. Otherwise an edit of a ConfigMap that 50 apps read would begin 50 canaries at once.
+ * Policies that read the same source take turns with an edit of it. One begins, and the others
+ * follow when its first wave has passed. If it refused the edit, they wait for another edit.
+ * Otherwise an edit of a ConfigMap that 50 apps read would begin 50 canaries at once.
  */
 
 import { isUnproved } from '../../lib/model/reasons.ts';
 import type { Millis, Progress, Revision, Situation } from '../../lib/model/situation.ts';
 
-/** A policy keeps its turn this long while it waits for a second try, or is held with a pod on the edit. */
+/**
+ * A policy keeps its turn this long while it waits for a second try, or is held with a pod on the
+ * edit.
+ */
 const KEEPS_TURN_MS: Millis = 600_000;
 
 export type OtherPolicy = {
@@ -19,39 +23,47 @@ export type OtherPolicy = {
   readonly containsEdit: (revision: Revision | null) => boolean;
 };
 
-/** Returns the policy to wait for. Null: this policy may begin. */
+/** How far another policy has come with the edit. */
+type EditState =
+  /** Its first wave has passed, so all others may follow. */
+  | 'passed'
+  /** The edit failed there. */
+  | 'refused'
+  /** It has the turn, and no result yet. */
+  | 'begun'
+  /** It has not begun, has been held for long, or has no pods. Nobody waits for it. */
+  | 'away';
+
+/** Returns the policy to wait for, or null if this policy may begin. */
 export function whoseTurn(others: readonly OtherPolicy[], now: Millis): Situation['turn'] {
-  const states = others.map((other) => editState(other, now));
-  if (states.includes('passed')) return null;
-  const refused = others[states.indexOf('refused')];
-  const first =
-    refused ?? others[states.indexOf('begun')] ?? others.find(({ hasClaimed }) => hasClaimed);
-  return first === undefined
-    ? null
-    : { kind: first === refused ? 'refused' : 'begun', policy: first.name };
+  const { passed, refused, begun } = Object.groupBy(others, (other) => editState(other, now));
+  if (passed !== undefined) return null;
+  if (refused?.[0] !== undefined) return { kind: 'refused', policy: refused[0].name };
+  const first = begun?.[0] ?? others.find(({ hasClaimed }) => hasClaimed);
+  return first === undefined ? null : { kind: 'begun', policy: first.name };
 }
 
-/** `begun`: the policy's first wave has not passed. `away`: it has not begun, has been held for long, or has no pods. */
-function editState(
-  { progress, hasPods, containsEdit }: OtherPolicy,
-  now: Millis,
-): 'passed' | 'refused' | 'begun' | 'away' {
-  const [firstWave] = progress.waves;
+function editState(other: OtherPolicy, now: Millis): EditState {
+  const { progress, hasPods, containsEdit } = other;
   if (hasPods && containsEdit(progress.stable)) return 'passed';
-  if (containsEdit(progress.candidate)) {
-    if (firstWave?.passedAt != null) return 'passed';
-    // A held pod that has the edit may still start, for example when a node becomes available.
-    const isRecent = firstWave !== undefined && now < firstWave.openedAt + KEEPS_TURN_MS;
-    return hasPods && (progress.phase === 'Progressing' || isRecent) ? 'begun' : 'away';
-  }
-  // Stable is in the list if a pod template failed with it.
-  const failed = progress.quarantined.filter(
-    ({ reason, revision }) =>
-      reason !== 'Undone' &&
-      reason !== 'ReleaseUndone' &&
-      revision !== progress.stable &&
-      containsEdit(revision),
-  );
-  if (failed.some(({ reason }) => !isUnproved(reason))) return 'refused';
-  return failed.some(({ at }) => now < at + KEEPS_TURN_MS) ? 'begun' : 'away';
+  if (containsEdit(progress.candidate)) return stateInRollout(other, now);
+  const failures = failuresOfEdit(other);
+  if (failures.some(({ reason }) => !isUnproved(reason))) return 'refused';
+  const awaitsSecondTry = failures.some(({ at }) => now < at + KEEPS_TURN_MS);
+  return awaitsSecondTry ? 'begun' : 'away';
+}
+
+function stateInRollout({ progress, hasPods }: OtherPolicy, now: Millis): EditState {
+  const [firstWave] = progress.waves;
+  if (firstWave?.passedAt != null) return 'passed';
+  // A held pod that has the edit may still start, for example when a node becomes available.
+  const isRecent = firstWave !== undefined && now < firstWave.openedAt + KEEPS_TURN_MS;
+  return hasPods && (progress.phase === 'Progressing' || isRecent) ? 'begun' : 'away';
+}
+
+/** An undo says nothing against the edit. Nor does a template that failed with stable's content. */
+function failuresOfEdit({ progress, containsEdit }: OtherPolicy): Progress['quarantined'] {
+  return progress.quarantined
+    .filter(({ reason }) => reason !== 'Undone' && reason !== 'ReleaseUndone')
+    .filter(({ revision }) => revision !== progress.stable && containsEdit(revision));
 }

@@ -1,12 +1,9 @@
 /** Builds the `View` of a state: its releases, the pods that take part, and the open wave. */
 
-import type { Owner, Policy, TargetPod } from '../../lib/model/situation.ts';
-import { currentRestart } from './causes.ts';
+import type { Policy } from '../../lib/model/situation.ts';
 import { readAnswer } from './pods/answer.ts';
-import { missingPods } from './pods/missing.ts';
 import { orderPods, reachedPods } from './pods/order.ts';
-import { assignRoles } from './pods/roles.ts';
-import { isPinnedTo } from './pods/state.ts';
+import { selectParticipants } from './pods/participants.ts';
 import { judgeTrial } from './pods/trial.ts';
 import { ALL_AT_ONCE } from './pods/waves.ts';
 import { findReleases } from './releases/find-releases.ts';
@@ -52,45 +49,4 @@ function effectivePolicy({ policy, rollout }: Facts): Policy {
 function hasSameOrder({ pods, candidate, stable, rollout }: Snapshot, before: View): boolean {
   const hasSameTargets = candidate === before.candidate && stable === before.stable;
   return pods === before.pods && hasSameTargets && rollout.startedAt === before.rollout.startedAt;
-}
-
-/** Narrows the snapshot to the workloads and pods that take part, and gives each pod its role. */
-export function selectParticipants(snapshot: Snapshot): Snapshot {
-  const { driver, rollout, releases, workloads, now } = snapshot;
-  const hasUnhealthyPods = isActive(rollout) && rollout.unhealthy.length > 0;
-  const needsRoles = driver.replacesPods || releases.length > 0 || hasUnhealthyPods;
-  if (!needsRoles) return snapshot;
-
-  const open = releases.filter(({ stage }) => stage === 'open');
-  const releasing = new Set<string | undefined>(open.map(({ owner }) => owner.name));
-  const owners = workloads.filter(
-    (owner) => releasing.has(owner.name) || hasPodsToReplace(snapshot, owner),
-  );
-  const pods = assignRoles(snapshot);
-  if (!driver.replacesPods) return { ...snapshot, owners, pods };
-
-  const affected = pods.filter((pod) => releasing.has(pod.owner) || isAffected(snapshot, pod));
-  // If the candidate changes nothing for any pod, they all take part, and are on it already.
-  const participants = affected.length > 0 || open.length > 0 ? affected : pods;
-  const leftOut = ownerNames(pods).difference(ownerNames(participants));
-  const inWaves = owners.filter(({ name }) => !releasing.has(name) && !leftOut.has(name));
-  return { ...snapshot, owners, pods: [...participants, ...missingPods(inWaves, now)] };
-}
-
-function hasPodsToReplace({ driver, rollout }: Snapshot, { templates, stuck }: Owner): boolean {
-  if (!driver.replacesPods) return false;
-  const hasPods = templates.length === 0 || templates.some((it) => it.hasPods);
-  // A workload whose only pod is being replaced has none for a moment. Its next pod needs a slot.
-  return hasPods || (isActive(rollout) && stuck === null);
-}
-
-/** False if the candidate differs from stable only in sources that the pod does not read. */
-function isAffected({ rollout, candidate, stable }: Snapshot, pod: TargetPod): boolean {
-  const restart = currentRestart(rollout);
-  if (restart !== null) return restart.concerns(pod);
-  return !(isPinnedTo(pod, candidate) && isPinnedTo(pod, stable));
-}
-
-function ownerNames(pods: readonly TargetPod[]): ReadonlySet<string | undefined> {
-  return new Set(pods.map(({ owner }) => owner));
 }

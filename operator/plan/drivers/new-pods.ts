@@ -15,7 +15,10 @@ import { isActive } from '../rollout.ts';
 import type { Release, View } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 
-/** The revision of a new pod. `rule` is its template's entry in `startsOn`, or `waves` without one. `slot`: the candidate, using a slot. */
+/**
+ * The revision of a new pod. `rule` is its template's entry in `startsOn`, or `waves` without one.
+ * `slot`: the candidate, using a slot.
+ */
 export function revisionOfNewPod(
   rule: 'candidate' | 'stable' | 'waves',
   freeSlots: number,
@@ -24,7 +27,7 @@ export function revisionOfNewPod(
   return freeSlots > 0 ? 'slot' : 'stable';
 }
 
-/** Pods of a release start with the content of their template. */
+/** In an open release, all templates start on stable, except a new one that may have more pods. */
 export function startsOnByTemplate(view: View): Restarts['startsOn'] {
   const open = view.releases.filter(({ stage }) => stage === 'open');
   const onCandidate = open.filter((release) => isPinnedToCandidate(view, release));
@@ -42,10 +45,14 @@ function isPinnedToCandidate(view: View, release: Release): boolean {
   return releasedPods(view, release).length < allowedInRelease(view, release);
 }
 
-/** For a pod of the new template that exists already, and whose sidecar is waiting for its first files. */
+/**
+ * For a pod of the new template that exists already, and whose sidecar is waiting for its first
+ * files.
+ */
 export function bootsOnCandidate(view: View, release: Release): boolean {
   if (release.stage !== 'open' || view.rollout.kind === 'Pending') return false;
   if (mustHaveCandidate(view, release)) return true;
+  // The pod is one of the released pods already.
   return releasedPods(view, release).length <= allowedInRelease(view, release);
 }
 
@@ -67,7 +74,9 @@ export function slotsLeft(view: View): number {
   return Math.max(0, allowed - holders.length);
 }
 
-/** Such a pod failed before the rollout, and on the candidate, too. Its successor must get no slot. */
+/**
+ * Such a pod failed before the rollout, and on the candidate, too. Its successor must get no slot.
+ */
 function isUncuredPodGoingBack(view: View): boolean {
   const { pods, rollout } = view;
   if (currentRestart(rollout) !== null) return false;
@@ -75,7 +84,10 @@ function isUncuredPodGoingBack(view: View): boolean {
   return !rollout.uncured.every(isBack) && pods.some(({ ready }) => !ready);
 }
 
-/** A detached pod may have the candidate from an earlier rollout. It serves, so it counts in the wave. */
+/**
+ * A detached pod may have the candidate from an earlier rollout. It serves, so it counts in the
+ * wave.
+ */
 function countDetachedCanaries(view: View): number {
   const { departed, owners, rollout } = view;
   if (isLastWave(rollout)) return 0;

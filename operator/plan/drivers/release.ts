@@ -20,7 +20,10 @@ import { allowedInRelease, countOldCanaries, releasedPods } from '../releases/re
 import type { Release, View } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 
-/** The pods that are replaced next for the open releases, whether or not the workload's strategy lets them go now. */
+/**
+ * The pods that are replaced next for the open releases, whether or not the workload's strategy
+ * lets them go now.
+ */
 export function nextInReleases(view: View): readonly TargetPod[] {
   const open = view.releases.filter(({ stage }) => stage === 'open');
   if (open.length === 0 || currentHold(view) !== null) return [];
@@ -50,7 +53,10 @@ function nextInRelease(
   return pickNext(view, released, behind, allowed - taken);
 }
 
-/** The replacements for releases. A controller deletes its pods without a look at PodDisruptionBudgets, and so do we in its place. */
+/**
+ * The replacements for releases. A controller deletes its pods without a look at
+ * PodDisruptionBudgets, and so do we in its place.
+ */
 export function replaceForReleases(view: View): readonly Replacement[] {
   const isEarly = (pod: TargetPod) =>
     view.releases.some(({ template }) => template.name === pod.template);
@@ -65,8 +71,9 @@ export function replaceForReleases(view: View): readonly Replacement[] {
 }
 
 /**
- * Finds the unready pod of a template that its StatefulSet has left. The controller waits for the first unready pod, and so never replaces it
- * (kubernetes#67250). A pod that was Ready before gets its grace period first.
+ * Finds the unready pod of a template that its StatefulSet has left. The controller waits for the
+ * first unready pod, and so never replaces it (kubernetes#67250). A pod that was Ready before gets
+ * its grace period first.
  */
 function abandonedPods(view: View): readonly TargetPod[] {
   return view.releases.flatMap((release) => {

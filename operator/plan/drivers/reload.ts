@@ -7,9 +7,8 @@ import type {
   Revision,
   TargetPod,
 } from '../../../lib/model/situation.ts';
-import { createAssignment } from '../pods/assign.ts';
-import { needsSending, nextTryAt } from '../pods/attempts.ts';
-import { isPinnedTo, timeoutMs } from '../pods/state.ts';
+import { createAssignment, needsSending, nextTryAt } from '../pods/attempts.ts';
+import { isPinnedTo, reloadsInPlace, timeoutMs } from '../pods/state.ts';
 import type { Driver, View } from '../snapshot.ts';
 import { bootsOnCandidate } from './new-pods.ts';
 
@@ -22,7 +21,7 @@ export const reloadDriver: Driver = {
 
 /** The sidecar of a pod that is replaced gets only the files that its app starts with. */
 function sidecarAssignments(view: View, assignments: readonly Assignment[]): readonly Assignment[] {
-  const replaced = view.situation.pods.filter(({ pin }) => pin !== undefined);
+  const replaced = view.situation.pods.filter((pod) => !reloadsInPlace(pod));
   if (replaced.length === 0) return assignments;
   const replacedUids = new Set(replaced.map(({ uid }) => uid));
   const starts = replaced
@@ -63,7 +62,10 @@ function answerDeadlines(
 }
 
 type RevisionsInUse = {
-  /** Returns one value for the keys of a revision that apps read only at startup. Undefined for an unknown revision. */
+  /**
+   * Returns one value for the keys of a revision that apps read only at startup. Undefined for an
+   * unknown revision.
+   */
   readonly startOf: (revision: Revision) => string | undefined;
   readonly progress: Pick<Progress, 'stable' | 'candidate'> | null;
   /** The revisions that pods run. */
@@ -72,13 +74,13 @@ type RevisionsInUse = {
   readonly hasDetached: boolean;
 };
 
-/** For `handle.restartOn`: true if pods are replaced now, false if they reload. Pods are replaced while the revisions in use differ in a key that apps read only at startup. */
+/**
+ * With `handle.restartOn`, pods are replaced while the revisions in use differ in a key that apps
+ * read only at startup. Otherwise they reload.
+ */
 export function replacesNow({ startOf, progress, running, hasDetached }: RevisionsInUse): boolean {
-  const inUse = [progress?.stable ?? null, progress?.candidate ?? null, ...running].filter(
-    (revision) => revision !== null,
-  );
-  return (
-    hasDetached ||
-    new Set([...new Set(inUse)].map((revision) => startOf(revision) ?? revision)).size > 1
-  );
+  if (hasDetached) return true;
+  const inUse = [...new Set([progress?.stable, progress?.candidate, ...running])];
+  const startupValues = inUse.filter((it) => it != null).map((it) => startOf(it) ?? it);
+  return new Set(startupValues).size > 1;
 }

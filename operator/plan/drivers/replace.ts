@@ -1,21 +1,16 @@
 /**
- * The driver that replaces pods: for apps that read their config only at startup, and for releases of
- * StatefulSets and DaemonSets. new-pods.ts says what their successors start on.
+ * The driver that replaces pods: for apps that read their config only at startup, and for releases
+ * of StatefulSets and DaemonSets. This file lists the pods that are due, and pods/limits.ts says
+ * which of them may go now. The plan also offers "slots": each lets the webhook pin one new pod to
+ * the candidate (see new-pods.ts).
  */
 
-import type {
-  Assignment,
-  Millis,
-  Owner,
-  Replacement,
-  Restarts,
-  TargetPod,
-} from '../../../lib/model/situation.ts';
+import type { Assignment, Millis, Restarts, TargetPod } from '../../../lib/model/situation.ts';
 import { endDetachedPods } from '../pods/detached.ts';
 import { limitReplacements } from '../pods/limits.ts';
 import { countMissing } from '../pods/missing.ts';
 import {
-  byOwner,
+  bootsFromSidecar,
   graceEndsAt,
   isFailing,
   isServing,
@@ -25,19 +20,22 @@ import {
   runsStable,
 } from '../pods/state.ts';
 import { failedUnpinned, podToTry, unpinnedSince } from '../pods/unpinned.ts';
-import { isUnbounded } from '../releases/find-releases.ts';
 import type { Driver, Snapshot, View } from '../snapshot.ts';
+import { rollsUntil, withoutBusyWorkloads } from './busy-workloads.ts';
 import { slotsLeft, startsOnByTemplate } from './new-pods.ts';
 import { judgeDeletions, replaceForReleases } from './release.ts';
 
-/** After a leader change, pods that got a slot from the previous leader may still appear for this long. */
+/**
+ * After a leader change, pods that got a slot from the previous leader may still appear for this
+ * long.
+ */
 const SETTLE_MS: Millis = 10_000;
 
-/** The time that each webhook needs to see that the policy leaves. A pod from a slower webhook is replaced once more. */
+/**
+ * The time that each webhook needs to see that the policy leaves. A pod from a slower webhook is
+ * replaced once more.
+ */
 const WEBHOOK_LAG_MS: Millis = 2_000;
-/** A controller counts as rolling for ROLLING_MS after it made its last pod, or for STUCK_MS while a pod is missing or not Ready. */
-const ROLLING_MS: Millis = 30_000;
-const STUCK_MS: Millis = 600_000;
 
 /** The controller of a StatefulSet or DaemonSet creates each successor from the newest template. */
 export const replaceDriver: Driver = {
@@ -50,7 +48,9 @@ export const replaceDriver: Driver = {
   wakeTimes: replacementTimes,
 };
 
-/** Plans the replacements that bring every pod to its assigned revision, and to its new template. */
+/**
+ * Plans the replacements that bring every pod to its assigned revision, and to its new template.
+ */
 function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
   const idle = {
     slots: 0,
@@ -102,19 +102,6 @@ function podsToReplace(
   return [...due];
 }
 
-/** A workload may be losing pods already, to a release or to its own controller. */
-function withoutBusyWorkloads(
-  view: View,
-  due: readonly TargetPod[],
-  forReleases: readonly Replacement[],
-): readonly TargetPod[] {
-  const released = view.pods.filter(({ uid }) => forReleases.some((it) => it.uid === uid));
-  const releasing = new Set(released.map(({ owner }) => owner));
-  const rolling = new Set(rollingOwners(view).map(({ name }) => name));
-  const isNeededByController = (pod: TargetPod) => rolling.has(pod.owner ?? '') && isServing(pod);
-  return due.filter((pod) => !releasing.has(pod.owner) && !isNeededByController(pod));
-}
-
 /**
  * At most one pod, whose successor shows whether the webhook is back. It is a pod without a pin,
  * unless failing pods leave no budget for that. Replacing one of those costs no availability.
@@ -129,40 +116,22 @@ function podToTestWebhook(view: View): readonly TargetPod[] {
   return order.filter((pod) => runsStable(pod, view) && isFailing(pod, view)).slice(0, 1);
 }
 
-/** Workloads whose own controller is replacing pods now. We take no serving pod from them meanwhile: together we would take too many. */
-export function rollingOwners(snapshot: Snapshot): readonly Owner[] {
-  const until = rollsUntil(snapshot);
-  return snapshot.owners.filter((owner) => until(owner) > snapshot.now);
-}
-
-/** The time until which an owner counts as rolling. It is 0 if no older template has pods, or if we hold the owner's release to waves. */
-function rollsUntil({ pods, releases, rollout }: Snapshot): (owner: Owner) => Millis {
-  const inWaves = new Set(
-    releases.flatMap((it) => (isUnbounded(it, rollout) ? [] : it.owner.name)),
-  );
-  const podsOf = byOwner(pods);
-  return (owner) => {
-    const [newest, ...older] = owner.templates;
-    if (newest === undefined || !older.some(({ hasPods }) => hasPods) || inWaves.has(owner.name))
-      return 0;
-    const own = podsOf(owner);
-    const lastCreatedAt = own.reduce((last, { bornAt }) => Math.max(last, bornAt), newest.since);
-    return (
-      lastCreatedAt + (owner.missing > 0 || own.some(({ ready }) => !ready) ? STUCK_MS : ROLLING_MS)
-    );
-  };
-}
-
-/** The time from which pods are replaced. A new leader begins at once if it has seen the previous leader's changes, or else after `SETTLE_MS`. */
+/**
+ * The time from which pods are replaced. A new leader begins at once if it has seen the previous
+ * leader's changes, or else after `SETTLE_MS`.
+ */
 function replacesFrom(snapshot: Snapshot): Millis {
   const { leaderSince, isCaughtUp = false, isLeaving = false, pods, rollout } = snapshot;
-  // Only pods with a sidecar have `isStarting`. Their sidecars need time to tell a new leader which files they have.
-  const haveSidecars = pods.some(({ pin }) => pin?.isStarting !== undefined);
+  // Sidecars need time to tell a new leader which files they have.
+  const haveSidecars = pods.some(bootsFromSidecar);
   const settledAt = isCaughtUp && !haveSidecars ? leaderSince : leaderSince + SETTLE_MS;
   return Math.max(settledAt, isLeaving ? (rollout.startedAt ?? 0) + WEBHOOK_LAG_MS : 0);
 }
 
-/** Before this time, each missing pod may have a slot from the previous leader. Slots are then offered only if the wave has enough for all missing pods. */
+/**
+ * Before this time, each missing pod may have a slot from the previous leader. Slots are then
+ * offered only if the wave has enough for all missing pods.
+ */
 function isSettled({ leaderSince, now }: View): boolean {
   return now >= leaderSince + SETTLE_MS;
 }

@@ -1,6 +1,16 @@
 /**
- * The driver for a Deployment's release. Nobody writes to the Deployment: we size its ReplicaSets, and a bound on each keeps its controller from
- * undoing that. The candidate set has at most the pods that the wave reaches, and the stable set at least the others.
+ * The driver for a Deployment's release. We never write to the Deployment. We size its ReplicaSets
+ * ("sets"), and put a "bound" on each, which our webhook enforces against the Deployment's
+ * controller. The stable set's bound is a floor, and that of any other set is a cap. The "reach" is
+ * the number of pods that the open wave gives to the new template.
+ *
+ * For 10 replicas with a surge:
+ *
+ * | The release             | Reach | New set   | Stable set                      |
+ * | ----------------------- | ----- | --------- | ------------------------------- |
+ * | waits, or has failed    | 0     | no pod    | 10                              |
+ * | is in a wave of 30%     | 3     | at most 3 | at least 7, and one spare pod   |
+ * | has passed              |       | no bound  | no bound                        |
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -15,7 +25,7 @@ import type {
 import { mustRunAlone } from '../harm.ts';
 import { isEmptyDeployment } from '../pods/serving.ts';
 import { byOwner } from '../pods/state.ts';
-import { isUnbounded } from '../releases/find-releases.ts';
+import { hasTwoTemplates, isUnbounded } from '../releases/find-releases.ts';
 import { allowedInRelease, countOldCanaries } from '../releases/reach.ts';
 import type { Driver, Release, View } from '../snapshot.ts';
 
@@ -41,13 +51,14 @@ function sizeSets(view: View): readonly SetChange[] {
   );
   return deployments.flatMap((owner) =>
     wantedSets(view, owner)
-      .filter(
-        ({ set, bound, size }) =>
-          size !== sizeOf(set) || !isDeepStrictEqual(bound, set.bound ?? null),
-      )
+      .filter(needsWrite)
       .toSorted((a, b) => writeOrder(a) - writeOrder(b))
       .map(({ set, bound, size }) => ({ owner: owner.name, template: set.name, bound, size })),
   );
+}
+
+function needsWrite({ set, bound, size }: Sized): boolean {
+  return size !== sizeOf(set) || !isDeepStrictEqual(bound, set.bound ?? null);
 }
 
 /** Sets shrink before others grow, so that the surge holds. */
@@ -61,8 +72,8 @@ function writeOrder({ set, bound, size }: Sized): number {
 
 function wantedSets(view: View, owner: Owner): readonly Sized[] {
   const release = view.releases.find((it) => it.owner.name === owner.name);
-  const hasOneTemplate = release === undefined || release.from === release.template;
-  if (hasOneTemplate || isUnbounded(release, view.rollout)) return atRest(owner);
+  if (release === undefined || !hasTwoTemplates(release)) return atRest(owner);
+  if (isUnbounded(release, view.rollout)) return atRest(owner);
   return view.now < staysEmptyUntil(release) ? [] : inWave(view, release);
 }
 
@@ -76,7 +87,10 @@ function staysEmptyUntil({ owner, template, triedWith }: Release): Millis {
   return isAboutToPass ? template.since + DECISION_MS : 0;
 }
 
-/** Without a surge, the controller takes pods away before anybody has decided about a new template. So the one set that has pods keeps a floor. */
+/**
+ * Without a surge, the controller takes pods away before anybody has decided about a new template.
+ * So the one set that has pods keeps a floor.
+ */
 function atRest({ templates, surge, wanted, ownPace }: Owner): readonly Sized[] {
   const needsFloor =
     surge === 0 &&
@@ -154,10 +168,12 @@ function sizeStableSet(release: Release, counts: PodCounts): Sized {
   const { wanted, isPaused } = owner;
   const share = wanted - counts.elsewhere + countExtraPods(release, counts);
   const floor = Math.max(0, Math.min(wanted, share));
-  // The controller of a paused Deployment fills the surge at each sync. We would take turns with it.
+  // The controller of a paused Deployment fills the surge at each sync. We would take turns with
+  // it.
   const lowered = isPaused ? sizeOf(from) : Math.min(wanted, sizeOf(from) - counts.evictable);
   return {
     set: from,
+    // A floor is written as the number of replicas that the set may lack.
     bound: { role: 'stable', pods: wanted - floor },
     size: Math.max(floor, lowered),
   };

@@ -1,4 +1,11 @@
-/** Numbers the tries to give a sidecar a revision. A sidecar runs each attempt only once. */
+/**
+ * Numbers the tries to give a sidecar a revision. A sidecar runs each attempt only once, so
+ * repeating an attempt is harmless, and a retry needs a new one. An attempt is a series and a
+ * count:
+ * - `7.1`, `7.2`: the first and the second try in rollout 7.
+ * - `7.r1`: the first try in its rollback.
+ * - `7.u1`: the first try after the candidate has failed to cure the pod (see roles.ts).
+ */
 
 import type {
   Assignment,
@@ -9,32 +16,30 @@ import type {
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { isGoingBack } from '../rollout.ts';
-import type { Snapshot } from '../snapshot.ts';
-
-/** Rollback retries at least twice, even if the policy allows fewer retries: the app may be restarting. */
-const ROLLBACK_RETRIES = 2;
-
-/** The time between the retries of a rollback. A container needs that long to start and to be reported. */
-const ROLLBACK_RETRY_MS: Millis = 3_000;
+import type { Snapshot, View } from '../snapshot.ts';
 
 /**
- * The attempt that the pod should be at: `7.1` is the first one of rollout 7, `7.r1` the first one on its way back to stable. After a refusal with retries
- * left it is the next one. Otherwise it is the known one again, so that a restart of the operator asks nothing twice.
+ * Rollback retries at least twice, even if the policy allows fewer retries: the app may be
+ * restarting.
  */
+const ROLLBACK_RETRIES = 2;
+
+/**
+ * The time between the retries of a rollback. A container needs that long to start and to be
+ * reported.
+ */
+const ROLLBACK_RETRY_MS: Millis = 3_000;
+
+/** A new attempt if a first try or a retry is due. Otherwise the pod's last attempt again. */
 export function nextAttempt(snapshot: Snapshot, pod: TargetPod, revision: Revision): Attempt {
   const { policy, now } = snapshot;
-  const series = attemptSeries(snapshot, pod);
   const { refused, asked } = pod;
-  // The pod is still at an attempt of an earlier rollout.
   if (asked?.revision === revision) return asked.attempt;
+  const series = attemptSeries(snapshot, pod);
   const tries = refused?.revision === revision ? countTries(series, refused.attempt) : 0;
-  if (
-    refused !== null &&
-    tries > 0 &&
-    (tries > allowedRetries(snapshot, policy) || now < nextTryAt(snapshot, pod))
-  )
-    return refused.attempt;
-  return series + (tries + 1);
+  if (refused === null || tries <= 0) return series + (tries + 1);
+  const mayRetry = tries <= allowedRetries(snapshot, policy) && now >= nextTryAt(snapshot, pod);
+  return mayRetry ? series + (tries + 1) : refused.attempt;
 }
 
 /** The pod refused the revision in this rollout. Refusals of earlier rollouts do not count. */
@@ -60,7 +65,10 @@ export function nextTryAt({ rollout }: Snapshot, { refused }: TargetPod): Millis
   return refused === null || !isGoingBack(rollout) ? 0 : refused.at + ROLLBACK_RETRY_MS;
 }
 
-/** Whether the assignment has to be sent: the pod is not being asked for it, does not run it, and has not refused this attempt. */
+/**
+ * Whether the assignment has to be sent: the pod is not being asked for it, does not run it, and
+ * has not refused this attempt.
+ */
 export function needsSending(
   { running, asked, refused }: TargetPod,
   { revision, attempt }: Pick<Assignment, 'revision' | 'attempt'>,
@@ -75,17 +83,20 @@ function allowedRetries({ rollout }: Snapshot, { retries }: Policy): number {
   return isGoingBack(rollout) ? Math.max(retries, ROLLBACK_RETRIES) : retries;
 }
 
-/**
- * A sidecar runs each attempt only once. So a pod that may get a revision twice in one rollout needs another series: `r` for stable in a rollback,
- * and `u` for the candidate, after that has not cured the pod.
- */
 function attemptSeries({ rollout }: Snapshot, { name }: TargetPod): string {
   if (isGoingBack(rollout)) return `${rollout.number}.r`;
   return `${rollout.number}.${rollout.uncured.includes(name) ? 'u' : ''}`;
 }
 
-/** The number of the try in an attempt: 2 for `7.2` in the series `7.`. 0 if the attempt belongs to another series. */
+/**
+ * The number of the try in an attempt: 2 for `7.2` in the series `7.`. 0 if the attempt belongs to
+ * another series.
+ */
 function countTries(series: string, attempt: Attempt): number {
   const tries = attempt.startsWith(series) ? Number(attempt.slice(series.length)) : Number.NaN;
   return Number.isInteger(tries) ? tries : 0;
+}
+
+export function createAssignment(view: View, pod: TargetPod, revision: Revision): Assignment {
+  return { uid: pod.uid, pod: pod.name, revision, attempt: nextAttempt(view, pod, revision) };
 }

@@ -6,7 +6,7 @@
 import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import { isGoingBack } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { countBroken, maxUnavailablePods } from './limits.ts';
+import { countBroken, maxUnavailablePods } from './replacement-budget.ts';
 import { byOwner } from './state.ts';
 
 /** The detached pods that go or return now, oldest first. */
@@ -90,15 +90,17 @@ function keepsOnlyPod({ isGenerated }: Snapshot, { wanted, templates }: Owner): 
 }
 
 /**
- * Decides about a detached pod that no policy handles. It is deleted when its Deployment has the `wanted` pods Ready without it. Otherwise it goes back
- * to its ReplicaSet if that is safe. `attached`: the Deployment's other pods.
+ * Decides about a detached pod that no policy handles. It is deleted when its Deployment has the
+ * `wanted` pods Ready without it. Otherwise it goes back to its ReplicaSet if that is safe.
+ * `attached`: the Deployment's other pods.
  */
 export function fateOfDetached(
   wanted: number,
   attached: readonly { readonly isReady: boolean; readonly hasSameTemplate: boolean }[],
 ) {
   if (attached.filter(({ isReady }) => isReady).length >= wanted) return 'delete';
-  // The ReplicaSet of an older template may want no pods any more: it would delete this one at once.
+  // The ReplicaSet of an older template may want no pods any more: it would delete this one at
+  // once.
   return attached.length === 0 || attached.some(({ hasSameTemplate }) => hasSameTemplate)
     ? 'give back'
     : 'wait';

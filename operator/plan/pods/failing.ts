@@ -1,10 +1,17 @@
-/** Tells which pods fail now, whatever the cause. Only the status uses the answer: the operator does not act on it. */
+/**
+ * Tells which pods fail now, whatever the cause. Only the status uses the answer. A pod fails if it
+ * is in a crash loop, or if it is not Ready and is no standby. A "standby" is unready on purpose:
+ * some apps keep only one pod Ready at a time.
+ */
 
 import type { Millis, Uid } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
 import { UNREADY_MS } from './state.ts';
 
-/** What Kubernetes says about a pod. The cached `Pod` of lib/kube/pods.ts has these fields, and describes them. */
+/**
+ * What Kubernetes says about a pod. The cached `Pod` of lib/kube/pods.ts has these fields, and
+ * describes them.
+ */
 export type PodVitals = {
   readonly uid: Uid;
   readonly name: string;
@@ -29,61 +36,66 @@ export type Health = {
 
 /** The kubelet forgives a container that has run for this long. */
 const CRASH_LOOP_MS: Millis = 600_000;
-/** A crash loop has ended when the container has run twice as long as last time, and at least this long. */
+/**
+ * A crash loop has ended when the container has run twice as long as last time, and at least this
+ * long.
+ */
 const MIN_RUN_MS: Millis = 15_000;
 /** A new pod may crash for this long, for example until its database has started. */
 const FIRST_START_MS: Millis = 60_000;
 
 export function judgeHealth(pods: readonly PodVitals[], now: Millis): Health {
-  const [onlyReady, ...otherReady] = pods.filter(({ readySince }) => readySince !== undefined);
-  const leaderSince = otherReady.length === 0 ? onlyReady?.readySince : undefined;
-  const failures = pods.flatMap((pod) => failureOf(pod, leaderSince) ?? []);
+  const ready = pods.filter(({ readySince }) => readySince !== undefined);
+  const takeoverAt = ready.length === 1 ? ready[0]?.readySince : undefined;
+  const periods = pods.flatMap((pod) => failingPeriod(pod, takeoverAt) ?? []);
+  const current = periods.filter(({ from, until }) => from <= now && now < until);
+  const changes = periods.flatMap(({ from, until }) => [from, until]);
   return {
-    failing: failures
-      .filter(({ from, until }) => from <= now && now < until)
-      .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
-    changesAt: earliest(
-      failures.flatMap(({ from, until }) =>
-        [from, until].filter((at) => at > now && at !== Infinity),
-      ),
-    ),
+    failing: current.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
+    changesAt: earliest(changes.filter((at) => at > now && at !== Infinity)),
   };
 }
 
-/** The time in which the pod counts as failing, if nothing else happens. `leaderSince`: since when the only Ready pod is Ready. */
-function failureOf(pod: PodVitals, leaderSince: Millis | undefined) {
-  const { name, bornAt, begunAt, firstReadyAt, readySince, unreadySince, trouble, containers } =
-    pod;
-  const loopEndsAt = containers.reduce(
-    (last, container) => Math.max(last, crashLoopEnd(container)),
-    0,
-  );
-  if (readySince !== undefined && loopEndsAt === 0) return null;
-  // A new leader has not seen the pod Ready. But a pod that was never Ready is unready since before its first start.
-  const wasReady =
-    firstReadyAt !== undefined || (begunAt !== undefined && (unreadySince ?? 0) > begunAt);
-  const stoppedAt = unreadySince ?? bornAt;
-  const hasError = trouble !== undefined && trouble.cause !== 'outside';
-  // Some apps have only their leader Ready. A standby was never Ready, or stopped when another pod took over.
-  const isStandby =
-    !hasError &&
-    (!wasReady || (leaderSince !== undefined && Math.abs(leaderSince - stoppedAt) < UNREADY_MS));
-  const isDown = readySince === undefined && !isStandby;
+/** The time in which the pod counts as failing, if nothing else happens. */
+function failingPeriod(pod: PodVitals, takeoverAt: Millis | undefined) {
+  const { name, bornAt, readySince, unreadySince, trouble, containers } = pod;
+  const loopEndsAt = containers.reduce((last, it) => Math.max(last, crashLoopEnd(it)), 0);
+  const isDown = readySince === undefined && !isStandby(pod, takeoverAt);
   if (!isDown && loopEndsAt === 0) return null;
-  const recoveryEndsAt = loopEndsAt > stoppedAt ? 0 : stoppedAt + UNREADY_MS;
-  const from = wasReady ? recoveryEndsAt : bornAt + FIRST_START_MS;
-  const message =
-    trouble?.message ??
-    (loopEndsAt > stoppedAt ? 'it restarts again and again' : 'it is not Ready any more');
-  return { name, message, from, until: isDown ? Infinity : loopEndsAt };
+
+  const stoppedAt = unreadySince ?? bornAt;
+  const isLooping = loopEndsAt > stoppedAt;
+  const mayRecoverUntil = isLooping ? 0 : stoppedAt + UNREADY_MS;
+  const symptom = isLooping ? 'it restarts again and again' : 'it is not Ready any more';
+  return {
+    name,
+    message: trouble?.message ?? symptom,
+    from: wasReadyOnce(pod) ? mayRecoverUntil : bornAt + FIRST_START_MS,
+    until: isDown ? Infinity : loopEndsAt,
+  };
 }
 
-/** Until when a container that ended twice in a short time counts as crashing. 0 if it is in no crash loop. */
+/** A standby has no error. It was never Ready, or it stopped when the only Ready pod took over. */
+function isStandby(pod: PodVitals, takeoverAt: Millis | undefined): boolean {
+  const { trouble, unreadySince, bornAt } = pod;
+  if (trouble !== undefined && trouble.cause !== 'outside') return false;
+  if (!wasReadyOnce(pod)) return true;
+  return takeoverAt !== undefined && Math.abs(takeoverAt - (unreadySince ?? bornAt)) < UNREADY_MS;
+}
+
+/** An operator that has just started has not seen the pod Ready, but the pod's times still tell. */
+function wasReadyOnce({ firstReadyAt, begunAt, unreadySince }: PodVitals): boolean {
+  const becameUnreadyAfterStart = begunAt !== undefined && (unreadySince ?? 0) > begunAt;
+  return firstReadyAt !== undefined || becameUnreadyAfterStart;
+}
+
+/** Until when the container counts as crashing. 0 if it is in no crash loop. */
 function crashLoopEnd({ starts, endedAt, lastRunMs }: PodVitals['containers'][number]): Millis {
   const startedAt = starts.at(-1) ?? 0;
-  if (endedAt !== null)
-    return starts.length > 1 && endedAt - startedAt < CRASH_LOOP_MS ? Infinity : 0;
-  return lastRunMs === undefined || lastRunMs >= CRASH_LOOP_MS
-    ? 0
-    : startedAt + Math.max(MIN_RUN_MS, 2 * lastRunMs);
+  if (endedAt !== null) {
+    const hasCrashedAgain = starts.length > 1 && endedAt - startedAt < CRASH_LOOP_MS;
+    return hasCrashedAgain ? Infinity : 0;
+  }
+  const wasLastRunShort = lastRunMs !== undefined && lastRunMs < CRASH_LOOP_MS;
+  return wasLastRunShort ? startedAt + Math.max(MIN_RUN_MS, 2 * lastRunMs) : 0;
 }

@@ -1,63 +1,70 @@
-/** Says which pods may be replaced now, within the workload's strategy and its PodDisruptionBudgets. */
+/**
+ * Of the pods that are due to be replaced, says which may go now, and how.
+ *
+ * | The pod is | It goes                                 | How                               |
+ * | ---------- | --------------------------------------- | --------------------------------- |
+ * | early      | at once                                 | deleted                           |
+ * | unhealthy  | when earlier successors have started    | deleted                           |
+ * | serving    | within the budget of its workload       | detached with a surge, or evicted |
+ * | starting   | not yet                                 |                                   |
+ *
+ * An "early" pod was created before the config of its template arrived, and was never Ready. A
+ * "detached" pod is taken out of its ReplicaSet, and serves until its successor is Ready.
+ */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { Budget, Owner, Replacement, TargetPod } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { allowedUnavailable } from './shares.ts';
-import {
-  byOwner,
-  hasFailed,
-  hasStopped,
-  isOnSuperseded,
-  isServing,
-  isSince,
-  runsStable,
-} from './state.ts';
+import { maxUnavailablePods, replacementBudget } from './replacement-budget.ts';
+import { byOwner, hasFailed, hasStopped, isOnSuperseded, isServing } from './state.ts';
 
-/**
- * Returns the candidates that may be replaced now, in their order. A pod that is not Ready needs no budget. But its successor has to get Ready or time out before
- * the next pod goes, because the revision may not be the cause. `isEarly`: the pod was created before the config of its template arrived. If it was never Ready,
- * it is deleted at once.
- */
 export function limitReplacements(
-  fullSnapshot: Snapshot,
-  candidates: readonly TargetPod[],
+  snapshot: Snapshot,
+  due: readonly TargetPod[],
   isEarly: (pod: TargetPod) => boolean = () => false,
 ): readonly Replacement[] {
-  const { owners, budgets } = fullSnapshot;
-  const replaceableByOwner = byOwner(candidates.filter(({ pin }) => pin?.blocked == null));
-  const podsByOwner = byOwner(fullSnapshot.pods);
-  return owners.flatMap((owner) => {
-    const replaceable = replaceableByOwner(owner);
-    const snapshot = { ...fullSnapshot, pods: podsByOwner(owner) };
-    // Three groups: early pods and unhealthy pods are deleted. Serving pods are evicted, or with a surge detached from their ReplicaSet.
-    const early = replaceable.filter((pod) => !isServing(pod) && !hasStopped(pod) && isEarly(pod));
-    const unhealthy = replaceable.filter(
-      (pod) => !isServing(pod) && !early.includes(pod) && cannotRecover(snapshot, pod),
-    );
-    const unhealthyToDelete = nextUnhealthy(snapshot, owner, unhealthy, replaceable);
-    const serving = replaceable.filter(isServing);
-    const allowed = serving.filter(
-      (pod) =>
-        wayToReplace(snapshot, owner, pod) !== 'evict' ||
-        exhaustedBudgetName(pod, budgets) === null,
-    );
+  const dueOf = byOwner(due.filter(({ pin }) => pin?.blocked == null));
+  const podsOf = byOwner(snapshot.pods);
+  return snapshot.owners.flatMap((owner) => {
+    const workload = { ...snapshot, pods: podsOf(owner) };
     return [
-      ...[...early, ...unhealthyToDelete].map(
-        ({ uid, name: pod }): Replacement => ({ uid, pod, way: 'delete' }),
-      ),
-      ...allowed.slice(0, Math.max(0, replacementBudget(snapshot, owner, serving))).map(
-        (pod): Replacement => ({
-          uid: pod.uid,
-          pod: pod.name,
-          way: wayToReplace(snapshot, owner, pod),
-        }),
-      ),
+      ...deleteUnready(workload, owner, dueOf(owner), isEarly),
+      ...replaceServing(workload, owner, dueOf(owner).filter(isServing)),
     ];
   });
 }
 
-/** A release ignores PodDisruptionBudgets, as a controller does. Its rollback has the same right. */
+/** From here on, the snapshot has only the pods of `owner`. */
+function deleteUnready(
+  snapshot: Snapshot,
+  owner: Owner,
+  due: readonly TargetPod[],
+  isEarly: (pod: TargetPod) => boolean,
+): readonly Replacement[] {
+  const unready = due.filter((pod) => !isServing(pod));
+  const early = unready.filter((pod) => !hasStopped(pod) && isEarly(pod));
+  const unhealthy = unready.filter((pod) => !early.includes(pod) && cannotRecover(snapshot, pod));
+  const next = nextUnhealthy(snapshot, owner, unhealthy, due);
+  return [...early, ...next].map(({ uid, name }) => ({ uid, pod: name, way: 'delete' }));
+}
+
+function replaceServing(
+  snapshot: Snapshot,
+  owner: Owner,
+  serving: readonly TargetPod[],
+): readonly Replacement[] {
+  const wayOf = (pod: TargetPod) => wayToReplace(snapshot, owner, pod);
+  const isProtected = (pod: TargetPod) =>
+    wayOf(pod) === 'evict' && exhaustedBudgetName(pod, snapshot.budgets) !== null;
+  return serving
+    .filter((pod) => !isProtected(pod))
+    .slice(0, replacementBudget(snapshot, owner, serving))
+    .map((pod) => ({ uid: pod.uid, pod: pod.name, way: wayOf(pod) }));
+}
+
+/**
+ * A release ignores PodDisruptionBudgets, as a controller does. Its rollback has the same right.
+ */
 function wayToReplace(
   { state, candidate }: Snapshot,
   owner: Owner,
@@ -70,118 +77,40 @@ function wayToReplace(
   return candidate === null && isOfFailedRelease ? 'delete' : 'evict';
 }
 
-/** The unhealthy pods that may go now. */
+/** Unhealthy pods go a few at a time, because their revision may not be the cause. */
 function nextUnhealthy(
   snapshot: Snapshot,
   owner: Owner,
   unhealthy: readonly TargetPod[],
-  replaced: readonly TargetPod[],
+  due: readonly TargetPod[],
 ): readonly TargetPod[] {
   const { pods } = snapshot;
   const isStarting = (pod: TargetPod) =>
-    pod.owner === owner.name &&
-    !isServing(pod) &&
-    !replaced.includes(pod) &&
-    !cannotRecover(snapshot, pod);
+    !isServing(pod) && !due.includes(pod) && !cannotRecover(snapshot, pod);
   if (owner.kind !== 'StatefulSet') {
+    const atOnce = Math.max(1, maxUnavailablePods(snapshot, owner));
     const starting = owner.missing + pods.filter(isStarting).length;
-    return unhealthy.slice(
-      0,
-      Math.max(0, Math.max(1, maxUnavailablePods(snapshot, owner)) - starting),
-    );
+    return unhealthy.slice(0, Math.max(0, atOnce - starting));
   }
-  // A StatefulSet makes no pod before all earlier ones are Ready. So the first unhealthy pod goes first, and pods that are missing after it do not count.
+  // A StatefulSet creates a pod only when all earlier ones are Ready, so the lowest goes first.
   const [first] = unhealthy.toSorted((a, b) => podOrdinal(a) - podOrdinal(b));
-  if (
-    first === undefined ||
-    pods.some((pod) => isStarting(pod) && podOrdinal(pod) < podOrdinal(first))
-  )
-    return [];
-  const earlier = pods.filter(
-    (pod) => pod.owner === owner.name && podOrdinal(pod) < podOrdinal(first),
-  ).length;
-  return earlier === podOrdinal(first) - owner.firstOrdinal ? [first] : [];
+  if (first === undefined) return [];
+  const earlier = pods.filter((pod) => podOrdinal(pod) < podOrdinal(first));
+  const isEarlierMissing = earlier.length !== podOrdinal(first) - owner.firstOrdinal;
+  return isEarlierMissing || earlier.some(isStarting) ? [] : [first];
 }
 
 function podOrdinal({ ordinal = 0 }: TargetPod): number {
   return ordinal;
 }
 
-/** The pod will not recover by itself: its revision failed or was superseded, it is in trouble, or it timed out. A starting pod is not lost. */
+/** Waiting is of no use: the pod has failed, or its revision was given up. */
 function cannotRecover(snapshot: Snapshot, pod: TargetPod): boolean {
   return (
     isQuarantined(snapshot, pod.running?.revision ?? '') ||
     isOnSuperseded(pod, snapshot) ||
     hasFailed(pod, snapshot)
   );
-}
-
-/** How many pods of the workload may be away at once: as many as the policy and the workload's own strategy both allow. */
-export function maxUnavailablePods({ policy }: Snapshot, { unavailable, wanted }: Owner): number {
-  return Math.min(unavailable, allowedUnavailable(policy.maxUnavailable, wanted));
-}
-
-/** How many of the workload's Ready pods may be replaced now: surge plus `maxUnavailable`, minus the pods that are missing or not Ready. `replaced`: the pods that would go. */
-function replacementBudget(
-  snapshot: Snapshot,
-  owner: Owner,
-  replaced: readonly TargetPod[],
-): number {
-  const { policy, pods } = snapshot;
-  const { name, wanted, missing, surge, kind } = owner;
-  const unready = pods.filter((pod) => pod.owner === name && !pod.ready && !replaced.includes(pod));
-  // With a surge, standbys and broken pods do not block. Without a surge, each replacement takes a serving pod away, so every unavailable pod counts.
-  const unavailableCount =
-    missing + unready.length - (surge > 0 ? countBroken(snapshot, owner, unready) : 0);
-  if (kind === 'StatefulSet') return unavailableCount === 0 ? 1 : 0;
-  return (
-    Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted)) +
-    maxUnavailablePods(snapshot, owner) -
-    unavailableCount
-  );
-}
-
-/**
- * Counts the unready pods that do not block replacements: pods that were unavailable before the rollout, and pods that have failed on stable since. A rollout
- * tolerates `maxUnavailable` failed pods. A rollback tolerates all, or one broken pod would block it for ever. But a rollback waits for a new pod that may be the
- * successor of a detached pod.
- */
-export function countBroken(
-  snapshot: Snapshot,
-  { wanted, detached }: Owner,
-  unready: readonly TargetPod[],
-): number {
-  const { policy, candidate } = snapshot;
-  const unavailableBefore = unready.filter((pod) => wasUnavailableBefore(snapshot, pod));
-  const isOnStable = (pod: TargetPod) => pod.running === null || runsStable(pod, snapshot);
-  const failed = unready.filter(
-    (pod) => !unavailableBefore.includes(pod) && isOnStable(pod) && hasFailed(pod, snapshot),
-  );
-  const onceReadyCount = failed.filter(hasStopped).length;
-  if (candidate === null)
-    return (
-      unavailableBefore.length +
-      onceReadyCount +
-      Math.max(0, failed.length - onceReadyCount - detached.length)
-    );
-  return (
-    unavailableBefore.length +
-    Math.min(failed.length, allowedUnavailable(policy.maxUnavailable, wanted))
-  );
-}
-
-/** The pod was not Ready before the rollout, and is not just starting: a standby, or a broken one. The rollout does not make it unavailable. */
-function wasUnavailableBefore(snapshot: Snapshot, pod: TargetPod): boolean {
-  const { rollout } = snapshot;
-  const { startedAt } = rollout;
-  const { bornAt, unreadySince, running } = pod;
-  if (
-    startedAt === null ||
-    (running !== null && !runsStable(pod, snapshot)) ||
-    isSince(unreadySince ?? bornAt, startedAt)
-  )
-    return false;
-  return hasFailed(pod, snapshot);
 }
 
 /** The name of a PodDisruptionBudget that does not let the pod go. */

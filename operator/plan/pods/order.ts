@@ -1,4 +1,7 @@
-/** Decides the order in which pods get the candidate, and which pods the open wave reaches. */
+/**
+ * Decides the order in which pods get the candidate, and which pods the open wave reaches. A wave
+ * of three pods has three "slots". Pods that hold one keep it, and free slots are filled in order.
+ */
 
 import { hash } from 'node:crypto';
 import { isLastWave } from '../../../lib/model/progress.ts';
@@ -19,38 +22,50 @@ import {
 } from './state.ts';
 import { findOpenWave, waveSize } from './waves.ts';
 
-/** The first character of a pod's sort key. */
-const GROUPS = { failing: '0', offStable: '1', usual: '2', late: '3', blocked: '4' };
+/** Pods are sorted by these groups first. */
+const GROUPS = {
+  /** Changing a failing pod costs no availability, and may cure it. */
+  failing: '0',
+  /** The pod has an earlier edit. Taking it again lets a burst of edits use one canary. */
+  offStable: '1',
+  usual: '2',
+  /** The pod was created during the rollout, or a gate compares the canaries with it. */
+  late: '3',
+  /** The pod must not be replaced. */
+  blocked: '4',
+};
 
-/**
- * Sorts the started pods by a hash, so that each revision has other canaries, and a restarted operator picks the same ones. Failing pods come first:
- * that costs no availability, and may be their cure. Then come pods that are off stable, so that a burst of edits uses one canary. Pods that were
- * created during the rollout come last.
- */
 export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
-  const { pods, stable, candidate, rollout } = snapshot;
   const fresh = freshPods(snapshot);
-  const group = (pod: TargetPod) => {
-    if (pod.pin?.blocked != null) return GROUPS.blocked;
-    if (goesFirst(snapshot, pod)) return GROUPS.failing;
-    if (pod.isBehind && pod.running?.revision !== stable) return GROUPS.offStable;
-    if (isLate(pod, rollout) || fresh.includes(pod)) return GROUPS.late;
-    return isOnSuperseded(pod, snapshot) ? GROUPS.offStable : GROUPS.usual;
-  };
-  // A StatefulSet's pods go from the highest number down, as its own controller replaces them.
-  // Failing pods go from the lowest up, because the controller creates no pod behind one that fails.
-  const rank = (pod: TargetPod) => {
-    const { uid, ordinal } = pod;
-    if (ordinal === undefined) return hash('sha256', `${candidate}/${uid}`);
-    return String(goesFirst(snapshot, pod) ? ordinal : 1e9 - ordinal).padStart(10, '0');
-  };
-  return startedPods(pods)
-    .map((pod) => ({ pod, rank: group(pod) + rank(pod) }))
-    .toSorted((a, b) => (a.rank < b.rank ? -1 : 1))
+  return startedPods(snapshot.pods)
+    .map((pod) => ({ pod, key: groupOf(snapshot, pod, fresh) + rankInGroup(snapshot, pod) }))
+    .toSorted((a, b) => (a.key < b.key ? -1 : 1))
     .map(({ pod }) => pod);
 }
 
-/** In a second try: of each workload, the pod that got stable last. It stays there as long as it can, for the gate `errors` to compare with. */
+function groupOf(snapshot: Snapshot, pod: TargetPod, fresh: readonly TargetPod[]): string {
+  if (pod.pin?.blocked != null) return GROUPS.blocked;
+  if (goesFirst(snapshot, pod)) return GROUPS.failing;
+  if (pod.isBehind && pod.running?.revision !== snapshot.stable) return GROUPS.offStable;
+  if (isLate(pod, snapshot.rollout) || fresh.includes(pod)) return GROUPS.late;
+  return isOnSuperseded(pod, snapshot) ? GROUPS.offStable : GROUPS.usual;
+}
+
+function rankInGroup(snapshot: Snapshot, pod: TargetPod): string {
+  const { uid, ordinal } = pod;
+  // Each revision gets different canaries, and a restarted operator picks the same ones again.
+  if (ordinal === undefined) return hash('sha256', `${snapshot.candidate}/${uid}`);
+  // A StatefulSet's pods go from the highest number down, as its own controller replaces them.
+  // Failing pods go from the lowest up, because the controller creates no pod behind one that
+  // fails.
+  const rank = goesFirst(snapshot, pod) ? ordinal : 1e9 - ordinal;
+  return String(rank).padStart(10, '0');
+}
+
+/**
+ * The pod of each workload that got stable last. When a suspected edit is tried again, the gate
+ * `errors` compares the canary with this pod, because both are warming up.
+ */
 export function freshPods(snapshot: Snapshot): readonly TargetPod[] {
   const { pods, policy, rollout } = snapshot;
   if (!causeOf(rollout).comparesFreshPods || !policy.gates.some(({ kind }) => kind === 'errors'))
@@ -72,8 +87,9 @@ function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
 }
 
 /**
- * The pods that the open wave reaches: first the pods that have a slot, then the next ones in `order`. Pods that are away or not Ready are skipped.
- * A scale-down takes the candidate from no pod. The slot of a deleted pod goes to the next pod.
+ * The pods that the open wave reaches: first the pods that have a slot, then the next ones in
+ * `order`. Pods that are away or not Ready are skipped. A scale-down takes the candidate from no
+ * pod. The slot of a deleted pod goes to the next pod.
  */
 export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): readonly TargetPod[] {
   const { rollout } = snapshot;
@@ -101,30 +117,34 @@ export function pickNext(
   count: number,
 ): readonly TargetPod[] {
   const spread = findOpenWave(snapshot)?.spread ?? null;
-  return (spread === null ? waiting : spreadOver(spread, inWave, waiting)).slice(
-    0,
-    Math.max(0, count),
-  );
+  const ordered = spread === null ? waiting : spreadOver(spread, inWave, waiting);
+  return ordered.slice(0, Math.max(0, count));
 }
 
 /**
- * A slot is a place in the open wave. A pod holds one if it has the candidate, refused it in this rollout, or may have it because it has not reported to
- * a new leader.
+ * A slot is a place in the open wave. A pod holds one if it has the candidate, refused it in this
+ * rollout, or may have it because it has not reported to a new leader.
  */
 export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
   const { candidate } = snapshot;
-  if (candidate === null || (pod.role ?? 'released') !== 'released') return false;
+  if (candidate === null || pod.role === 'stable' || pod.role === 'ignored') return false;
   return (
     isOn(pod, candidate) || hasRefused(pod, candidate, snapshot) || isUnreported(snapshot, pod)
   );
 }
 
-/** The pod was created after the rollout began. It comes last in the order, and does not restart the bake. */
+/**
+ * The pod was created after the rollout began. It comes last in the order, and does not restart the
+ * bake.
+ */
 export function isLate({ bornAt }: TargetPod, { startedAt }: Rollout): boolean {
   return startedAt !== null && bornAt > startedAt;
 }
 
-/** Orders `waiting` so that the pods spread over domains. The domain with the fewest pods comes first. A domain is one value of the node label `key`. */
+/**
+ * Orders `waiting` so that the pods spread over domains. The domain with the fewest pods comes
+ * first. A domain is one value of the node label `key`.
+ */
 function spreadOver(
   key: string,
   alreadyInWave: readonly TargetPod[],
@@ -138,7 +158,8 @@ function spreadOver(
     return count;
   };
   for (const pod of alreadyInWave) countOne(domainOf(pod));
-  // The second pod of a domain comes after the first ones of all others. Within that, the order stays.
+  // The second pod of a domain comes after the first ones of all others. Within that, the order
+  // stays.
   return waiting
     .map((pod, index) => ({ pod, slot: index, turn: countOne(domainOf(pod)) }))
     .toSorted((a, b) => a.turn - b.turn || a.slot - b.slot)

@@ -1,4 +1,8 @@
-/** Says how many pods may reload at the same time, and why none may. */
+/**
+ * Says how many pods may reload at the same time. The budget is `maxUnavailable`, minus the pods
+ * that are reloading or have stopped being Ready in this rollout. With a limit of 3, one pod
+ * reloading and another one unready, one more Ready pod may reload.
+ */
 
 import type { Millis, Reason, Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import { firstNames } from '../../../lib/model/words.ts';
@@ -7,17 +11,17 @@ import { currentHold } from '../steps/holds.ts';
 import { allowedUnavailable } from './shares.ts';
 import { isSince, startedPods, timeoutMs } from './state.ts';
 
-/** The rest of `maxUnavailable`. Pods that get the candidate or catch up with stable need budget. Pods that are called back never wait for it. */
 export type ReloadBudget = {
-  /** False where there is no budget for the pod. */
+  /** Reserves budget for the pod. Returns false if none is left. */
   readonly take: (pod: TargetPod) => boolean;
-  /** Only pods that are in the middle of a reload, or on their way back, use up the budget. */
+  /** Whether there will be budget again when the present reloads have finished. */
   readonly isFreedSoon: () => boolean;
 };
 
 /**
- * Creates the budget for reloads. A reload is no disruption, so PodDisruptionBudgets do not apply. `isHeld`: the budget is 0. `returning`: pods that are about to
- * go back to stable. They use budget, but never wait for it.
+ * Creates the budget for reloads. A reload is no disruption, so PodDisruptionBudgets do not apply.
+ * `isHeld`: the budget is 0. `returning`: pods that are about to go back to stable. They use
+ * budget, but never wait for it.
  */
 export function createBudget(
   snapshot: Snapshot,
@@ -36,7 +40,8 @@ export function createBudget(
   const unavailable = asked.union(becameUnready);
   return {
     take: ({ uid, ready }) => {
-      // A pod that is not Ready is unavailable already: it competes only with pods that are being asked.
+      // A pod that is not Ready is unavailable already: it competes only with pods that are being
+      // asked.
       const competing = ready ? unavailable : asked;
       if (competing.size + (competing.has(uid) ? 0 : 1) > max) return false;
       asked.add(uid);
@@ -47,28 +52,23 @@ export function createBudget(
   };
 }
 
-/** Why none of the `waiting` pods can be asked. Null if one can be asked now, or as soon as other pods have finished their reload and are Ready. */
+/**
+ * Names the unready pods that keep all `waiting` pods from reloading. Null if there is no such
+ * block.
+ */
 export function whyBlocked(snapshot: Snapshot, waiting: readonly TargetPod[]): Reason | null {
   const { policy, pods } = snapshot;
+  if (currentHold(snapshot) !== null) return null;
   const started = startedPods(pods);
-  if (
-    currentHold(snapshot) !== null ||
-    settleDeadlines(snapshot).length > 0 ||
-    started.some((pod) => isMidReload(snapshot, pod))
-  )
-    return null;
-  const unreadyNames = podsUnreadySinceStart(snapshot).map(({ name }) => name);
-  // A pod that is not Ready can be asked although other pods are not Ready.
-  if (
-    waiting.some(({ ready }) => !ready) ||
-    unreadyNames.length < allowedUnavailable(policy.maxUnavailable, started.length)
-  )
-    return null;
-  return {
-    reason: 'MembersNotReady',
-    limit: String(policy.maxUnavailable),
-    names: firstNames(unreadyNames),
-  };
+  const maySoonBeFree =
+    settleDeadlines(snapshot).length > 0 || started.some((pod) => isMidReload(snapshot, pod));
+  if (maySoonBeFree) return null;
+  // Unready pods do not block a pod that is unready itself.
+  if (waiting.some(({ ready }) => !ready)) return null;
+  const unready = podsUnreadySinceStart(snapshot);
+  if (unready.length < allowedUnavailable(policy.maxUnavailable, started.length)) return null;
+  const names = firstNames(unready.map(({ name }) => name));
+  return { reason: 'MembersNotReady', limit: String(policy.maxUnavailable), names };
 }
 
 /** For each pod that is not Ready after a reload: the time until which that is allowed. */
@@ -83,13 +83,19 @@ export function settleDeadlines({
     .filter((time) => time > now);
 }
 
-/** Pods that stopped being Ready during this rollout. Pods that were not Ready before it, such as standbys, use no budget. */
+/**
+ * Pods that stopped being Ready during this rollout. Pods that were not Ready before it, such as
+ * standbys, use no budget.
+ */
 function podsUnreadySinceStart({ pods, rollout }: Snapshot): readonly TargetPod[] {
   const { startedAt } = rollout;
   return pods.filter((pod) => pod.managed && startedAt !== null && wasReadySince(pod, startedAt));
 }
 
-/** The pod was Ready at or after `since`, and is not Ready now. A pod that was never Ready has an `unreadySince` before the first start of its app. */
+/**
+ * The pod was Ready at or after `since`, and is not Ready now. A pod that was never Ready has an
+ * `unreadySince` before the first start of its app.
+ */
 function wasReadySince(
   { ready, unreadySince, startedAt: [firstStart] }: TargetPod,
   since: Millis,
@@ -103,7 +109,9 @@ function wasReadySince(
   );
 }
 
-/** A pod that does not answer stops counting after its timeout, so it does not use budget for ever. */
+/**
+ * A pod that does not answer stops counting after its timeout, so it does not use budget for ever.
+ */
 function isMidReload({ policy, now }: Snapshot, { asked }: TargetPod): boolean {
   return asked !== null && now < asked.at + timeoutMs(policy);
 }

@@ -1,29 +1,47 @@
 /**
- * Says how each pod takes part in the rollout. Most pods have no role: the waves pick them, and they
- * are done when they run the candidate's content. The others have one of these roles:
+ * Says how each pod takes part in the rollout. Most pods have no role: the waves pick them, and
+ * they are done when they run the candidate's content. The others have one of these roles:
  * - `released`: the pod has the whole candidate, both its content and its new template.
  * - `stable`: the pod stays on stable, or goes back to it.
  * - `ignored`: the pod is about to be removed, or its failure says nothing.
+ *
+ * Roles come from the release (the new pod template) of the pod's workload:
+ *
+ * | Stage   | The pod has                   | Deployment | StatefulSet, DaemonSet             |
+ * | ------- | ----------------------------- | ---------- | ---------------------------------- |
+ * | waiting | the stable template           | no role    | no role                            |
+ * | waiting | another template              | ignored    | no role                            |
+ * | open    | new template, new content     | released   | released                           |
+ * | open    | new template, old content     | ignored    | ignored                            |
+ * | open    | the stable template           | stable     | stable if it reloads, else ignored |
+ * | passed  | old template, outdated config | ignored    | ignored                            |
+ *
+ * One rule overrides the table. A pod is "uncured" if it was failing before the rollout, and fails
+ * on the candidate too. It is no evidence against the candidate, so it leaves the waves.
+ *
  * `isBehind` marks a pod that lacks the candidate's template or pin, whatever content it has.
  */
 
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { currentRestart } from '../causes.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
-import { type ActiveSnapshot, hasCandidate, type Release, type Snapshot } from '../snapshot.ts';
+import { hasCandidate, type Release, type Snapshot } from '../snapshot.ts';
 import { readAnswer } from './answer.ts';
 import { hasRefused } from './attempts.ts';
-import { isOn, isPinnedTo, runsCandidate } from './state.ts';
+import { bootsFromSidecar, isOn, isPinnedTo, reloadsInPlace, runsCandidate } from './state.ts';
+
+/** Stands for any revision that is neither stable nor the candidate. */
+const OTHER_REVISION = 'other';
 
 export function assignRoles(snapshot: Snapshot): readonly TargetPod[] {
   const releaseByOwner = new Map(snapshot.releases.map((it) => [it.owner.name, it]));
   return snapshot.pods.map((observed) => {
     const release = releaseByOwner.get(observed.owner ?? '');
     const isInOpenRelease = release?.stage === 'open';
-    let pod = withPinnedRevision(snapshot, observed);
-    if (release !== undefined) pod = placeInRelease(snapshot, pod, release);
-    pod = placeWithoutEdit(snapshot, pod, isInOpenRelease);
-    return excuseIfUncured(snapshot, pod, isInOpenRelease);
+    const pod = withPinnedRevision(snapshot, observed);
+    const placed = release === undefined ? pod : placeInRelease(snapshot, pod, release);
+    const marked = markIfContentStays(snapshot, placed, isInOpenRelease);
+    return isUncured(snapshot, marked) ? excuse(snapshot, marked, isInOpenRelease) : marked;
   });
 }
 
@@ -34,7 +52,7 @@ function withPinnedRevision({ candidate, stable }: Snapshot, pod: TargetPod): Ta
   // A pin fits several revisions if they differ only in sources that the pod does not read.
   const inUse = [candidate, stable].find((revision) => isPinnedTo(pod, revision));
   // A pod with unknown content counts as running stable, so a wave replaces it like the others.
-  const revision = pin.on === null ? stable : (inUse ?? pin.on[0] ?? 'other');
+  const revision = pin.on === null ? stable : (inUse ?? pin.on[0] ?? OTHER_REVISION);
   return { ...pod, running: { revision, at: bornAt, proof: 'Booted' } };
 }
 
@@ -42,7 +60,7 @@ function placeInRelease(snapshot: Snapshot, pod: TargetPod, release: Release): T
   const { rollout, candidate, stable } = snapshot;
   switch (release.stage) {
     case 'waiting':
-      return isUnbounded(release, rollout) ? pod : placeInHeldRelease(pod, release);
+      return isUnbounded(release, rollout) ? pod : placeInWaitingRelease(pod, release);
     case 'open':
       return placeInOpenRelease(snapshot, pod, release);
     case 'passed': {
@@ -60,27 +78,27 @@ function placeInOpenRelease(
   { driver, template, from }: Release,
 ): TargetPod {
   const { candidate, stable } = snapshot;
-  const { pin } = pod;
   const isNew = pod.template === template.name;
   // A sidecar that has not reported yet gets the content of its template.
-  const isUnreported = pin?.isStarting !== undefined && pin.on === null;
+  const isUnreported = bootsFromSidecar(pod) && pod.pin?.on === null;
   const hasContent = isUnreported || runsCandidate(pod, snapshot);
   if (isNew && hasContent) return { ...countAs(pod, candidate), role: 'released' };
 
-  // Pods of the old template go back to stable, unless their successors would have the new template.
-  const reloadsInPlace = !isNew && pin === undefined;
-  const goesBack = driver.keepsOldTemplate ? pod.template === from.name : reloadsInPlace;
+  // Pods of the old template go back to stable, unless their successors would have the new
+  // template.
+  const canReloadBack = !isNew && reloadsInPlace(pod);
+  const goesBack = driver.keepsOldTemplate ? pod.template === from.name : canReloadBack;
   const counted = isPinnedTo(pod, stable) ? countAs(pod, stable) : pod;
   return { ...counted, role: goesBack ? 'stable' : 'ignored', isBehind: true };
 }
 
-function placeInHeldRelease(
+function placeInWaitingRelease(
   pod: TargetPod,
   { driver, template, from, isSameSpec }: Release,
 ): TargetPod {
   if (driver.keepsOldTemplate) {
     // All other ReplicaSets are being scaled down. Their pods are not on the stable target.
-    return pod.template === from.name ? pod : { ...countAs(pod, 'other'), role: 'ignored' };
+    return pod.template === from.name ? pod : { ...countAs(pod, OTHER_REVISION), role: 'ignored' };
   }
   const keepsItsSpec = pod.template === template.name || isSameSpec;
   if (pod.pin === undefined || keepsItsSpec) return pod;
@@ -88,33 +106,41 @@ function placeInHeldRelease(
   return { ...pod, pin: { ...pod.pin, blocked } };
 }
 
-/** If the content stays the same, it cannot tell which pods are done. */
-function placeWithoutEdit(snapshot: Snapshot, pod: TargetPod, isInOpenRelease: boolean): TargetPod {
+/**
+ * A restart, or a template without an edit, keeps the content. All pods would look done, so this
+ * marks those that are not.
+ */
+function markIfContentStays(
+  snapshot: Snapshot,
+  pod: TargetPod,
+  isInOpenRelease: boolean,
+): TargetPod {
   const { rollout, candidate, stable, isLeaving = false } = snapshot;
   const restart = currentRestart(rollout);
-  // A pod that has left is unmanaged, and still has to be judged.
-  if (restart !== null)
+  if (restart !== null) {
+    // With `spec.leave`, new pods are unmanaged on purpose. They still have to be judged.
     return { ...pod, isBehind: restart.isBehind(pod), managed: pod.managed || isLeaving };
+  }
   const isTemplateAlone = candidate !== null && candidate === stable;
   const isOfOtherWorkload = isTemplateAlone && !isInOpenRelease;
   return isOfOtherWorkload ? { ...pod, role: pod.role ?? 'stable', isBehind: true } : pod;
 }
 
-/** A pod that was failing before the rollout is no evidence against it. A healthy pod gets its slot. */
-function excuseIfUncured(snapshot: Snapshot, pod: TargetPod, isInOpenRelease: boolean): TargetPod {
-  if (!hasCandidate(snapshot) || !snapshot.rollout.unhealthy.includes(pod.name)) return pod;
-  const isRestart = currentRestart(snapshot.rollout) !== null;
-  const isUntried = isRestart && pod.isBehind;
-  if (isUntried || !isUncured(snapshot, pod)) return pod;
-  const hasEqualSuccessor = isRestart || isInOpenRelease;
-  return { ...pod, role: hasEqualSuccessor ? 'ignored' : 'stable', isUncured: true };
-}
-
-function isUncured(snapshot: ActiveSnapshot, pod: TargetPod): boolean {
+function isUncured(snapshot: Snapshot, pod: TargetPod): boolean {
+  if (!hasCandidate(snapshot)) return false;
   const { rollout, candidate } = snapshot;
+  if (!rollout.unhealthy.includes(pod.name)) return false;
+  const awaitsRestart = currentRestart(rollout) !== null && pod.isBehind;
+  if (awaitsRestart) return false;
   if (rollout.uncured.includes(pod.name)) return !pod.ready;
   const wasTried = isOn(pod, candidate) || hasRefused(pod, candidate, snapshot);
   return wasTried && readAnswer(snapshot, pod, candidate).kind === 'failed';
+}
+
+/** Sends an uncured pod back to stable, unless its replacement would be just the same. */
+function excuse({ rollout }: Snapshot, pod: TargetPod, isInOpenRelease: boolean): TargetPod {
+  const wouldComeBackTheSame = currentRestart(rollout) !== null || isInOpenRelease;
+  return { ...pod, role: wouldComeBackTheSame ? 'ignored' : 'stable', isUncured: true };
 }
 
 function countAs(pod: TargetPod, revision: Revision | null): TargetPod {

@@ -1,31 +1,12 @@
-/** A change is held back only to protect pods that serve on stable. Here are the cases without any. */
+/**
+ * Waves exist to protect pods that serve on stable. This file finds where there is nothing to
+ * protect: a workload has no pods, or its pods were failing before the change.
+ */
 
-import type {
-  GateVerdict,
-  Millis,
-  NoWaves,
-  Owner,
-  TargetPod,
-} from '../../../lib/model/situation.ts';
-import { causeOf } from '../causes.ts';
-import { bakingSince, isActive } from '../rollout.ts';
+import type { NoWaves, Owner, TargetPod } from '../../../lib/model/situation.ts';
+import { isActive } from '../rollout.ts';
 import type { ActiveView, Facts, View } from '../snapshot.ts';
-import {
-  hasStopped,
-  isCrashing,
-  isFailing,
-  isPinnedTo,
-  isServing,
-  runsStable,
-  startedPods,
-  UNREADY_MS,
-} from './state.ts';
-
-/** After an outage of a shared dependency, the canary may just be the first pod to recover. */
-const CURE_MS: Millis = 10_000;
-const CRASH_LOOP = { restarts: 2, withinMs: 120_000 };
-/** Shares of failed requests in percent, and for how many intervals in a row they must hold. */
-const CURE_RATES = { minStable: 50, maxCanary: 5, intervals: 2 };
+import { hasStopped, isFailing, isPinnedTo, startedPods } from './state.ts';
 
 const MAX_UNHEALTHY = 16;
 
@@ -37,53 +18,6 @@ export function isScaledToZero({ situation }: View): boolean {
   return workloads.length > 0 && workloads.every(({ wanted }) => wanted === 0);
 }
 
-/** Most pods on stable fail, and the canary does not. Each bake would prolong the outage. */
-export function isCure(view: View, gates: readonly GateVerdict[]): boolean {
-  const provedAt = cureProvedAt(view, gates);
-  return provedAt !== null && view.now >= provedAt;
-}
-
-/** When the candidate counts as the cure if nothing changes. Null if nothing suggests that. */
-export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis | null {
-  const { answers, workloads, rollout } = view;
-  const bakeStartedAt = bakingSince(rollout);
-  // One workload's cure says nothing about another workload.
-  if (bakeStartedAt === null || workloads.length > 1) return null;
-  if (causeOf(rollout).wasRefused && rollout.wave === 0) return null;
-  const isCanaryHealthy =
-    answers.length > 0 && answers.every(({ answer }) => answer.kind === 'applied');
-  if (!isCanaryHealthy || gates.some(({ kind }) => kind !== 'pass')) return null;
-  if (!gates.some(failsOnlyOnStable) && !isStableDown(view)) return null;
-  const readySince = answers.reduce(
-    (last, { pod }) => Math.max(last, pod.pin?.readyAt ?? 0),
-    bakeStartedAt,
-  );
-  return readySince + CURE_MS;
-}
-
-export function isStableDown(view: View): boolean {
-  const onStable = startedPods(view.pods).filter((pod) => runsStable(pod, view));
-  const down = onStable.filter((pod) => isLastingFailure(pod, view.now));
-  // One pod that only stopped being Ready may be the leader from which the canary took over.
-  const mayBeStandby = down.length === 1 && !down.some(isCrashing) && view.pods.some(isServing);
-  return down.length > onStable.length / 2 && !mayBeStandby;
-}
-
-/** One crash, such as a kill for memory, is no outage. */
-function isLastingFailure(pod: TargetPod, now: Millis): boolean {
-  const recentRestarts = pod.startedAt.filter((at) => at > now - CRASH_LOOP.withinMs);
-  if (isCrashing(pod) && recentRestarts.length >= CRASH_LOOP.restarts) return true;
-  const isLongUnready = now >= (pod.unreadySince ?? now) + UNREADY_MS;
-  return isLongUnready && (isCrashing(pod) || hasStopped(pod));
-}
-
-function failsOnlyOnStable({ rates }: GateVerdict): boolean {
-  const { minStable, maxCanary, intervals } = CURE_RATES;
-  if (rates?.unit !== '%' || rates.stable.length < intervals) return false;
-  const isStableFailing = rates.stable.slice(-intervals).every((rate) => rate >= minStable);
-  return isStableFailing && rates.canary.slice(-intervals).every((rate) => rate <= maxCanary);
-}
-
 /** Why a workload's release needs no waves. Null if the workload has pods to protect. */
 export function whyNothingToProtect(
   facts: Facts,
@@ -93,7 +27,8 @@ export function whyNothingToProtect(
   const { candidate, stable } = facts;
   // A release without waves has no way back, which must not affect a neighbour that has pods.
   if (facts.pods.length === 0 && isEmptyDeployment(owner)) return 'NoPods';
-  // Our own canary is no evidence that stable fails. The detached pod that it replaces counts instead.
+  // Our own canary is no evidence that stable fails. The detached pod that it replaces counts
+  // instead.
   const isCanary = (pod: TargetPod) => isPinnedTo(pod, candidate) && !isPinnedTo(pod, stable);
   const others = pods.filter((pod) => !isCanary(pod));
   const failingDetached = owner.detached.length - owner.detachedReady;

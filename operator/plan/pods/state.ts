@@ -1,6 +1,10 @@
 /**
- * Questions about the state of pods, which every step of the planner asks. A pod is "asked" for a revision while its sidecar has an assignment and has
- * not acknowledged it (the ack). A "pin" makes a pod refer to immutable copies of its config. The webhook adds it when the pod is created.
+ * Small questions about the state of pods, which every step of the planner asks.
+ *
+ * A pod gets new config in one of two ways:
+ * - It reloads in place. It is "asked" for a revision until its sidecar answers with an "ack".
+ * - It is replaced. Only such a pod has a `pin`, which says what config it was created with, and
+ *   how its start went.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
@@ -16,27 +20,49 @@ import type {
 } from '../../../lib/model/situation.ts';
 import type { Facts, Snapshot } from '../snapshot.ts';
 
-/** The extra time for an ack to arrive, after the policy's `timeout`. A sidecar that was killed needs some seconds to come back. */
+/**
+ * The extra time for an ack to arrive, after the policy's `timeout`. A sidecar that was killed
+ * needs some seconds to come back.
+ */
 export const ACK_GRACE_MS: Millis = 5_000;
 
 /**
- * The time that a sidecar needs to find a new leader. The sidecar gives up a silent leader after at most 50 s. At least 13 s of that time have passed when the new
- * leader starts.
+ * The time that a sidecar needs to find a new leader. The sidecar gives up a silent leader after at
+ * most 50 s. At least 13 s of that time have passed when the new leader starts.
  */
 export const REPORT_MS: Millis = 45_000;
 
 type Clock = Pick<Situation, 'policy' | 'leaderSince' | 'now'>;
 type PodsAndClock = Pick<Situation, 'pods'> & Clock;
 
-/** A pod that was Ready has this time to be Ready again. The failover of a shared dependency makes all pods unready for some seconds. */
+/**
+ * A pod that was Ready has this time to be Ready again. The failover of a shared dependency makes
+ * all pods unready for some seconds.
+ */
 export const UNREADY_MS: Millis = 30_000;
 
-/** How long to wait for a pod that was asked, lost its stream, or is starting. A startup probe may allow more time than the policy. */
+/** Also true of the placeholder for a pod that does not exist yet: see missing.ts. */
+export function reloadsInPlace({ pin }: TargetPod): boolean {
+  return pin === undefined;
+}
+
+/** The pod is replaced to get new config, and a sidecar delivers the files that it starts with. */
+export function bootsFromSidecar({ pin }: TargetPod): boolean {
+  return pin?.isStarting !== undefined;
+}
+
+/**
+ * How long to wait for a pod that was asked, lost its stream, or is starting. A startup probe may
+ * allow more time than the policy.
+ */
 export function timeoutMs(policy: Policy, pin?: Pick<Pin, 'startupMs'>): Millis {
   return Math.max(policy.timeoutMs, pin?.startupMs ?? 0) + ACK_GRACE_MS;
 }
 
-/** Kubernetes calls the pod Ready, though maybe not yet for its owner's `minReadySeconds`. Such a pod has not failed, and budgets protect it. */
+/**
+ * Kubernetes calls the pod Ready, though maybe not yet for its owner's `minReadySeconds`. Such a
+ * pod has not failed, and budgets protect it.
+ */
 export function isServing({ ready, pin }: TargetPod): boolean {
   return ready || pin?.readyAt != null;
 }
@@ -57,19 +83,18 @@ export function graceEndsAt(pod: TargetPod, policy: Policy): Millis {
     : (pin?.begunAt ?? bornAt) + timeoutMs(policy, pin);
 }
 
-/** The pod was Ready before, and is not Ready now. If `unreadySince` is later than its first container's start, the pod was Ready in between. */
+/** The pod was Ready before, and is not Ready now. Known only for pods that are replaced. */
 export function hasStopped(pod: TargetPod): boolean {
   const { pin, unreadySince } = pod;
-  return (
-    !isServing(pod) &&
-    pin?.begunAt != null &&
-    (pin.firstReadyAt !== null || (unreadySince ?? 0) > pin.begunAt)
-  );
+  if (isServing(pod) || pin?.begunAt == null) return false;
+  const wasSeenReady = pin.firstReadyAt !== null;
+  const becameUnreadyAfterStart = (unreadySince ?? 0) > pin.begunAt;
+  return wasSeenReady || becameUnreadyAfterStart;
 }
 
 /**
- * The end of a new leader's wait for reports. The wait is never shorter than a reconnect. Otherwise a late canary would lose its slot, and two pods would have the
- * candidate.
+ * The end of a new leader's wait for reports. The wait is never shorter than a reconnect. Otherwise
+ * a late canary would lose its slot, and two pods would have the candidate.
  */
 export function reportsDue({ policy, leaderSince }: Clock): Millis {
   return leaderSince + Math.max(timeoutMs(policy), REPORT_MS);
@@ -84,7 +109,10 @@ export function areAllUnmanaged(pods: readonly TargetPod[]): boolean {
   return pods.length > 0 && pods.every(({ managed }) => !managed);
 }
 
-/** Started pods that may still report to a new leader. The leader opens no wave and fails no pod until they have reported. */
+/**
+ * Started pods that may still report to a new leader. The leader opens no wave and fails no pod
+ * until they have reported.
+ */
 export function unreportedPods(situation: PodsAndClock): readonly TargetPod[] {
   return startedPods(situation.pods).filter((pod) => isUnreported(situation, pod));
 }
@@ -94,8 +122,9 @@ export function isUnreported(clock: Clock, { link }: TargetPod): boolean {
 }
 
 /**
- * No started pod is Ready, and none is still starting. Then unready pods are asked too, so that a fix can land. Starting pods are not broken: their apps do not
- * listen yet, and would refuse every config.
+ * No started pod is Ready, and none is still starting. Then unready pods are asked too, so that a
+ * fix can land. Starting pods are not broken: their apps do not listen yet, and would refuse every
+ * config.
  */
 export function isBroken(situation: PodsAndClock): boolean {
   const started = startedPods(situation.pods);
@@ -104,7 +133,10 @@ export function isBroken(situation: PodsAndClock): boolean {
   );
 }
 
-/** For each pod that is still starting: the end of its start time. The time counts from the first start, so a crash loop does not extend it. */
+/**
+ * For each pod that is still starting: the end of its start time. The time counts from the first
+ * start, so a crash loop does not extend it.
+ */
 export function startsDue({ pods, policy, now }: PodsAndClock): readonly Millis[] {
   return startedPods(pods)
     .filter(({ ready }) => !ready)
@@ -130,23 +162,25 @@ export function runsStable(pod: TargetPod, snapshot: Snapshot): boolean {
   return pod.running?.revision === stable && !runsCandidate(pod, snapshot);
 }
 
-/** The pod's containers end, or cannot start with its config. Unlike a standby, it serves nobody. */
+/**
+ * The pod's containers end, or cannot start with its config. Unlike a standby, it serves nobody.
+ */
 export function isCrashing(pod: TargetPod): boolean {
   const cause = pod.pin?.trouble?.cause;
   return !isServing(pod) && (cause === 'ended' || cause === 'config');
 }
 
-/** The pod fails in a way that other config may cure. A pod with a sidecar counts only in a crash loop: it may be a standby. */
+/** The pod fails in a way that other config may cure. */
 export function isFailing(pod: TargetPod, snapshot: Pick<Snapshot, 'policy' | 'now'>): boolean {
   const { pin, ready, endedAt, startedAt } = pod;
-  return pin === undefined
-    ? !ready && endedAt.length > 0 && startedAt.length > 1
-    : hasFailed(pod, snapshot) && pin.trouble?.cause !== 'outside';
+  // An unready pod that reloads may be a standby, so only a crash loop counts.
+  if (reloadsInPlace(pod)) return !ready && endedAt.length > 0 && startedAt.length > 1;
+  return hasFailed(pod, snapshot) && pin?.trouble?.cause !== 'outside';
 }
 
 /**
- * A pod that was made in this wave, and did not get the candidate, is not replaced for this long. Otherwise pods would be replaced in a loop while
- * the webhook cannot reach the leader.
+ * A pod that was made in this wave, and did not get the candidate, is not replaced for this long.
+ * Otherwise pods would be replaced in a loop while the webhook cannot reach the leader.
  */
 export const MIN_POD_AGE_MS: Millis = 60_000;
 
@@ -154,7 +188,10 @@ export function isYoung({ now, rollout }: Snapshot, { bornAt }: TargetPod): bool
   return bornAt >= (rollout.waves.at(-1)?.openedAt ?? 0) && now < bornAt + MIN_POD_AGE_MS;
 }
 
-/** The pod runs, or is being asked for, a revision that is neither stable nor the candidate. It needs a new assignment in any case. */
+/**
+ * The pod runs, or is being asked for, a revision that is neither stable nor the candidate. It
+ * needs a new assignment in any case.
+ */
 export function isOnSuperseded(
   { running, asked }: TargetPod,
   { stable, candidate }: Snapshot,
@@ -164,8 +201,9 @@ export function isOnSuperseded(
 }
 
 /**
- * The pod goes back to stable without waiting for budget: its revision failed or was given up, or it is being asked. A pod on an earlier stable waits for budget.
- * A pod on a superseded revision waits too, so that two good edits do not reload all pods at once.
+ * The pod goes back to stable without waiting for budget: its revision failed or was given up, or
+ * it is being asked. A pod on an earlier stable waits for budget. A pod on a superseded revision
+ * waits too, so that two good edits do not reload all pods at once.
  */
 export function isCalledBack({ running, asked }: TargetPod, snapshot: Snapshot): boolean {
   const { candidate, state } = snapshot;
@@ -192,7 +230,9 @@ export function isSince(at: Millis, since: Millis): boolean {
   return at >= Math.floor(since / 1000) * 1000;
 }
 
-/** Finds the pods of a workload by one lookup: a policy may select 10,000 pods of as many workloads. */
+/**
+ * Finds the pods of a workload by one lookup: a policy may select 10,000 pods of as many workloads.
+ */
 export function byOwner<T extends TargetPod>(
   candidates: readonly T[],
 ): (owner: Pick<Owner, 'name'>) => readonly T[] {

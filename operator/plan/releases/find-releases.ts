@@ -1,6 +1,9 @@
 /**
- * A release is a new pod template of a workload. The new template takes the present content, and pods
- * of the old template keep theirs. This file finds the releases, and the stage of each.
+ * A release is a new pod template of a workload. The new template takes the present content, and
+ * pods of the old template keep theirs. This file finds the releases, and the stage of each:
+ * - `open`: the running rollout has a record of the template.
+ * - `waiting`: the template has not passed, and needs-rollout.ts does not let it through.
+ * - `passed`: any other, until the pods of older templates are gone.
  */
 
 import type {
@@ -49,12 +52,10 @@ function findRelease(
   if (unfinished && isInRollout(unfinished, template, facts.rollout)) {
     return { ...release, stage: 'open', noWaves: unfinished.noWaves };
   }
-  // False if the workload went back to the template that serves, or if that template is gone.
-  const hasTwoTemplates = release.from !== template;
   const isUndecided = isNew
     ? !hasPassedWith(facts.source, template, record)
     : unfinished !== undefined;
-  if (hasTwoTemplates && isUndecided && needsRollout(facts, release, past)) {
+  if (hasTwoTemplates(release) && isUndecided && needsRollout(facts, release, past) !== 'no') {
     return { ...release, stage: 'waiting' };
   }
   return isNew || hasOlderPods ? { ...release, stage: 'passed' } : null;
@@ -93,6 +94,7 @@ function countReady(pods: readonly TargetPod[], { name }: Template): number {
   return pods.filter((pod) => pod.ready && pod.template === name).length;
 }
 
+/** We have capped the template's ReplicaSet. */
 function isHeld({ bound }: Template): boolean {
   return bound?.role === 'candidate' || bound?.role === 'refused';
 }
@@ -121,4 +123,9 @@ export function isUnbounded({ stage, noWaves, owner }: Release, rollout: Rollout
 
 export function waitingReleases({ releases }: Snapshot): readonly Release[] {
   return releases.filter(({ stage }) => stage === 'waiting');
+}
+
+/** False if the workload went back to the template that serves, or if that template is gone. */
+export function hasTwoTemplates({ from, template }: NewRelease): boolean {
+  return from.name !== template.name;
 }

@@ -1,4 +1,8 @@
-/** Decides whether a new pod template goes in waves. Otherwise it is left to its controller. */
+/**
+ * Decides whether a new pod template needs a rollout in waves. As a rule it does if it comes with
+ * an edit of the config, or if the policy says `releases: All`. Otherwise it is left to its
+ * controller.
+ */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { SourceFault } from '../../../lib/model/reasons.ts';
@@ -33,44 +37,55 @@ export type WorkloadPast = {
   readonly undoTarget: EarlierTarget | null;
 };
 
-export function needsRollout(facts: Facts, release: NewRelease, past: WorkloadPast): boolean {
+/**
+ * Only `no` lets the template through. In doubt it is held, since that step cannot be taken back.
+ */
+type Need = 'yes' | 'no' | 'cannot tell yet';
+
+export function needsRollout(facts: Facts, release: NewRelease, past: WorkloadPast): Need {
   const { source, stable, isLeaving } = facts;
-  if (isLeaving) return false;
-  // An undo needs us only to bring its content back.
+  if (isLeaving) return 'no';
+  // `kubectl rollout undo` needs us only if the old template had other content.
   if (release.template.isBack && past.undoTarget !== null)
-    return past.undoTarget.revision !== stable;
+    return past.undoTarget.revision === stable ? 'no' : 'yes';
   switch (source.kind) {
     case 'unknown':
-      return true;
+      return 'cannot tell yet';
     case 'held':
-      return !OUR_FAULTS.includes(source.reason);
+      return OUR_FAULTS.includes(source.reason) ? 'no' : 'cannot tell yet';
     case 'present':
-      return needsRolloutWith(source, facts, release, past);
+      if (release.triedWith !== null) return needsAnotherRollout(source, facts, release);
+      return needsFirstRollout(source, facts, release, past);
   }
 }
 
-function needsRolloutWith(
+/**
+ * A template that was tried and has not passed gets through only if it changes nothing any more.
+ */
+function needsAnotherRollout(source: PresentSource, facts: Facts, release: NewRelease): Need {
+  const changesNothing = release.isSameSpec && source.revision === facts.stable;
+  if (!changesNothing) return 'yes';
+  return isJustEdited(facts) ? 'cannot tell yet' : 'no';
+}
+
+function needsFirstRollout(
   source: PresentSource,
   facts: Facts,
   release: NewRelease,
   past: WorkloadPast,
-): boolean {
+): Need {
   const { policy, stable, now } = facts;
-  if (release.triedWith !== null) {
-    // A template that failed is tried again after any edit, unless it then changes nothing.
-    const changesNothing = release.isSameSpec && source.revision === stable;
-    return !changesNothing || isJustEdited(facts);
-  }
-  if (now < awaitsEditUntil(release)) return true;
+  if (now < awaitsEditUntil(release)) return 'cannot tell yet';
 
   // A person may need a restart while the sources have a refused edit. Its pods start on stable.
   // After a refused renewal, a restart asks for the new password, which may be valid by now.
   const hasRefusedEdit = isQuarantined(facts, source.revision) && !source.isRenewal;
-  if (isRestart(release) && hasRefusedEdit) return false;
+  if (isRestart(release) && hasRefusedEdit) return 'no';
 
-  if (hasPendingEdit(source, stable, past.pods)) return true;
-  if (hasUnprovedSpec(release, past.unfinished)) return true;
-  return policy.releases === 'All' && release.owner.ownPace === undefined;
+  if (hasPendingEdit(source, stable, past.pods)) return 'yes';
+  if (hasUnprovedSpec(release, past.unfinished)) return 'yes';
+  const canGoInWaves = release.owner.ownPace === undefined;
+  return policy.releases === 'All' && canGoInWaves ? 'yes' : 'no';
 }
 
 /** `kubectl rollout restart` made the template. */

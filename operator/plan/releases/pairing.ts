@@ -8,7 +8,10 @@ import type { Facts, Release, Snapshot } from '../snapshot.ts';
 
 const PAIR_MS: Millis = 2_000;
 
-/** The API server reports times in whole seconds. This is also the poll interval while a controller has not observed a change. */
+/**
+ * The API server reports times in whole seconds. This is also the poll interval while a controller
+ * has not observed a change.
+ */
 const SECOND_MS: Millis = 1_000;
 
 /** The longest wait for a controller to observe a change of its workload. */
@@ -21,7 +24,10 @@ export function awaitsEditUntil({ owner, template }: Pick<Release, 'owner' | 'te
   return template.since + PAIR_MS + SECOND_MS / 2;
 }
 
-/** Until when an edit waits for a template, or null. Otherwise pods of the old template would get it. */
+/**
+ * Until when an edit waits for a template, or null. Otherwise pods of the old template would get
+ * it.
+ */
 export function awaitsTemplateUntil(snapshot: Snapshot): Millis | null {
   const { edited, releases, now, isChanging } = snapshot;
   if (edited === null) return null;

@@ -1,4 +1,9 @@
-/** Counts how many pods of a workload may have its new template in the open wave. */
+/**
+ * Counts how many pods of a workload may have its new template. The "reach" is the open wave's
+ * share: 5 for a wave of 50% and 10 replicas. Fewer may be "allowed" for now: one until the first
+ * is Ready, and no further ones during a hold. A pod is "released" when it has both the new
+ * template and the candidate's content.
+ */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { countReached } from '../pods/shares.ts';
@@ -7,7 +12,10 @@ import type { Release, Snapshot } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 import { isUnbounded } from './find-releases.ts';
 
-/** How many pods of the workload the open wave reaches. Workloads whose templates change together each have their own share. */
+/**
+ * How many pods of the workload the open wave reaches. Workloads whose templates change together
+ * each have their own share.
+ */
 export function reachOfRelease({ rollout }: Snapshot, release: Release): number {
   const upTo = rollout.waves.at(-1)?.upTo ?? 0;
   return countReached(isUnbounded(release, rollout) ? '100%' : upTo, release.owner.wanted);
@@ -19,15 +27,12 @@ export function releasedPods({ pods }: Snapshot, { owner }: Release): readonly T
 
 /** How many pods the open releases still lack in this wave. */
 export function countUnreleased(snapshot: Snapshot): number {
-  const open = snapshot.releases.filter(({ stage }) => stage === 'open');
-  return open.reduce(
-    (sum, it) =>
-      sum + Math.max(0, reachOfRelease(snapshot, it) - releasedPods(snapshot, it).length),
-    0,
-  );
+  return snapshot.releases
+    .filter(({ stage }) => stage === 'open')
+    .map((it) => reachOfRelease(snapshot, it) - releasedPods(snapshot, it).length)
+    .reduce((sum, lacking) => sum + Math.max(0, lacking), 0);
 }
 
-/** How many pods may have the new template now. Until the first one is Ready there is only that one, however large the wave is. */
 export function allowedInRelease(snapshot: Snapshot, release: Release): number {
   const { rollout } = snapshot;
   const reach = reachOfRelease(snapshot, release);
@@ -40,7 +45,9 @@ export function allowedInRelease(snapshot: Snapshot, release: Release): number {
   return isProved ? reach : Math.min(1, reach);
 }
 
-/** Pods of older templates that got the candidate before the new template came. They go back first. */
+/**
+ * Pods of older templates that got the candidate before the new template came. They go back first.
+ */
 export function countOldCanaries(snapshot: Snapshot, { owner, driver, template }: Release): number {
   const { pods, departed, candidate, stable } = snapshot;
   if (candidate === null || candidate === stable) return 0;

@@ -1,4 +1,8 @@
-/** Keeps a record of each release, from its first decision until the pods of older templates are gone. */
+/**
+ * Keeps a record of each release (a workload's new pod template) in the policy's status, until the
+ * pods of older templates are gone. The record says which rollout tried the template, and whether
+ * it has passed. The cluster alone could not tell that to the next reconcile.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Progress, ReleaseRecord, Revision } from '../../../lib/model/situation.ts';
@@ -11,13 +15,17 @@ import {
   historyAfterReturn,
   inServingSpecs,
 } from '../targets.ts';
+import { hasTwoTemplates } from './find-releases.ts';
 
 /** Further workloads wait until the rollout has ended. A Reload has room for as many templates. */
 export const MAX_RELEASES = 50;
 
+/** Rollouts are numbered from 1. */
+const NO_ROLLOUT = 0;
+
 /**
- * Records templates that need no rollout, and forgets releases that are over. Returns the same state
- * if nothing changes.
+ * Records templates that need no rollout, and forgets releases that are over. Returns the same
+ * state if nothing changes.
  */
 export function recordPassed(snapshot: Snapshot): State {
   const { state, releases, source } = snapshot;
@@ -28,7 +36,7 @@ export function recordPassed(snapshot: Snapshot): State {
   const revision = source.kind === 'present' ? source.revision : state.stable.revision;
   const records = followed.flatMap((it) => {
     if (!passing.includes(it)) return recordOf(it) ?? [];
-    return { ...toRecord(it, revision, 0), isPassed: true };
+    return { ...toRecord(it, revision, NO_ROLLOUT), isPassed: true };
   });
 
   const stable = followServingSpecs(snapshot);
@@ -57,7 +65,7 @@ function historyAfterPassing(
   stable: Revision,
   passing: readonly Release[],
 ): State['earlier'] {
-  const moved = passing.filter(({ from, template }) => from !== template);
+  const moved = passing.filter(hasTwoTemplates);
   if (moved.length === 0) return snapshot.state.earlier;
   const isUndo = findUndoTarget(snapshot) !== null;
   return isUndo

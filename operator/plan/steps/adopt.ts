@@ -20,15 +20,16 @@ import { startIfAllowed } from './start.ts';
 import { succeed } from './succeed.ts';
 
 /**
- * A policy without a stable target takes the sources' revision if no pod runs another one. Otherwise it
- * takes `bootable`: the stable revision that an earlier policy left behind.
+ * A policy without a stable target takes the sources' revision if no pod runs another one.
+ * Otherwise it takes `bootable`: the stable revision that an earlier policy left behind.
  */
 export function findFirstStable(view: View, live: Revision): State | null {
   const { bootable, situation } = view;
   if (unreportedPods(view).length > 0) return null;
   if (bootable === null || servesOnly(view, live)) {
     const needsRollout = runsOtherThan(view, live) || isQuarantined(view, live);
-    // No pod changes. So a policy can be recreated, or added to running pods, without an effect on them.
+    // No pod changes. So a policy can be recreated, or added to running pods, without an effect on
+    // them.
     return needsRollout ? startIfAllowed(view, live) : adopt(view, live, 'Adopted');
   }
   // Without this stable, all new pods would start on the sources' content at once.
@@ -37,15 +38,18 @@ export function findFirstStable(view: View, live: Revision): State | null {
   return startIfAllowed(createView(situation, restored), live) ?? restored;
 }
 
-/** No started pod is left to test the first candidate, and new pods are waiting for a stable target. */
+/**
+ * No started pod is left to test the first candidate, and new pods are waiting for a stable target.
+ */
 export function adoptCandidate(view: ActiveView): State {
   const rollout = endAs(view.rollout, { kind: 'Idle', outcome: 'Aborted' });
   return { ...adopt(view, view.candidate, 'AdoptedUnproved'), rollout };
 }
 
 /**
- * Kubernetes rolled a new pod spec out on the live content, while the leader or the webhook was away.
- * Waves would now give that spec older content, or start old code again. Null if that is not the case.
+ * Kubernetes rolled a new pod spec out on the live content, while the leader or the webhook was
+ * away. Waves would now give that spec older content, or start old code again. Null if that is not
+ * the case.
  */
 export function adoptUnheldRelease(view: View): State | null {
   const { state, now } = view;
@@ -63,7 +67,10 @@ export function adoptUnheldRelease(view: View): State | null {
   return isSameRelease ? { ...succeed(view), reasons: adopted.reasons } : null;
 }
 
-/** Each workload has moved to its newest template, whose pods started on the sources as they are now. */
+/**
+ * Each workload has moved to its newest template, whose pods started on the sources as they are
+ * now.
+ */
 function runsLiveContent(view: View): boolean {
   const { situation, releases, driver } = view;
   if (!driver.replacesPods) return false;
@@ -93,7 +100,8 @@ function adopt(
 
 function servesOnly(view: View, revision: Revision): boolean {
   const { pods, departed } = view;
-  // An only pod may be the canary of a rollout that was forgotten. If it never served, it proves nothing.
+  // An only pod may be the canary of a rollout that was forgotten. If it never served, it proves
+  // nothing.
   const onRevision = startedPods(pods).filter(({ running }) => running?.revision === revision);
   const hasServed = onRevision.some((pod) => isServing(pod) || hasStopped(pod));
   const isOtherDeparting = departed.some(

@@ -3,8 +3,8 @@
 import { isByPerson, isHealthFailure, isUnproved } from '../../../lib/model/reasons.ts';
 import type { Millis, Quarantined, StartCause } from '../../../lib/model/situation.ts';
 import { causeOf } from '../causes.ts';
+import { isStableDown } from '../pods/cure.ts';
 import { wasUnhealthyBefore } from '../pods/evidence.ts';
-import { isStableDown } from '../pods/serving.ts';
 import { isServing, startedPods, UNREADY_MS } from '../pods/state.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { goesWith, isRenewal } from '../renewals.ts';
@@ -25,8 +25,8 @@ export function findAnotherTry(view: View, failure: Quarantined): StartCause | n
 }
 
 /**
- * When a refused renewal is tried again, or null. Without us, each restart of a failing container would
- * read the new Secret. One try is not enough, because the database may have been restarting.
+ * When a refused renewal is tried again, or null. Without us, each restart of a failing container
+ * would read the new Secret. One try is not enough, because the database may have been restarting.
  */
 export function renewalRetryAt(view: View): Millis | null {
   const { quarantined, source, stable } = view;
@@ -38,7 +38,8 @@ export function renewalRetryAt(view: View): Millis | null {
 
 /**
  * Most pods on stable are failing, in the way that the refused content did. One of them tries it.
- * Content that failed another gate is not tried: without healthy pods, that gate could not judge it.
+ * Content that failed another gate is not tried: without healthy pods, that gate could not judge
+ * it.
  */
 function mayRescue(view: View, { revision, reason, isFinal }: Quarantined): boolean {
   const { rollout, stable } = view;
@@ -49,7 +50,8 @@ function mayRescue(view: View, { revision, reason, isFinal }: Quarantined): bool
 
 /** When the pods will have been healthy for long enough. Null while half of them are not Ready. */
 export function secondTryAt(snapshot: Snapshot): Millis | null {
-  // The second canary is compared with the pod that went back, so the two must be of about the same age.
+  // The second canary is compared with the pod that went back, so the two must be of about the same
+  // age.
   if (snapshot.quarantined.at(-1)?.reason === 'Suspected') return healthyAt(snapshot, 0);
   return healthyAt(snapshot, Math.max(UNREADY_MS, snapshot.policy.waves[0]?.bakeMs ?? 0));
 }
@@ -66,12 +68,16 @@ export function hasOtherTemplate(snapshot: Snapshot, failure: Quarantined): bool
   return reason === 'ReleaseUndone' || !isSameTarget(failure, targetOf(snapshot, revision));
 }
 
-/** A pod that is not Ready for this long, while most others are Ready, has a problem of its own. It no longer delays the second try. */
+/**
+ * A pod that is not Ready for this long, while most others are Ready, has a problem of its own. It
+ * no longer delays the second try.
+ */
 const MAX_WAIT_FOR_POD_MS: Millis = 600_000;
 
 /**
- * Returns when the pods will have been Ready for `bakeMs`. An undecided edit is tried again at that time. Null if at least half of the pods are not Ready. Pods
- * that were unhealthy before the rollout, such as standbys, do not count.
+ * Returns when the pods will have been Ready for `bakeMs`. An undecided edit is tried again at that
+ * time. Null if at least half of the pods are not Ready. Pods that were unhealthy before the
+ * rollout, such as standbys, do not count.
  */
 function healthyAt(
   { pods: allPods, rollout, quarantined }: Snapshot,

@@ -1,4 +1,7 @@
-/** Explains a wave whose pods are not all healthy on the candidate yet, and says whether its bake goes on. */
+/**
+ * Explains a wave whose pods are not all healthy on the candidate yet, and says whether its bake
+ * goes on.
+ */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
@@ -10,8 +13,8 @@ import {
   firstNames,
   sentence,
 } from '../../../lib/model/words.ts';
+import { rollingOwners } from '../drivers/busy-workloads.ts';
 import { nextInReleases } from '../drivers/release.ts';
-import { rollingOwners } from '../drivers/replace.ts';
 import { isLate } from '../pods/order.ts';
 import { settleDeadlines, whyBlocked } from '../pods/reload-budget.ts';
 import { runsCandidate } from '../pods/state.ts';
@@ -110,7 +113,10 @@ export function waitForPods(
   return { kind: 'wait', stage: 'pods', until, bakeStartedAt, reasons: [reason] };
 }
 
-/** The pod applied the candidate before the bake began. The wave waits only for a restart that the policy allows. */
+/**
+ * The pod applied the candidate before the bake began. The wave waits only for a restart that the
+ * policy allows.
+ */
 function isRestarting(pod: TargetPod, snapshot: Snapshot): boolean {
   const { rollout } = snapshot;
   const { link, running, asked } = pod;
@@ -122,7 +128,10 @@ function isRestarting(pod: TargetPod, snapshot: Snapshot): boolean {
   );
 }
 
-/** A pod that the bake did not include has taken a slot in the wave. New pods and pods of the last wave join without restarting the bake. */
+/**
+ * A pod that the bake did not include has taken a slot in the wave. New pods and pods of the last
+ * wave join without restarting the bake.
+ */
 function beginsBakeAgain(pod: TargetPod, snapshot: Snapshot): boolean {
   const { rollout } = snapshot;
   return !isLastWave(rollout) && !runsCandidate(pod, snapshot) && !isLate(pod, rollout);

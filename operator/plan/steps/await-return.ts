@@ -5,7 +5,7 @@ import type { Reason, Revision, TargetPod } from '../../../lib/model/situation.t
 import { earliest, sentence } from '../../../lib/model/words.ts';
 import { readAnswer } from '../pods/answer.ts';
 import { hasRefused } from '../pods/attempts.ts';
-import { findOtherCause } from '../pods/evidence.ts';
+import { findOtherCause } from '../pods/other-cause.ts';
 import { isCalledBack, reportsDue, startedPods, unreportedPods } from '../pods/state.ts';
 import { whyStuck } from '../pods/stuck.ts';
 import { endAs, lastFailure, type State } from '../rollout.ts';
@@ -63,7 +63,10 @@ function recordOutcome(view: View, stable: Revision, answers: readonly PodAnswer
   };
 }
 
-/** The pod does not run stable, or is being asked. A pod that is away counts only if this rollout reached it. */
+/**
+ * The pod does not run stable, or is being asked. A pod that is away counts only if this rollout
+ * reached it.
+ */
 function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
   const { link, running, asked } = pod;
   const isRefusing = hasRefused(pod, stable, view);
@@ -80,8 +83,8 @@ function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
 }
 
 /**
- * Changes the last failure to `Undecided` if pods on stable turn out to be unhealthy, too. The target is
- * then tried once more when they are healthy. Null for no change.
+ * Changes the last failure to `Undecided` if pods on stable turn out to be unhealthy, too. The
+ * target is then tried once more when they are healthy. Null for no change.
  */
 export function reconsider(snapshot: Snapshot): State | null {
   const otherCause = findOtherCause(snapshot);

@@ -1,11 +1,20 @@
-/** Gives the reasons of an Idle policy: why an edit has not begun, and which pods are not on stable. */
+/**
+ * Gives the reasons of an Idle policy: why an edit has not begun, and which pods are not on stable.
+ */
 
 import { isUnproved, joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
-import type { Millis, Quarantined, Reason, Revision } from '../../../lib/model/situation.ts';
+import type {
+  DepartedPod,
+  Millis,
+  Quarantined,
+  Reason,
+  Revision,
+} from '../../../lib/model/situation.ts';
 import { earliest, firstNames, sentence } from '../../../lib/model/words.ts';
 import { settleDeadlines, whyBlocked } from '../pods/reload-budget.ts';
 import {
   areAllUnmanaged,
+  reloadsInPlace,
   reportsDue,
   startedPods,
   timeoutMs,
@@ -35,7 +44,9 @@ export function rest(view: View): StepResult {
   }
 }
 
-/** Any state → Left: `spec.leave` is complete when no pod has our sidecar or pin. Null before that. */
+/**
+ * Any state → Left: `spec.leave` is complete when no pod has our sidecar or pin. Null before that.
+ */
 export function completeLeave({
   isLeaving,
   situation,
@@ -54,7 +65,10 @@ export function completeLeave({
   };
 }
 
-/** The sources have another revision than stable, or a template waits: it failed before, or may not begin yet. */
+/**
+ * The sources have another revision than stable, or a template waits: it failed before, or may not
+ * begin yet.
+ */
 function reportPendingRevision(view: View, revision: Revision): StepResult {
   const { state, stable, quarantined } = view;
   const failed = quarantined.find((it) => it.revision === revision && !hasOtherTemplate(view, it));
@@ -83,7 +97,10 @@ function reportFailure(view: View, failed: Quarantined): StepResult {
   return withPodsBehind(view, [failure, { reason: 'AwaitingStablePods', revision }], triedAt);
 }
 
-/** Keeps the recorded reasons of the failure if they are still there, because they also name the pods that are not back. */
+/**
+ * Keeps the recorded reasons of the failure if they are still there, because they also name the
+ * pods that are not back.
+ */
 function quarantineReasons(state: State, failed: Quarantined): readonly Reason[] {
   const { reasons } = state;
   const { revision } = failed;
@@ -97,7 +114,9 @@ function quarantineReasons(state: State, failed: Quarantined): readonly Reason[]
   ];
 }
 
-/** A revision that was undone before it rolled out has no Reload, on which a retry could be written. */
+/**
+ * A revision that was undone before it rolled out has no Reload, on which a retry could be written.
+ */
 function howToRetry({ rollout, revision }: Quarantined): readonly Reason[] {
   return rollout === 0 ? [] : [{ reason: 'AwaitingRetry', revision }];
 }
@@ -122,7 +141,10 @@ function withPodsBehind(
   );
 }
 
-/** The sources equal stable. The policy is Healthy, unless pods refused stable, do not run it yet, or are all unmanaged. */
+/**
+ * The sources equal stable. The policy is Healthy, unless pods refused stable, do not run it yet,
+ * or are all unmanaged.
+ */
 function reportOnStable(view: View, stable: Revision): StepResult {
   const { state, pods } = view;
   const started = startedPods(pods);
@@ -136,7 +158,7 @@ function reportOnStable(view: View, stable: Revision): StepResult {
   // No pod is managed, so the kubelets deliver every edit to all pods at once.
   if (areAllUnmanaged(pods)) return withReasons(state, [{ reason: 'Unmanaged' }]);
   const isBehind = started.some(({ running }) => running !== null && running.revision !== stable);
-  // The reason that says how the revision became stable stays.
+  // Keep the reason that tells how the revision became stable.
   const origin = state.reasons.find(
     (it) => phaseOf([it]) === 'Healthy' && 'revision' in it && it.revision === stable,
   );
@@ -147,7 +169,10 @@ function reportOnStable(view: View, stable: Revision): StepResult {
   );
 }
 
-/** Detached and terminating pods that still serve on another revision than stable, or on a template that has not passed. */
+/**
+ * Detached and terminating pods that still serve on another revision than stable, or on a template
+ * that has not passed.
+ */
 export function departedOffStable(
   { departed, releases }: View,
   stable: Revision,
@@ -155,7 +180,7 @@ export function departedOffStable(
   const refused = releases.flatMap(({ stage, driver, template }) =>
     stage === 'waiting' && driver.keepsOldTemplate ? template.name : [],
   );
-  const isOff = ({ on, template = '' }: View['departed'][number]) =>
+  const isOff = ({ on, template = '' }: DepartedPod) =>
     !on.includes(stable) || refused.includes(template);
   return departed.flatMap((pod) =>
     pod.state === 'serving' && isOff(pod) ? `${pod.name} still serves` : [],
@@ -169,12 +194,13 @@ function describePodsBehind(view: View, stable: Revision): readonly string[] {
     ({ running }) => running !== null && running.revision !== stable,
   );
   const isStopped = currentStop(view) !== null || whyBlocked(view, behind) !== null;
-  const described = behind.flatMap(({ name, link, asked, ready, pin, role }) => {
+  const described = behind.flatMap((pod) => {
+    const { name, link, asked, ready, role } = pod;
     if (link.kind === 'away') return [`${name} is away`];
     if (asked !== null && now < asked.at + timeoutMs(policy)) return [];
-    // A Ready pod with a sidecar is asked at once, or as soon as there is budget. It is named only if no pod may be asked.
-    if (ready) return isStopped || pin !== undefined || role === 'ignored' ? [name] : [];
-    return [`${name} is not Ready`];
+    if (!ready) return [`${name} is not Ready`];
+    const willReloadSoon = !isStopped && reloadsInPlace(pod) && role !== 'ignored';
+    return willReloadSoon ? [] : [name];
   });
   return [...described, ...departedOffStable(view, stable)];
 }

@@ -1,8 +1,21 @@
-/** Holds: the reasons why a rollout does not go forward. A rollback is never held. */
+/**
+ * A "hold" is a reason why a rollout does not go forward. A rollback is never held.
+ * - `currentHold` keeps a running rollout from reaching more pods.
+ * - `holdBeforeStart` keeps a new revision from beginning its rollout.
+ * - `currentStop` is a part of both: a pause, a freeze or a closed window.
+ *
+ * Each asks its questions in order, and returns the first hold that applies.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { isQuarantined, openedWaves } from '../../../lib/model/progress.ts';
-import type { Millis, Reason, Revision, Situation } from '../../../lib/model/situation.ts';
+import type {
+  Millis,
+  Reason,
+  Revision,
+  Situation,
+  TargetPod,
+} from '../../../lib/model/situation.ts';
 import { formatTime } from '../../../lib/model/words.ts';
 import { type Cause, causeOf, CAUSES, currentCause, currentRestart } from '../causes.ts';
 import { isSince } from '../pods/state.ts';
@@ -40,7 +53,10 @@ export function currentHold(snapshot: Snapshot): Hold | null {
   );
 }
 
-/** The hold that keeps the sources' revision from starting a rollout, or null. A failure of the current rollout is no such hold. */
+/**
+ * The hold that keeps the sources' revision from starting a rollout, or null. A failure of the
+ * current rollout is no such hold.
+ */
 export function holdBeforeStart(snapshot: Snapshot): Hold | null {
   const { source } = snapshot;
   if (source.kind === 'present' && isRevert(snapshot, source.revision))
@@ -56,7 +72,10 @@ export function holdBeforeStart(snapshot: Snapshot): Hold | null {
   return holdByInterval(snapshot) ?? holdByOtherPolicy(snapshot);
 }
 
-/** A pause, a freeze or a closed window. It stops every assignment except a rollback, including pods that catch up with stable. */
+/**
+ * A pause, a freeze or a closed window. It stops every assignment except a rollback, including pods
+ * that catch up with stable.
+ */
 export function currentStop(
   snapshot: Snapshot,
   cause: Cause = currentCause(snapshot.rollout),
@@ -77,7 +96,10 @@ function pauseOfRollout({ rollout }: Snapshot): Hold | null {
   return untimed({ reason: 'RolloutPaused', by: pause.by, text: pause.reason ?? '' });
 }
 
-/** These reasons hold an edit. They do not hold an undo, which goes to a revision that the pods have run before. */
+/**
+ * These reasons hold an edit. They do not hold an undo, which goes to a revision that the pods have
+ * run before.
+ */
 export function holdsOnlyTheEdit({
   reason,
 }: Situation['source'] & { readonly kind: 'held' }): boolean {
@@ -124,7 +146,9 @@ function newerRevision(snapshot: ActiveSnapshot): Revision | null {
   return live === snapshot.candidate || live === snapshot.rollout.undone ? null : live;
 }
 
-/** Names a newer revision, and why it does not supersede the candidate yet. `hold` is said already. */
+/**
+ * Names a newer revision, and why it does not supersede the candidate yet. `hold` is said already.
+ */
 export function queuedRevision(snapshot: ActiveSnapshot, hold: Hold | null): Hold | null {
   const revision = newerRevision(snapshot);
   if (revision === null) return null;
@@ -147,7 +171,8 @@ function holdByNextRevision(snapshot: Snapshot): Hold | null {
 /** Slows down a burst of edits, or a writer in a loop. */
 function holdByEditRate(snapshot: Snapshot): Hold | null {
   const { policy, edited, now, rollout } = snapshot;
-  // Each rollout keeps its revision as an object. A writer in a loop must not fill the cluster with them.
+  // Each rollout keeps its revision as an object. A writer in a loop must not fill the cluster with
+  // them.
   const supersedableAt = (rollout.startedAt ?? 0) + SUPERSEDE_MS;
   if (isActive(rollout) && rollout.failed === null && now < supersedableAt)
     return timed({ reason: 'JustBegun' }, supersedableAt);
@@ -163,16 +188,12 @@ function holdByEditRate(snapshot: Snapshot): Hold | null {
 
 /** An edit waits a moment for a template, and a template for an edit. */
 function holdForPair(snapshot: Snapshot): Hold | null {
-  const { source, releases, now, stable } = snapshot;
+  const { source, now, stable } = snapshot;
   const templateUntil = awaitsTemplateUntil(snapshot);
   if (templateUntil !== null) return timed({ reason: 'AwaitingTemplate' }, templateUntil);
-  const editUntil = Math.max(
-    0,
-    ...releases.filter(({ stage }) => stage === 'waiting').map(awaitsEditUntil),
-  );
-  return source.kind === 'present' && source.revision === stable && now < editUntil
-    ? timed({ reason: 'AwaitingEdit' }, editUntil)
-    : null;
+  const isUnedited = source.kind === 'present' && source.revision === stable;
+  const editUntil = Math.max(0, ...waitingReleases(snapshot).map(awaitsEditUntil));
+  return isUnedited && now < editUntil ? timed({ reason: 'AwaitingEdit' }, editUntil) : null;
 }
 
 function holdByInterval({ policy, now, rollout }: Snapshot): Hold | null {
@@ -189,7 +210,10 @@ function holdOfRenewal(snapshot: Snapshot): Hold | null {
   return snapshot.now < at ? timed({ reason: 'RenewalWaits', at: formatTime(at) }, at) : null;
 }
 
-/** Waits for another policy that has the same edit first. No event reports its progress, so this hold polls. */
+/**
+ * Waits for another policy that has the same edit first. No event reports its progress, so this
+ * hold polls.
+ */
 function holdByOtherPolicy({ turn, now }: Snapshot): Hold | null {
   if (turn === null) return null;
   const names = [turn.policy];
@@ -197,30 +221,32 @@ function holdByOtherPolicy({ turn, now }: Snapshot): Hold | null {
   return timed({ reason: 'RefusedElsewhere', names }, now + REFUSED_POLL_MS);
 }
 
-/** Holds the rollout if the webhook did not pin a new pod to immutable copies of its config. Each further replacement would create another pod that reads the live objects. */
+/**
+ * The webhook did not pin a new pod. Each further replacement would create another pod that reads
+ * the live objects.
+ */
 function holdByUnpinnedPods({ pods, now, candidate, rollout }: Snapshot): Hold | null {
   const { startedAt } = rollout;
   if (candidate === null || startedAt === null) return null;
-  // An unpinnable pod matters only if its owner has managed pods. Otherwise it is not the successor of a replaced pod.
-  const unpinnable = pods.filter(
-    ({ pin, bornAt }) => pin?.unpinnable != null && isSince(bornAt, startedAt),
-  );
-  const managedOwners = new Set(
-    unpinnable.length === 0 ? [] : pods.filter(({ managed }) => managed).map(({ owner }) => owner),
-  );
-  const blockingPod = unpinnable.find(({ owner }) => managedOwners.has(owner));
-  if (blockingPod !== undefined)
-    return untimed({
-      reason: 'PodUnpinnable',
-      text: `${blockingPod.name} reads the live objects: ${blockingPod.pin?.unpinnable}`,
-    });
+  const successor = findUnpinnableSuccessor(pods, startedAt);
+  if (successor !== undefined) {
+    const text = `${successor.name} reads the live objects: ${successor.pin?.unpinnable}`;
+    return untimed({ reason: 'PodUnpinnable', text });
+  }
   const unpinned = unpinnedSince(pods, startedAt);
-  return (
-    unpinned && {
-      ...untimed(unpinned.reason),
-      until: unpinned.triedAt > now ? unpinned.triedAt : null,
-    }
+  if (unpinned === null) return null;
+  const { reason, triedAt } = unpinned;
+  return now < triedAt ? timed(reason, triedAt) : untimed(reason);
+}
+
+/** Only in a workload with managed pods can a new pod be the successor of one that we replaced. */
+function findUnpinnableSuccessor(pods: readonly TargetPod[], since: Millis): TargetPod | undefined {
+  const unpinnable = pods.filter(
+    (pod) => pod.pin?.unpinnable != null && isSince(pod.bornAt, since),
   );
+  if (unpinnable.length === 0) return undefined;
+  const managedOwners = new Set(pods.filter(({ managed }) => managed).map(({ owner }) => owner));
+  return unpinnable.find(({ owner }) => managedOwners.has(owner));
 }
 
 function untimed(...reasons: readonly Reason[]): Hold {

@@ -1,14 +1,24 @@
-/** Judges the open wave of a rollout. The wave passes when its pods run the candidate, stay healthy for the bake time, and pass the measured gates. */
+/**
+ * Judges the open wave of a rollout. The wave passes when its pods run the candidate, stay healthy
+ * for the bake time, and pass the measured gates.
+ */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
-import type { Failure, GateVerdict, Reason, TargetPod } from '../../../lib/model/situation.ts';
-import { baking, earliest, joinFailures, sayVerdict, sentence } from '../../../lib/model/words.ts';
+import type {
+  DepartedPod,
+  Failure,
+  GateVerdict,
+  Reason,
+  TargetPod,
+} from '../../../lib/model/situation.ts';
+import { baking, earliest, sayVerdict, sentence } from '../../../lib/model/words.ts';
 import { currentRestart } from '../causes.ts';
-import { type Evidence, weighFailures } from '../pods/evidence.ts';
+import { type Evidence, failureOfAnswers, weighFailures } from '../pods/evidence.ts';
 import { countMissing } from '../pods/missing.ts';
 import { allowedFailures } from '../pods/shares.ts';
 import {
   areAllUnmanaged,
+  departsWithCandidate,
   isSince,
   reportsDue,
   startedPods,
@@ -19,14 +29,18 @@ import { whyStuck } from '../pods/stuck.ts';
 import { openBakeMs } from '../pods/waves.ts';
 import { countUnreleased } from '../releases/reach.ts';
 import { bakingSince } from '../rollout.ts';
-import type { ActiveView, View } from '../snapshot.ts';
+import type { ActiveView } from '../snapshot.ts';
 import { type Wait, waitForAnswers, waitForPods } from './await-pods.ts';
-import { judgeGates, reasonOfFailedGates } from './measured-gates.ts';
+import { reasonOfFailedGates } from './comparing-gates.ts';
+import { judgeGates } from './measured-gates.ts';
 
 /** Whether the rollout may go beyond the open wave. */
 type WaveVerdict = { readonly kind: 'pass' } | Wait | Evidence;
 
-/** Judges the open wave: first its pods, then the bake and its measured gates. A promotion skips these gates. */
+/**
+ * Judges the open wave: first its pods, then the bake and its measured gates. A promotion skips
+ * these gates.
+ */
 export function judgeWave(view: ActiveView, isPromoted: boolean): WaveVerdict {
   const { pods, rollout, answers } = view;
   if (unreportedPods(view).length > 0)
@@ -36,12 +50,11 @@ export function judgeWave(view: ActiveView, isPromoted: boolean): WaveVerdict {
   if (evicted !== null) return { kind: 'fail', failure: evicted };
   if (hasTooManyFailures(view)) return judgeFailures(view);
   const unreleased = countUnreleased(view);
-  if (answers.length === 0 && unreleased === 0)
-    return waitForPods(
-      earliest(startsDue(view)),
-      null,
-      whyStuck(view, [], []) ?? nobodyReached(pods),
-    );
+  const isWaveEmpty = answers.length === 0 && unreleased === 0;
+  if (isWaveEmpty) {
+    const reason = whyStuck(view, [], []) ?? nobodyReached(pods);
+    return waitForPods(earliest(startsDue(view)), null, reason);
+  }
 
   const isBaking = rollout.kind === 'Baking';
   const gates = isBaking && !isPromoted ? judgeGates(view) : [];
@@ -84,13 +97,9 @@ function judgeBake(
     reasons: [baking(candidate, rollout.wave, policy)],
   } as const;
   if (now < until) return { ...wait, until };
-  // Nothing is measured before the bake has begun.
-  if (
-    bakingSince(rollout) === null &&
-    policy.gates.some(({ kind }) => kind !== 'errors') &&
-    !isPromoted
-  )
-    return { ...wait, until: now };
+  // Gates are measured only during a bake, so even a bake of 0 s has to begin.
+  const needsMeasurement = !isPromoted && policy.gates.some(({ kind }) => kind !== 'errors');
+  if (needsMeasurement && rollout.kind !== 'Baking') return { ...wait, until: now };
   if (gates.every(({ kind }) => kind === 'pass')) return { kind: 'pass' };
   const unjudgedGates = gates.filter(({ kind }) => kind === 'pause' || kind === 'unknown');
   if (unjudgedGates.length === 0)
@@ -104,28 +113,33 @@ function judgeBake(
   };
 }
 
-/** A pod that the kubelet evicted for its own limits has failed, although its successor may look healthy. A drain is no failure. */
-function findEvicted({ departed, stable, rollout, candidate }: ActiveView): Failure | null {
+/**
+ * A pod that the kubelet evicted for its own limits has failed, although its successor may look
+ * healthy. A drain is no failure.
+ */
+function findEvicted(view: ActiveView): Failure | null {
+  const { departed, rollout, candidate } = view;
   const { canaries, startedAt, forgiven } = rollout;
-  const hadCandidate = ({ uid, on, bornAt }: View['departed'][number]) =>
-    canaries.includes(uid) ||
-    (on.includes(candidate) && !on.includes(stable ?? '') && isSince(bornAt, startedAt ?? 0));
-  const evicted = currentRestart(rollout)
-    ? []
-    : departed.filter((pod) => pod.state === 'evicted' && hadCandidate(pod));
+  if (currentRestart(rollout) !== null) return null;
+  const startedOnCandidate = (pod: DepartedPod) =>
+    departsWithCandidate(pod, view) && isSince(pod.bornAt, startedAt ?? 0);
+  const evicted = departed
+    .filter(({ state }) => state === 'evicted')
+    .filter((pod) => canaries.includes(pod.uid) || startedOnCandidate(pod));
   const messages = evicted.map(
     ({ name }) => `the kubelet evicted ${name} on ${candidate}, because it exceeded its own limits`,
   );
   return evicted.length > forgiven ? { reason: 'MemberLost', message: sentence(messages) } : null;
 }
 
-/** Decides whether failed pods fail the wave. They are compared with pods on stable. If none is left, a trial replaces two pods and compares these. */
+/**
+ * Decides whether failed pods fail the wave. They are compared with pods on stable. If none is
+ * left, a trial replaces two pods and compares these.
+ */
 function judgeFailures(view: ActiveView): WaveVerdict {
   const { answers, trial, candidate } = view;
   if (trial === null) return weighFailures(view, answers);
-  const failure = joinFailures(
-    answers.flatMap(({ answer }) => (answer.kind === 'failed' ? [answer.failure] : [])),
-  );
+  const failure = failureOfAnswers(answers);
   if (trial.verdict === 'refuse') return { kind: 'fail', failure };
   return waitForPods(null, null, {
     reason: 'ComparingPods',
@@ -134,7 +148,10 @@ function judgeFailures(view: ActiveView): WaveVerdict {
   });
 }
 
-/** Why the wave reaches no pod. `Unmanaged` is what most new users meet first: pods that were made before their policy. */
+/**
+ * Why the wave reaches no pod. `Unmanaged` is what most new users meet first: pods that were made
+ * before their policy.
+ */
 function nobodyReached(pods: readonly TargetPod[]): Reason {
   if (startedPods(pods).length > 0) return { reason: 'NoMemberReady' };
   return { reason: areAllUnmanaged(pods) ? 'Unmanaged' : 'NoMembers' };

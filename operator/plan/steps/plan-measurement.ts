@@ -5,16 +5,19 @@ import { causeOf } from '../causes.ts';
 import { freshPods } from '../pods/order.ts';
 import { openBakeMs } from '../pods/waves.ts';
 import type { View } from '../snapshot.ts';
+import { SUSPECT_MS } from './comparing-gates.ts';
 import {
   canaryPods,
   controlPods,
   lastComparison,
   measurementsOf,
-  SUSPECT_MS,
   watchedSince,
-} from './measured-gates.ts';
+} from './measurements.ts';
 
-/** Plans the measurement of the open wave, from the start of its bake until the wave closes. Null if there is nothing to measure. */
+/**
+ * Plans the measurement of the open wave, from the start of its bake until the wave closes. Null if
+ * there is nothing to measure.
+ */
 export function planMeasurement(view: View, assignments: readonly Assignment[]): Measure | null {
   const { rollout, stable, policy } = view;
   if (rollout.kind !== 'Baking' || policy.gates.length === 0) return null;
@@ -38,10 +41,14 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
   };
 }
 
-/** A wave may wait for days. The gate `errors` rests when it has had its time and found nothing: each further round risks a false alarm. */
+/**
+ * A wave may wait for days. The gate `errors` rests when it has had its time and found nothing:
+ * each further round risks a false alarm.
+ */
 function planRest(view: View): Pick<Measure, 'resting'> {
   const { policy, now } = view;
-  if (now < watchedSince(view) + 2 * openBakeMs(view) + SUSPECT_MS) return {};
+  const longestComparisonMs = 2 * openBakeMs(view) + SUSPECT_MS;
+  if (now < watchedSince(view) + longestComparisonMs) return {};
   const mayRest = (name: string) => {
     const measurements = measurementsOf(view, name);
     const state = lastComparison(measurements)?.state ?? '';
@@ -51,15 +58,16 @@ function planRest(view: View): Pick<Measure, 'resting'> {
   return { resting: resting.map(({ name }) => name) };
 }
 
-/** A second try tells an edit's errors from those of a warm-up. Its first wave has a new pod on stable. Later waves have canaries that are warm. */
+/**
+ * The second try of a suspected edit has to tell its errors from those of a warm-up. The first wave
+ * compares with `fresh` pods on stable, which are warming up too. Later waves look at the `warm`
+ * canaries of the first wave.
+ */
 function planSecondTry(view: View): Pick<Measure, 'fresh' | 'warm'> {
   const { rollout } = view;
-  const { wave, waves } = rollout;
   if (!causeOf(rollout).comparesFreshPods) return {};
-  if (wave === 0) return { fresh: freshPods(view).map(({ uid }) => uid) };
-  return {
-    warm: canaryPods(view).flatMap(({ uid, running }) =>
-      (running?.at ?? 0) < (waves[0]?.passedAt ?? 0) ? [uid] : [],
-    ),
-  };
+  if (rollout.wave === 0) return { fresh: freshPods(view).map(({ uid }) => uid) };
+  const firstWavePassedAt = rollout.waves[0]?.passedAt ?? 0;
+  const warm = canaryPods(view).filter(({ running }) => (running?.at ?? 0) < firstWavePassedAt);
+  return { warm: warm.map(({ uid }) => uid) };
 }

@@ -73,12 +73,18 @@ function whyNotGoTo(view: View, { revision, missing }: RevisionRequest): string 
   return wasStable(view, revision) ? null : whyStopped(view);
 }
 
-/** A request needs no open window. A paused policy or a freeze refuses it: a person has to lift these. */
+/**
+ * A request needs no open window. A paused policy or a freeze refuses it: a person has to lift
+ * these.
+ */
 function whyStopped({ policy, freeze }: View): string | null {
   return policy.paused ? sayReasons([{ reason: 'PolicyPaused' }]) : freeze;
 }
 
-/** Takes what failed in that rollout out of quarantine. If the sources still have it, it begins again. */
+/**
+ * Takes what failed in that rollout out of quarantine. If the sources still have it, it begins
+ * again.
+ */
 function retry(view: View, request: RevisionRequest): State {
   const { state, source, rollout, stable, quarantined } = view;
   const startedBy: StartCause = { kind: 'Retry', by: request.by, reason: request.reason };
@@ -114,7 +120,8 @@ function goTo(view: View, { revision, by, reason }: RevisionRequest): State {
     if (hasNotBegun) state = addToQuarantine(view, state, inServingSpecs(view, undone), failure);
     return isChangingTarget(view) ? failCandidate(view, state, failure) : state;
   }
-  // The candidate is undone, too. Its entry names its own rollout, on whose Reload a retry is written.
+  // The candidate is undone, too. Its entry names its own rollout, on whose Reload a retry is
+  // written.
   if (isChangingTarget(view)) state = addToQuarantine(view, state, view.rollout.candidate, failure);
   return startRollout(view, rememberUndone(state, stable, revision), {
     revision,

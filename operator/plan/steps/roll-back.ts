@@ -1,4 +1,7 @@
-/** Gives a candidate up. If it failed, it goes into quarantine, which keeps it from rolling out again. */
+/**
+ * Gives a candidate up. If it failed, it goes into quarantine, which keeps it from rolling out
+ * again.
+ */
 
 import type {
   Failure,
@@ -14,14 +17,20 @@ import { endAs, type State } from '../rollout.ts';
 import type { ActiveView, Snapshot } from '../snapshot.ts';
 import { isOldSpecLost } from '../way-back.ts';
 
-/** The maximum length of a failure's message in the status, alone and in a list. It is cut only here, because later reconciles compare it with the record. */
+/**
+ * The maximum length of a failure's message in the status, alone and in a list. It is cut only
+ * here, because later reconciles compare it with the record.
+ */
 export const MESSAGE_MAX = 512;
 export const LISTED_MESSAGE_MAX = 180;
 
 const MAX_QUARANTINED = 20;
 const MAX_TAKEN_BACK = 3;
 
-/** Quarantines the candidate, and calls its pods back. `state` is the view's, or what the caller made of it. */
+/**
+ * Quarantines the candidate, and calls its pods back. `state` is the view's, or what the caller
+ * made of it.
+ */
 export function failCandidate(view: ActiveView, state: State, fullFailure: Failure): State {
   const { rollout, candidate, stable } = view;
   const failure = cutFailure(warnOfHalfRollback(view, fullFailure));
@@ -41,7 +50,9 @@ function warnOfHalfRollback(view: ActiveView, failure: Failure): Failure {
   return { ...failure, message: `${failure.message}; ${warning}` };
 }
 
-/** The sources still have the revision that an undo has left. Without this, it would roll out next. */
+/**
+ * The sources still have the revision that an undo has left. Without this, it would roll out next.
+ */
 export function quarantineUndone(view: ActiveView, state: State): State {
   const { rollout } = view;
   const { undone, candidate, startedBy } = rollout;
@@ -51,7 +62,10 @@ export function quarantineUndone(view: ActiveView, state: State): State {
   return addToQuarantine(view, state, { ...candidate, revision: undone }, failure);
 }
 
-/** Records that a person has left `revision` for `base`. A later rollout that brings this change back needs an approval. */
+/**
+ * Records that a person has left `revision` for `base`. A later rollout that brings this change
+ * back needs an approval.
+ */
 export function rememberUndone(
   state: State,
   revision: Revision | null,
@@ -64,7 +78,9 @@ export function rememberUndone(
   };
 }
 
-/** Active → Returning: the pods go back to stable. Without a stable target they stay as they are. */
+/**
+ * Active → Returning: the pods go back to stable. Without a stable target they stay as they are.
+ */
 export function callBack(state: State, reason: Reason): State {
   const record = { ...state.rollout, uncured: [] };
   const rollout =
@@ -101,7 +117,10 @@ export function reasonOfFailure(revision: Revision, { reason, message }: Failure
   return { reason, revision, text: message };
 }
 
-/** Returns the failure with its full message if `reasons` still has it. The quarantine list keeps only the beginning. */
+/**
+ * Returns the failure with its full message if `reasons` still has it. The quarantine list keeps
+ * only the beginning.
+ */
 export function recallFailure(
   { reasons }: State,
   failed: Failure & { readonly revision: Revision },

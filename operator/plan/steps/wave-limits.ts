@@ -1,4 +1,7 @@
-/** A wave without a verdict cannot wait for ever. It has a deadline, and a limited number of canaries. */
+/**
+ * A wave without a verdict cannot wait for ever. It has a deadline, and a limited number of
+ * canaries.
+ */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Failure, Millis, Uid } from '../../../lib/model/situation.ts';
@@ -6,15 +9,20 @@ import { currentRestart } from '../causes.ts';
 import { runsCandidate, startedPods } from '../pods/state.ts';
 import { openBakeMs } from '../pods/waves.ts';
 import type { ActiveSnapshot, ActiveView } from '../snapshot.ts';
-import { watchedSince } from './measured-gates.ts';
+import { watchedSince } from './measurements.ts';
 
-/** A wave uses at most so many pods for each of its slots. Drains and scale-downs take canaries away, and each successor is another risk. */
+/**
+ * A wave uses at most so many pods for each of its slots. Drains and scale-downs take canaries
+ * away, and each successor is another risk.
+ */
 const PODS_PER_SLOT = 3;
 
 /** The pods of a larger wave are not recorded: that would be a write for each. */
 const MAX_RECORDED_REACH = 3;
 
-/** The uids of the pods that have had the candidate in the open wave, including those that are gone. */
+/**
+ * The uids of the pods that have had the candidate in the open wave, including those that are gone.
+ */
 export function recordCanaries(view: ActiveView): readonly Uid[] {
   const { rollout, reached } = view;
   const { canaries, failed, kind } = rollout;

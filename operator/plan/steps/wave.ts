@@ -1,14 +1,21 @@
 /**
- * Moves a rollout from wave to wave. A wave gives the candidate to more pods, and then bakes: the pods
- * have to stay healthy for a set time. A hold, such as a pause, keeps the next wave from opening.
+ * Moves a rollout from wave to wave. A wave gives the candidate to more pods, and then bakes: the
+ * pods have to stay healthy for a set time. judge.ts gives the verdict, and this file acts on it.
+ *
+ * - A "hold", such as a pause, keeps the next wave from opening. A failure that is recorded in
+ *   `rollout.failed` is a hold too.
+ * - A person can "promote" a wave, which skips its bake and its gates.
+ * - There is a "way back" if the pods can return to stable (see way-back.ts). Without one, a failed
+ *   rollout waits for its pods to recover.
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
 import { joinReasons, phaseOf, sayReasons } from '../../../lib/model/reasons.ts';
 import type { Failure, Millis, Reason, WaveRecord } from '../../../lib/model/situation.ts';
 import { earliest, formatDuration } from '../../../lib/model/words.ts';
+import { isCure } from '../pods/cure.ts';
 import { stableRecoveredAt } from '../pods/evidence.ts';
-import { isCure, passesAtZero } from '../pods/serving.ts';
+import { passesAtZero } from '../pods/serving.ts';
 import { type ActiveRollout, enter, isActive, withoutBake } from '../rollout.ts';
 import type { ActiveView, StepResult } from '../snapshot.ts';
 import { withRollout } from '../view.ts';
@@ -52,13 +59,15 @@ function recordPods(view: ActiveView): ActiveView {
 }
 
 function moveWave(recorded: ActiveView): StepResult {
-  if (recorded.rollout.kind === 'Pending') return leaveWave(recorded, 'skipped');
-  // A failure without a way back holds the rollout only for as long as it lasts.
+  // No wave is open yet, so there is nothing to judge before the first one.
+  if (recorded.rollout.kind === 'Pending') return moveOn(recorded, 'skipped');
+  // Without a way back, the last failure is dropped here, and recorded again if it still lasts.
   const view = hasWayBack(recorded) ? recorded : withFailure(recorded, null);
   const { rollout } = view;
-  if (rollout.isAtZero) return leaveWave(view, 'skipped');
+  if (rollout.isAtZero) return moveOn(view, 'skipped');
 
   const isPromoted = findPromoter(rollout) !== null;
+  // The judge still sees that failure as a hold, so it does not blame the budget for waiting pods.
   const verdict = judgeWave(recorded, isPromoted);
   switch (verdict.kind) {
     case 'fail':
@@ -68,27 +77,37 @@ function moveWave(recorded: ActiveView): StepResult {
     case 'compare':
       return beginTrial(view, verdict.failure);
     case 'pass':
-      return leaveWave(endTrial(view), isPromoted ? 'skipped' : 'passed');
+      return moveOn(endTrial(view), isPromoted ? 'skipped' : 'passed');
     case 'wait':
       return stayInWave(view, verdict, isPromoted);
   }
 }
 
-/** The wave has no verdict yet. It waits, unless it was promoted or has used up its pods or its time. */
+/**
+ * The wave has no verdict yet. It waits, unless it was promoted or has used up its pods or its
+ * time.
+ */
 function stayInWave(before: ActiveView, verdict: Wait, isPromoted: boolean): StepResult {
   const { until, reasons, stage } = verdict;
   const view = followBake(before, verdict);
-  const { rollout, policy, candidate, now } = view;
+  const { rollout, now } = view;
+  // Even a promoted rollout succeeds only when its pods have the candidate.
   const needsItsPods = stage === 'pods' && isLastWave(rollout);
-  if (isPromoted && !needsItsPods) return leaveWave(view, 'skipped');
+  if (isPromoted && !needsItsPods) return moveOn(view, 'skipped');
   const usedUp = hasWayBack(view) && rollout.failed === null ? findUsedUpWave(view) : null;
+  // Lost canaries prove nothing against the candidate, as a drain may be the cause. But each new
+  // one is another risk, so a person decides.
   if (usedUp !== null) return wait(withFailure(view, usedUp));
 
   const isDeadlinePaused =
     rollout.pace === 'Held' || isHeldBy(reasons) || isHeldBy(currentHold(view)?.reasons ?? []);
   const deadline = isDeadlinePaused ? null : progressDeadline(view);
   if (deadline === null || now < deadline) return wait(view, reasons, earliest([until, deadline]));
+  return missDeadline(view, verdict);
+}
 
+function missDeadline(view: ActiveView, { until, reasons }: Wait): StepResult {
+  const { rollout, policy, candidate } = view;
   const message = `no progress for ${formatDuration(policy.deadlineMs)} (deadline): ${sayReasons(reasons)}`;
   const failure: Failure = { reason: 'DeadlineExceeded', message };
   if (hasWayBack(view)) return fail(view, failure);
@@ -161,8 +180,11 @@ function handleUndecided(view: ActiveView, failure: Failure): StepResult {
   return wait(view, [{ reason: 'PodsWait', text: failure.message }], judgedAt);
 }
 
-/** Opens the next wave or succeeds. Under a hold the bake goes on, so that no time is lost afterwards. */
-function leaveWave(view: ActiveView, how: 'passed' | 'skipped'): StepResult {
+/**
+ * Opens the next wave or succeeds. Under a hold the bake goes on, so that no time is lost
+ * afterwards.
+ */
+function moveOn(view: ActiveView, how: 'passed' | 'skipped'): StepResult {
   const { rollout, now } = view;
   if (currentHold(view) !== null) {
     // Promote skips gates. It does not skip holds.
@@ -176,7 +198,10 @@ function leaveWave(view: ActiveView, how: 'passed' | 'skipped'): StepResult {
   return approval === null ? { state: openWave(closed), wakeAt: now } : wait(view, approval);
 }
 
-/** The rollout stays where it is. Its reasons name the hold, what it waits for, and the next revision. */
+/**
+ * The rollout stays where it is. Its reasons name the hold, what it waits for, and the next
+ * revision.
+ */
 function wait(
   view: ActiveView,
   waitsFor: readonly Reason[] = [],

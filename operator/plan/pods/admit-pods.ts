@@ -1,0 +1,99 @@
+/**
+ * Decides which pods of the open wave get the candidate now. A pod is "reached" if the wave
+ * includes it, and "admitted" if the budget (`maxUnavailable`) also lets it change. For example, a
+ * wave that reaches 10 pods with a budget of 2 admits two more whenever two have finished.
+ */
+
+import { isQuarantined } from '../../../lib/model/progress.ts';
+import type { Attempt, Revision, TargetPod, Uid } from '../../../lib/model/situation.ts';
+import type { View } from '../snapshot.ts';
+import { currentHold, currentStop } from '../steps/holds.ts';
+import {
+  createAssignment,
+  hasRefused,
+  isExhausted,
+  needsSending,
+  nextAttempt,
+} from './attempts.ts';
+import { hasSlot } from './order.ts';
+import { createBudget, type ReloadBudget } from './reload-budget.ts';
+import { isCalledBack, isOnSuperseded, startedPods } from './state.ts';
+
+export type Admission = {
+  readonly admitted: ReadonlyMap<Uid, Attempt>;
+  /** Pods that stay on a superseded revision until there is budget. */
+  readonly waiting: ReadonlySet<Uid>;
+  /** What is left for pods that catch up with stable. */
+  readonly budget: ReloadBudget;
+};
+
+/** The admission between rollouts. Pods may catch up with stable even while a source is missing. */
+export function admitNobody(view: View): Admission {
+  const returning = returningPods(view, () => false);
+  return {
+    admitted: new Map(),
+    waiting: new Set(),
+    budget: createBudget(view, currentStop(view) !== null, returning),
+  };
+}
+
+/** Admits the reached pods in their order. */
+export function admitPods(
+  view: View,
+  candidate: Revision,
+  reached: readonly TargetPod[],
+): Admission {
+  const inWave = new Set(reached);
+  const returning = returningPods(view, (pod) => inWave.has(pod) || hasSlot(view, pod));
+  const budget = createBudget(view, currentHold(view) !== null, returning);
+  const admitted = new Map<Uid, Attempt>();
+  const waiting = new Set<Uid>();
+  for (const pod of reached) {
+    const attempt = tryToAdmit(view, pod, candidate, budget);
+    if (attempt !== null) admitted.set(pod.uid, attempt);
+    else if (mayStayOnSuperseded(view, pod) && budget.isFreedSoon()) waiting.add(pod.uid);
+  }
+
+  const isTurnedAway = (pod: TargetPod) =>
+    inWave.has(pod) && !admitted.has(pod.uid) && !waiting.has(pod.uid);
+  const sentBack = new Set(returningPods(view, (pod) => !isTurnedAway(pod)));
+  if (sentBack.size === 0) return { admitted, waiting, budget };
+  // Their way back to stable uses budget too, so start again without them.
+  const remaining = reached.filter((pod) => !sentBack.has(pod));
+  return admitPods(view, candidate, remaining);
+}
+
+/** Returns the pod's attempt at the candidate, or null if there is no budget for it. */
+function tryToAdmit(
+  view: View,
+  pod: TargetPod,
+  candidate: Revision,
+  budget: ReloadBudget,
+): Attempt | null {
+  const { asked, refused } = pod;
+  const wantsRetry =
+    asked === null && hasRefused(pod, candidate, view) && !isExhausted(view, pod, candidate);
+  const needsBudget = wantsRetry || !hasSlot(view, pod);
+  if (!needsBudget || budget.take(pod)) return nextAttempt(view, pod, candidate);
+  // Repeating the refused attempt keeps the pod in the wave, and sends nothing.
+  return wantsRetry && refused !== null ? refused.attempt : null;
+}
+
+/** Going to stable first would make the pod reload twice. Only a failed revision is worth that. */
+function mayStayOnSuperseded(view: View, pod: TargetPod): boolean {
+  return isOnSuperseded(pod, view) && !isQuarantined(view, pod.running?.revision ?? '');
+}
+
+/** Pods that go back to stable in this reconcile, regardless of the budget. */
+function returningPods(view: View, stays: (pod: TargetPod) => boolean): readonly TargetPod[] {
+  const { pods, stable } = view;
+  if (stable === null) return [];
+  return startedPods(pods).filter(
+    (pod) =>
+      pod.link.kind === 'connected' &&
+      pod.role !== 'ignored' &&
+      isCalledBack(pod, view) &&
+      !stays(pod) &&
+      needsSending(pod, createAssignment(view, pod, stable)),
+  );
+}

@@ -1,0 +1,105 @@
+/**
+ * Reads the answer of a pod that reloads in place. Its sidecar has to acknowledge the revision (the
+ * "ack") and stay connected. Then the app has to be Ready, without too many restarts.
+ */
+
+import type {
+  Failure,
+  Millis,
+  Revision,
+  Running,
+  TargetPod,
+} from '../../../lib/model/situation.ts';
+import type { PodAnswer, Snapshot } from '../snapshot.ts';
+import { isExhausted, nextTryAt } from './attempts.ts';
+import { awaySince, timeoutMs } from './state.ts';
+
+/**
+ * Kubernetes reports starts in whole seconds. A start in the second of the ack may have been before
+ * or after the ack.
+ */
+const SECOND_MS: Millis = 1_000;
+
+/**
+ * A readiness probe may fail up to this long before a busy kubelet reports that the container
+ * ended.
+ */
+const KUBELET_LAG_MS: Millis = 10_000;
+
+export function readSidecarAnswer(
+  snapshot: Snapshot,
+  pod: TargetPod,
+  revision: Revision,
+): PodAnswer {
+  const { policy, leaderSince, now } = snapshot;
+  const { name, asked, refused, running } = pod;
+  if (isExhausted(snapshot, pod, revision))
+    return failedAnswer('MemberRefused', `${name} refused ${revision}: ${refused?.message}`);
+  if (asked?.revision === revision) {
+    const message = `${name} did not answer within ${policy.timeoutMs / 1000}s`;
+    return failAfterTimeout(snapshot, asked.at, 'MemberLost', message);
+  }
+
+  // A pod that is being asked for another revision may have left this one already.
+  const hasApplied = running !== null && running.revision === revision && asked === null;
+  const disconnectedAt = awaySince(pod, leaderSince);
+  if (disconnectedAt !== null) {
+    const lastSeen = hasApplied ? `applied ${revision},` : 'was asked';
+    const message = `${name} ${lastSeen} and has been away since`;
+    return failAfterTimeout(snapshot, disconnectedAt, 'MemberLost', message);
+  }
+  if (!hasApplied) {
+    const retryAt = nextTryAt(snapshot, pod);
+    const until = now < retryAt ? retryAt : null;
+    return { kind: 'awaited', until, message: `${name} is yet to be asked` };
+  }
+  if (restartsSince(pod, running).length > policy.restarts)
+    return failedAnswer('MemberRestarted', `${name} restarted after it applied ${revision}`);
+  return pod.ready ? { kind: 'applied' } : judgeUnreadyPod(snapshot, pod, running);
+}
+
+/**
+ * The pod has applied the revision. A reload, or a restart that the policy allows, may take time.
+ */
+function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): PodAnswer {
+  const { policy, now, rollout } = snapshot;
+  const { name, endedAt, unreadySince } = pod;
+  const { revision, at: appliedAt } = running;
+  const restarts = [...restartsSince(pod, { ...running, at: appliedAt - SECOND_MS }), ...endedAt];
+  const isInAllowedRestart = restarts.length > 0 && restarts.length <= policy.restarts;
+  if (isInAllowedRestart) {
+    const message = `${name} restarted after it applied ${revision}, and is not Ready since`;
+    return failAfterTimeout(snapshot, Math.max(...restarts), 'MemberNotReady', message);
+  }
+
+  const notReady = `${name} applied ${revision}, and is not Ready`;
+  const reportedBy = (unreadySince ?? 0) + KUBELET_LAG_MS;
+  const mayBeUnreportedRestart = restarts.length < policy.restarts && now < reportedBy;
+  if (mayBeUnreportedRestart)
+    return { kind: 'awaited', until: reportedBy, message: `${notReady} any more` };
+  const wasReadyWhenBakeBegan = rollout.kind === 'Baking' && appliedAt <= rollout.since;
+  if (wasReadyWhenBakeBegan) return failedAnswer('MemberNotReady', `${notReady} any more`);
+  return failAfterTimeout(snapshot, appliedAt, 'MemberNotReady', notReady);
+}
+
+/** The pod is awaited until the policy's timeout has passed, and has failed afterwards. */
+function failAfterTimeout(
+  { policy, now }: Snapshot,
+  since: Millis,
+  reason: Failure['reason'],
+  message: string,
+): PodAnswer {
+  const until = since + timeoutMs(policy);
+  return now < until ? { kind: 'awaited', until, message } : failedAnswer(reason, message);
+}
+
+/**
+ * An app that boots starts after its files are in place: only a start after a reload is a restart.
+ */
+function restartsSince({ startedAt }: TargetPod, { at, proof }: Running): readonly Millis[] {
+  return proof === 'Booted' || proof === 'Adopted' ? [] : startedAt.filter((start) => start > at);
+}
+
+export function failedAnswer(reason: Failure['reason'], message: string): PodAnswer {
+  return { kind: 'failed', failure: { reason, message } };
+}

@@ -1,0 +1,73 @@
+/**
+ * Counts how many serving pods of a workload may be replaced now: its surge, plus its
+ * `maxUnavailable`, minus the pods that are missing or not Ready. With a surge of 2, a
+ * `maxUnavailable` of 1 and one pod still starting, that is 2 + 1 - 1 = 2. A StatefulSet replaces
+ * one pod at a time.
+ */
+
+import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
+import type { Rollout } from '../rollout.ts';
+import type { Snapshot } from '../snapshot.ts';
+import { allowedUnavailable } from './shares.ts';
+import { hasFailed, hasStopped, isSince, runsStable } from './state.ts';
+
+/** `due` lists the serving pods that are waiting to be replaced. */
+export function replacementBudget(
+  snapshot: Snapshot,
+  owner: Owner,
+  due: readonly TargetPod[],
+): number {
+  const { policy, pods } = snapshot;
+  const { name, wanted, missing, surge, kind } = owner;
+  const unready = pods.filter((pod) => pod.owner === name && !pod.ready && !due.includes(pod));
+  // Without a surge, each replacement takes a serving pod away, so every unready pod counts.
+  const tolerated = surge > 0 ? countBroken(snapshot, owner, unready) : 0;
+  const unavailable = missing + unready.length - tolerated;
+  if (kind === 'StatefulSet') return unavailable === 0 ? 1 : 0;
+  const allowedSurge = Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted));
+  return Math.max(0, allowedSurge + maxUnavailablePods(snapshot, owner) - unavailable);
+}
+
+/**
+ * How many pods of the workload may be away at once: as many as the policy and the workload's own
+ * strategy both allow.
+ */
+export function maxUnavailablePods({ policy }: Snapshot, { unavailable, wanted }: Owner): number {
+  return Math.min(unavailable, allowedUnavailable(policy.maxUnavailable, wanted));
+}
+
+/**
+ * Counts the unready pods that do not block replacements: those that were unavailable before the
+ * rollout, and some that have failed on stable since.
+ */
+export function countBroken(
+  snapshot: Snapshot,
+  owner: Owner,
+  unready: readonly TargetPod[],
+): number {
+  const isOnStable = (pod: TargetPod) => pod.running === null || runsStable(pod, snapshot);
+  const broken = unready.filter((pod) => isOnStable(pod) && hasFailed(pod, snapshot));
+  const newlyBroken = broken.filter((pod) => !wasUnreadyBefore(snapshot.rollout, pod));
+  const brokenBefore = broken.length - newlyBroken.length;
+  return brokenBefore + countTolerated(snapshot, owner, newlyBroken);
+}
+
+function wasUnreadyBefore({ startedAt }: Rollout, { unreadySince, bornAt }: TargetPod): boolean {
+  return startedAt !== null && !isSince(unreadySince ?? bornAt, startedAt);
+}
+
+/**
+ * A rollout tolerates `maxUnavailable` broken pods. A rollback has no such limit: it has to end.
+ */
+function countTolerated(
+  { policy, candidate }: Snapshot,
+  { wanted, detached }: Owner,
+  broken: readonly TargetPod[],
+): number {
+  if (candidate !== null)
+    return Math.min(broken.length, allowedUnavailable(policy.maxUnavailable, wanted));
+  // A pod that was never Ready may be the successor that a detached pod is waiting for.
+  const neverReady = broken.filter((pod) => !hasStopped(pod));
+  const awaitedSuccessors = Math.min(neverReady.length, detached.length);
+  return broken.length - awaitedSuccessors;
+}

@@ -1,0 +1,51 @@
+/**
+ * Looks up what the gates have measured in this bake, and the two groups of pods that they compare.
+ */
+
+import type { Measurement, Millis, TargetPod } from '../../../lib/model/situation.ts';
+import { isOn, runsCandidate, runsStable, startedPods } from '../pods/state.ts';
+import { bakingSince } from '../rollout.ts';
+import type { Snapshot, View } from '../snapshot.ts';
+
+export function measurementsOf({ measured, rollout }: View, gate: string): readonly Measurement[] {
+  const isOfThisBake =
+    measured?.rollout === rollout.number &&
+    measured.wave === rollout.wave &&
+    measured.since === bakingSince(rollout);
+  return isOfThisBake ? (measured.measurements.get(gate) ?? []) : [];
+}
+
+export function lastComparison(measurements: readonly Measurement[]) {
+  return measurements.findLast((it) => it.kind === 'compared');
+}
+
+export function hasNoValues(measurement: Measurement): boolean {
+  return measurement.kind === 'values' && measurement.values.length === 0;
+}
+
+/** Since when this leader has watched the bake. The measurements of an earlier leader are lost. */
+export function watchedSince({ leaderSince, rollout }: Snapshot): Millis {
+  return Math.max(bakingSince(rollout) ?? 0, leaderSince);
+}
+
+/**
+ * Pods of the open wave that run the candidate, in the order of the rollout. A pod that was made in
+ * the bake is asked when it has been Ready.
+ */
+export function canaryPods(view: View): readonly TargetPod[] {
+  const { reached } = view;
+  return reached.filter((pod) => runsCandidate(pod, view) && pod.pin?.firstReadyAt !== null);
+}
+
+/** Pods that run stable. */
+export function controlPods(snapshot: Snapshot): readonly TargetPod[] {
+  const { pods, stable } = snapshot;
+  return stable === null
+    ? []
+    : startedPods(pods).filter((pod) => runsStable(pod, snapshot) && pod.asked === null);
+}
+
+/** Every started pod has the candidate, or is being asked for it. */
+export function isOnAllPods({ pods, candidate }: Snapshot): boolean {
+  return candidate !== null && startedPods(pods).every((pod) => isOn(pod, candidate));
+}
