@@ -326,6 +326,8 @@ export type Measurement =
 /** The errors of the canary beside those of pods on stable, over the whole bake so far. As the evidence grows, the state is `rising`, `suspect`, `certain`. */
 export type Comparison = {
   readonly kind: 'compared';
+  /** Most work fails on stable, and succeeds on the canary. */
+  readonly failsOnlyOnStable?: true;
   readonly state: 'certain' | 'suspect' | 'rising' | 'alike' | 'not judged';
   readonly message: string;
   /** The error rates of the last intervals, oldest first. */
@@ -342,6 +344,7 @@ export type GateVerdict = {
   readonly kind: 'pass' | 'wait' | 'fail' | 'unknown' | 'pause';
   readonly message: string;
   readonly rates?: Comparison['rates'];
+  readonly failsOnlyOnStable?: true;
   /** For `wait`: the time when the gate passes without another measurement. */
   readonly until?: Millis;
 };

@@ -107,3 +107,24 @@ test('new error lines stop nothing while the requests succeed, and decide where 
     'web-7 had 54 errors (54 per pod and minute); 4 pods on stable had 0 (0), by error lines',
   );
 });
+
+const logged = (errors: number, calmLines: number) => ({
+  errors,
+  calmLines,
+  requests: 0,
+  seconds: 10,
+});
+const answered = (errors: number, requests: number) => ({ errors, requests, seconds: 10 });
+
+for (const [signal, canary, stable, isCure, why] of [
+  [COUNTER, answered(0, 20), answered(70, 80), true, 'most requests fail only on stable'],
+  [COUNTER, answered(0, 20), answered(20, 80), false, 'most requests succeed on stable'],
+  [LINES, logged(0, 8), logged(30, 0), true, 'stable logs errors where the canary logs work'],
+  [LINES, logged(0, 0), logged(30, 0), false, 'the canary is idle'],
+  [LINES, logged(0, 8), logged(30, 300), false, 'stable is only noisy'],
+  [LINES, logged(30, 900), logged(30, 0), false, 'the canary only logs more'],
+] as const)
+  test(`the canary is ${isCure ? 'the' : 'no'} cure if ${why}`, () => {
+    const verdict = judgeComparisons([addInterval(undefined, signal, canary, stable)], SIDES);
+    assert.equal(verdict.failsOnlyOnStable === true, isCure);
+  });

@@ -11,6 +11,8 @@ export type Count = {
   readonly errors: number;
   readonly requests: number;
   readonly seconds: number;
+  /** For error lines: the log entries of other levels. They show that the pod is doing work. */
+  readonly calmLines?: number;
 };
 
 /** One way to count errors, such as a counter or the lines of an access log. */
@@ -69,12 +71,15 @@ const MIN_REQUESTS_PER_SECOND = 0.5;
 /** The least difference between the two error rates, as a share of the requests. */
 const MIN_LEAD = { errors: 0.01, rejections: 0.1 };
 const MAX_INTERVALS = 12;
+/** The least evidence for a cure: errors on stable, good results on the canary, and the ratio of the rates. */
+const CURE = { stableErrors: 10, canarySuccesses: 3, factor: 10 };
 
 export function addCounts(a: Count, b: Count): Count {
   return {
     errors: a.errors + b.errors,
     requests: a.requests + b.requests,
     seconds: a.seconds + b.seconds,
+    calmLines: (a.calmLines ?? 0) + (b.calmLines ?? 0),
   };
 }
 
@@ -188,7 +193,26 @@ function judge(test: Comparison, sides: Sides): Verdict {
     canary: intervals.map((it) => it.canary),
     stable: intervals.map((it) => it.stable),
   } as const;
-  return { kind: 'compared', state, message: describe(test, sides), rates };
+  return {
+    kind: 'compared',
+    state,
+    message: describe(test, sides),
+    rates,
+    ...(failsOnlyOnStable(test) && { failsOnlyOnStable: true }),
+  };
+}
+
+/** Most work fails on stable, and succeeds on the canary. A canary that is merely idle does not count. */
+function failsOnlyOnStable({ signal, canary, stable }: Comparison): boolean {
+  const successes = ({ requests, errors, calmLines = 0 }: Count) =>
+    signal.per === 'seconds' ? calmLines : requests - errors;
+  const isStableFailing = stable.errors >= Math.max(CURE.stableErrors, successes(stable));
+  const isCanaryWorking = successes(canary) >= CURE.canarySuccesses;
+  return (
+    isStableFailing &&
+    isCanaryWorking &&
+    CURE.factor * rateOf(signal, canary) <= rateOf(signal, stable)
+  );
 }
 
 function stateOf(evidence: number, errors: number): Verdict['state'] {

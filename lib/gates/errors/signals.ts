@@ -104,6 +104,7 @@ const ERROR_LINES: Signal = {
 export function countLog(lines: readonly string[], seconds: number): readonly Counted[] {
   const answers = new Map<string, number>();
   let errors = 0;
+  let calmLines = 0;
   /** The next line that looks like the start of a trace belongs to an entry that was counted, or to one that is no error. */
   let isTraceExpected = false;
   for (const raw of lines) {
@@ -120,13 +121,14 @@ export function countLog(lines: readonly string[], seconds: number): readonly Co
       continue;
     }
     if (ERROR_LEVEL.test(level)) errors += 1;
+    else if (level !== '' && !PROBE.test(line)) calmLines += 1;
     isTraceExpected = [ERROR_LEVEL, WARNING_LEVEL, DEBUG_LEVEL].some((levels) =>
       levels.test(level),
     );
   }
   return [
     ...countAnswers(ACCESS_LOG, answers, seconds),
-    { signal: ERROR_LINES, errors, requests: 0, seconds },
+    { signal: ERROR_LINES, errors, requests: 0, calmLines, seconds },
   ];
 }
 

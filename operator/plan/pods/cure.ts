@@ -14,9 +14,6 @@ const CURE_MS: Millis = 10_000;
 
 const CRASH_LOOP = { restarts: 2, withinMs: 120_000 };
 
-/** Shares of failed requests in percent, and for how many intervals in a row they must hold. */
-const CURE_RATES = { minStable: 50, maxCanary: 5, intervals: 2 };
-
 export function isCure(view: View, gates: readonly GateVerdict[]): boolean {
   const provedAt = cureProvedAt(view, gates);
   return provedAt !== null && view.now >= provedAt;
@@ -32,7 +29,7 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
   const isCanaryHealthy =
     answers.length > 0 && answers.every(({ answer }) => answer.kind === 'applied');
   if (!isCanaryHealthy || gates.some(({ kind }) => kind !== 'pass')) return null;
-  if (!gates.some(failsOnlyOnStable) && !isStableDown(view)) return null;
+  if (!gates.some((gate) => gate.failsOnlyOnStable) && !isStableDown(view)) return null;
   const readySince = answers.reduce(
     (last, { pod }) => Math.max(last, pod.pin?.readyAt ?? 0),
     bakeStartedAt,
@@ -54,11 +51,4 @@ function isLastingFailure(pod: TargetPod, now: Millis): boolean {
   if (isCrashing(pod) && recentRestarts.length >= CRASH_LOOP.restarts) return true;
   const isLongUnready = now >= (pod.unreadySince ?? now) + UNREADY_MS;
   return isLongUnready && (isCrashing(pod) || hasStopped(pod));
-}
-
-function failsOnlyOnStable({ rates }: GateVerdict): boolean {
-  const { minStable, maxCanary, intervals } = CURE_RATES;
-  if (rates?.unit !== '%' || rates.stable.length < intervals) return false;
-  const isStableFailing = rates.stable.slice(-intervals).every((rate) => rate >= minStable);
-  return isStableFailing && rates.canary.slice(-intervals).every((rate) => rate <= maxCanary);
 }

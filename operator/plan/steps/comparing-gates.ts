@@ -58,7 +58,7 @@ function weighComparison(
     const why = measurements.findLast((it) => it.kind === 'unknown')?.message;
     return { gate, kind: 'pass', message: `not judged: ${why ?? 'no pods were compared yet'}` };
   }
-  const { state, message, rates } = last;
+  const { state, message, rates, failsOnlyOnStable } = last;
   const isScraped = kind !== 'errors';
   const dataFrom = watchedSince(view) + (isScraped ? SCRAPE_LAG_MS : 0);
   const awaitsScrapes = isScraped && state === 'not judged' && now < dataFrom;
@@ -69,7 +69,11 @@ function weighComparison(
   const isOnlyTry = isScraped || (!isSecondTry && !hasSecondTry(view));
   const needsMoreTime = state === 'rising' || (isSuspect && isOnlyTry);
   const until = dataFrom + 2 * openBakeMs(view) + (isSuspect ? SUSPECT_MS : 0);
-  const details = { message, ...(rates && { rates }) };
+  const details = {
+    message,
+    ...(rates && { rates }),
+    ...(failsOnlyOnStable && { failsOnlyOnStable }),
+  };
   if (needsMoreTime && now < until) return { gate, kind: 'wait', ...details, until };
   return { gate, kind: isSuspect || state === 'certain' ? 'fail' : 'pass', ...details };
 }
