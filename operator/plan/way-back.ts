@@ -5,6 +5,7 @@ import { currentRestart } from './causes.ts';
 import { isServing } from './pods/state.ts';
 import { isActive } from './rollout.ts';
 import { hasExpiredCertificate, type Release, type Snapshot } from './snapshot.ts';
+import { digestSpecs } from './targets.ts';
 
 /**
  * Why a rollout, or the release of one workload, has no waves: they could only hurt. All pods then move at the workload's own pace.
@@ -46,7 +47,8 @@ export function isOldSpecLost({
   const hasOldTemplate = releases.some(
     ({ driver, from, template }) => driver.keepsOldTemplate && from !== template,
   );
-  return changesBoth && !hasOldTemplate;
+  const isUndone = digestSpecs(workloads) === stable.specs;
+  return changesBoth && !hasOldTemplate && !isUndone;
 }
 
 /** Trying the old content would risk all the pods that still serve. */

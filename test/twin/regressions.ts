@@ -17,6 +17,7 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'full-quota-of-four': { story: 'replicas=4 quota=4 : edit' },
   // A revert leaves no detached pod, also if the quota has refused its successor.
   'revert-in-full-quota': { story: 'replicas=2 quota=2 : edit 10 revert' },
+  'release-in-full-quota': { story: 'replicas=1 quota=1 : edit 10 release+image' },
   // A crashing pod gets the fix at once.
   'fix-for-crash': {
     story: 'kind=StatefulSet replicas=1 policy=restart reads=env : picky-image 25 edit',

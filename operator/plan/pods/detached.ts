@@ -43,14 +43,18 @@ function hasNoRoom({ stuck }: Owner, pods: readonly TargetPod[]): boolean {
   return stuck !== null || pods.some(({ pin }) => pin?.trouble?.isUnschedulable);
 }
 
-/** The pod was detached for a rollout that has been given up, and it serves the stable target. */
+/** The pod was detached for a rollout that was given up or became a release, and it serves the stable target. */
 function needsNoSuccessor(
-  { departed, rollout, stable }: Snapshot,
+  { departed, rollout, stable, releases }: Snapshot,
   { templates }: Owner,
   uid: Uid,
 ): boolean {
   const pod = departed.find((it) => it.uid === uid);
-  if (pod === undefined || !isGoingBack(rollout)) return false;
+  if (pod === undefined) return false;
+  const isLeftToRelease = releases.some(
+    ({ stage, from }) => stage === 'open' && from.name === pod.template,
+  );
+  if (!isGoingBack(rollout) && !isLeftToRelease) return false;
   const isOlderThanRollout = pod.bornAt < (rollout.startedAt ?? 0);
   // A ReplicaSet that wants no pods would delete this one at once.
   const isWantedBySet = templates.some(({ name, size = 0 }) => name === pod.template && size > 0);

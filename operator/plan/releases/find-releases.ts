@@ -69,7 +69,7 @@ function describeRelease(
 ): NewRelease {
   const from = unfinished
     ? owner.templates.find(({ name }) => name === unfinished.from)
-    : busiestOlderTemplate(owner, pods);
+    : busiestOlderTemplate(facts, owner, pods);
   return {
     owner,
     driver: facts.driverOfRelease(owner),
@@ -82,11 +82,16 @@ function describeRelease(
 }
 
 function busiestOlderTemplate(
-  { templates }: Owner,
+  { departed }: Facts,
+  { templates, detached }: Owner,
   pods: readonly TargetPod[],
 ): Template | undefined {
+  const servingDetached = departed.filter(({ uid }) => detached.includes(uid));
+  const countServing = (template: Template) =>
+    countReady(pods, template) +
+    servingDetached.filter((pod) => pod.template === template.name).length;
   const busiestFirst = (a: Template, b: Template) =>
-    countReady(pods, b) - countReady(pods, a) || Number(isHeld(a)) - Number(isHeld(b));
+    countServing(b) - countServing(a) || Number(isHeld(a)) - Number(isHeld(b));
   return templates.slice(1).toSorted(busiestFirst)[0];
 }
 
