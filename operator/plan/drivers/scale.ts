@@ -25,6 +25,7 @@ import type {
 import { mustRunAlone } from '../harm.ts';
 import { isEmptyDeployment } from '../pods/serving.ts';
 import { byOwner } from '../pods/state.ts';
+import { webhookInDoubtUntil } from '../pods/unpinned.ts';
 import { hasTwoTemplates, isUnbounded } from '../releases/find-releases.ts';
 import { allowedInRelease, countOldCanaries } from '../releases/reach.ts';
 import type { Driver, Release, View } from '../snapshot.ts';
@@ -39,7 +40,7 @@ export const scaleDriver: Driver = {
   replacesPods: true,
   keepsOldTemplate: true,
   move: (view) => ({ sets: sizeSets(view) }),
-  wakeTimes: ({ releases }) => releases.map(staysEmptyUntil),
+  wakeTimes: (view) => view.releases.map((release) => leftAloneUntil(view, release)),
 };
 
 /** The ReplicaSets whose bound or size has to change, in the order in which they are written. */
@@ -74,7 +75,12 @@ function wantedSets(view: View, owner: Owner): readonly Sized[] {
   const release = view.releases.find((it) => it.owner.name === owner.name);
   if (release === undefined || !hasTwoTemplates(release)) return atRest(owner);
   if (isUnbounded(release, view.rollout)) return atRest(owner);
-  return view.now < staysEmptyUntil(release) ? [] : inWave(view, release);
+  return view.now < leftAloneUntil(view, release) ? [] : inWave(view, release);
+}
+
+/** Until when we write none of the release's ReplicaSets. */
+function leftAloneUntil(view: View, release: Release): Millis {
+  return Math.max(staysEmptyUntil(release), webhookInDoubtUntil(view, release) ?? 0);
 }
 
 /**

@@ -3,7 +3,7 @@
 import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { firstNames, formatTime } from '../../../lib/model/words.ts';
 import { lastFailure } from '../rollout.ts';
-import { liveRevision, type Snapshot } from '../snapshot.ts';
+import { liveRevision, type Release, type Snapshot, type View } from '../snapshot.ts';
 import { hasFailed, isSince } from './state.ts';
 
 /** One unpinned pod is replaced after this time, in case the webhook is back. The wait doubles with each try, up to `MAX_PIN_RETRY_MS`. */
@@ -96,4 +96,22 @@ export function podToTry(
   now: Millis,
 ): readonly TargetPod[] {
   return now < triedAt ? [] : pods.slice(0, 1);
+}
+
+/** The operator needs up to this long to notice that the webhook's pods are down. */
+const WEBHOOK_DOUBT_MS: Millis = 20_000;
+
+/**
+ * The newest pod of a release came without a pin, so bounds are probably not enforced either. The
+ * controller would undo each of our writes, and each turn costs pods. Null if there is no such sign.
+ */
+export function webhookInDoubtUntil(
+  { situation, rollout }: View,
+  { owner, template }: Release,
+): Millis | null {
+  const own = situation.pods.filter((pod) => pod.owner === owner.name);
+  // Older pods may be from before the policy.
+  const since = Math.min(template.since, rollout.startedAt ?? template.since);
+  const unpinned = unpinnedSince(own, since);
+  return unpinned && Math.max(...unpinned.pods.map(({ bornAt }) => bornAt)) + WEBHOOK_DOUBT_MS;
 }
