@@ -339,3 +339,10 @@ for (const [reason, revision, phase, why] of [
       phase,
     );
   });
+
+test('it is not Healthy between a renewal and the edit that waited behind it', () => {
+  const source = { kind: 'present', revision: 'r2', isRenewal: true } as const;
+  assert.equal(judge(['pinned'], { situation: { source } }).phase, 'Healthy');
+  const withEdit = { ...source, hidesEdit: 'untried' } as const;
+  assert.equal(judge(['pinned'], { situation: { source: withEdit } }).phase, 'Progressing');
+});

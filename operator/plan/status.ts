@@ -134,6 +134,8 @@ function whyInactive({ reasons }: Progress): readonly Reason[] {
 function isBehind({ source, pods }: Situation, { stable }: Progress): boolean {
   const isOff = (revision: string | null = null) => revision !== null && revision !== stable;
   if (source.kind === 'present' && isOff(source.revision)) return true;
+  // A renewal has just become stable. Only the next reconcile sees the edit that waited behind it.
+  if (source.kind === 'present' && source.hidesEdit !== undefined) return true;
   return startedPods(pods).some(({ running }) => isOff(running?.revision));
 }
 
