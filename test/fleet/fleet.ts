@@ -56,6 +56,8 @@ export class Fleet {
   isGenerated = false;
   progress: Progress | null = null;
   last: Plan | null = null;
+  /** What the last plan was made from. Null: the next reconcile is due in any case. */
+  reconciledInputs: readonly unknown[] | null = null;
   readonly told: { readonly at: number; readonly what: string }[] = [];
 
   leaderSince = 0;
@@ -153,6 +155,7 @@ export class Fleet {
     const planned = plan(situation);
     const { progress, answer } = planned;
     this.last = planned;
+    this.reconciledInputs = null;
     this.progress = progress;
     if (message !== this.message) this.tell(`${progress.phase}: ${this.message}`);
     // A new rollout has a new Reload, without actions.
@@ -183,6 +186,7 @@ export class Fleet {
     this.isCaughtUp = isCaughtUp;
     this.slots = createSlots({ now: () => this.now });
     this.measured = null;
+    this.reconciledInputs = null;
     for (const [name, pod] of this.scriptedPods)
       this.scriptedPods.set(name, {
         ...pod,
@@ -308,6 +312,16 @@ export class Fleet {
   /** How many pods have that text and are not terminating. */
   with(text: string): number {
     return this.pods.filter((pod) => this.textOf(pod) === text && !pod.terminating).length;
+  }
+
+  /** Undefined for a pod that reads the sources itself. Two revisions may differ only in the Secret. */
+  revisionOf({ uid }: Pod): Revision | undefined {
+    return this.files.get(uid)?.revision;
+  }
+
+  /** How many pods have that revision and are not terminating. */
+  countOn(revision: Revision | null): number {
+    return this.pods.filter((pod) => this.revisionOf(pod) === revision && !pod.terminating).length;
   }
 
   get serving(): readonly Pod[] {

@@ -214,26 +214,27 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
   const pinned = fleet.textOf(pod);
   const text = pinned === 'live' ? fleet.text : pinned;
   if (!text.includes(/ needs ([^#]*)/.exec(pod.templateHash ?? '')?.[1] ?? '')) return pod;
+  const isRefused = text.includes('bad') || !app.fits(text, fleet.startedWith.get(pod.uid) ?? null);
+  const crashes =
+    isRefused ||
+    (app.endsAlone && !app.dependency) ||
+    (pod.containers[0]?.starts.length ?? 0) < app.failedStarts;
+  const failsProbe =
+    text.includes('slow') ||
+    !app.dependency ||
+    app.stuck.has(pod.uid) ||
+    pinned === app.poison ||
+    !text.includes(app.needs.get(pod.name) ?? '');
+  // Most pods just stay Ready, and the same object is quick to compare.
+  const wasWell = pod.readySince !== undefined && pod.firstReadyAt !== undefined && !pod.trouble;
+  if (wasWell && !crashes && !failsProbe) return pod;
+
   const { trouble: _, readySince, ...rest } = pod;
   const started = { ...rest, phase: 'Running' as const, begunAt: pod.begunAt ?? now };
   const unready = readySince === undefined ? started : { ...started, unreadySince: now };
-  const isRefused = text.includes('bad') || !app.fits(text, fleet.startedWith.get(pod.uid) ?? null);
-  if (
-    isRefused ||
-    (app.endsAlone && !app.dependency) ||
-    (pod.containers[0]?.starts.length ?? 0) < app.failedStarts
-  )
-    return crash(unready, now);
+  if (crashes) return crash(unready, now);
   const isBooting = readySince === undefined && now < started.begunAt + app.startsInMs;
-  if (
-    text.includes('slow') ||
-    !app.dependency ||
-    isBooting ||
-    app.stuck.has(pod.uid) ||
-    pinned === app.poison
-  )
-    return unready;
-  if (!text.includes(app.needs.get(pod.name) ?? '')) return unready;
+  if (failsProbe || isBooting) return unready;
   return {
     ...started,
     unreadySince: null,

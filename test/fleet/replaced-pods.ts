@@ -59,18 +59,34 @@ export async function aRestartingFleet(
 }
 
 async function playSecond(fleet: Fleet): Promise<void> {
-  const before = changingParts(fleet);
-  const { news } = fleet.reconcile();
+  reconcileIfDue(fleet);
   await runControllers(fleet);
-  // The planner is pure, so the same input would only give the same plan again.
-  const hasChanged = news.length > 0 || !isDeepStrictEqual(before, changingParts(fleet));
-  if (hasChanged) fleet.reconcile();
+  reconcileIfDue(fleet);
   runKubelet(fleet);
 }
 
-/** All that a reconcile or a controller can change, except the files of sidecars. */
-function changingParts({ progress, pods, templates, requests, edited, controller }: Fleet) {
-  return [progress, pods, templates, requests, edited, controller.made];
+/** As the operator does: only after a change, or when the last plan's timer is due. */
+function reconcileIfDue(fleet: Fleet): void {
+  const inputs = watchedInputs(fleet);
+  const isTimerDue = fleet.now >= (fleet.last?.wakeAt ?? Number.POSITIVE_INFINITY);
+  if (!isTimerDue && isDeepStrictEqual(inputs, fleet.reconciledInputs)) return;
+  const { news } = fleet.reconcile();
+  // The ack of a sidecar starts another reconcile.
+  if (news.length === 0) fleet.reconciledInputs = inputs;
+}
+
+/** All that a situation is made of, except the time and the files of sidecars. */
+function watchedInputs(fleet: Fleet): readonly unknown[] {
+  const { cluster } = fleet;
+  return [
+    [fleet.measured, fleet.progress, fleet.pods, fleet.templates, fleet.workload],
+    [fleet.policy, fleet.isLeaving, fleet.isPinning, fleet.isGenerated],
+    [fleet.hasRestartOn, fleet.onlyReloads, fleet.hasRestartOn && hasReports(fleet)],
+    [fleet.leaderSince, fleet.isCaughtUp, fleet.isWebhookAway],
+    [fleet.source, fleet.edited, fleet.bootable, ...fleet.expiries],
+    [fleet.actions, fleet.requests, fleet.freeze, fleet.window],
+    [cluster.quota, cluster.maxPods, cluster.minAvailable, ...cluster.unreplaced],
+  ];
 }
 
 function observe(fleet: Fleet): ReturnType<Driver['observe']> {

@@ -79,7 +79,16 @@ export function playActionsAndGates(
   let result: (typeof RESULTS)[number] = 'pass';
   let isLastResultPass = false;
   let reconcilesAfterFailure = 0;
+  /** The time of the last reconcile, if that one ignored a failed gate. */
+  let ignoredAt: number | null = null;
   let isCalm = false;
+
+  function countIgnoredFailure(): void {
+    promise(
+      ++reconcilesAfterFailure <= MAX_RECONCILES_AFTER_FAILURE,
+      'a gate that fails stops the rollout',
+    );
+  }
 
   function act(action: Action): void {
     const { rollout = 0, waves = [], quarantined = [] } = fleet.progress ?? {};
@@ -112,6 +121,8 @@ export function playActionsAndGates(
 
   fleet.check = () => {
     check();
+    // A second without a reconcile counts as one, or a planner that sleeps would pass.
+    if (ignoredAt !== null && ignoredAt < fleet.now) countIgnoredFailure();
     const { progress } = fleet;
     if (progress === null) return;
     if (progress.stable !== null) stables.add(progress.stable);
@@ -145,6 +156,7 @@ export function playActionsAndGates(
 
   fleet.checkPlan = (situation, plan, pods) => {
     checkPlan(situation, plan, pods);
+    ignoredAt = null;
     const { progress: before, actions, measured, policy } = situation;
     const after = plan.progress;
     // A policy that lost its status has forgotten the quarantine.
@@ -223,11 +235,9 @@ export function playActionsAndGates(
       fleet.workload.wanted > 0 &&
       after.candidate !== null &&
       after.failed === null;
-    reconcilesAfterFailure = isIgnored ? reconcilesAfterFailure + 1 : 0;
-    promise(
-      reconcilesAfterFailure <= MAX_RECONCILES_AFTER_FAILURE,
-      'a gate that fails stops the rollout',
-    );
+    ignoredAt = isIgnored ? fleet.now : null;
+    if (isIgnored) countIgnoredFailure();
+    else reconcilesAfterFailure = 0;
   };
 
   return {
