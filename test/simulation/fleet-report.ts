@@ -18,7 +18,7 @@ export function promisesOf(fleet: Fleet): AssertPromise {
       detail,
       ...fleet.told.slice(-LAST_LINES).map(({ at, what }) => `${at} ${what}`),
       `${fleet.now} ${owner.key}: ${wanted} replicas, maxSurge ${surge}, maxUnavailable ${unavailable}`,
-      `source: ${fleet.text}; template: ${fleet.templates.at(-1)?.name}`,
+      `source: ${fleet.text}; Secret: ${fleet.secret}; template: ${fleet.templates.at(-1)?.name}`,
       ...fleet.pods.map((pod) => describePod(fleet, pod)),
     ]);
   };
@@ -27,6 +27,8 @@ export function promisesOf(fleet: Fleet): AssertPromise {
 function describePod(fleet: Fleet, pod: Pod): string {
   const facts = [
     `  ${pod.name}: ${pod.templateHash} + ${fleet.textOf(pod)}`,
+    fleet.startedWith.get(pod.uid),
+    fleet.revisionOf(pod),
     pod.readySince === undefined && 'not Ready',
     pod.isDetached && 'detached',
     pod.terminating && 'terminating',

@@ -9,6 +9,7 @@ import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { isTargetPod } from '../../operator/observe/selected-pods.ts';
 import type { Progress, Situation } from '../../lib/model/situation.ts';
+import { timeoutMs } from '../../operator/plan/pods/state.ts';
 import { judgeStatus } from '../../operator/plan/status.ts';
 import { allowedUnavailable, countReached } from '../../operator/plan/pods/shares.ts';
 
@@ -133,29 +134,28 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   let isScaling = false;
   /** Revisions that became stable at zero replicas. They go to all new pods, as without us. */
   const unguarded = new Set<string | null>();
-  const given = new Map<string, string>();
+  const seen = new Set<string>();
   fleet.check = () => {
     const { progress, pods, workload } = fleet;
     if (progress === null) return;
-    const candidate = fleet.contents.get(progress.candidate ?? '')?.text;
+    const { candidate, stable } = progress;
     const upTo = progress.waves.at(-1)?.upTo;
     // New ones: who has it keeps it when the fleet shrinks.
-    const fresh = pods.filter(({ uid }) => !given.has(uid));
-    for (const pod of pods) given.set(pod.uid, fleet.textOf(pod));
-    if (
-      candidate !== undefined &&
-      progress.candidate !== progress.stable &&
-      fresh.some((pod) => fleet.textOf(pod) === candidate)
-    )
+    const fresh = pods.filter(({ uid }) => !seen.has(uid));
+    for (const { uid } of fresh) seen.add(uid);
+    if (candidate !== stable && fresh.some((pod) => fleet.revisionOf(pod) === candidate))
       promise(
-        fleet.with(candidate) <= (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
+        fleet.countOn(candidate) <= (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
         'no pod gets the candidate beyond the open wave (I1)',
-        candidate,
       );
     if (workload.wanted === 0) unguarded.add(progress.stable);
-    const bad = [...fleet.contents.values()]
-      .filter(({ name, text }) => text.startsWith('bad') && !unguarded.has(name))
-      .map(({ text }) => fleet.with(text));
+    const isRefused = (pod: Pod) =>
+      fleet.textOf(pod).startsWith('bad') || fleet.startedWith.get(pod.uid)?.includes('rubbish');
+    const bad = pods
+      .filter(isRefused)
+      .flatMap((pod) => fleet.revisionOf(pod) ?? [])
+      .filter((revision) => !unguarded.has(revision))
+      .map((revision) => fleet.countOn(revision));
     // Without the webhook new pods have no pin, and read the edit itself.
     // If no pod has ever been Ready, an edit goes to all at once.
     wentAtOnce ||= progress.noWaves === 'NeverReady';
@@ -170,10 +170,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     );
     if (!isDisturbed) {
       const max = Math.max(0, ...Object.values(spoilt).map((pods = []) => pods.length));
-      promise(
-        max <= 2,
-        'each time a machine renews something to rubbish, this reaches one pod, and the canary of an edit',
-      );
+      promise(max <= 1, 'each time a machine renews something to rubbish, this reaches one pod');
       const away =
         kind === 'StatefulSet'
           ? 1
@@ -309,7 +306,8 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   }
 
   fleet.tell('> rest');
-  actions?.calmDown(acting.pick(['pass', 'fail', 'no answer'] as const));
+  let gateResult = actions ? acting.pick(['pass', 'fail', 'no answer'] as const) : 'pass';
+  actions?.calmDown(gateResult);
   if (fleet.secret !== null) fleet.secret = 'last';
   Object.assign(fleet.cluster, {
     webhook: 'answers',
@@ -332,6 +330,14 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     fleet.text = 'good again';
     await settle(fleet);
   }
+  // Bad config can become stable at zero replicas. A renewal is then tried again until it is mended.
+  if (isStableBroken(fleet) && !haveAllLastSecret(fleet)) {
+    gateResult = 'pass';
+    actions?.calmDown(gateResult);
+    Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
+    fleet.text = 'good and mended';
+    await settle(fleet);
+  }
   promise(fleet.requests.length === 0, 'every request is answered');
   const { progress } = fleet;
   promise(
@@ -340,11 +346,15 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
       (progress.rollout === 0 || progress.outcome !== null),
     'every rollout ends (I14)',
   );
-  const stable = fleet.contents.get(progress?.stable ?? '')?.text ?? '';
-  promise(fleet.with(stable) === fleet.workload.wanted, 'all are on stable (I5)');
-  promise(fleet.pods.length === fleet.workload.wanted, 'nobody is left behind (I5)');
   promise(
-    fleet.pods.every(({ uid }) => fleet.startedWith.get(uid) === fleet.secret),
+    fleet.countOn(progress?.stable ?? null) === fleet.workload.wanted,
+    'all are on stable (I5)',
+  );
+  promise(fleet.pods.length === fleet.workload.wanted, 'nobody is left behind (I5)');
+  // A renewal is judged like an edit.
+  const mayRefuseRenewal = gateResult !== 'pass' || seemsToStartLate(fleet);
+  promise(
+    haveAllLastSecret(fleet) || (mayRefuseRenewal && isLastSecretRefused(fleet)),
     'all started with what was renewed last',
   );
   const replaced = fleet.told.length;
@@ -354,14 +364,30 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
   actions?.calmDown('pass');
   fleet.text = 'good at last';
-  await fleet.runs(
-    900,
-    () => fleet.progress?.outcome !== null && fleet.with(fleet.text) === fleet.workload.wanted,
-  );
-  promise(
-    fleet.with(fleet.text) === fleet.workload.wanted,
-    'in a calm fleet a good edit reaches all',
-  );
+  const hasReachedAll = () =>
+    fleet.with(fleet.text) === fleet.workload.wanted && haveAllLastSecret(fleet);
+  await fleet.runs(900, () => fleet.progress?.outcome !== null && hasReachedAll());
+  promise(hasReachedAll(), 'in a calm fleet a good edit reaches all, with the last Secret');
+}
+
+function haveAllLastSecret({ pods, startedWith, secret }: Fleet): boolean {
+  return pods.every(({ uid }) => startedWith.get(uid) === secret);
+}
+
+function isLastSecretRefused({ progress, contents, secret }: Fleet): boolean {
+  if (progress === null || progress.phase === 'Healthy') return false;
+  return progress.quarantined.some(({ revision }) => contents.get(revision)?.secret === secret);
+}
+
+function isStableBroken({ progress, contents }: Fleet): boolean {
+  return !contents.get(progress?.stable ?? '')?.text.startsWith('good');
+}
+
+/** If both clocks are behind the operator's, a new pod seems to have used up its timeout. */
+function seemsToStartLate({ cluster, app, policy }: Fleet): boolean {
+  const lostMs = -Math.max(cluster.nodesAheadMs, cluster.serverAheadMs);
+  const roundingMs = 1_000;
+  return lostMs + roundingMs + app.startsInMs >= timeoutMs(policy);
 }
 
 /** Longer than any pod needs to start, and than any clock is ahead. */
@@ -397,16 +423,16 @@ function findLie(
     ({ readySince, slot }) => readySince !== undefined && slot !== undefined,
   );
   const stable = fleet.contents.get(progress.stable ?? '')?.text;
-  const other = ready.find((pod) => fleet.textOf(pod) !== stable);
+  const other = ready.find((pod) => fleet.revisionOf(pod) !== progress.stable);
   if (phase === 'Healthy' && other !== undefined)
-    return `it is Healthy while ${other.name} serves ${fleet.textOf(other)}`;
+    return `it is Healthy while ${other.name} serves ${fleet.revisionOf(other)}`;
   if (phase === 'Healthy' && fleet.text !== stable)
     return `it is Healthy on ${stable}, and the source says ${fleet.text}`;
-  const failed = fleet.contents.get(
-    progress.quarantined.findLast(({ rollout }) => rollout === progress.rollout)?.revision ?? '',
-  )?.text;
+  const failed = progress.quarantined.findLast(
+    ({ rollout }) => rollout === progress.rollout,
+  )?.revision;
   const hasReturned = progress.outcome === 'RolledBack' && situation.progress?.outcome === null;
-  const left = ready.find((pod) => failed !== stable && fleet.textOf(pod) === failed);
+  const left = ready.find((pod) => failed !== progress.stable && fleet.revisionOf(pod) === failed);
   return hasReturned && left !== undefined
     ? `it is RolledBack while ${left.name} serves ${failed}`
     : null;
