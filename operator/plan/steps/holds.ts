@@ -43,8 +43,10 @@ export type Hold = { readonly reasons: readonly Reason[]; readonly until: Millis
 /** The hold of the current rollout, or null. */
 export function currentHold(snapshot: Snapshot): Hold | null {
   const { rollout } = snapshot;
-  if (isActive(rollout) && rollout.noWaves === 'GoingBack') return pauseOfRollout(snapshot);
+  if (isActive(rollout) && rollout.noWaves === 'GoingBack')
+    return holdByConflict(snapshot) ?? pauseOfRollout(snapshot);
   return (
+    holdByConflict(snapshot) ??
     holdBySources(snapshot, currentCause(rollout)) ??
     holdByUnpinnedPods(snapshot) ??
     holdByFailure(snapshot) ??
@@ -106,6 +108,12 @@ export function holdsOnlyTheEdit({
   return (
     reason === 'PreflightRunning' || reason === 'PreflightFailed' || reason === 'RevisionsTooLarge'
   );
+}
+
+/** The pods belong to an older policy, so no rollout can move them, whatever its cause. */
+function holdByConflict({ source }: Snapshot): Hold | null {
+  if (source.kind !== 'held' || source.reason !== 'PolicyConflict') return null;
+  return untimed({ reason: source.reason, text: source.message });
 }
 
 /** A fault of the sources holds each rollout that needs their content. */
