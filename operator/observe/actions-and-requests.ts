@@ -31,7 +31,7 @@ export function openRequests(
 }
 
 /** The Reload has no request, or its request was answered. A retry with another reason is a new request. */
-function isAnswered(reload: Reload, { answer, outcome }: ReloadStatus): boolean {
+export function isAnswered(reload: Reload, { answer, outcome }: ReloadStatus): boolean {
   const { metadata, spec } = reload;
   if (metadata.deletionTimestamp !== undefined) return true;
   // A Reload without a rollout number was created by a person, and is a request itself.

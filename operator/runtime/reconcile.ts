@@ -24,6 +24,7 @@ import type { SourceContent } from '../../lib/sources/content.ts';
 import { editorOfRevision, type Reading } from '../../lib/sources/read.ts';
 import { noteReplaced, rolloutSpans, stageOf } from '../report/traces/spans.ts';
 import { writeStableCopies } from './stable-copies.ts';
+import { withoutStaleRequests } from './stale-requests.ts';
 import { holdUnreadable } from './unreadable-state.ts';
 import type { Context } from './context.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
@@ -49,7 +50,8 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   }
   const observedWithoutLogs = await observe(key, context);
   if (observedWithoutLogs === null) return null;
-  const observed = await withAppLogs(observedWithoutLogs, context);
+  const observedWithLogs = await withAppLogs(observedWithoutLogs, context);
+  const observed = await withoutStaleRequests(observedWithLogs, context);
   const { planned, unstored } = await planAndStoreRevisions(observed, context);
   const pinnable = withPinnableSources(observed, planned.progress, unstored);
   const hasLeft = hasPolicyLeft(planned);

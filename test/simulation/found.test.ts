@@ -56,3 +56,51 @@ test('a new leader measures the default gate again, and the wave still waits for
   assert.equal(failure, null);
   assert.match(told.findLast((line) => line.includes('recorded:')) ?? '', /waits for approval/);
 });
+
+/** Two pods run good-1. Before that, good-0 was stable. */
+const AFTER_ONE_ROLLOUT = `create
+policy waves=1,100% bake=0s deadline=10s
+join pod-1
+join pod-2
+edit good-0
+elect
+rest
+edit good-1
+rest`;
+
+/** Returns each status that the story recorded. */
+async function recordsOf(story: string): Promise<readonly string[]> {
+  const { failure, told } = await retell(story.split('\n'), true);
+  assert.equal(failure, null);
+  return told.filter((line) => line.includes('recorded:'));
+}
+
+test('a conflict with an older policy holds the way back to an earlier stable, and says so', async () => {
+  const records = await recordsOf(`${AFTER_ONE_ROLLOUT}
+edit good-0
+show leader configmaps
+pass leader
+answer leader ok
+rival there
+rest`);
+  assert.match(records.join('\n'), /candidate good-0.*conflict: .*older policy elder/);
+  assert.match(records.at(-1) ?? '', /stable good-0, candidate none/);
+});
+
+test('a new leader does not accept a refused request that its watch still shows as open', async () => {
+  const records = await recordsOf(`${AFTER_ONE_ROLLOUT}
+rival there
+rest
+request web-undo good-0
+show leader reloads
+pass leader
+answer leader ok
+rival gone
+elect stale
+crash old
+show leader policies all
+pass leader
+answer leader ok
+rest`);
+  assert.doesNotMatch(records.join('\n'), /candidate good-0/);
+});

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Reload } from '../../crds/reload.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { CallOptions } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import type { Context as OperatorContext } from '../../operator/runtime/context.ts';
 import { type ConfigMap, metadataIn, NAMESPACE, put } from './api.ts';
@@ -20,19 +21,12 @@ export function kubeOf(context: Context, self: () => Operator): Kube {
       answered(context, `GET ${path}`);
       return (tableOf(context, plural).get(name ?? '') ?? null) as T | null;
     },
-    list: async <T>(path: string) => {
+    list: async <T>(path: string, options?: CallOptions) => {
       const { plural } = placeOf(path);
       answered(context, `LIST ${path}`);
-      // Only revisions are listed, by their label; and pods, for what they mount, which is nothing here.
-      const items =
-        plural === 'configmaps'
-          ? [...api.tables.configmaps.values()].filter(
-              ({ metadata }) => metadata.labels?.['fleetreload.dev/kept'] === 'revision',
-            )
-          : [];
       return {
         metadata: { resourceVersion: String(api.version) },
-        items: items as readonly object[] as readonly T[],
+        items: list(context, plural, options?.query?.['fieldSelector']) as readonly T[],
       };
     },
     create: async <T>(path: string, body: object) => {
@@ -87,6 +81,18 @@ export function ask<T>(operator: Operator, what: string, run: () => T): Promise<
     };
     operator.calls.push({ what, end });
   });
+}
+
+/** A Reload is listed by its name, and revisions by their label. Pods are listed for what they mount, which is nothing here. */
+function list({ api }: Context, plural: string, fieldSelector: unknown): readonly object[] {
+  if (plural === 'reloads')
+    return [...api.tables.reloads.values()].filter(
+      ({ metadata }) => fieldSelector === `metadata.name=${metadata.name}`,
+    );
+  if (plural !== 'configmaps') return [];
+  return [...api.tables.configmaps.values()].filter(
+    ({ metadata }) => metadata.labels?.['fleetreload.dev/kept'] === 'revision',
+  );
 }
 
 function create(context: Context, operator: Operator, plural: string, body: object): object {
@@ -164,7 +170,9 @@ function patchReload(context: Context, operator: Operator, name: string, body: o
   const { api } = context;
   const before = api.tables.reloads.get(name);
   if (before === undefined) throw refused(`${name} is not there`, 404, 'NotFound');
-  const { status } = body as { status: object };
+  const { status, metadata: tested } = body as Partial<Reload>;
+  if (tested !== undefined && tested.resourceVersion !== before.metadata.resourceVersion)
+    throw refused(`${name} was changed meanwhile`, 409, 'Conflict');
   const metadata = { ...before.metadata, resourceVersion: String(++api.version) };
   // A merge patch: what it does not name stays.
   const after = Reload.parse({ ...before, metadata, status: { ...before.status, ...status } });

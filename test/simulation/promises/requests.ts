@@ -9,6 +9,7 @@ export function requestsAreAnswered({ context: contextOf, check }: Judge): Parti
   /** By what status calls them. */
   const said = new Set<string>();
   const begun = new Set<string>();
+  const refused = new Set<string>();
   return {
     said: (reload) => void said.add(requestName(reload)),
     recorded: (_, { status: before = {} }, { status: after = {} }) => {
@@ -20,10 +21,18 @@ export function requestsAreAnswered({ context: contextOf, check }: Judge): Parti
         () => `${request} begins another one`,
       );
       check('what begins a rollout was said', said.has(request), () => `${request} was not`);
+      check(
+        'a refused request begins no rollout',
+        !refused.has(request),
+        () => `${request} begins rollout ${after.rollout}`,
+      );
       begun.add(request);
     },
-    answered: (_, { metadata, spec, status: before }, { status: after }) => {
-      if (before?.answer === undefined || spec.rollout !== undefined) return;
+    answered: (_, reload, { status: after }) => {
+      const { metadata, spec, status: before } = reload;
+      if (spec.rollout !== undefined) return;
+      if (after?.answer?.refused !== undefined) refused.add(requestName(reload));
+      if (before?.answer === undefined) return;
       // A leader that has not heard of the answer may refuse it once more, with what it knows.
       const isSame =
         (before.answer.refused === undefined) === (after?.answer?.refused === undefined) &&
