@@ -87,6 +87,8 @@ export type Owner = {
   readonly isPaused?: boolean | undefined;
   /** Its author allows two pods side by side, even if it wants only one. */
   readonly canRunTwice?: boolean | undefined;
+  /** The operator knows the workload only from its pods, so `wanted` is 0 whatever it wants. */
+  readonly isUnseen?: boolean;
   /** How many pods the workload wants. */
   readonly wanted: number;
   /** How many of the wanted pods do not exist. */

@@ -154,6 +154,7 @@ export function observeOwners(
       unavailable,
       firstOrdinal,
       isPaused,
+      ...(workload === undefined && { isUnseen: true }),
       ...(workload?.canRunTwice && { canRunTwice: true }),
       missing: Math.max(0, wanted - (active.length - detached.length)),
       detached: detached.map(({ uid }) => uid),

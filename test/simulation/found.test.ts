@@ -104,3 +104,14 @@ answer leader ok
 rest`);
   assert.doesNotMatch(records.join('\n'), /candidate good-0/);
 });
+
+test('a workload that the operator cannot see is not at zero replicas while its pods terminate', async () => {
+  const records = await recordsOf(`${AFTER_ONE_ROLLOUT}
+replace pod-1
+replace pod-2
+edit bad-2
+show leader pods all
+show leader configmaps
+${'pass leader\nanswer leader ok\n'.repeat(8)}rest`);
+  assert.doesNotMatch(records.join('\n'), /stable bad-2/);
+});

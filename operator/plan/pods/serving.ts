@@ -13,9 +13,8 @@ const MAX_UNHEALTHY = 16;
 /** No pod runs, and none is wanted. The next pods should start on the present config. */
 export function isScaledToZero({ situation }: View): boolean {
   const { pods, workloads } = situation;
-  // A workload that the operator cannot see seems to want no pods, too.
-  if (pods.length > 0) return false;
-  return workloads.length > 0 && workloads.every(({ wanted }) => wanted === 0);
+  if (pods.length > 0 || workloads.length === 0) return false;
+  return workloads.every(({ wanted, isUnseen }) => wanted === 0 && !isUnseen);
 }
 
 /** Why a workload's release needs no waves. Null if the workload has pods to protect. */
