@@ -89,6 +89,8 @@ export function createRevisions(
 ) {
   /** Copies that we made a moment ago, and that the watch may not know yet. */
   const recentlyCreated = createExpiring<true>(Infinity, now);
+  /** Copies that we have deleted, and that the watch may still show. Each promise ends with its request. */
+  const deletions = createExpiring<Promise<unknown>>(10_000, now);
   const keyFingerprint = keyPrint(digestKey);
   /** Policies with the same sources share one loaded revision. */
   const loadShared = createWeakCache<RevisionContent>();
@@ -98,6 +100,16 @@ export function createRevisions(
   return {
     /** Stores the copy of one source, or recreates it. Returns null, or a message if the copy is refused or exists with other content. */
     store: storeSource,
+    /** Notes a request that deletes a copy. The next `store` of that copy waits for it, and creates the copy again. */
+    noteDeletion: (
+      kind: SourceKind,
+      namespace: string,
+      name: string,
+      request: Promise<unknown>,
+    ): void => {
+      // A request without an answer may have deleted the copy, too.
+      deletions.set(`${kind}/${namespace}/${name}`, Promise.allSettled([request]), Infinity);
+    },
     /** Loads the copies and checks their digests. Returns a Problem if a copy is gone or has other content. */
     load: (namespace: string, refs: readonly SourceRef[]): Promise<RevisionContent | Problem> =>
       loadShared(
@@ -158,11 +170,12 @@ export function createRevisions(
     if (digest === null) return null;
     const copyName = keptName(name, digest);
     const cacheKey = `${kind}/${namespace}/${copyName}`;
-    if (hasOurLabel(kind, namespace, copyName)) {
+    const deletion = deletions.get(cacheKey);
+    if (deletion !== undefined) await deletion;
+    else if (hasOurLabel(kind, namespace, copyName)) {
       recentlyCreated.delete(cacheKey);
       return null;
-    }
-    if (recentlyCreated.get(cacheKey)) return null;
+    } else if (recentlyCreated.get(cacheKey)) return null;
     try {
       const annotations = { [SOURCE_ANNOTATION]: name, [KEY_ANNOTATION]: keyFingerprint };
       const metadata = { ...metadataOf(copyName, 'revision', labels), annotations };
@@ -171,10 +184,12 @@ export function createRevisions(
         immutable: true,
         metadata,
       });
+      deletions.delete(cacheKey);
       recentlyCreated.set(cacheKey, true, now() + MAX_WATCH_LAG_MS);
       return null;
     } catch (error) {
       if (isKube(error, 'AlreadyExists')) {
+        deletions.delete(cacheKey);
         const existing = await readSource(namespace, { kind, name, digest });
         return existing instanceof Problem
           ? `${existing.message}: delete it, and it is made anew`

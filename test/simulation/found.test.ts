@@ -115,3 +115,24 @@ show leader configmaps
 ${'pass leader\nanswer leader ok\n'.repeat(8)}rest`);
   assert.doesNotMatch(records.join('\n'), /stable bad-2/);
 });
+
+for (const [state, lines] of [
+  ['is deleting', []],
+  ['has just deleted', ['answer leader ok']],
+] as const)
+  test(`an edit back to a revision that the collector ${state} stores it again`, async () => {
+    const records = await recordsOf(`${AFTER_ONE_ROLLOUT}
+edit good-2
+rest
+unwish web-1
+tick 3600000
+rest
+edit good-0
+${['collect leader', ...lines].join('\n')}
+show leader configmaps
+pass leader
+answer leader ok
+answer leader ok
+rest`);
+    assert.match(records.at(-1) ?? '', /stable good-0, candidate none/);
+  });

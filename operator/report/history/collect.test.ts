@@ -164,7 +164,7 @@ async function collected({
     policies: { get: () => undefined, list: () => (policy === null ? [] : [entry]) },
     reloads: { get: () => undefined, list: () => shop.reloads ?? [] },
     cache: { contents: () => shop.contents ?? [], reloads: { written: shop.written ?? new Map() } },
-    revisions: { isKept: () => shop.isOurs ?? true },
+    revisions: { isKept: () => shop.isOurs ?? true, noteDeletion() {} },
     lead: { isLeading: () => shop.holds ?? true },
     log: { info() {} },
     now: () => NOW,

@@ -60,7 +60,7 @@ export type Collecting = Pick<
   ReportContext,
   'kube' | 'rights' | 'sees' | 'policies' | 'reloads' | 'cache' | 'lead' | 'log' | 'now'
 > & {
-  readonly revisions: Pick<ReportContext['revisions'], 'isKept'>;
+  readonly revisions: Pick<ReportContext['revisions'], 'isKept' | 'noteDeletion'>;
 };
 
 type StoredCopy = Pick<SourceData, 'metadata'>;
@@ -152,9 +152,11 @@ async function collectIn(
     if (mounted.has(`${kind}/${name}`)) continue;
     // A reconcile may have started to use the revision meanwhile, or the leadership may have ended.
     if (isReferencedNow(name) || !context.lead.isLeading()) continue;
-    await context.kube.remove(sourcePath(kind, namespace, name), {
+    const deletion = context.kube.remove(sourcePath(kind, namespace, name), {
       preconditions: { uid, resourceVersion },
     });
+    context.revisions.noteDeletion(kind, namespace, name, deletion);
+    await deletion;
     context.log.info({ namespace, kind, name }, 'an unused revision was deleted');
   }
 }
