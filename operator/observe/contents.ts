@@ -17,7 +17,7 @@ import type { Revision } from '../../lib/model/situation.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { Problem } from '../../lib/text/problem.ts';
-import { earlierOfTemplates } from '../plan/targets.ts';
+import { earlierOfTemplates } from '../plan/earlier-targets.ts';
 
 /** Kept revisions that a reconcile needs besides stable and the candidate, with their sources. */
 export type Wanted = ReadonlyMap<Revision, readonly SourceRef[]>;

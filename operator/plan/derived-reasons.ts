@@ -1,4 +1,8 @@
-/** Adds the reasons that follow from the state alone, whichever step the plan has taken. */
+/**
+ * A "reason" is one entry of the explanation in the status. Most are written by a step, and stay
+ * until another step replaces them. This file adds those that follow from the state alone,
+ * whichever step the plan has taken.
+ */
 
 import { isQuarantined } from '../../lib/model/progress.ts';
 import { isUnproved, joinReasons, type ReasonCode } from '../../lib/model/reasons.ts';
@@ -8,7 +12,7 @@ import { currentRestart } from './causes.ts';
 import { isUnbounded, waitingReleases } from './releases/find-releases.ts';
 import { liveRevision, type View } from './snapshot.ts';
 import { hasOtherTemplate } from './steps/another-try.ts';
-import { rest } from './steps/between-rollouts.ts';
+import { reportIdle } from './steps/between-rollouts.ts';
 import { NO_WAVES } from './way-back.ts';
 
 /** Each plan derives these again. */
@@ -20,19 +24,20 @@ const DERIVED: readonly ReasonCode[] = [
   'RefusedEditLive',
 ];
 
+/** Drops what the last plan has derived, because it may no longer be true. */
 export function withoutDerived(progress: Progress): Progress {
   const reasons = progress.reasons.filter(({ reason }) => !DERIVED.includes(reason));
-  return reasons.length === progress.reasons.length || reasons.length === 0
-    ? progress
-    : { ...progress, reasons };
+  // The phase is computed from the reasons, so the list is never emptied.
+  return reasons.length === 0 ? progress : { ...progress, reasons };
 }
 
 export function deriveReasons(view: View): readonly Reason[] {
   const restart = currentRestart(view.rollout);
   return joinReasons(
     view.state.reasons,
-    // The sources may have moved on, and old pods may still be serving.
-    hasJustSucceeded(view) ? rest(view).state.reasons : [],
+    // `succeed` reports only the success. The same status must also tell of a newer edit that is
+    // waiting, and of old pods that still serve.
+    hasJustSucceeded(view) ? reportIdle(view).state.reasons : [],
     restart === null ? [] : [restart.reason],
     sayNoWaves(view),
     sayRefusedTemplates(view),
@@ -45,6 +50,7 @@ function hasJustSucceeded({ rollout, situation }: View): boolean {
   return wasActive && rollout.kind === 'Idle' && rollout.outcome === 'Succeeded';
 }
 
+/** Says why the whole rollout has no waves, or else why some of its releases have none. */
 function sayNoWaves({ rollout, candidate, releases }: View): readonly Reason[] {
   if (candidate === null) return [];
   const say = (why: NoWaves, names: readonly string[]): readonly Reason[] => [
@@ -58,7 +64,10 @@ function sayNoWaves({ rollout, candidate, releases }: View): readonly Reason[] {
   return say(why, names);
 }
 
-/** A workload stays unfinished on a template that failed. */
+/**
+ * Names a workload that is stuck on a refused template. A template rolls out together with the
+ * sources' revision, so it keeps waiting while that revision is in quarantine.
+ */
 function sayRefusedTemplates(view: View): readonly Reason[] {
   const { rollout, quarantined, source, pods } = view;
   const failure = quarantined.find(({ revision }) => revision === liveRevision(source));
@@ -68,7 +77,7 @@ function sayRefusedTemplates(view: View): readonly Reason[] {
   if (isTriedAgain) return [];
 
   const { owner, driver, template, isSameSpec } = refused;
-  // Kubernetes makes the pods of a StatefulSet or DaemonSet on the new spec all the same.
+  // A StatefulSet or DaemonSet cannot create pods of its old spec, so its new pods are stranded.
   const hasOldSpec = driver.keepsOldTemplate || isSameSpec;
   const stranded = hasOldSpec ? [] : pods.filter((pod) => pod.template === template.name);
   return [
@@ -80,7 +89,9 @@ function sayRefusedTemplates(view: View): readonly Reason[] {
   ];
 }
 
-/** The live objects have a refused edit, and no webhook answers. New pods would start on that edit. */
+/**
+ * The live objects have a refused edit, and no webhook answers. New pods would start on that edit.
+ */
 function sayLiveRefusal(view: View): readonly Reason[] {
   const { source, isWebhookAway } = view;
   const hasFailedPreflight = source.kind === 'held' && source.reason === 'PreflightFailed';

@@ -85,7 +85,8 @@ function decideForWorkload(workload: StartingWorkload, input: ExemptionInput): E
     const message = `the pod did not start: ${withoutImage.noImage}`;
     return begin({ verdict: 'Proved', cause: 'NoImage', message });
   }
-  // Earlier versions also exempted pods from their pin because they crashed.
+  // Earlier versions of the operator exempted crashing pods from their pin. Such a record is
+  // dropped.
   const isObsolete = isPinning && exemption?.cause === 'NotStarted';
   if (exemption !== undefined && !isObsolete) return judgeExemption(exemption, workload, now);
 
@@ -144,7 +145,7 @@ function findCrashingPod(
   if (managed.some((pod) => hasStarted(pod, now))) return null;
   // A bad revision may be the reason why a pod does not start.
   if (loadState(progress).rollout.kind !== 'Idle') return null;
-  const failed = managed.find(hasFailed);
+  const failed = managed.find(hasFailedToStart);
   if (failed === undefined) return null;
   return { cause: 'NotStarted', message: `the pod did not start: ${failed.trouble}` };
 }
@@ -201,7 +202,7 @@ function judgeStart(
     return planWith({ ...exemption, verdict: 'Proved' }, null, failedWithSidecar(pods));
 
   // These are deleted, so that their successors get the sidecar again.
-  const failedWithoutIt = unmanaged.filter(hasFailed);
+  const failedWithoutIt = unmanaged.filter(hasFailedToStart);
   if (failedWithoutIt.length > 0) return planWith(cleared, null, failedWithoutIt);
   const isAbandoned = pods.length === 0 && now >= exemption.at + TRIAL_TIMEOUT_MS;
   return isAbandoned ? planWith(cleared) : awaitUnmanagedPod(exemption, pods, now);
@@ -224,7 +225,7 @@ function awaitUnmanagedPod(
 }
 
 function failedWithSidecar(pods: readonly StartingPod[]): readonly StartingPod[] {
-  return pods.filter((pod) => pod.isManaged && (hasFailed(pod) || pod.noImage !== null));
+  return pods.filter((pod) => pod.isManaged && (hasFailedToStart(pod) || pod.noImage !== null));
 }
 
 function unmanagedSince(at: Millis, pods: readonly StartingPod[]): readonly StartingPod[] {
@@ -233,7 +234,7 @@ function unmanagedSince(at: Millis, pods: readonly StartingPod[]): readonly Star
 }
 
 /** The pod is not Ready, and its container started three times soon after the pod began. */
-function hasFailed({ readySince, begunAt, starts, trouble }: StartingPod): boolean {
+function hasFailedToStart({ readySince, begunAt, starts, trouble }: StartingPod): boolean {
   const third = starts[FAILED_STARTS - 1];
   return (
     readySince === null &&
@@ -248,7 +249,7 @@ function hasStarted(pod: StartingPod, now: Millis): boolean {
   const { readySince, unreadySince, begunAt } = pod;
   if (readySince !== null) return now >= readySince + SETTLED_MS;
   return (
-    !hasFailed(pod) &&
+    !hasFailedToStart(pod) &&
     unreadySince !== null &&
     begunAt !== null &&
     unreadySince > begunAt + STARTUP_PERIOD_MS

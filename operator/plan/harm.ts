@@ -1,6 +1,7 @@
 /**
  * Decides whether replacing a pod for an edit would harm its workload. The label alone is no
  * request for such a restart, so a generated policy lets these workloads read their sources live.
+ * `mustRunAlone` answers a similar question for releases.
  */
 
 import type { Owner } from '../../lib/model/situation.ts';

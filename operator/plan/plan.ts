@@ -16,21 +16,22 @@ import { adoptForNewWorkload } from './new-workload.ts';
 import { observeEdits } from './observe-edits.ts';
 import { assignRevisions } from './pods/assign.ts';
 import { cureProvedAt } from './pods/cure.ts';
-import { recoveredAt } from './pods/other-cause.ts';
+import { nextRecoveryDeadline } from './pods/other-cause.ts';
 import { findOnRefusedContent } from './pods/unpinned.ts';
 import { pairingTimes } from './releases/pairing.ts';
 import { recordPassed } from './releases/release-records.ts';
 import { isRenewal } from './renewals.ts';
 import { hasCandidate, NO_MOVES, type PlanInput, type StepResult, type View } from './snapshot.ts';
 import { acknowledgeAction } from './steps/actions.ts';
-import { renewalRetryAt } from './steps/another-try.ts';
-import { awaitReturn, reconsider } from './steps/await-return.ts';
-import { completeLeave, rest } from './steps/between-rollouts.ts';
+import { reconsiderFailure, renewalRetryAt } from './steps/another-try.ts';
+import { awaitReturn } from './steps/await-return.ts';
+import { reportIdle } from './steps/between-rollouts.ts';
 import { followTarget } from './steps/follow-target.ts';
 import { currentStop } from './steps/holds.ts';
 import { judgeGates } from './steps/measured-gates.ts';
 import { planMeasurement } from './steps/plan-measurement.ts';
 import { takeRequest } from './steps/requests.ts';
+import { completeLeave } from './steps/restarts.ts';
 import { rollForward } from './steps/wave.ts';
 import { loadState, storeState } from './stored-state.ts';
 import { createView } from './view.ts';
@@ -94,9 +95,12 @@ function withDrivers(situation: Situation): PlanInput {
   };
 }
 
-/** Takes at most one step. People come first, then the sources and templates, and then the pods. */
+/**
+ * Takes at most one step. People come first, then the sources and templates, and then the pods. A
+ * step returns null if it does not apply. `answer` is the reply to a person's request.
+ */
 function advance(view: View): StepResult & Pick<Plan, 'answer'> {
-  const { now, state, rollout, situation } = view;
+  const { now, rollout, situation } = view;
   const left = completeLeave(view);
   if (left !== null) return { state: left, wakeAt: null, answer: null };
 
@@ -106,25 +110,26 @@ function advance(view: View): StepResult & Pick<Plan, 'answer'> {
   const acknowledged = acknowledgeAction(view);
   if (acknowledged !== null) return { state: acknowledged, wakeAt: now, answer: null };
   const { state: requested, answer } = takeRequest(view);
-  if (requested !== state) return { state: requested, wakeAt: now, answer };
+  if (requested !== null) return { state: requested, wakeAt: now, answer };
 
   const next = followTarget(view);
   // A new rollout forgets the accepted request, so it waits until the answer is written.
-  const owesAnswer = answer?.refused === null && next?.rollout.number !== rollout.number;
+  const isAccepted = answer !== null && answer.refused === null;
+  const owesAnswer = isAccepted && next?.rollout.number !== rollout.number;
   if (next !== null && !owesAnswer) return { state: next, wakeAt: now, answer };
 
   const recorded = recordPassed(view);
-  const current = recorded === state ? view : createView(situation, recorded, view);
+  const current = recorded === null ? view : createView(situation, recorded, view);
   return { ...followPods(current), answer };
 }
 
 function followPods(view: View): StepResult {
   if (hasCandidate(view)) return rollForward(view);
   const { rollout, stable, now } = view;
-  const reconsidered = reconsider(view);
+  const reconsidered = reconsiderFailure(view);
   if (reconsidered !== null) return { state: reconsidered, wakeAt: now };
   if (rollout.kind === 'Returning' && stable !== null) return awaitReturn(view, stable);
-  return rest(view);
+  return reportIdle(view);
 }
 
 /** The times at which a step may be due without an event. */
@@ -135,8 +140,8 @@ function timersOfSteps(view: View, gates: Plan['gates']): readonly (Millis | nul
     view.candidate === null ? null : view.window.changesAt,
     ...pairingTimes(view),
     view.expiries?.get(view.stable ?? '') ?? null,
-    recoveredAt(view),
-    findOnRefusedContent(view)?.triedAt ?? null,
+    nextRecoveryDeadline(view),
+    findOnRefusedContent(view)?.nextTestAt ?? null,
     renewalRetryAt(view),
     cureProvedAt(view, gates),
   ];

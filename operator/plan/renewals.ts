@@ -1,7 +1,8 @@
 /**
- * A renewal is content that a machine writes, such as a certificate or a password. It rolls out as a
- * revision like any other: the new Secret with the last good edit (see choose-content.ts). This file
- * says when it may begin, so that a busy machine does not keep replacing pods.
+ * A renewal is content that a machine writes, such as a certificate or a password. It rolls out as
+ * a revision like any other: the new Secret with the last good edit (see choose-content.ts). This
+ * file says when it may begin, so that a busy machine does not keep replacing pods. It also says
+ * which templates roll out with it.
  */
 
 import type { Millis, Revision } from '../../lib/model/situation.ts';
@@ -30,15 +31,15 @@ export function waitsForEdit(snapshot: Snapshot): boolean {
   return driver.replacesPods && isEditMoving && isEditHidden(snapshot) && !isUrgent(snapshot);
 }
 
-/** The time from which `trigger.renewalInterval` lets a renewal begin. 0 if it need not wait. */
-export function nextRenewalAt(snapshot: Snapshot): Millis {
+/** The time from which `trigger.renewalInterval` lets a renewal begin. Null if it need not wait. */
+export function nextRenewalAt(snapshot: Snapshot): Millis | null {
   const { state, rollout, driver, policy } = snapshot;
   const { renewedAt } = state;
-  if (renewedAt === null || !driver.replacesPods) return 0;
+  if (renewedAt === null || !driver.replacesPods) return null;
   // The sources may have gone back, so the rollout of an edit must not go on meanwhile.
   const endsOtherRollout = isActive(rollout) && !currentCause(rollout).renews;
-  if (isJoining(snapshot) || endsOtherRollout) return 0;
-  if (holdsUntriedEdit(snapshot) || isUrgent(snapshot)) return 0;
+  if (isJoining(snapshot) || endsOtherRollout) return null;
+  if (holdsUntriedEdit(snapshot) || isUrgent(snapshot)) return null;
   return renewedAt + policy.trigger.renewalIntervalMs;
 }
 

@@ -77,7 +77,7 @@ export function bakingSince(rollout: Rollout): Millis | null {
 
 /** The last rollout did not succeed: its pods are going back to stable, or have gone back. */
 export function isGoingBack(rollout: Rollout): boolean {
-  if (isActive(rollout) || rollout.number === 0) return false;
+  if (isActive(rollout) || rollout.number === NO_ROLLOUT) return false;
   return rollout.kind === 'Returning' || rollout.outcome !== 'Succeeded';
 }
 
@@ -105,3 +105,6 @@ export function lastFailure({
 }: Pick<State, 'quarantined' | 'rollout'>): Quarantined | undefined {
   return quarantined.findLast((it) => it.rollout === rollout.number);
 }
+
+/** In place of the number of a rollout, where there was none. Rollouts are numbered from 1. */
+export const NO_ROLLOUT = 0;

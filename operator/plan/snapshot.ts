@@ -1,4 +1,7 @@
-/** What the steps and the drivers look at. view.ts builds it from the situation and a state. */
+/**
+ * What the steps and the drivers look at and return. Their input grows in layers, each of which
+ * adds to the one before: `PlanInput`, `Facts`, `Snapshot`, `View`. view.ts builds them.
+ */
 
 import { isQuarantined } from '../../lib/model/progress.ts';
 import type {
@@ -8,6 +11,7 @@ import type {
   NoWaves,
   Owner,
   Plan,
+  Reason,
   Revision,
   Situation,
   Source,
@@ -162,4 +166,12 @@ export function hasExpiredCertificate(
   revision: Revision | null,
 ): boolean {
   return now >= (expiries?.get(revision ?? '') ?? Infinity);
+}
+
+export function withReasons(
+  state: State,
+  reasons: readonly Reason[],
+  wakeAt: Millis | null = null,
+): StepResult {
+  return { state: { ...state, reasons }, wakeAt };
 }

@@ -92,7 +92,9 @@ function checkPhase(
 ): Summary {
   const { phase: proposed, reasons } = progress;
   const isCatchingUp =
-    proposed === 'Healthy' && whyInactive(progress).length === 0 && isBehind(situation, progress);
+    proposed === 'Healthy' &&
+    whyInactive(progress).length === 0 &&
+    differsFromStable(situation, progress);
   const isOnlyUnmanaged = proposed === 'Paused' && codeOf(reasons) === 'Unmanaged';
   const claimsAllIsWell = (proposed === 'Healthy' && !isCatchingUp) || isOnlyUnmanaged;
   const summarize = (phase: Progress['phase'], findings: readonly Finding[] = []): Summary => {
@@ -131,7 +133,7 @@ function whyInactive({ reasons }: Progress): readonly Reason[] {
 }
 
 /** The sources have moved on, or a sidecar has yet to answer for stable. */
-function isBehind({ source, pods }: Situation, { stable }: Progress): boolean {
+function differsFromStable({ source, pods }: Situation, { stable }: Progress): boolean {
   const isOff = (revision: string | null = null) => revision !== null && revision !== stable;
   if (source.kind === 'present' && isOff(source.revision)) return true;
   // A renewal has just become stable. Only the next reconcile sees the edit that waited behind it.
@@ -141,14 +143,14 @@ function isBehind({ source, pods }: Situation, { stable }: Progress): boolean {
 
 /** kstatus reads these three. Reconciling and Stalled have a message only while they are True. */
 function conditionsOfPhase({ phase, findings, reason, message }: Summary): readonly Condition[] {
-  const abnormal = (isTrue: boolean) =>
+  const statusIf = (isTrue: boolean) =>
     ({ status: isTrue ? 'True' : 'False', reason, message: isTrue ? message : '' }) as const;
   const isInDoubt = phase === 'Paused' && findings.length > 0;
   const notReady = isInDoubt ? 'Unknown' : 'False';
   return [
     { type: 'Ready', status: phase === 'Healthy' ? 'True' : notReady, reason, message },
-    { type: 'Reconciling', ...abnormal(phase === 'Progressing' || phase === 'Paused') },
-    { type: 'Stalled', ...abnormal(phase === 'Degraded') },
+    { type: 'Reconciling', ...statusIf(phase === 'Progressing' || phase === 'Paused') },
+    { type: 'Stalled', ...statusIf(phase === 'Degraded') },
   ];
 }
 

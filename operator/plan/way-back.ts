@@ -1,4 +1,8 @@
-/** Decides whether a failed rollout is rolled back. If not, its pods stay, as they would without us. */
+/**
+ * Decides whether a failed rollout is rolled back. If not, its pods stay, as they would without us.
+ * There is no way back from a restart, to an expired certificate, to a pod spec that is gone while
+ * only the new one serves, or from most rollouts without waves.
+ */
 
 import type { NoWaves, TargetPod } from '../../lib/model/situation.ts';
 import { currentRestart } from './causes.ts';
@@ -8,8 +12,9 @@ import { hasExpiredCertificate, type Release, type Snapshot } from './snapshot.t
 import { digestSpecs } from './targets.ts';
 
 /**
- * Why a rollout, or the release of one workload, has no waves: they could only hurt. All pods then move at the workload's own pace.
- * `goesBack`: a failure is rolled back. Otherwise the pods stay, as they would without us.
+ * Why a rollout, or the release of one workload, has no waves: they could only hurt. All pods then
+ * move at the workload's own pace. `goesBack`: a failure is rolled back. Otherwise the pods stay,
+ * as they would without us.
  */
 export const NO_WAVES = {
   GoingBack: { goesBack: false, words: 'it was stable before' },
@@ -32,8 +37,9 @@ export function hasWayBack(snapshot: Snapshot): boolean {
 }
 
 /**
- * Kubernetes cannot make pods of the stable spec any more. A rollback could only try the old content in
- * the new spec, a pair that nobody has delivered. Known only for a policy with one workload.
+ * Kubernetes cannot make pods of the stable spec any more. A rollback could only try the old
+ * content in the new spec, a pair that nobody has delivered. Known only for a policy with one
+ * workload.
  */
 export function isOldSpecLost({
   state: { stable },
@@ -58,7 +64,9 @@ function servesOnlyOnNewSpec({ pods, workloads: [owner] }: Snapshot): boolean {
   return pods.some(isServing) && !pods.some(servesOnOldSpec);
 }
 
-/** Recreate goes back only to the same pod spec, because a new version may have changed the data. */
+/**
+ * Recreate goes back only to the same pod spec, because a new version may have changed the data.
+ */
 function canReleaseGoBack({ noWaves, isSameSpec }: Release): boolean {
   return noWaves === 'Recreate' ? isSameSpec : goesBack(noWaves);
 }

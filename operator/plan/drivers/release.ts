@@ -1,6 +1,8 @@
 /**
- * The part of the replace driver that serves releases. The controller of a StatefulSet or DaemonSet
- * is held, and we delete its old pods wave by wave.
+ * The part of the replace driver that serves releases. The webhook refuses the deletes of a
+ * StatefulSet or DaemonSet (`judgeDeletions`), and we delete its old pods wave by wave. Where a
+ * controller moves the pods itself, we replace only those that it made before their config came,
+ * and the pod on which a StatefulSet is stuck.
  */
 
 import type {
@@ -13,7 +15,7 @@ import type {
 } from '../../../lib/model/situation.ts';
 import { limitReplacements } from '../pods/limits.ts';
 import { pickNext } from '../pods/order.ts';
-import { byOwner, hasFailed, hasStopped, isServing, isYoung } from '../pods/state.ts';
+import { byOwner, hasFailed, hasStopped, isServing, wasJustCreatedInWave } from '../pods/state.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import { awaitsEditUntil } from '../releases/pairing.ts';
 import { allowedInRelease, countOldCanaries, releasedPods } from '../releases/reach.ts';
@@ -38,7 +40,8 @@ function nextInRelease(
 ): readonly TargetPod[] {
   const { owner, driver, template } = release;
   const hasNewTemplate = (pod: TargetPod) => pod.template === template.name;
-  const wasJustReplaced = (pod: TargetPod) => hasNewTemplate(pod) && isYoung(view, pod);
+  const wasJustReplaced = (pod: TargetPod) =>
+    hasNewTemplate(pod) && wasJustCreatedInWave(view, pod);
   const behind = pods.filter((pod) => pod.isBehind && !wasJustReplaced(pod));
   const allowed = allowedInRelease(view, release);
 

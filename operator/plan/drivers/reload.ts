@@ -1,4 +1,8 @@
-/** The driver for apps that reload: each sidecar gets an assignment, and no pod is replaced. */
+/**
+ * The driver for apps that reload: each sidecar gets an assignment. A pod with a sidecar may still
+ * be replaced, for a key that its app reads only at startup. `replacesNow` says when that is so,
+ * and the sidecar then delivers only the first files.
+ */
 
 import type {
   Assignment,

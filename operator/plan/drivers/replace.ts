@@ -14,10 +14,10 @@ import {
   graceEndsAt,
   isFailing,
   isServing,
-  isYoung,
   MIN_POD_AGE_MS,
   runsCandidate,
   runsStable,
+  wasJustCreatedInWave,
 } from '../pods/state.ts';
 import { failedUnpinned, podToTry, unpinnedSince } from '../pods/unpinned.ts';
 import type { Driver, Snapshot, View } from '../snapshot.ts';
@@ -86,7 +86,9 @@ function podsToReplace(
   const assigned = new Map(assignments.map(({ uid, revision }) => [uid, revision]));
   const toCandidate = reached.filter(
     (pod) =>
-      assigned.get(pod.uid) === candidate && !runsCandidate(pod, view) && !isYoung(view, pod),
+      assigned.get(pod.uid) === candidate &&
+      !runsCandidate(pod, view) &&
+      !wasJustCreatedInWave(view, pod),
   );
   const toStable = pods.filter(
     ({ uid, running }) => assigned.get(uid) === stable && running?.revision !== stable,

@@ -1,39 +1,20 @@
 /**
  * The driver for a Deployment's release. We never write to the Deployment. We size its ReplicaSets
- * ("sets"), and put a "bound" on each, which our webhook enforces against the Deployment's
- * controller. The stable set's bound is a floor, and that of any other set is a cap. The "reach" is
- * the number of pods that the open wave gives to the new template.
- *
- * For 10 replicas with a surge:
- *
- * | The release             | Reach | New set   | Stable set                      |
- * | ----------------------- | ----- | --------- | ------------------------------- |
- * | waits, or has failed    | 0     | no pod    | 10                              |
- * | is in a wave of 30%     | 3     | at most 3 | at least 7, and one spare pod   |
- * | has passed              |       | no bound  | no bound                        |
+ * ("sets"), and put a bound on each, which our webhook enforces against the Deployment's
+ * controller. This file decides which sets are written, and in which order. set-sizes.ts computes
+ * the sizes during a release.
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type {
-  Bound,
-  Millis,
-  Owner,
-  SetChange,
-  TargetPod,
-  Template,
-} from '../../../lib/model/situation.ts';
-import { mustRunAlone } from '../harm.ts';
+import type { Millis, Owner, SetChange } from '../../../lib/model/situation.ts';
 import { isEmptyDeployment } from '../pods/serving.ts';
-import { byOwner } from '../pods/state.ts';
 import { webhookInDoubtUntil } from '../pods/unpinned.ts';
 import { hasTwoTemplates, isUnbounded } from '../releases/find-releases.ts';
-import { allowedInRelease, countOldCanaries } from '../releases/reach.ts';
 import type { Driver, Release, View } from '../snapshot.ts';
+import { type Sized, sizeOf, sizeSetsInWave } from './set-sizes.ts';
 
 /** A new template that nothing holds has passed, or has its rollout, within this time. */
 const DECISION_MS: Millis = 10_000;
-
-type Sized = { readonly set: Template; readonly bound: Bound | null; readonly size: number };
 
 /** The Deployment's own controller replaces the pods. */
 export const scaleDriver: Driver = {
@@ -75,27 +56,31 @@ function wantedSets(view: View, owner: Owner): readonly Sized[] {
   const release = view.releases.find((it) => it.owner.name === owner.name);
   if (release === undefined || !hasTwoTemplates(release)) return atRest(owner);
   if (isUnbounded(release, view.rollout)) return atRest(owner);
-  return view.now < leftAloneUntil(view, release) ? [] : inWave(view, release);
+  const until = leftAloneUntil(view, release);
+  return until !== null && view.now < until ? [] : sizeSetsInWave(view, release);
 }
 
-/** Until when we write none of the release's ReplicaSets. */
-function leftAloneUntil(view: View, release: Release): Millis {
-  return Math.max(staysEmptyUntil(release), webhookInDoubtUntil(view, release) ?? 0);
+/** Until when we write none of the release's ReplicaSets. Null if there is no such wait. */
+function leftAloneUntil(view: View, release: Release): Millis | null {
+  const waits = [staysEmptyUntil(release), webhookInDoubtUntil(view, release)];
+  const ends = waits.filter((end) => end !== null);
+  return ends.length === 0 ? null : Math.max(...ends);
 }
 
 /**
  * Until when a Deployment without pods gets none of its old template. The new template passes in a
  * moment, and old code must not start after a migration. A longer hold must not keep the app down.
  */
-function staysEmptyUntil({ owner, template, triedWith }: Release): Millis {
+function staysEmptyUntil({ owner, template, triedWith }: Release): Millis | null {
   const isAboutToPass =
     triedWith === null && owner.ownPace === undefined && isEmptyDeployment(owner);
-  return isAboutToPass ? template.since + DECISION_MS : 0;
+  return isAboutToPass ? template.since + DECISION_MS : null;
 }
 
 /**
- * Without a surge, the controller takes pods away before anybody has decided about a new template.
- * So the one set that has pods keeps a floor.
+ * Outside of waves, the sets keep their sizes and have no bounds, with one exception. Without a
+ * surge, the controller would take pods away before we have decided about the next template. So the
+ * newest set keeps a floor, which lets it lack 0 pods.
  */
 function atRest({ templates, surge, wanted, ownPace }: Owner): readonly Sized[] {
   const needsFloor =
@@ -108,104 +93,4 @@ function atRest({ templates, surge, wanted, ownPace }: Owner): readonly Sized[] 
       needsFloor && i === 0 && (sizeOf(set) === wanted || set.bound?.role === 'rest');
     return { set, bound: hasFloor ? { role: 'rest', pods: 0 } : null, size: sizeOf(set) };
   });
-}
-
-/** One rule serves both directions, since a template that waits or has failed has a reach of 0. */
-function inWave(view: View, release: Release): readonly Sized[] {
-  const { owner, template, from, stage } = release;
-  const pods = byOwner(view.pods)(owner);
-  const allowed = stage === 'open' ? allowedInRelease(view, release) : 0;
-  // Canaries of the old template count in the wave, but take no pod away that the new one has.
-  const reach = Math.max(
-    Math.min(sizeOf(template), allowed),
-    allowed - countOldCanaries(view, release),
-  );
-  const { capped, spareReady } = capOtherSets(release, pods, reach);
-
-  // Recreate never runs two templates at once, and makes no new set while the old one has pods.
-  const isSwitching = view.isChanging === true || capped.some(({ set }) => set.hasPods);
-  if (owner.ownPace === 'Recreate' && isSwitching)
-    return [...capped, { set: from, bound: null, size: sizeOf(from) }];
-
-  const isUnschedulable = pods.some(
-    ({ role, pin }) => role === 'released' && pin?.trouble?.isUnschedulable,
-  );
-  // The controller lowers the stable set only when the surge is used up, which a quota may prevent.
-  const evictable = owner.stuck !== null || isUnschedulable ? spareReady : 0;
-  const elsewhere = capped.reduce((sum, { bound }) => sum + (bound?.pods ?? 0), 0);
-  return [...capped, sizeStableSet(release, { reach, elsewhere, evictable })];
-}
-
-/**
- * Caps each set but the stable one. Pods beyond the reach go at once, unless `maxUnavailable` still
- * needs them. `spareReady` is the number of Ready pods that the Deployment can lose after that.
- */
-function capOtherSets(release: Release, pods: readonly TargetPod[], reach: number) {
-  const { owner, template, from, triedWith, stage } = release;
-  const isRefused = stage !== 'open' && triedWith !== null;
-  const capped: Sized[] = [];
-  let neededReady = owner.wanted - owner.unavailable - countAvailable(pods, from);
-  for (const set of owner.templates.filter((it) => it !== from)) {
-    const isNewest = set === template;
-    const available = countAvailable(pods, set);
-    const cap = Math.max(isNewest ? reach : 0, Math.min(available, neededReady));
-    neededReady -= Math.min(cap, available);
-    const bound: Bound = { role: isNewest && !isRefused ? 'candidate' : 'refused', pods: cap };
-    capped.push({
-      set,
-      bound: isNewest || cap > 0 ? bound : null,
-      size: Math.min(sizeOf(set), cap),
-    });
-  }
-  return { capped, spareReady: Math.max(0, -neededReady) };
-}
-
-type PodCounts = {
-  /** The pods that the wave gives to the new template. */
-  readonly reach: number;
-  /** The pods that other sets may have. In a rollback these are more than the reach. */
-  readonly elsewhere: number;
-  /** The stable pods that may go to make room for new ones. */
-  readonly evictable: number;
-};
-
-function sizeStableSet(release: Release, counts: PodCounts): Sized {
-  const { owner, from } = release;
-  const { wanted, isPaused } = owner;
-  const share = wanted - counts.elsewhere + countExtraPods(release, counts);
-  const floor = Math.max(0, Math.min(wanted, share));
-  // The controller of a paused Deployment fills the surge at each sync. We would take turns with
-  // it.
-  const lowered = isPaused ? sizeOf(from) : Math.min(wanted, sizeOf(from) - counts.evictable);
-  return {
-    set: from,
-    // A floor is written as the number of replicas that the set may lack.
-    bound: { role: 'stable', pods: wanted - floor },
-    size: Math.max(floor, lowered),
-  };
-}
-
-/** How much of the surge the stable set uses. */
-function countExtraPods(
-  { owner, template, from }: Release,
-  { reach, elsewhere, evictable }: PodCounts,
-): number {
-  const isRollingBack = elsewhere > reach;
-  if (isRollingBack) return owner.surge;
-  // One spare pod stays. Otherwise the Deployment would be complete before the verdict.
-  const mayHaveSpare = owner.surge > 0 && !mustRunAlone(owner) && evictable === 0;
-  const stillHasSpare = sizeOf(from) > owner.wanted - elsewhere || sizeOf(template) === 0;
-  return mayHaveSpare && stillHasSpare ? 1 : 0;
-}
-
-function countAvailable(pods: readonly TargetPod[], set: Template): number {
-  // An app may be ready while a readiness gate keeps its pod from serving.
-  const available = pods.filter(
-    (pod) => pod.template === set.name && pod.ready && pod.unreadySince === null,
-  );
-  return Math.min(sizeOf(set), available.length);
-}
-
-function sizeOf({ size = 0 }: Template): number {
-  return size;
 }

@@ -57,26 +57,38 @@ function judgeStarts(
   pod: ReplacedPod,
   revision: Revision,
 ): PodAnswer | null {
-  const { name, pin, ready, unreadySince, startedAt: restarts } = pod;
+  const { name, pin, ready, unreadySince } = pod;
   const cause = ready ? undefined : pin.trouble?.cause;
   const detail = `on ${revision}: ${sayTrouble(pin)}`;
   // The pod refers to immutable objects, so a container that cannot start now will never start.
   if (cause === 'config') return failedAnswer('MemberNotReady', `${name} failed ${detail}`);
 
-  const afterReady = restarts.filter((at) => pin.firstReadyAt !== null && at > pin.firstReadyAt);
-  // A container that has ended counts before the kubelet starts it again.
-  const pending = cause === 'ended' ? 1 : 0;
-  const failedStarts = restarts.length - afterReady.length + (hasStopped(pod) ? 0 : pending);
+  const { failedStarts, crashes } = countCrashes(pod);
   if (failedStarts > MAX_FAILED_STARTS)
     return failedAnswer('MemberRestarted', `${name} failed ${detail}`);
 
-  const crashes = afterReady.length + (hasStopped(pod) ? pending : 0);
   if (crashes <= policy.restarts) return null;
   // The failure is reported after a delay, because pods on stable may be about to restart too.
   // Further crashes do not put it off.
-  const crashedAt = afterReady.toSorted((a, b) => a - b)[policy.restarts] ?? unreadySince ?? 0;
+  const firstOverLimit = restartsAfterReady(pod).toSorted((a, b) => a - b)[policy.restarts];
+  const crashedAt = firstOverLimit ?? unreadySince ?? 0;
   const failure = failedAnswer('MemberRestarted', `${name} restarted ${detail}`);
   return awaitUntil(pod, now, crashedAt + UNREADY_MS, failure);
+}
+
+/** How often a container ended before the pod was first Ready (`failedStarts`), and afterwards. */
+function countCrashes(pod: ReplacedPod) {
+  const crashes = restartsAfterReady(pod).length;
+  const failedStarts = pod.startedAt.length - crashes;
+  // A container that has ended counts before the kubelet starts it again.
+  const awaitsRestart = !pod.ready && pod.pin.trouble?.cause === 'ended';
+  if (!awaitsRestart) return { failedStarts, crashes };
+  if (hasStopped(pod)) return { failedStarts, crashes: crashes + 1 };
+  return { failedStarts: failedStarts + 1, crashes };
+}
+
+function restartsAfterReady({ pin, startedAt: restarts }: ReplacedPod): readonly Millis[] {
+  return restarts.filter((at) => pin.firstReadyAt !== null && at > pin.firstReadyAt);
 }
 
 function judgeReadiness(

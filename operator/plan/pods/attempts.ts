@@ -4,7 +4,7 @@
  * count:
  * - `7.1`, `7.2`: the first and the second try in rollout 7.
  * - `7.r1`: the first try in its rollback.
- * - `7.u1`: the first try after the candidate has failed to cure the pod (see roles.ts).
+ * - `7.u1`: the first try after the candidate has failed to cure the pod (see uncured.ts).
  */
 
 import type {

@@ -25,18 +25,20 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
   const bakeStartedAt = bakingSince(rollout);
   // One workload's cure says nothing about another workload.
   if (bakeStartedAt === null || workloads.length > 1) return null;
+  // Content that was proved bad once has to bake in its first wave.
   if (causeOf(rollout).wasRefused && rollout.wave === 0) return null;
   const isCanaryHealthy =
     answers.length > 0 && answers.every(({ answer }) => answer.kind === 'applied');
   if (!isCanaryHealthy || gates.some(({ kind }) => kind !== 'pass')) return null;
   if (!gates.some((gate) => gate.failsOnlyOnStable) && !isStableDown(view)) return null;
-  const readySince = answers.reduce(
+  const allReadySince = answers.reduce(
     (last, { pod }) => Math.max(last, pod.pin?.readyAt ?? 0),
     bakeStartedAt,
   );
-  return readySince + CURE_MS;
+  return allReadySince + CURE_MS;
 }
 
+/** More than half of the pods on stable keep failing. */
 export function isStableDown(view: View): boolean {
   const onStable = startedPods(view.pods).filter((pod) => runsStable(pod, view));
   const down = onStable.filter((pod) => isLastingFailure(pod, view.now));

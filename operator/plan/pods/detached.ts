@@ -1,6 +1,9 @@
 /**
- * Decides when detached pods go. Such a pod was taken out of its ReplicaSet, and serves until its
- * successor is Ready.
+ * Decides what becomes of detached pods. Such a pod was taken out of its ReplicaSet, and serves
+ * until its successor is Ready. It ends in one of three ways:
+ * - Deleted: enough other pods serve.
+ * - Evicted: it exceeds the surge, or takes the room that its successor needs.
+ * - Reattached: there is no room for a successor, and none is needed any more.
  */
 
 import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
@@ -16,25 +19,27 @@ export function endDetachedPods(
   const podsByOwner = byOwner(snapshot.pods);
   const ended = snapshot.owners
     .filter(({ detached }) => detached.length > 0)
-    .map((owner) => {
-      const pods = podsByOwner(owner);
-      const spare = countSpare(snapshot, owner, pods);
-      const replaced = Math.max(0, spare);
-      const inTheWay = Math.max(0, countInTheWay(snapshot, owner, pods, spare));
-      const stranded = hasNoRoom(owner, pods) ? owner.detached.slice(replaced) : [];
-      const reattached = stranded.filter((uid) => needsNoSuccessor(snapshot, owner, uid));
-      return {
-        deleted: owner.detached.slice(0, replaced),
-        evicted: owner.detached
-          .slice(replaced, inTheWay)
-          .filter((uid) => !reattached.includes(uid)),
-        reattached,
-      };
-    });
+    .map((owner) => endDetachedOf(snapshot, owner, podsByOwner(owner)));
   return {
     deleteDetached: ended.flatMap(({ deleted }) => deleted),
     evictDetached: ended.flatMap(({ evicted }) => evicted),
     reattach: ended.flatMap(({ reattached }) => reattached),
+  };
+}
+
+/** Both counts start at the oldest pod, so the deleted pods are among those in the way. */
+function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]) {
+  const spare = countSpare(snapshot, owner, pods);
+  const replacedCount = Math.max(0, spare);
+  const inTheWayCount = Math.max(0, countInTheWay(snapshot, owner, pods, spare));
+  const stranded = hasNoRoom(owner, pods) ? owner.detached.slice(replacedCount) : [];
+  const reattached = stranded.filter((uid) => needsNoSuccessor(snapshot, owner, uid));
+  return {
+    deleted: owner.detached.slice(0, replacedCount),
+    evicted: owner.detached
+      .slice(replacedCount, inTheWayCount)
+      .filter((uid) => !reattached.includes(uid)),
+    reattached,
   };
 }
 
@@ -43,7 +48,10 @@ function hasNoRoom({ stuck }: Owner, pods: readonly TargetPod[]): boolean {
   return stuck !== null || pods.some(({ pin }) => pin?.trouble?.isUnschedulable);
 }
 
-/** The pod was detached for a rollout that was given up or became a release, and it serves the stable target. */
+/**
+ * The pod was detached for a rollout that was given up or became a release, and it serves the
+ * stable target.
+ */
 function needsNoSuccessor(
   { departed, rollout, stable, releases }: Snapshot,
   { templates }: Owner,
@@ -87,7 +95,10 @@ function countInTheWay(
   return Math.min(detached.length - room, spare + maxUnavailablePods(snapshot, owner));
 }
 
-/** The label stops no only pod for a bare edit. A new template is its owner's request to do so. */
+/**
+ * A generated policy never stops a workload's only pod for an edit alone. With a new template, the
+ * user has asked for that pod to be replaced.
+ */
 function keepsOnlyPod({ isGenerated }: Snapshot, { wanted, templates }: Owner): boolean {
   const hasNewTemplate = templates.slice(1).some(({ hasPods }) => hasPods);
   return isGenerated === true && wanted === 1 && !hasNewTemplate;

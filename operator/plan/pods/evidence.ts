@@ -37,7 +37,7 @@ export type Evidence = {
 export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[]): Evidence {
   const failure = failureOfAnswers(answers);
   const failed = answers.filter(({ answer }) => answer.kind === 'failed').map(({ pod }) => pod);
-  // These are rolled back first, and compared afterwards: see other-cause.ts.
+  // Pods that reload are rolled back first, and compared afterwards: see other-cause.ts.
   if (failed.every(reloadsInPlace)) return { kind: 'fail', failure };
 
   const { total, unhealthy, wanted } = countStablePeers(snapshot, failed);

@@ -44,41 +44,50 @@ const MIN_RUN_MS: Millis = 15_000;
 /** A new pod may crash for this long, for example until its database has started. */
 const FIRST_START_MS: Millis = 60_000;
 
+/** The end of a period that only a change of the pod can end. */
+const OPEN_END: Millis = Infinity;
+/** The start of a period that has begun already. */
+const AT_ONCE: Millis = 0;
+
 export function judgeHealth(pods: readonly PodVitals[], now: Millis): Health {
   const ready = pods.filter(({ readySince }) => readySince !== undefined);
+  // If only one pod is Ready, it may have taken over from a pod that is now a standby.
   const takeoverAt = ready.length === 1 ? ready[0]?.readySince : undefined;
   const periods = pods.flatMap((pod) => failingPeriod(pod, takeoverAt) ?? []);
   const current = periods.filter(({ from, until }) => from <= now && now < until);
   const changes = periods.flatMap(({ from, until }) => [from, until]);
   return {
     failing: current.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
-    changesAt: earliest(changes.filter((at) => at > now && at !== Infinity)),
+    changesAt: earliest(changes.filter((at) => at > now && at !== OPEN_END)),
   };
 }
 
-/** The time in which the pod counts as failing, if nothing else happens. */
+/** The time in which the pod counts as failing, if nothing else happens. Null if there is none. */
 function failingPeriod(pod: PodVitals, takeoverAt: Millis | undefined) {
   const { name, bornAt, readySince, unreadySince, trouble, containers } = pod;
-  const loopEndsAt = containers.reduce((last, it) => Math.max(last, crashLoopEnd(it)), 0);
+  const loopEnds = containers.flatMap((it) => crashLoopEnd(it) ?? []);
   const isDown = readySince === undefined && !isStandby(pod, takeoverAt);
-  if (!isDown && loopEndsAt === 0) return null;
+  if (!isDown && loopEnds.length === 0) return null;
 
   const stoppedAt = unreadySince ?? bornAt;
-  const isLooping = loopEndsAt > stoppedAt;
-  const mayRecoverUntil = isLooping ? 0 : stoppedAt + UNREADY_MS;
+  // A loop that ended before the pod became unready does not explain why it is unready.
+  const isLooping = loopEnds.some((end) => end > stoppedAt);
   const symptom = isLooping ? 'it restarts again and again' : 'it is not Ready any more';
-  return {
-    name,
-    message: trouble?.message ?? symptom,
-    from: wasReadyOnce(pod) ? mayRecoverUntil : bornAt + FIRST_START_MS,
-    until: isDown ? Infinity : loopEndsAt,
-  };
+  const until = isDown ? OPEN_END : Math.max(...loopEnds);
+  const period = { name, message: trouble?.message ?? symptom, until };
+  if (!wasReadyOnce(pod)) return { ...period, from: bornAt + FIRST_START_MS };
+  if (isLooping) return { ...period, from: AT_ONCE };
+  return { ...period, from: stoppedAt + UNREADY_MS };
 }
 
-/** A standby has no error. It was never Ready, or it stopped when the only Ready pod took over. */
+/**
+ * A standby was never Ready, or it stopped when the only Ready pod took over. Its app has no error.
+ * Trouble from `outside`, such as a missing node, is no error of the app.
+ */
 function isStandby(pod: PodVitals, takeoverAt: Millis | undefined): boolean {
   const { trouble, unreadySince, bornAt } = pod;
-  if (trouble !== undefined && trouble.cause !== 'outside') return false;
+  const hasAppError = trouble?.cause === 'ended' || trouble?.cause === 'config';
+  if (hasAppError) return false;
   if (!wasReadyOnce(pod)) return true;
   return takeoverAt !== undefined && Math.abs(takeoverAt - (unreadySince ?? bornAt)) < UNREADY_MS;
 }
@@ -89,13 +98,17 @@ function wasReadyOnce({ firstReadyAt, begunAt, unreadySince }: PodVitals): boole
   return firstReadyAt !== undefined || becameUnreadyAfterStart;
 }
 
-/** Until when the container counts as crashing. 0 if it is in no crash loop. */
-function crashLoopEnd({ starts, endedAt, lastRunMs }: PodVitals['containers'][number]): Millis {
+/** Until when the container counts as crashing. Null if it is in no crash loop. */
+function crashLoopEnd({
+  starts,
+  endedAt,
+  lastRunMs,
+}: PodVitals['containers'][number]): Millis | null {
   const startedAt = starts.at(-1) ?? 0;
   if (endedAt !== null) {
     const hasCrashedAgain = starts.length > 1 && endedAt - startedAt < CRASH_LOOP_MS;
-    return hasCrashedAgain ? Infinity : 0;
+    return hasCrashedAgain ? OPEN_END : null;
   }
   const wasLastRunShort = lastRunMs !== undefined && lastRunMs < CRASH_LOOP_MS;
-  return wasLastRunShort ? startedAt + Math.max(MIN_RUN_MS, 2 * lastRunMs) : 0;
+  return wasLastRunShort ? startedAt + Math.max(MIN_RUN_MS, 2 * lastRunMs) : null;
 }

@@ -16,7 +16,7 @@ import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { Budget, Owner, Replacement, TargetPod } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { maxUnavailablePods, replacementBudget } from './replacement-budget.ts';
-import { byOwner, hasFailed, hasStopped, isOnSuperseded, isServing } from './state.ts';
+import { byOwner, hasFailed, isOnSuperseded, isServing, isYetToServe } from './state.ts';
 
 export function limitReplacements(
   snapshot: Snapshot,
@@ -42,7 +42,7 @@ function deleteUnready(
   isEarly: (pod: TargetPod) => boolean,
 ): readonly Replacement[] {
   const unready = due.filter((pod) => !isServing(pod));
-  const early = unready.filter((pod) => !hasStopped(pod) && isEarly(pod));
+  const early = unready.filter((pod) => isYetToServe(pod) && isEarly(pod));
   const unhealthy = unready.filter((pod) => !early.includes(pod) && cannotRecover(snapshot, pod));
   const next = nextUnhealthy(snapshot, owner, unhealthy, due);
   return [...early, ...next].map(({ uid, name }) => ({ uid, pod: name, way: 'delete' }));

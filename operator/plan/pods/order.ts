@@ -161,7 +161,7 @@ function spreadOver(
   // The second pod of a domain comes after the first ones of all others. Within that, the order
   // stays.
   return waiting
-    .map((pod, index) => ({ pod, slot: index, turn: countOne(domainOf(pod)) }))
-    .toSorted((a, b) => a.turn - b.turn || a.slot - b.slot)
+    .map((pod, index) => ({ pod, index, turn: countOne(domainOf(pod)) }))
+    .toSorted((a, b) => a.turn - b.turn || a.index - b.index)
     .map(({ pod }) => pod);
 }

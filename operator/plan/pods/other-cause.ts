@@ -41,20 +41,22 @@ function podsToCompare({ pods, now, stable, rollout }: Snapshot): readonly Targe
   );
   if (neverEdited.length > 0) return neverEdited;
   const hasPassedAWave = rollout.waves.some(({ passedAt }) => passedAt !== null);
-  const hadTimeToRecover = healthyBefore.every((pod) => recoveryDeadline(pod, stable) <= now);
+  const hadTimeToRecover = healthyBefore
+    .map((pod) => recoveryDeadline(pod, stable))
+    .every((at) => at !== null && at <= now);
   return hasPassedAWave && hadTimeToRecover ? healthyBefore : [];
 }
 
 /**
  * The next time when an unhealthy pod should have recovered on stable. Null if no pod is awaited.
  */
-export function recoveredAt(snapshot: Snapshot): Millis | null {
+export function nextRecoveryDeadline(snapshot: Snapshot): Millis | null {
   const { pods, now, candidate, stable } = snapshot;
   if (candidate !== null || recentHealthFailure(snapshot) === null) return null;
   const times = startedPods(pods).flatMap((pod) =>
-    pod.ready ? [] : [recoveryDeadline(pod, stable)],
+    pod.ready ? [] : (recoveryDeadline(pod, stable) ?? []),
   );
-  return earliest(times.filter((time) => time > now && Number.isFinite(time)));
+  return earliest(times.filter((time) => time > now));
 }
 
 /**
@@ -69,10 +71,8 @@ function recentHealthFailure(snapshot: Snapshot): Failure | null {
 }
 
 /**
- * The end of the pod's time to recover on stable. Infinity if the pod is not back on stable yet.
+ * The end of the pod's time to recover on stable. Null if the pod is not back on stable yet.
  */
-function recoveryDeadline({ running }: TargetPod, stable: Revision | null): Millis {
-  return running === null || running.revision !== stable
-    ? Number.POSITIVE_INFINITY
-    : running.at + RECOVERY_MS;
+function recoveryDeadline({ running }: TargetPod, stable: Revision | null): Millis | null {
+  return running === null || running.revision !== stable ? null : running.at + RECOVERY_MS;
 }

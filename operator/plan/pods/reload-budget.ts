@@ -112,6 +112,6 @@ function wasReadySince(
 /**
  * A pod that does not answer stops counting after its timeout, so it does not use budget for ever.
  */
-function isMidReload({ policy, now }: Snapshot, { asked }: TargetPod): boolean {
+export function isMidReload({ policy, now }: Snapshot, { asked }: TargetPod): boolean {
   return asked !== null && now < asked.at + timeoutMs(policy);
 }

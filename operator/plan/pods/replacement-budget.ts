@@ -1,15 +1,18 @@
 /**
- * Counts how many serving pods of a workload may be replaced now: its surge, plus its
- * `maxUnavailable`, minus the pods that are missing or not Ready. With a surge of 2, a
- * `maxUnavailable` of 1 and one pod still starting, that is 2 + 1 - 1 = 2. A StatefulSet replaces
- * one pod at a time.
+ * Counts how many serving pods of a workload may be replaced now:
+ *
+ * budget = maxSurge + maxUnavailable - pods that are missing or not Ready
+ *
+ * Both limits come from the workload's strategy, and the policy's `maxUnavailable` caps each of
+ * them. With a surge, some broken pods are not subtracted, so that they do not block the rollout. A
+ * StatefulSet instead replaces one pod at a time.
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
 import type { Rollout } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { allowedUnavailable } from './shares.ts';
-import { hasFailed, hasStopped, isSince, runsStable } from './state.ts';
+import { hasFailed, isSince, isYetToServe, runsStable } from './state.ts';
 
 /** `due` lists the serving pods that are waiting to be replaced. */
 export function replacementBudget(
@@ -22,18 +25,19 @@ export function replacementBudget(
   const unready = pods.filter((pod) => pod.owner === name && !pod.ready && !due.includes(pod));
   // Without a surge, each replacement takes a serving pod away, so every unready pod counts.
   const tolerated = surge > 0 ? countBroken(snapshot, owner, unready) : 0;
-  const unavailable = missing + unready.length - tolerated;
-  if (kind === 'StatefulSet') return unavailable === 0 ? 1 : 0;
+  const downCount = missing + unready.length - tolerated;
+  if (kind === 'StatefulSet') return downCount === 0 ? 1 : 0;
   const allowedSurge = Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted));
-  return Math.max(0, allowedSurge + maxUnavailablePods(snapshot, owner) - unavailable);
+  return Math.max(0, allowedSurge + maxUnavailablePods(snapshot, owner) - downCount);
 }
 
 /**
  * How many pods of the workload may be away at once: as many as the policy and the workload's own
  * strategy both allow.
  */
-export function maxUnavailablePods({ policy }: Snapshot, { unavailable, wanted }: Owner): number {
-  return Math.min(unavailable, allowedUnavailable(policy.maxUnavailable, wanted));
+export function maxUnavailablePods({ policy }: Snapshot, owner: Owner): number {
+  const { unavailable: strategyLimit, wanted } = owner;
+  return Math.min(strategyLimit, allowedUnavailable(policy.maxUnavailable, wanted));
 }
 
 /**
@@ -67,7 +71,7 @@ function countTolerated(
   if (candidate !== null)
     return Math.min(broken.length, allowedUnavailable(policy.maxUnavailable, wanted));
   // A pod that was never Ready may be the successor that a detached pod is waiting for.
-  const neverReady = broken.filter((pod) => !hasStopped(pod));
+  const neverReady = broken.filter(isYetToServe);
   const awaitedSuccessors = Math.min(neverReady.length, detached.length);
   return broken.length - awaitedSuccessors;
 }

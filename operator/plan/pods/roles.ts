@@ -16,8 +16,8 @@
  * | open    | the stable template           | stable     | stable if it reloads, else ignored |
  * | passed  | old template, outdated config | ignored    | ignored                            |
  *
- * One rule overrides the table. A pod is "uncured" if it was failing before the rollout, and fails
- * on the candidate too. It is no evidence against the candidate, so it leaves the waves.
+ * One rule overrides the table. A pod that fails with and without the candidate leaves the waves:
+ * see uncured.ts.
  *
  * `isBehind` marks a pod that lacks the candidate's template or pin, whatever content it has.
  */
@@ -25,10 +25,9 @@
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { currentRestart } from '../causes.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
-import { hasCandidate, type Release, type Snapshot } from '../snapshot.ts';
-import { readAnswer } from './answer.ts';
-import { hasRefused } from './attempts.ts';
-import { bootsFromSidecar, isOn, isPinnedTo, reloadsInPlace, runsCandidate } from './state.ts';
+import type { Release, Snapshot } from '../snapshot.ts';
+import { bootsFromSidecar, isPinnedTo, reloadsInPlace, runsCandidate } from './state.ts';
+import { excuse, isUncured } from './uncured.ts';
 
 /** Stands for any revision that is neither stable nor the candidate. */
 const OTHER_REVISION = 'other';
@@ -126,23 +125,7 @@ function markIfContentStays(
   return isOfOtherWorkload ? { ...pod, role: pod.role ?? 'stable', isBehind: true } : pod;
 }
 
-function isUncured(snapshot: Snapshot, pod: TargetPod): boolean {
-  if (!hasCandidate(snapshot)) return false;
-  const { rollout, candidate } = snapshot;
-  if (!rollout.unhealthy.includes(pod.name)) return false;
-  const awaitsRestart = currentRestart(rollout) !== null && pod.isBehind;
-  if (awaitsRestart) return false;
-  if (rollout.uncured.includes(pod.name)) return !pod.ready;
-  const wasTried = isOn(pod, candidate) || hasRefused(pod, candidate, snapshot);
-  return wasTried && readAnswer(snapshot, pod, candidate).kind === 'failed';
-}
-
-/** Sends an uncured pod back to stable, unless its replacement would be just the same. */
-function excuse({ rollout }: Snapshot, pod: TargetPod, isInOpenRelease: boolean): TargetPod {
-  const wouldComeBackTheSame = currentRestart(rollout) !== null || isInOpenRelease;
-  return { ...pod, role: wouldComeBackTheSame ? 'ignored' : 'stable', isUncured: true };
-}
-
+/** Makes the rest of the planner treat the pod as running that revision. */
 function countAs(pod: TargetPod, revision: Revision | null): TargetPod {
   return { ...pod, running: pod.running && { ...pod.running, revision } };
 }

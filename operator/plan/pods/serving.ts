@@ -1,6 +1,7 @@
 /**
  * Waves exist to protect pods that serve on stable. This file finds where there is nothing to
- * protect: a workload has no pods, or its pods were failing before the change.
+ * protect: a workload has no pods, or its pods were failing before the change. It also lists single
+ * pods that were failing, so that the rollout is not blamed for them.
  */
 
 import type { NoWaves, Owner, TargetPod } from '../../../lib/model/situation.ts';
@@ -72,8 +73,8 @@ function mayRunStable(pod: TargetPod, { stable }: Facts): boolean {
 }
 
 /**
- * Whether the rollout passes without pods. An edit that began with pods does not: its canary may have
- * been failing. A new pod spec does, because old code must not start again after a migration.
+ * Whether the rollout passes without pods. An edit that began with pods does not: its canary may
+ * have been failing. A new pod spec does, because old code must not start again after a migration.
  */
 export function passesAtZero(view: ActiveView): boolean {
   const hasNewSpec = view.releases.some(({ stage, isSameSpec }) => stage === 'open' && !isSameSpec);

@@ -184,7 +184,7 @@ export function isFailing(pod: TargetPod, snapshot: Pick<Snapshot, 'policy' | 'n
  */
 export const MIN_POD_AGE_MS: Millis = 60_000;
 
-export function isYoung({ now, rollout }: Snapshot, { bornAt }: TargetPod): boolean {
+export function wasJustCreatedInWave({ now, rollout }: Snapshot, { bornAt }: TargetPod): boolean {
   return bornAt >= (rollout.waves.at(-1)?.openedAt ?? 0) && now < bornAt + MIN_POD_AGE_MS;
 }
 
@@ -252,4 +252,9 @@ export function departsWithCandidate({ on }: DepartedPod, { candidate, stable }:
 
 export function wasEverReady({ ready, pin }: TargetPod): boolean {
   return ready || pin?.firstReadyAt != null;
+}
+
+/** The pod does not serve, and is not known to have served before. */
+export function isYetToServe(pod: TargetPod): boolean {
+  return !isServing(pod) && !hasStopped(pod);
 }

@@ -28,10 +28,10 @@ export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]):
 
   // Without a pod on stable, any Ready pod shows that there is no general outage.
   const isStableHealthy = onStable.length === 0 ? isAnyReady : onStable.some(({ ready }) => ready);
-  const timeouts = Math.floor((now - rollout.since) / timeoutMs(policy));
+  const elapsedTimeouts = Math.floor((now - rollout.since) / timeoutMs(policy));
   return {
     verdict: isStableHealthy && hasFailedAgain ? 'refuse' : 'wait',
-    ...nextStep(pods, countWantedOnStable(pods, timeouts)),
+    ...nextStep(pods, countWantedOnStable(pods, elapsedTimeouts)),
   };
 }
 
@@ -58,10 +58,11 @@ function sortOutPods(snapshot: Snapshot, answers: readonly AnsweredPod[], since:
 
 function countWantedOnStable(
   { onStable, unhealthy, isAnyReady }: TrialPods,
-  timeouts: number,
+  elapsedTimeouts: number,
 ): number {
-  // While no pod serves, one more pod may go back after each timeout. That cannot make things worse.
-  if (!isAnyReady) return 1 + timeouts;
+  // While no pod serves, one more pod may go back after each timeout. That cannot make things
+  // worse.
+  if (!isAnyReady) return 1 + elapsedTimeouts;
   // A single unhealthy pod is only restarted. The healthy ones show that the candidate can run.
   return onStable.length > 0 || unhealthy.length > 1 ? 1 : 0;
 }

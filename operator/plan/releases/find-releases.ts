@@ -13,11 +13,11 @@ import type {
   TargetPod,
   Template,
 } from '../../../lib/model/situation.ts';
+import { findUndoTarget } from '../earlier-targets.ts';
 import { whyNothingToProtect } from '../pods/serving.ts';
 import { byOwner } from '../pods/state.ts';
 import { isActive, type Rollout } from '../rollout.ts';
 import type { Facts, Release, Snapshot } from '../snapshot.ts';
-import { findUndoTarget } from '../targets.ts';
 import { needsRollout, type NewRelease, type WorkloadPast } from './needs-rollout.ts';
 
 export function findReleases(facts: Facts): readonly Release[] {
@@ -44,8 +44,9 @@ function findRelease(
   const [template, ...older] = owner.templates;
   if (template === undefined) return null;
   const hasOlderPods = older.some(({ hasPods }) => hasPods);
-  // An edit belongs to a template until one of its pods is Ready.
-  const isNew = isHeld(template) || (hasOlderPods && countReady(pods, template) === 0);
+  // A template counts as new while we cap it, or until one of its pods is Ready. An edit in that
+  // time rolls out together with it.
+  const isNew = isCapped(template) || (hasOlderPods && countReady(pods, template) === 0);
   if (record === undefined && !isNew) return null;
 
   const release = describeRelease(facts, owner, template, past);
@@ -81,6 +82,7 @@ function describeRelease(
   };
 }
 
+/** The older template with the most serving pods. In a tie, one that we have not capped wins. */
 function busiestOlderTemplate(
   { departed }: Facts,
   { templates, detached }: Owner,
@@ -91,7 +93,7 @@ function busiestOlderTemplate(
     countReady(pods, template) +
     servingDetached.filter((pod) => pod.template === template.name).length;
   const busiestFirst = (a: Template, b: Template) =>
-    countServing(b) - countServing(a) || Number(isHeld(a)) - Number(isHeld(b));
+    countServing(b) - countServing(a) || Number(isCapped(a)) - Number(isCapped(b));
   return templates.slice(1).toSorted(busiestFirst)[0];
 }
 
@@ -100,7 +102,7 @@ function countReady(pods: readonly TargetPod[], { name }: Template): number {
 }
 
 /** We have capped the template's ReplicaSet. */
-function isHeld({ bound }: Template): boolean {
+function isCapped({ bound }: Template): boolean {
   return bound?.role === 'candidate' || bound?.role === 'refused';
 }
 

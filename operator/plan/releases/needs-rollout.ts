@@ -38,7 +38,7 @@ export type WorkloadPast = {
 };
 
 /**
- * Only `no` lets the template through. In doubt it is held, since that step cannot be taken back.
+ * Only `no` lets the template through. In doubt it is held, because letting it through is final.
  */
 type Need = 'yes' | 'no' | 'cannot tell yet';
 
@@ -63,8 +63,8 @@ export function needsRollout(facts: Facts, release: NewRelease, past: WorkloadPa
  * A template that was tried and has not passed gets through only if it changes nothing any more.
  */
 function needsAnotherRollout(source: PresentSource, facts: Facts, release: NewRelease): Need {
-  const changesNothing = release.isSameSpec && source.revision === facts.stable;
-  if (!changesNothing) return 'yes';
+  const changesTarget = !release.isSameSpec || source.revision !== facts.stable;
+  if (changesTarget) return 'yes';
   return isJustEdited(facts) ? 'cannot tell yet' : 'no';
 }
 

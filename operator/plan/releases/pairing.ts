@@ -32,15 +32,20 @@ export function awaitsTemplateUntil(snapshot: Snapshot): Millis | null {
   const { edited, releases, now, isChanging } = snapshot;
   if (edited === null) return null;
   const cameWithEdit = ({ since }: Template) => edited.first < since + PAIR_MS + SECOND_MS;
-  const hasCome = releases.some(
+  const hasTemplateCome = releases.some(
     ({ stage, template }) => stage !== 'passed' && cameWithEdit(template),
   );
-  if (hasCome) return null;
+  if (hasTemplateCome) return null;
+  // A workload was changed, and its controller has yet to create the template.
   if (isChanging) return now < edited.last + CONTROLLER_TIMEOUT_MS ? now + SECOND_MS : null;
   const until = pairingEndsAt(snapshot, edited);
   return now < until ? until : null;
 }
 
+/**
+ * The wait counts from the last edit if a wrong start would cost a pod, or if a template is likely.
+ * 0 if no template can come.
+ */
 function pairingEndsAt(snapshot: Snapshot, edited: NonNullable<Situation['edited']>): Millis {
   const { driver, isReplacingNext, workloads } = snapshot;
   const costsPod = driver.replacesPods || isReplacingNext;

@@ -6,30 +6,23 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Progress, ReleaseRecord, Revision } from '../../../lib/model/situation.ts';
+import { findUndoTarget, historyAfterAdvance, historyAfterReturn } from '../earlier-targets.ts';
 import { isServing } from '../pods/state.ts';
-import { type ActiveRollout, isActive, type State } from '../rollout.ts';
+import { type ActiveRollout, isActive, NO_ROLLOUT, type State } from '../rollout.ts';
 import { type Facts, pendingEdit, type Release, type Snapshot } from '../snapshot.ts';
-import {
-  findUndoTarget,
-  historyAfterAdvance,
-  historyAfterReturn,
-  inServingSpecs,
-} from '../targets.ts';
+import { inServingSpecs } from '../targets.ts';
 import { hasTwoTemplates } from './find-releases.ts';
 
 /** Further workloads wait until the rollout has ended. A Reload has room for as many templates. */
 export const MAX_RELEASES = 50;
 
-/** Rollouts are numbered from 1. */
-const NO_ROLLOUT = 0;
-
 /**
- * Records templates that need no rollout, and forgets releases that are over. Returns the same
- * state if nothing changes.
+ * Records templates that need no rollout, and forgets releases that are over. Null if nothing
+ * changes.
  */
-export function recordPassed(snapshot: Snapshot): State {
+export function recordPassed(snapshot: Snapshot): State | null {
   const { state, releases, source } = snapshot;
-  if (state.stable === null) return state;
+  if (state.stable === null) return null;
   const recordOf = ({ owner }: Release) => state.releases.find((it) => it.owner === owner.name);
   const followed = releases.slice(0, MAX_RELEASES);
   const passing = followed.filter((it) => hasJustPassed(it, recordOf(it)));
@@ -41,7 +34,7 @@ export function recordPassed(snapshot: Snapshot): State {
 
   const stable = followServingSpecs(snapshot);
   const hasSameRecords = isDeepStrictEqual(new Set(records), new Set(state.releases));
-  if (hasSameRecords && stable?.specs === state.stable.specs) return state;
+  if (hasSameRecords && stable?.specs === state.stable.specs) return null;
   const earlier = historyAfterPassing(snapshot, state.stable.revision, passing);
   return { ...state, stable, earlier, releases: records };
 }

@@ -12,7 +12,10 @@ import { isActive, type Rollout, type State } from '../rollout.ts';
 import { hasCandidate, liveRevision, type Snapshot, type View } from '../snapshot.ts';
 import { failCandidate } from './roll-back.ts';
 
-/** The priority of actions: ending a rollout comes before holding it, and holding comes before moving it. */
+/**
+ * The priority of actions: ending a rollout comes before holding it, and holding comes before
+ * moving it.
+ */
 const ACTIONS_BY_PRIORITY = ['abort', 'pause', 'promote', 'approve'] as const;
 
 /**
@@ -39,15 +42,22 @@ export function findApprover(rollout: Rollout): string | null {
   return approve?.wave === wave ? approve.by : findPromoter(rollout);
 }
 
-/** The user whose promotion covers the next wave, or null. A promotion skips bakes and gates, also those of the last wave. */
+/**
+ * The user whose promotion covers the next wave, or null. A promotion skips bakes and gates, also
+ * those of the last wave.
+ */
 export function findPromoter(rollout: Rollout): string | null {
   const promote = findAccepted(rollout, 'promote');
-  return promote !== undefined && (promote.wave === null || promote.wave > openedWaves(rollout))
-    ? promote.by
-    : null;
+  if (promote === undefined) return null;
+  // A promotion that names no wave covers them all.
+  const coversNextWave = promote.wave === null || promote.wave > openedWaves(rollout);
+  return coversNextWave ? promote.by : null;
 }
 
-/** The undone change that the first wave would bring back. A retry and an undo ask for their content by name, so they need no approval for it. */
+/**
+ * The undone change that the first wave would bring back. A retry and an undo ask for their content
+ * by name, so they need no approval for it.
+ */
 export function undoneInCandidate({
   rollout,
   candidate,
@@ -86,7 +96,10 @@ function isRecordedAs(recorded: string | null, given: string | null): boolean {
   );
 }
 
-/** A withdrawn pause resumes the rollout. Withdrawing a promotion or an abort does not undo its effects. */
+/**
+ * A withdrawn pause resumes the rollout. Withdrawing a promotion or an abort does not undo its
+ * effects.
+ */
 function withdrawAction(rollout: Rollout, last: Acknowledged, now: number): Rollout {
   const heard = rollout.heard.filter((entry) => entry !== last);
   const isResumed = last.verb === 'pause' && isActive(rollout);

@@ -1,4 +1,9 @@
-/** Makes a target stable without a rollout, because it is what serves already. */
+/**
+ * "Adopts" a target: makes it stable without a rollout. That happens in three cases:
+ * - A new policy needs its first stable target. If its pods run other content, a rollout begins.
+ * - The first rollout has no pod left to test its candidate.
+ * - Kubernetes has finished a release that we did not hold to waves.
+ */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { ReasonCode } from '../../../lib/model/reasons.ts';
@@ -28,8 +33,7 @@ export function findFirstStable(view: View, live: Revision): State | null {
   if (unreportedPods(view).length > 0) return null;
   if (bootable === null || servesOnly(view, live)) {
     const needsRollout = runsOtherThan(view, live) || isQuarantined(view, live);
-    // No pod changes. So a policy can be recreated, or added to running pods, without an effect on
-    // them.
+    // Adopting changes no pod, so it is safe to recreate a policy, or to add one to running pods.
     return needsRollout ? startIfAllowed(view, live) : adopt(view, live, 'Adopted');
   }
   // Without this stable, all new pods would start on the sources' content at once.
@@ -98,6 +102,7 @@ function adopt(
   return { ...view.state, stable, reasons: [{ reason, revision }] };
 }
 
+/** The revision has served on some pod, and no pod runs another one. */
 function servesOnly(view: View, revision: Revision): boolean {
   const { pods, departed } = view;
   // An only pod may be the canary of a rollout that was forgotten. If it never served, it proves

@@ -1,15 +1,23 @@
-/** Decides when content in quarantine is tried again without a person's request. */
+/**
+ * Decides when content in quarantine is tried again without a person's request:
+ * - Stable has stopped working, so the content may be the fix (the causes Renewal and Rescue).
+ * - Its failure proved nothing, and the pods are healthy again (SecondTry).
+ * - It comes with another pod template.
+ */
 
 import { isByPerson, isHealthFailure, isUnproved } from '../../../lib/model/reasons.ts';
 import type { Millis, Quarantined, StartCause } from '../../../lib/model/situation.ts';
 import { causeOf } from '../causes.ts';
 import { isStableDown } from '../pods/cure.ts';
 import { wasUnhealthyBefore } from '../pods/evidence.ts';
+import { findOtherCause } from '../pods/other-cause.ts';
 import { isServing, startedPods, UNREADY_MS } from '../pods/state.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { goesWith, isRenewal } from '../renewals.ts';
+import { lastFailure, type State } from '../rollout.ts';
 import { hasExpiredCertificate, liveRevision, type Snapshot, type View } from '../snapshot.ts';
 import { isSameTarget, targetOf } from '../targets.ts';
+import { addToQuarantine, cutFailure, reasonOfFailure } from './quarantine.ts';
 
 /** A refused renewal is tried this often while stable does not work. */
 const RENEWAL_RETRY_MS: Millis = 120_000;
@@ -18,7 +26,8 @@ const RENEWAL_RETRY_MS: Millis = 120_000;
 export function findAnotherTry(view: View, failure: Quarantined): StartCause | null {
   const { rollout, now } = view;
   if (rollout.kind === 'Returning') return null;
-  if (now >= (renewalRetryAt(view) ?? Infinity)) return { kind: 'Renewal' };
+  const renewalAt = renewalRetryAt(view);
+  if (renewalAt !== null && renewalAt <= now) return { kind: 'Renewal' };
   if (mayRescue(view, failure)) return { kind: 'Rescue' };
   const dueAt = isUnproved(failure.reason) ? secondTryAt(view) : null;
   return dueAt !== null && dueAt <= now ? { kind: 'SecondTry' } : null;
@@ -96,4 +105,19 @@ function healthyAt(
   });
   const failedAt = quarantined.at(-1)?.at ?? 0;
   return settledTimes.reduce((last, at) => Math.max(last, at), failedAt) + bakeMs;
+}
+
+/**
+ * Changes the last failure to `Undecided` if pods on stable turn out to be unhealthy, too. The
+ * target is then tried once more when they are healthy. Null for no change.
+ */
+export function reconsiderFailure(snapshot: Snapshot): State | null {
+  const otherCause = findOtherCause(snapshot);
+  const last = lastFailure(snapshot);
+  if (otherCause === null || last === undefined) return null;
+  const failure = cutFailure({ ...otherCause, reason: 'Undecided' });
+  return {
+    ...addToQuarantine({ now: last.at }, snapshot.state, last, failure),
+    reasons: [reasonOfFailure(last.revision, failure)],
+  };
 }

@@ -5,20 +5,19 @@ import type { Reason, Revision, TargetPod } from '../../../lib/model/situation.t
 import { earliest, sentence } from '../../../lib/model/words.ts';
 import { readAnswer } from '../pods/answer.ts';
 import { hasRefused } from '../pods/attempts.ts';
-import { findOtherCause } from '../pods/other-cause.ts';
 import { isCalledBack, reportsDue, startedPods, unreportedPods } from '../pods/state.ts';
 import { whyStuck } from '../pods/stuck.ts';
 import { endAs, lastFailure, type State } from '../rollout.ts';
 import {
   pendingEdit,
   type PodAnswer,
-  type Snapshot,
   type StepResult,
   type View,
+  withReasons,
 } from '../snapshot.ts';
 import { isAborted } from './actions.ts';
-import { departedOffStable, withReasons } from './between-rollouts.ts';
-import { addToQuarantine, cutFailure, reasonOfFailure, recallFailure } from './roll-back.ts';
+import { describeDepartedOffStable } from './pods-behind.ts';
+import { recallFailure } from './quarantine.ts';
 
 /** Each reconcile adds these reasons again while they apply. */
 const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set([
@@ -38,9 +37,10 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
   );
   const awaited = returning.filter((_, i) => answers[i]?.kind === 'awaited');
   const deadline = earliest(answers.map((it) => (it.kind === 'awaited' ? it.until : null)));
-  const isWaiting = awaited.length > 0 || departedOffStable(view, stable).length > 0;
+  const isWaiting = awaited.length > 0 || describeDepartedOffStable(view, stable).length > 0;
 
-  // Without any pods, another policy may have taken them over. Whether they came back is unknown.
+  // A fault of the sources is reported instead, if no deadline will end the wait. The same goes if
+  // no pod is left: another policy may have taken the pods over, so the outcome is unknown.
   const isOpenEnded = isWaiting ? deadline === null : pods.length === 0;
   if (source.kind === 'held' && isOpenEnded)
     return withReasons(state, [{ reason: source.reason, text: source.message }]);
@@ -82,21 +82,6 @@ function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
   }
 }
 
-/**
- * Changes the last failure to `Undecided` if pods on stable turn out to be unhealthy, too. The
- * target is then tried once more when they are healthy. Null for no change.
- */
-export function reconsider(snapshot: Snapshot): State | null {
-  const otherCause = findOtherCause(snapshot);
-  const last = lastFailure(snapshot);
-  if (otherCause === null || last === undefined) return null;
-  const failure = cutFailure({ ...otherCause, reason: 'Undecided' });
-  return {
-    ...addToQuarantine({ now: last.at }, snapshot.state, last, failure),
-    reasons: [reasonOfFailure(last.revision, failure)],
-  };
-}
-
 /** Why the pods are going back, what stops them, and which revision begins afterwards. */
 function sayWaiting(
   view: View,
@@ -113,7 +98,10 @@ function sayWaiting(
   );
 }
 
-/** Keeps the words with which the rollout ended. */
+/**
+ * The reasons with which the rollout ended. They are built again if a fault of the sources has
+ * replaced them in the meantime.
+ */
 function whyGoingBack(state: State, stable: Revision): readonly Reason[] {
   const reasons = state.reasons.filter(({ reason }) => !TRANSIENT_REASONS.has(reason));
   const wereReplacedByFault = phaseOf(reasons) === 'Paused';

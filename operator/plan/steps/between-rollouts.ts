@@ -1,33 +1,22 @@
 /**
- * Gives the reasons of an Idle policy: why an edit has not begun, and which pods are not on stable.
+ * Gives the status reasons of an Idle policy: all is up to date, or why the sources' revision is
+ * not rolling out. pods-behind.ts adds the pods that are not on stable.
  */
 
-import { isUnproved, joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
-import type {
-  DepartedPod,
-  Millis,
-  Quarantined,
-  Reason,
-  Revision,
-} from '../../../lib/model/situation.ts';
-import { earliest, firstNames, sentence } from '../../../lib/model/words.ts';
-import { settleDeadlines, whyBlocked } from '../pods/reload-budget.ts';
-import {
-  areAllUnmanaged,
-  reloadsInPlace,
-  reportsDue,
-  startedPods,
-  timeoutMs,
-  unreportedPods,
-} from '../pods/state.ts';
-import { endAs, type State } from '../rollout.ts';
-import type { StepResult, View } from '../snapshot.ts';
+import { isUnproved, phaseOf } from '../../../lib/model/reasons.ts';
+import type { Quarantined, Reason, Revision } from '../../../lib/model/situation.ts';
+import { earliest, sentence } from '../../../lib/model/words.ts';
+import { settleDeadlines } from '../pods/reload-budget.ts';
+import { areAllUnmanaged, reportsDue, startedPods, unreportedPods } from '../pods/state.ts';
+import { NO_ROLLOUT, type State } from '../rollout.ts';
+import { type StepResult, type View, withReasons } from '../snapshot.ts';
 import { hasOtherTemplate, secondTryAt } from './another-try.ts';
-import { currentStop, holdBeforeStart } from './holds.ts';
-import { recallFailure } from './roll-back.ts';
+import { holdBeforeStart } from './holds.ts';
+import { withPodsBehind } from './pods-behind.ts';
+import { recallFailure } from './quarantine.ts';
 
-/** Gives the reasons between rollouts. They change only when the pods or the sources change. */
-export function rest(view: View): StepResult {
+/** Changes only the reasons. If the sources could not be read, the last reasons stay. */
+export function reportIdle(view: View): StepResult {
   const { source, state, releases } = view;
   switch (source.kind) {
     case 'unknown':
@@ -45,27 +34,6 @@ export function rest(view: View): StepResult {
 }
 
 /**
- * Any state → Left: `spec.leave` is complete when no pod has our sidecar or pin. Null before that.
- */
-export function completeLeave({
-  isLeaving,
-  situation,
-  workloads,
-  state,
-  rollout,
-}: View): State | null {
-  if (!isLeaving || situation.pods.some(({ managed }) => managed)) return null;
-  if (workloads.some(({ detached }) => detached.length > 0)) return null;
-  const outcome = rollout.kind === 'Idle' ? rollout.outcome : 'Succeeded';
-  return {
-    ...state,
-    rollout: endAs(rollout, { kind: 'Left', outcome }),
-    releases: [],
-    reasons: [{ reason: 'Left' }],
-  };
-}
-
-/**
  * The sources have another revision than stable, or a template waits: it failed before, or may not
  * begin yet.
  */
@@ -75,6 +43,7 @@ function reportPendingRevision(view: View, revision: Revision): StepResult {
   if (failed !== undefined) return reportFailure(view, failed);
 
   const hold = holdBeforeStart(view);
+  // The first stable target is chosen when the sidecars have said what they run: see adopt.ts.
   const awaitsFirstReports = stable === null && (hold === null || unreportedPods(view).length > 0);
   if (awaitsFirstReports)
     return withReasons(state, [{ reason: 'AwaitingReports' }], reportsDue(view));
@@ -92,9 +61,10 @@ function reportFailure(view: View, failed: Quarantined): StepResult {
     return withPodsBehind(view, [{ reason: 'HeldByUndo', revision, text }, ...howToRetry(failed)]);
   if (!isUnproved(reason)) return withPodsBehind(view, quarantineReasons(state, failed));
 
+  // The failure proved nothing against the revision, so it gets a second try.
   const hold = holdBeforeStart(view);
-  const triedAt = hold === null ? secondTryAt(view) : hold.until;
-  return withPodsBehind(view, [failure, { reason: 'AwaitingStablePods', revision }], triedAt);
+  const retryAt = hold === null ? secondTryAt(view) : hold.until;
+  return withPodsBehind(view, [failure, { reason: 'AwaitingStablePods', revision }], retryAt);
 }
 
 /**
@@ -104,9 +74,10 @@ function reportFailure(view: View, failed: Quarantined): StepResult {
 function quarantineReasons(state: State, failed: Quarantined): readonly Reason[] {
   const { reasons } = state;
   const { revision } = failed;
-  const [first] = reasons;
+  // A rollback records its failure as the first reason: see await-return.ts.
+  const [first, ...others] = reasons;
   if (first?.reason === failed.reason && first.revision === revision)
-    return reasons.filter(({ reason }, i) => i === 0 || reason === 'MembersNotBack');
+    return [first, ...others.filter(({ reason }) => reason === 'MembersNotBack')];
   return [
     { reason: 'InQuarantine', revision },
     recallFailure(state, failed),
@@ -118,27 +89,7 @@ function quarantineReasons(state: State, failed: Quarantined): readonly Reason[]
  * A revision that was undone before it rolled out has no Reload, on which a retry could be written.
  */
 function howToRetry({ rollout, revision }: Quarantined): readonly Reason[] {
-  return rollout === 0 ? [] : [{ reason: 'AwaitingRetry', revision }];
-}
-
-/** Adds the pods that have not caught up with stable, and what stops them. */
-function withPodsBehind(
-  view: View,
-  reasons: readonly Reason[],
-  until: Millis | null = null,
-): StepResult {
-  const { stable } = view;
-  const behind = stable === null ? [] : describePodsBehind(view, stable);
-  if (stable === null || behind.length === 0) return withReasons(view.state, reasons, until);
-  const stop = currentStop(view);
-  const joined = joinReasons(reasons, stop?.reasons, [
-    { reason: 'MembersBehind', revision: stable, names: firstNames(behind) },
-  ]);
-  return withReasons(
-    view.state,
-    joined,
-    earliest([until, stop?.until ?? null, ...settleDeadlines(view)]),
-  );
+  return rollout === NO_ROLLOUT ? [] : [{ reason: 'AwaitingRetry', revision }];
 }
 
 /**
@@ -167,48 +118,4 @@ function reportOnStable(view: View, stable: Revision): StepResult {
     [origin ?? { reason: 'UpToDate', revision: stable }],
     isBehind ? earliest(settleDeadlines(view)) : null,
   );
-}
-
-/**
- * Detached and terminating pods that still serve on another revision than stable, or on a template
- * that has not passed.
- */
-export function departedOffStable(
-  { departed, releases }: View,
-  stable: Revision,
-): readonly string[] {
-  const refused = releases.flatMap(({ stage, driver, template }) =>
-    stage === 'waiting' && driver.keepsOldTemplate ? template.name : [],
-  );
-  const isOff = ({ on, template = '' }: DepartedPod) =>
-    !on.includes(stable) || refused.includes(template);
-  return departed.flatMap((pod) =>
-    pod.state === 'serving' && isOff(pod) ? `${pod.name} still serves` : [],
-  );
-}
-
-/** Started pods that do not run stable, and were away or not Ready when their turn came. */
-function describePodsBehind(view: View, stable: Revision): readonly string[] {
-  const { pods, policy, now } = view;
-  const behind = startedPods(pods).filter(
-    ({ running }) => running !== null && running.revision !== stable,
-  );
-  const isStopped = currentStop(view) !== null || whyBlocked(view, behind) !== null;
-  const described = behind.flatMap((pod) => {
-    const { name, link, asked, ready, role } = pod;
-    if (link.kind === 'away') return [`${name} is away`];
-    if (asked !== null && now < asked.at + timeoutMs(policy)) return [];
-    if (!ready) return [`${name} is not Ready`];
-    const willReloadSoon = !isStopped && reloadsInPlace(pod) && role !== 'ignored';
-    return willReloadSoon ? [] : [name];
-  });
-  return [...described, ...departedOffStable(view, stable)];
-}
-
-export function withReasons(
-  state: State,
-  reasons: readonly Reason[],
-  wakeAt: Millis | null = null,
-): StepResult {
-  return { state: { ...state, reasons }, wakeAt };
 }

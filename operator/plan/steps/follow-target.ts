@@ -1,20 +1,25 @@
 /**
- * Begins, supersedes or cancels a rollout. Three things can ask for that, in this order: a workload
- * that went back to an older template, the sources with the templates that wait for them, and pods
- * that are due for a restart. Each function returns the new state, or null for no change.
+ * Begins, supersedes or cancels a rollout. The first of these that applies decides:
+ * 1. `kubectl rollout undo` has taken a workload back, during its release or after it.
+ * 2. Kubernetes has finished a release without us, so it becomes stable (adopt.ts).
+ * 3. The sources have changed, or a new template is waiting.
+ * 4. Pods are due for a restart (restarts.ts).
+ *
+ * Each step returns the new state, or null for no change.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
-import type { ReleaseRecord } from '../../../lib/model/situation.ts';
+import type { ReleaseRecord, StartCause } from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
-import { CAUSES, currentRestart, type Restart } from '../causes.ts';
+import { currentRestart } from '../causes.ts';
+import { findUndoTarget } from '../earlier-targets.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { recordsOfRollout } from '../releases/release-records.ts';
 import { isRenewal } from '../renewals.ts';
-import { endAs, isActive, type State } from '../rollout.ts';
+import type { State } from '../rollout.ts';
 import { hasCandidate, liveRevision, type View } from '../snapshot.ts';
-import { findUndoTarget } from '../targets.ts';
 import { adoptUnheldRelease, findFirstStable } from './adopt.ts';
+import { followRestarts } from './restarts.ts';
 import { failCandidate } from './roll-back.ts';
 import { startIfAllowed, startRollout } from './start.ts';
 import { followDuringRollout } from './supersede.ts';
@@ -24,7 +29,7 @@ export function followTarget(view: View): State | null {
   if (view.isLeaving === true) return followRestarts(view);
   return (
     cancelUndoneRelease(view) ??
-    followUndo(view) ??
+    followRolloutUndo(view) ??
     adoptUnheldRelease(view) ??
     followSources(view) ??
     followRestarts(view)
@@ -41,25 +46,33 @@ function cancelUndoneRelease(view: View): State | null {
   // The template of a revert may come after its content. It then completes the revert.
   const isRevertOfSources = rollout.noWaves === 'GoingBack' && liveRevision(source) === candidate;
   if (undone === undefined || isRevertOfSources) return null;
-  const message = sayStart({ kind: 'Rollback', by: undone.owner, reason: undone.from });
+  const message = sayStart(rollbackByWorkload(undone.owner, undone.from));
   return failCandidate(view, state, { reason: 'ReleaseUndone', message });
 }
 
-/** `kubectl rollout undo` came after a release. The content of that time returns with the template. */
-function followUndo(view: View): State | null {
+/**
+ * `kubectl rollout undo` came after a release. The content of that time returns with the template.
+ */
+function followRolloutUndo(view: View): State | null {
   const { state, source, stable, candidate } = view;
   const returned = waitingReleases(view).find(({ template }) => template.isBack);
   if (returned === undefined) return null;
   const target = findUndoTarget(view);
   if (target === null) return null;
-  // The sources may still have what the workload has left. A newer edit is not undone with it.
+  // If the sources still have the content that the workload has left, it is marked as undone, so
+  // that it does not roll out again. A newer edit is not marked.
   const live = liveRevision(source);
   const isLeftBehind = live !== target.revision && [stable, candidate].includes(live);
   return startRollout(view, state, {
     revision: target.revision,
-    startedBy: { kind: 'Rollback', by: returned.owner.name, reason: returned.template.name },
+    startedBy: rollbackByWorkload(returned.owner.name, returned.template.name),
     undone: isLeftBehind ? live : null,
   });
+}
+
+/** The cause for `kubectl rollout undo`. The cause `Undo` is for `kubectl reload undo`. */
+function rollbackByWorkload(workload: string, template: string): StartCause {
+  return { kind: 'Rollback', by: workload, reason: template };
 }
 
 /** Follows the sources' present content, and the templates that wait for it. */
@@ -77,28 +90,9 @@ function followSources(view: View): State | null {
   // Nor does a renewal wait for new pods: they may be unable to start on the old password.
   const hasUntriedRenewal =
     isRenewal(view) && view.driver.replacesPods && !isQuarantined(view, revision);
-  if (rollout.kind === 'Returning' && !hasUntriedTemplate && !hasUntriedRenewal) return null;
+  const mayInterruptRollback = hasUntriedTemplate || hasUntriedRenewal;
+  if (rollout.kind === 'Returning' && !mayInterruptRollback) return null;
   if (stable === null) return findFirstStable(view, revision);
   const isUpToDate = revision === stable && waiting.length === 0;
   return isUpToDate ? null : startIfAllowed(view, revision);
-}
-
-/** Begins a restart for which pods are due, or ends one that is no longer wanted: see causes.ts. */
-function followRestarts(view: View): State | null {
-  const { state, rollout, stable, driver } = view;
-  if (stable === null || !driver.replacesPods) return null;
-  if (currentRestart(rollout)?.isWanted(view) === false) {
-    const aborted = endAs({ ...rollout, uncured: [] }, { kind: 'Idle', outcome: 'Aborted' });
-    return { ...state, rollout: aborted, reasons: [{ reason: 'UpToDate', revision: stable }] };
-  }
-  const kind = (['Leave', 'Pin'] as const).find((it) => isDue(view, CAUSES[it].restart));
-  if (kind === undefined) return null;
-  return startRollout(view, state, { revision: stable, startedBy: { kind } });
-}
-
-function isDue(view: View, restart: Restart | null): boolean {
-  const { rollout, situation } = view;
-  if (restart === null || restart === currentRestart(rollout)) return false;
-  const mayBegin = isActive(rollout) ? restart.interrupts : rollout.kind === 'Idle';
-  return mayBegin && restart.isWanted(view) && situation.pods.some(restart.isBehind);
 }

@@ -1,5 +1,6 @@
 /**
- * A "hold" is a reason why a rollout does not go forward. A rollback is never held.
+ * A "hold" is a reason why a rollout does not go forward. The rollback of a failed candidate is
+ * never held.
  * - `currentHold` keeps a running rollout from reaching more pods.
  * - `holdBeforeStart` keeps a new revision from beginning its rollout.
  * - `currentStop` is a part of both: a pause, a freeze or a closed window.
@@ -8,41 +9,31 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { isQuarantined, openedWaves } from '../../../lib/model/progress.ts';
-import type {
-  Millis,
-  Reason,
-  Revision,
-  Situation,
-  TargetPod,
-} from '../../../lib/model/situation.ts';
+import type { Millis, Situation, TargetPod } from '../../../lib/model/situation.ts';
 import { formatTime } from '../../../lib/model/words.ts';
-import { type Cause, causeOf, CAUSES, currentCause, currentRestart } from '../causes.ts';
+import { type Cause, CAUSES, currentCause, currentRestart } from '../causes.ts';
+import { isRevert } from '../earlier-targets.ts';
 import { isSince } from '../pods/state.ts';
 import { unpinnedSince } from '../pods/unpinned.ts';
-import { waitingReleases } from '../releases/find-releases.ts';
-import { awaitsEditUntil, awaitsTemplateUntil } from '../releases/pairing.ts';
-import { recordsOfRollout } from '../releases/release-records.ts';
-import { isRenewal, nextRenewalAt, waitsForEdit } from '../renewals.ts';
+import { isRenewal } from '../renewals.ts';
 import { isActive } from '../rollout.ts';
-import { type ActiveSnapshot, hasCandidate, liveRevision, type Snapshot } from '../snapshot.ts';
-import { isRevert } from '../targets.ts';
+import { type ActiveSnapshot, hasCandidate, type Snapshot } from '../snapshot.ts';
 import { hasWayBack } from '../way-back.ts';
-import { recallFailure } from './roll-back.ts';
-
-/** The time from the beginning of a rollout until another edit may supersede it. */
-const SUPERSEDE_MS: Millis = 5_000;
-
-/** How often to poll whether another policy has passed the same edit, or still refuses it. */
-const TURN_POLL_MS: Millis = 3_000;
-const REFUSED_POLL_MS: Millis = 30_000;
-
-/** `until`: the time when the hold ends by itself, or null. */
-export type Hold = { readonly reasons: readonly Reason[]; readonly until: Millis | null };
+import { type Hold, timed, untimed } from './hold.ts';
+import { finishesFirst, newerRevision } from './next-revision.ts';
+import {
+  holdByEditRate,
+  holdByInterval,
+  holdByOtherPolicy,
+  holdForPair,
+  holdOfRenewal,
+} from './pacing.ts';
+import { recallFailure } from './quarantine.ts';
 
 /** The hold of the current rollout, or null. */
 export function currentHold(snapshot: Snapshot): Hold | null {
   const { rollout } = snapshot;
+  // Going back to an earlier stable target is urgent, so most holds do not apply.
   if (isActive(rollout) && rollout.noWaves === 'GoingBack')
     return holdByConflict(snapshot) ?? pauseOfRollout(snapshot);
   return (
@@ -132,30 +123,9 @@ function holdByFailure(snapshot: Snapshot): Hold | null {
   return untimed(...(currentStop(snapshot)?.reasons ?? []), failure, { reason });
 }
 
-/** Whether the rollout ends before the next edit begins. */
-export function finishesFirst(snapshot: ActiveSnapshot): boolean {
-  const { policy, rollout, candidate, stable, broughtBack } = snapshot;
-  const { restart, bypassesSources } = causeOf(rollout);
-  const releasing = recordsOfRollout(snapshot).map(({ owner }) => owner);
-  // A workload has gone on to another template, so its release cannot finish.
-  const hasMovedOn = waitingReleases(snapshot).some(({ owner }) => releasing.includes(owner.name));
-  if (hasMovedOn || restart !== null) return false;
-  // An edit that still has the undone change must not end the undo.
-  if (bypassesSources && broughtBack !== undefined) return true;
-  // An edit belongs to a template that came alone only until that has passed its first wave.
-  const isProvedTemplate = candidate === stable && openedWaves(rollout) > 1;
-  return policy.onNewRevision === 'Finish' || isProvedTemplate;
-}
-
-/** The sources' revision, if it is neither a part of the rollout nor in quarantine. */
-function newerRevision(snapshot: ActiveSnapshot): Revision | null {
-  const live = liveRevision(snapshot.source);
-  if (live === null || isQuarantined(snapshot, live)) return null;
-  return live === snapshot.candidate || live === snapshot.rollout.undone ? null : live;
-}
-
 /**
- * Names a newer revision, and why it does not supersede the candidate yet. `hold` is said already.
+ * Names a newer revision, and why it does not supersede the candidate yet. The reasons of `hold`,
+ * the rollout's own hold, are not repeated.
  */
 export function queuedRevision(snapshot: ActiveSnapshot, hold: Hold | null): Hold | null {
   const revision = newerRevision(snapshot);
@@ -176,59 +146,6 @@ function holdByNextRevision(snapshot: Snapshot): Hold | null {
   return hold && { ...hold, reasons: [{ reason: 'RevisionComesNext', revision }, ...hold.reasons] };
 }
 
-/** Slows down a burst of edits, or a writer in a loop. */
-function holdByEditRate(snapshot: Snapshot): Hold | null {
-  const { policy, edited, now, rollout } = snapshot;
-  // Each rollout keeps its revision as an object. A writer in a loop must not fill the cluster with
-  // them.
-  const supersedableAt = (rollout.startedAt ?? 0) + SUPERSEDE_MS;
-  if (isActive(rollout) && rollout.failed === null && now < supersedableAt)
-    return timed({ reason: 'JustBegun' }, supersedableAt);
-  const pair = holdForPair(snapshot);
-  if (pair !== null) return pair;
-  const { quietMs, maxWaitMs } = policy.trigger;
-  if (edited !== null && quietMs > 0) {
-    const until = Math.min(edited.last + quietMs, edited.first + maxWaitMs);
-    if (now < until) return timed({ reason: 'AwaitingQuiet' }, until);
-  }
-  return null;
-}
-
-/** An edit waits a moment for a template, and a template for an edit. */
-function holdForPair(snapshot: Snapshot): Hold | null {
-  const { source, now, stable } = snapshot;
-  const templateUntil = awaitsTemplateUntil(snapshot);
-  if (templateUntil !== null) return timed({ reason: 'AwaitingTemplate' }, templateUntil);
-  const isUnedited = source.kind === 'present' && source.revision === stable;
-  const editUntil = Math.max(0, ...waitingReleases(snapshot).map(awaitsEditUntil));
-  return isUnedited && now < editUntil ? timed({ reason: 'AwaitingEdit' }, editUntil) : null;
-}
-
-function holdByInterval({ policy, now, rollout }: Snapshot): Hold | null {
-  const next = (rollout.startedAt ?? 0) + policy.trigger.minIntervalMs;
-  if (rollout.startedAt !== null && now < next)
-    return timed({ reason: 'AwaitingInterval', at: formatTime(next) }, next);
-  return null;
-}
-
-/** Limits how often pods are replaced for what machines write. */
-function holdOfRenewal(snapshot: Snapshot): Hold | null {
-  if (waitsForEdit(snapshot)) return untimed({ reason: 'RenewalComesAfter' });
-  const at = nextRenewalAt(snapshot);
-  return snapshot.now < at ? timed({ reason: 'RenewalWaits', at: formatTime(at) }, at) : null;
-}
-
-/**
- * Waits for another policy that has the same edit first. No event reports its progress, so this
- * hold polls.
- */
-function holdByOtherPolicy({ turn, now }: Snapshot): Hold | null {
-  if (turn === null) return null;
-  const names = [turn.policy];
-  if (turn.kind === 'begun') return timed({ reason: 'AwaitingTurn', names }, now + TURN_POLL_MS);
-  return timed({ reason: 'RefusedElsewhere', names }, now + REFUSED_POLL_MS);
-}
-
 /**
  * The webhook did not pin a new pod. Each further replacement would create another pod that reads
  * the live objects.
@@ -243,8 +160,8 @@ function holdByUnpinnedPods({ pods, now, candidate, rollout }: Snapshot): Hold |
   }
   const unpinned = unpinnedSince(pods, startedAt);
   if (unpinned === null) return null;
-  const { reason, triedAt } = unpinned;
-  return now < triedAt ? timed(reason, triedAt) : untimed(reason);
+  const { reason, nextTestAt } = unpinned;
+  return now < nextTestAt ? timed(reason, nextTestAt) : untimed(reason);
 }
 
 /** Only in a workload with managed pods can a new pod be the successor of one that we replaced. */
@@ -255,12 +172,4 @@ function findUnpinnableSuccessor(pods: readonly TargetPod[], since: Millis): Tar
   if (unpinnable.length === 0) return undefined;
   const managedOwners = new Set(pods.filter(({ managed }) => managed).map(({ owner }) => owner));
   return unpinnable.find(({ owner }) => managedOwners.has(owner));
-}
-
-function untimed(...reasons: readonly Reason[]): Hold {
-  return { reasons, until: null };
-}
-
-function timed(reason: Reason, until: Millis): Hold {
-  return { reasons: [reason], until };
 }

@@ -1,14 +1,15 @@
 /**
  * Handles people's requests for a revision, which they write on a Reload: retry one that is in
- * quarantine, or go to an earlier one.
+ * quarantine, or undo, which goes to an earlier one.
  */
 
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { Failure, Plan, RevisionRequest, StartCause } from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
 import { currentRestart } from '../causes.ts';
+import { wasStable } from '../earlier-targets.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
-import { isActive, type State } from '../rollout.ts';
+import { isActive, NO_ROLLOUT, type State } from '../rollout.ts';
 import {
   type ActiveView,
   hasCandidate,
@@ -17,31 +18,36 @@ import {
   pendingEdit,
   type View,
 } from '../snapshot.ts';
-import { inServingSpecs, wasStable } from '../targets.ts';
+import { inServingSpecs } from '../targets.ts';
 import { holdsOnlyTheEdit } from './holds.ts';
-import { addToQuarantine, failCandidate, rememberUndone } from './roll-back.ts';
+import { addToQuarantine } from './quarantine.ts';
+import { failCandidate, rememberUndone } from './roll-back.ts';
 import { startRollout } from './start.ts';
 
-/** Handles the oldest unanswered request. The next one waits until this answer is written. */
-export function takeRequest(view: View): { readonly state: State } & Pick<Plan, 'answer'> {
+/**
+ * Handles the oldest unanswered request. The next one waits until this answer is written. `state`
+ * is null for no change, and an answer with `refused: null` accepts the request.
+ */
+export function takeRequest(view: View): { readonly state: State | null } & Pick<Plan, 'answer'> {
   const { requests, state, rollout, source } = view;
   const [request] = requests;
-  if (request === undefined) return { state, answer: null };
+  if (request === undefined) return { state: null, answer: null };
   const { reload, kind } = request;
   // An earlier reconcile recorded the request, and ended before it wrote the answer.
-  if (state.request === reload) return { state, answer: { reload, refused: null } };
+  if (state.request === reload) return { state: null, answer: { reload, refused: null } };
   // Pods on their way back to stable have to arrive first.
-  if (rollout.kind === 'Returning' || source.kind === 'unknown') return { state, answer: null };
+  if (rollout.kind === 'Returning' || source.kind === 'unknown')
+    return { state: null, answer: null };
   const refused = whyRefused(view, request);
-  if (refused !== null) return { state, answer: { reload, refused } };
-  const next = kind === 'retry' ? retry(view, request) : goTo(view, request);
+  if (refused !== null) return { state: null, answer: { reload, refused } };
+  const next = kind === 'retry' ? retry(view, request) : undoTo(view, request);
   return { state: { ...next, request: reload }, answer: { reload, refused: null } };
 }
 
 function whyRefused(view: View, request: RevisionRequest): string | null {
   const { source } = view;
   if (source.kind === 'held' && !holdsOnlyTheEdit(source)) return source.message;
-  return request.kind === 'retry' ? whyNoRetry(view, request) : whyNotGoTo(view, request);
+  return request.kind === 'retry' ? whyNoRetry(view, request) : whyNoUndo(view, request);
 }
 
 function whyNoRetry(view: View, request: RevisionRequest): string | null {
@@ -51,7 +57,7 @@ function whyNoRetry(view: View, request: RevisionRequest): string | null {
   return `nothing that failed in rollout ${request.rollout} is in quarantine; the present one is ${rollout.number}`;
 }
 
-function whyNotGoTo(view: View, { revision, missing }: RevisionRequest): string | null {
+function whyNoUndo(view: View, { revision, missing }: RevisionRequest): string | null {
   const { stable, candidate, quarantined } = view;
   if (missing !== null) return missing;
   if (hasExpiredCertificate(view, revision))
@@ -66,7 +72,7 @@ function whyNotGoTo(view: View, { revision, missing }: RevisionRequest): string 
   const failed = quarantined.find((entry) => entry.revision === revision);
   if (failed !== undefined) {
     const advice =
-      failed.rollout === 0 ? '' : `. Retry it on the Reload of rollout ${failed.rollout}`;
+      failed.rollout === NO_ROLLOUT ? '' : `. Retry it on the Reload of rollout ${failed.rollout}`;
     return `${revision} is in quarantine: ${failed.message}${advice}`;
   }
   // Nothing holds the way back to what was stable.
@@ -96,19 +102,20 @@ function retry(view: View, request: RevisionRequest): State {
     });
 
   const retried = quarantined.filter((it) => it.rollout === request.rollout);
-  const released = { ...state, quarantined: quarantined.filter((it) => !retried.includes(it)) };
-  if (source.kind !== 'present' || source.isSpent) return released;
+  const pardoned = { ...state, quarantined: quarantined.filter((it) => !retried.includes(it)) };
+  // A "spent" edit has used up its tries: see choose-content.ts.
+  if (source.kind !== 'present' || source.isSpent) return pardoned;
   const { revision } = source;
   const isInSources = retried.some((it) => it.revision === revision);
   const isChange = revision !== stable || waitingReleases(view).length > 0;
   const mayBegin = !isActive(rollout) && whyStopped(view) === null;
   return isInSources && isChange && mayBegin
-    ? startRollout(view, released, { revision, startedBy })
-    : released;
+    ? startRollout(view, pardoned, { revision, startedBy })
+    : pardoned;
 }
 
 /** Goes to the requested revision. The sources' own revision is skipped until they change. */
-function goTo(view: View, { revision, by, reason }: RevisionRequest): State {
+function undoTo(view: View, { revision, by, reason }: RevisionRequest): State {
   const { source, stable, candidate } = view;
   const startedBy: StartCause = { kind: 'Undo', by, reason };
   const failure: Failure = { reason: 'Undone', message: sayStart(startedBy) };
@@ -116,6 +123,7 @@ function goTo(view: View, { revision, by, reason }: RevisionRequest): State {
   const undone = live === revision ? null : live;
   let { state } = view;
   if (revision === stable) {
+    // Staying on stable needs no rollout. The waiting edit and the candidate are given up.
     const hasNotBegun = undone !== null && undone !== candidate;
     if (hasNotBegun) state = addToQuarantine(view, state, inServingSpecs(view, undone), failure);
     return isChangingTarget(view) ? failCandidate(view, state, failure) : state;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import * as status from '../../../crds/kind.ts';
 import { aFleet, apply, askedPods, refuse } from '../../../test/fleet/index.ts';
 import { cut } from '../../../lib/text/cut.ts';
-import { MESSAGE_MAX, LISTED_MESSAGE_MAX } from './roll-back.ts';
+import { MESSAGE_MAX, LISTED_MESSAGE_MAX } from './quarantine.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
 
 test('a reason is cut to what status keeps of one', () => {

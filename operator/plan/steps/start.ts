@@ -1,15 +1,19 @@
-/** Begins a rollout: Idle → Pending, and on to Rolling unless a person has to approve the first wave. */
+/**
+ * Begins a rollout: Idle → Pending, and on to Rolling unless a person has to approve the first
+ * wave.
+ */
 
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import type { NoWaves, Quarantined, Revision, StartCause } from '../../../lib/model/situation.ts';
 import { causeOf } from '../causes.ts';
+import { isRevert, wasStable } from '../earlier-targets.ts';
 import { findUnhealthy, hasNeverServed, isScaledToZero } from '../pods/serving.ts';
 import { followServingSpecs, openReleases } from '../releases/release-records.ts';
 import { goesWith, isJoining, isRenewal } from '../renewals.ts';
 import type { ActiveRollout, State } from '../rollout.ts';
 import type { Release, View } from '../snapshot.ts';
 import { candidacyIn } from '../stored-state.ts';
-import { isRevert, targetOf, wasStable } from '../targets.ts';
+import { targetOf } from '../targets.ts';
 import { createView } from '../view.ts';
 import { findAnotherTry, hasOtherTemplate } from './another-try.ts';
 import { holdBeforeStart } from './holds.ts';
@@ -25,11 +29,13 @@ export type Start = {
 /** Begins a rollout of the sources' revision. Null if that is in quarantine, or has to wait. */
 export function startIfAllowed(view: View, revision: Revision): State | null {
   const { state, quarantined, source } = view;
+  // A "spent" edit has used up its tries: see choose-content.ts.
   if (source.kind === 'present' && source.isSpent) return null;
   const failure = quarantined.find((entry) => entry.revision === revision);
   const anotherTry = failure === undefined ? null : findAnotherTry(view, failure);
   const isUntried = failure === undefined || hasOtherTemplate(view, failure);
-  if (anotherTry === null && !isUntried) return null;
+  const mayTry = isUntried || anotherTry !== null;
+  if (!mayTry) return null;
   if (holdBeforeStart(view) !== null) return null;
   const start = describeStart(view, revision);
   return startRollout(view, state, { ...start, startedBy: anotherTry ?? start.startedBy });
@@ -44,17 +50,16 @@ export function describeStart(view: View, revision: Revision): Start {
   return { revision, startedBy: { kind: hasTemplate ? 'Release' : 'Edit' } };
 }
 
-/** `state` is the view's state, or what the caller has made of it. A rollout in it is superseded. */
+/**
+ * `state` is the view's state, or what the caller has made of it. A rollout in it is superseded.
+ */
 export function startRollout(view: View, state: State, start: Start): State {
   const { revision } = start;
   const { takesTemplates, renews } = causeOf(start);
   const unfinished = view.releases.filter(({ stage }) => stage !== 'passed');
   const taken = takesTemplates ? unfinished.filter((it) => goesWith(view, revision, it)) : [];
-  const rollout = createRollout(
-    view,
-    start,
-    unfinished.filter((it) => !taken.includes(it)),
-  );
+  const heldBack = unfinished.filter((it) => !taken.includes(it));
+  const rollout = createRollout(view, start, heldBack);
   // A restart has the content of stable. If a template failed with that, it stays refused.
   const isTriedAgain = (it: Quarantined) => takesTemplates && it.revision === revision;
   const pending = createView(view.situation, {

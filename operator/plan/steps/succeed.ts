@@ -3,10 +3,10 @@
 import type { Source } from '../../../lib/model/situation.ts';
 import { formatDuration } from '../../../lib/model/words.ts';
 import { causeOf } from '../causes.ts';
+import { historyAfterAdvance, historyAfterReturn } from '../earlier-targets.ts';
 import { openBakeMs } from '../pods/waves.ts';
 import { bakingSince, endAs, type State } from '../rollout.ts';
 import type { ActiveView } from '../snapshot.ts';
-import { historyAfterAdvance, historyAfterReturn } from '../targets.ts';
 import { NO_WAVES } from '../way-back.ts';
 import { findPromoter } from './actions.ts';
 import { gatesThatJudged } from './measured-gates.ts';
@@ -16,7 +16,8 @@ export function succeed(view: ActiveView): State {
   const { state, rollout, candidate, stable, now } = view;
   const isSameContent = candidate === stable;
   const since = isSameContent ? (state.stable?.since ?? null) : now;
-  // The record has the sources' revision, because any other would count as a new edit for its template.
+  // The record has the sources' revision, because any other would count as a new edit for its
+  // template.
   const passed = { revision: rollout.undone ?? candidate, isPassed: true };
   return quarantineUndone(view, {
     ...state,

@@ -29,7 +29,9 @@ export function recordCanaries(view: ActiveView): readonly Uid[] {
   const isInDoubt = failed !== null || kind === 'Comparing';
   if (reached.length > MAX_RECORDED_REACH || isInDoubt || currentRestart(rollout)) return canaries;
   const present = reached.filter((pod) => runsCandidate(pod, view)).map(({ uid }) => uid);
-  return [...new Set([...canaries, ...present])].slice(-(PODS_PER_SLOT + 1) * MAX_RECORDED_REACH);
+  // Each slot has its lost pods, and the present one.
+  const maxRecorded = (PODS_PER_SLOT + 1) * MAX_RECORDED_REACH;
+  return [...new Set([...canaries, ...present])].slice(-maxRecorded);
 }
 
 /** The failure of a wave that has lost too many canaries, or null. */

@@ -26,7 +26,8 @@ import { currentHold, queuedRevision } from './holds.ts';
 import { judgeWave } from './judge.ts';
 import { judgeGates } from './measured-gates.ts';
 import { approvalNeeded, openWave } from './open-wave.ts';
-import { cutFailure, failCandidate, reasonOfFailure } from './roll-back.ts';
+import { cutFailure, reasonOfFailure } from './quarantine.ts';
+import { failCandidate } from './roll-back.ts';
 import { succeed } from './succeed.ts';
 import { findUsedUpWave, progressDeadline, recordCanaries } from './wave-limits.ts';
 

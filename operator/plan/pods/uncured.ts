@@ -1,0 +1,29 @@
+/**
+ * A pod is "uncured" if it was failing before the rollout (`rollout.unhealthy`), and fails on the
+ * candidate too. It is no evidence against the candidate, so it leaves the waves. `rollout.uncured`
+ * remembers such pods by name.
+ */
+
+import type { TargetPod } from '../../../lib/model/situation.ts';
+import { currentRestart } from '../causes.ts';
+import { hasCandidate, type Snapshot } from '../snapshot.ts';
+import { readAnswer } from './answer.ts';
+import { hasRefused } from './attempts.ts';
+import { isOn } from './state.ts';
+
+export function isUncured(snapshot: Snapshot, pod: TargetPod): boolean {
+  if (!hasCandidate(snapshot)) return false;
+  const { rollout, candidate } = snapshot;
+  if (!rollout.unhealthy.includes(pod.name)) return false;
+  const awaitsRestart = currentRestart(rollout) !== null && pod.isBehind;
+  if (awaitsRestart) return false;
+  if (rollout.uncured.includes(pod.name)) return !pod.ready;
+  const wasTried = isOn(pod, candidate) || hasRefused(pod, candidate, snapshot);
+  return wasTried && readAnswer(snapshot, pod, candidate).kind === 'failed';
+}
+
+/** Sends an uncured pod back to stable, unless its replacement would be just the same. */
+export function excuse({ rollout }: Snapshot, pod: TargetPod, isInOpenRelease: boolean): TargetPod {
+  const wouldComeBackTheSame = currentRestart(rollout) !== null || isInOpenRelease;
+  return { ...pod, role: wouldComeBackTheSame ? 'ignored' : 'stable', isUncured: true };
+}

@@ -1,0 +1,55 @@
+/**
+ * Three cases in which the next change arrives while the candidate already serves on all pods.
+ * supersede.ts then makes the candidate stable before its bake ends. Going back first would replace
+ * every pod, and start old code, for nothing.
+ */
+
+import { isLastWave } from '../../../lib/model/progress.ts';
+import type { TargetPod } from '../../../lib/model/situation.ts';
+import { mustRunAlone } from '../harm.ts';
+import { countMissing } from '../pods/missing.ts';
+import { isPinnedTo } from '../pods/state.ts';
+import { waitingReleases } from '../releases/find-releases.ts';
+import { countUnreleased } from '../releases/reach.ts';
+import { recordsOfRollout } from '../releases/release-records.ts';
+import type { ActiveView } from '../snapshot.ts';
+import { judgeGates } from './measured-gates.ts';
+
+/** An earlier wave has passed, and the last one is baking. */
+export function isNearlyDone(view: ActiveView): boolean {
+  const { rollout, answers } = view;
+  const isLateWave = isLastWave(rollout) && rollout.waves.some(({ passedAt }) => passedAt !== null);
+  const hasAllPods = countUnreleased(view) + countMissing(view) === 0;
+  const areAllHealthy = answers.every(({ answer }) => answer.kind === 'applied');
+  return isLateWave && hasAllPods && areAllHealthy && isBakingWell(view);
+}
+
+/**
+ * The next template came while a workload's only pod was baking on the candidate. That can happen
+ * because no old pod is kept beside it, so a pipeline sees the Deployment as complete.
+ */
+export function isOnlyPodOvertaken(view: ActiveView): boolean {
+  const { situation, candidate } = view;
+  const hasMovedOn = waitingReleases(view).some(
+    ({ owner, from }) => mustRunAlone(owner) && from.size === 0,
+  );
+  const templates = recordsOfRollout(view).map(({ template }) => template);
+  const servesCandidate = (pod: TargetPod) =>
+    pod.ready && templates.includes(pod.template ?? '') && isPinnedTo(pod, candidate);
+  return hasMovedOn && situation.pods.every(servesCandidate) && isBakingWell(view);
+}
+
+/** With `releases: None`, the controller has not waited for the waves. */
+export function isRolledOutByKubernetes(view: ActiveView): boolean {
+  const { situation, candidate } = view;
+  const wasLeftToKubernetes = recordsOfRollout(view).some(({ noWaves }) => noWaves === 'Unbounded');
+  const hasContent = (pod: TargetPod) =>
+    pod.running?.revision === candidate || isPinnedTo(pod, candidate);
+  const isOnAllReadyPods = situation.pods.filter(({ ready }) => ready).every(hasContent);
+  return wasLeftToKubernetes && isOnAllReadyPods && isBakingWell(view);
+}
+
+function isBakingWell(view: ActiveView): boolean {
+  const { kind, failed } = view.rollout;
+  return kind === 'Baking' && failed === null && judgeGates(view).every((it) => it.kind === 'pass');
+}

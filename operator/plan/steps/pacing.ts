@@ -1,0 +1,76 @@
+/**
+ * The holds that space rollouts out: a new revision waits for further edits, for its template, for
+ * an interval, or for another policy. Each returns null if it does not apply. holds.ts has their
+ * order.
+ */
+
+import type { Millis } from '../../../lib/model/situation.ts';
+import { formatTime } from '../../../lib/model/words.ts';
+import { waitingReleases } from '../releases/find-releases.ts';
+import { awaitsEditUntil, awaitsTemplateUntil } from '../releases/pairing.ts';
+import { nextRenewalAt, waitsForEdit } from '../renewals.ts';
+import { isActive } from '../rollout.ts';
+import type { Snapshot } from '../snapshot.ts';
+import { type Hold, timed, untimed } from './hold.ts';
+
+/** The time from the beginning of a rollout until another edit may supersede it. */
+const SUPERSEDE_MS: Millis = 5_000;
+
+/** How often to poll whether another policy has passed the same edit, or still refuses it. */
+const TURN_POLL_MS: Millis = 3_000;
+
+const REFUSED_POLL_MS: Millis = 30_000;
+
+/** Slows down a burst of edits, or a writer in a loop. */
+export function holdByEditRate(snapshot: Snapshot): Hold | null {
+  const { policy, edited, now, rollout } = snapshot;
+  // Each rollout keeps its revision as an object. A writer in a loop must not fill the cluster with
+  // them.
+  const supersedableAt = (rollout.startedAt ?? 0) + SUPERSEDE_MS;
+  if (isActive(rollout) && rollout.failed === null && now < supersedableAt)
+    return timed({ reason: 'JustBegun' }, supersedableAt);
+  const pair = holdForPair(snapshot);
+  if (pair !== null) return pair;
+  const { quietMs, maxWaitMs } = policy.trigger;
+  if (edited !== null && quietMs > 0) {
+    const until = Math.min(edited.last + quietMs, edited.first + maxWaitMs);
+    if (now < until) return timed({ reason: 'AwaitingQuiet' }, until);
+  }
+  return null;
+}
+
+/** An edit waits a moment for a template, and a template for an edit. */
+export function holdForPair(snapshot: Snapshot): Hold | null {
+  const { source, now, stable } = snapshot;
+  const templateUntil = awaitsTemplateUntil(snapshot);
+  if (templateUntil !== null) return timed({ reason: 'AwaitingTemplate' }, templateUntil);
+  const isUnedited = source.kind === 'present' && source.revision === stable;
+  const editUntil = Math.max(0, ...waitingReleases(snapshot).map(awaitsEditUntil));
+  return isUnedited && now < editUntil ? timed({ reason: 'AwaitingEdit' }, editUntil) : null;
+}
+
+export function holdByInterval({ policy, now, rollout }: Snapshot): Hold | null {
+  const next = (rollout.startedAt ?? 0) + policy.trigger.minIntervalMs;
+  if (rollout.startedAt !== null && now < next)
+    return timed({ reason: 'AwaitingInterval', at: formatTime(next) }, next);
+  return null;
+}
+
+/** Limits how often pods are replaced for what machines write. */
+export function holdOfRenewal(snapshot: Snapshot): Hold | null {
+  if (waitsForEdit(snapshot)) return untimed({ reason: 'RenewalComesAfter' });
+  const at = nextRenewalAt(snapshot);
+  if (at === null || snapshot.now >= at) return null;
+  return timed({ reason: 'RenewalWaits', at: formatTime(at) }, at);
+}
+
+/**
+ * Waits for another policy that has the same edit first. No event reports its progress, so this
+ * hold polls.
+ */
+export function holdByOtherPolicy({ turn, now }: Snapshot): Hold | null {
+  if (turn === null) return null;
+  const names = [turn.policy];
+  if (turn.kind === 'begun') return timed({ reason: 'AwaitingTurn', names }, now + TURN_POLL_MS);
+  return timed({ reason: 'RefusedElsewhere', names }, now + REFUSED_POLL_MS);
+}

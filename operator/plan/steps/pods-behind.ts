@@ -1,0 +1,75 @@
+/**
+ * Without a candidate, every pod should run stable. This file names those that do not, for the
+ * status.
+ */
+
+import { joinReasons } from '../../../lib/model/reasons.ts';
+import type {
+  DepartedPod,
+  Millis,
+  Reason,
+  Revision,
+  TargetPod,
+} from '../../../lib/model/situation.ts';
+import { earliest, firstNames } from '../../../lib/model/words.ts';
+import { isMidReload, settleDeadlines, whyBlocked } from '../pods/reload-budget.ts';
+import { reloadsInPlace, startedPods } from '../pods/state.ts';
+import { type StepResult, type View, withReasons } from '../snapshot.ts';
+import { currentStop } from './holds.ts';
+
+/** Adds the pods that have not caught up with stable, and what stops them. */
+export function withPodsBehind(
+  view: View,
+  reasons: readonly Reason[],
+  until: Millis | null = null,
+): StepResult {
+  const { stable } = view;
+  const behind = stable === null ? [] : describePodsBehind(view, stable);
+  if (stable === null || behind.length === 0) return withReasons(view.state, reasons, until);
+  const stop = currentStop(view);
+  const joined = joinReasons(reasons, stop?.reasons, [
+    { reason: 'MembersBehind', revision: stable, names: firstNames(behind) },
+  ]);
+  return withReasons(
+    view.state,
+    joined,
+    earliest([until, stop?.until ?? null, ...settleDeadlines(view)]),
+  );
+}
+
+function describePodsBehind(view: View, stable: Revision): readonly string[] {
+  const behind = startedPods(view.pods).filter(
+    ({ running }) => running !== null && running.revision !== stable,
+  );
+  const mayReload = currentStop(view) === null && whyBlocked(view, behind) === null;
+  const described = behind.flatMap((pod) => whyBehind(view, pod, mayReload) ?? []);
+  return [...described, ...describeDepartedOffStable(view, stable)];
+}
+
+/** The pod's name, with its own problem if it has one. Null if it is about to catch up. */
+function whyBehind(view: View, pod: TargetPod, mayReload: boolean): string | null {
+  const { name, link, ready, role } = pod;
+  if (link.kind === 'away') return `${name} is away`;
+  if (isMidReload(view, pod)) return null;
+  if (!ready) return `${name} is not Ready`;
+  const willReloadSoon = mayReload && reloadsInPlace(pod) && role !== 'ignored';
+  return willReloadSoon ? null : name;
+}
+
+/**
+ * Detached and terminating pods that still serve on another revision than stable, or on a template
+ * that has not passed.
+ */
+export function describeDepartedOffStable(
+  { departed, releases }: View,
+  stable: Revision,
+): readonly string[] {
+  const refused = releases.flatMap(({ stage, driver, template }) =>
+    stage === 'waiting' && driver.keepsOldTemplate ? template.name : [],
+  );
+  const isOff = ({ on, template = '' }: DepartedPod) =>
+    !on.includes(stable) || refused.includes(template);
+  return departed.flatMap((pod) =>
+    pod.state === 'serving' && isOff(pod) ? `${pod.name} still serves` : [],
+  );
+}
