@@ -207,19 +207,20 @@ export function playActionsAndGates(
     const isForward = newWave !== undefined || after.outcome === 'Succeeded';
     if (actions?.pause != null || (situation.freeze !== null && !isBack) || after.failed !== null)
       promise(
-        !isForward && plan.restarts?.slots === 0,
+        (!isForward || isEndedByTemplate(fleet, before, after)) && plan.restarts?.slots === 0,
         'a rollout that is paused, frozen or failed gives the candidate to no further pod (I10)',
       );
-    const isMeasured =
-      measured?.rollout === before.rollout &&
-      measured.wave === before.wave &&
-      measured.since === before.bakeStartedAt;
+    const isBakeMeasured =
+      measured?.rollout === before.rollout && measured.since === before.bakeStartedAt;
+    const isMeasured = isBakeMeasured && measured.wave === before.wave;
     // At zero replicas no pod needs protection, and no gate can be measured.
     const needsGate = after.noWaves === null && !isPromoted && fleet.workload.wanted > 0;
     const endsWave = isForward && opened > 0 && needsGate;
     // A comparison needs a bake, which a cure skips, and a pod without the candidate.
     const cannotCompare = isComparing && (after.isCure || isOnAllPods(situation, before));
-    const hasGatePassed = isMeasured ? isLastResultPass : cannotCompare;
+    // A wave that adds no pod continues the bake, whose pods were compared already.
+    const wasCompared = isComparing && isBakeMeasured && isLastResultPass;
+    const hasGatePassed = isMeasured ? isLastResultPass : cannotCompare || wasCompared;
     if (endsWave)
       promise(hasGatePassed, 'a wave ends only after its gate passed, or by a promotion');
     if (endsWave && isComparing && !cannotCompare)
@@ -247,6 +248,17 @@ export function playActionsAndGates(
       result = lastResult;
     },
   };
+}
+
+/** The next template came when all replicas had the candidate, so no further pod gets it. */
+function isEndedByTemplate(fleet: Fleet, before: Progress, after: Progress): boolean {
+  const { name, since = 0 } = fleet.templates.at(-1) ?? {};
+  const isInRollout = before.releases.some(
+    ({ template, rollout }) => template === name && rollout === before.rollout,
+  );
+  const hasNextTemplate = !isInRollout && since > (before.startedAt ?? 0);
+  const isOnAllReplicas = fleet.countOn(before.candidate) >= fleet.workload.wanted;
+  return after.outcome === 'Succeeded' && hasNextTemplate && isOnAllReplicas;
 }
 
 function isOnAllPods(situation: Situation, progress: Progress): boolean {

@@ -3,6 +3,7 @@
  * second. A check judges what changed in that second, so it also holds after a drain or a scaling.
  */
 
+import type { Pod } from '../../lib/kube/pods.ts';
 import type { Fleet } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import { countReached } from '../../operator/plan/pods/shares.ts';
@@ -12,23 +13,64 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
   let before = textsByUid();
   /** Configs that were rolling out at zero replicas. They go to all new pods, as without us. */
   const unguarded = new Set<string | undefined>();
+  const predecessors = trackPredecessors(fleet);
   return () => {
+    predecessors.update();
     const { progress, workload } = fleet;
     const changed = fleet.pods.filter((pod) => fleet.textOf(pod) !== before.get(pod.uid));
+    const booted = changed.filter(({ uid }) => (before.get(uid) ?? 'live') === 'live');
     before = textsByUid();
+    // A new pod spec never gets older content, and a StatefulSet cannot make pods of its old one.
+    const onNewSpec = booted.filter((pod) => isOnNewSpecOfStatefulSet(fleet, pod));
+    const forced = onNewSpec.filter((pod) => predecessors.of(pod) === undefined);
     const stable = fleet.contents.get(progress?.stable ?? '')?.text;
     const candidate = fleet.contents.get(progress?.candidate ?? '')?.text;
     const reach = countReached(progress?.waves.at(-1)?.upTo ?? 0, workload.wanted);
     if (workload.wanted === 0) unguarded.add(candidate);
     for (const pod of changed) {
       const text = fleet.textOf(pod);
-      if (unguarded.has(text)) continue;
-      const count = fleet.with(text);
+      if (unguarded.has(text) || forced.includes(pod)) continue;
+      const withText = fleet.pods.filter(
+        (it) => fleet.textOf(it) === text && !it.terminating && !forced.includes(it),
+      );
+      // Canaries of an earlier pod spec are on another target, and only a sidecar takes them back.
+      const leavesCanaries = onNewSpec.includes(pod) && !fleet.onlyReloads;
+      const count = withText.filter(
+        (it) => !leavesCanaries || it.templateHash === pod.templateHash,
+      ).length;
       if (text === candidate && text !== stable)
         promise(count <= reach, 'no pod gets the candidate beyond the open wave (I1)', text);
+      const replaced = predecessors.of(pod);
+      const hadText = leavesCanaries && replaced !== undefined && fleet.textOf(replaced) === text;
+      const refusing = hadText ? count : withText.length;
       if (text.startsWith('bad'))
-        promise(count <= 1, 'a revision that every pod refuses reaches one (I1)', text);
+        promise(refusing <= 1, 'a revision that every pod refuses reaches one (I1)', text);
     }
+  };
+}
+
+function isOnNewSpecOfStatefulSet({ workload, templates, progress }: Fleet, pod: Pod): boolean {
+  const release = progress?.releases.find(({ isPassed }) => !isPassed);
+  if (workload.owner.kind !== 'StatefulSet' || release === undefined) return false;
+  const specOf = (name: string | null) => templates.find((it) => it.name === name)?.spec;
+  return specOf(pod.templateHash) !== specOf(release.from);
+}
+
+/** The pod of the same name that a rollout has replaced. A pod has none after a drain or a scaling. */
+function trackPredecessors(fleet: Fleet) {
+  const byName = new Map(fleet.pods.map((pod) => [pod.name, pod]));
+  const bySuccessor = new Map<string, Pod>();
+  return {
+    of: ({ uid }: Pod) => bySuccessor.get(uid),
+    update(): void {
+      for (const pod of fleet.pods) {
+        const last = byName.get(pod.name) ?? pod;
+        if (last.uid !== pod.uid && !fleet.drained.has(last.uid)) bySuccessor.set(pod.uid, last);
+        byName.set(pod.name, pod);
+      }
+      for (const name of byName.keys())
+        if (Number(name.slice('web-'.length)) >= fleet.workload.wanted) byName.delete(name);
+    },
   };
 }
 

@@ -8,7 +8,16 @@ import { seeded } from './random.ts';
 import { checkAvailability, checkReach } from './release-promises.ts';
 import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
 
-const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24));
+/**
+ * These come to rare states.
+ * - 100000: a wave adds no pod, under a gate that compares.
+ * - 100005: a StatefulSet gets a new pod spec in the second wave of an edit.
+ * - 100017: a StatefulSet grows during a release.
+ * - 100041: the next template comes in the last bake of a frozen rollout.
+ * - 100179: drained pods of a StatefulSet have the candidate in earlier pod specs.
+ */
+const REGRESSIONS = [100000, 100005, 100017, 100041, 100179];
+const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'releases', variant, seeds });
 
 const HAPPENINGS = [
