@@ -103,6 +103,8 @@ const FIELDS = {
   version: z.int().min(1).max(MEMORY_VERSION, 'a newer operator wrote it'),
   /** The Lease's transitions at this write. An older leader never overwrites a newer one. */
   epoch: z.number(),
+  /** Counts the writes of the status. Each write tests it, so none overwrites one that it has not seen. */
+  writes: z.number(),
   /** A fingerprint of the key that named the revisions. */
   digestKey: text,
   /** The objects of each source whose name changes. See lib/sources/names.ts. */

@@ -121,7 +121,9 @@ export async function record(
       ...statusPreconditions(observed.statusRead),
     };
     const tests = Object.entries(expected).map(([path, value]) => ({ op: 'test', path, value }));
-    const operations = [...tests, { op: 'add', path: '/status', value: next }];
+    const writes = (observed.statusRead?.memory?.writes ?? 0) + 1;
+    const counted = { ...next, memory: { ...next.memory, writes } };
+    const operations = [...tests, { op: 'add', path: '/status', value: counted }];
     const answer = await context.kube.patch<PatchedPolicy>(
       policiesAt(namespace, name, 'status'),
       operations,
@@ -168,9 +170,12 @@ function statusPreconditions(
     wave,
   };
   // The API server cannot test a field of an object that is absent.
-  const epoch = memory === undefined ? { memory } : { 'memory/epoch': memory.epoch };
+  const counters =
+    memory === undefined
+      ? { memory }
+      : { 'memory/epoch': memory.epoch, 'memory/writes': memory.writes };
   return Object.fromEntries(
-    Object.entries({ ...testedFields, ...epoch }).map(([field, value]) => [
+    Object.entries({ ...testedFields, ...counters }).map(([field, value]) => [
       `/status/${field}`,
       value ?? null,
     ]),
@@ -229,7 +234,7 @@ function urgentFields(status: ReloadPolicyStatus | undefined) {
     memory = {},
     ...others
   } = uncounted;
-  const { epoch: _epoch, progress = {}, exemptions = [], ...notes } = memory;
+  const { epoch: _epoch, writes: _writes, progress = {}, exemptions = [], ...notes } = memory;
   const { progressedAt: _at, edits = [], ...remembered } = progress as Partial<Progress>;
   return [
     others,

@@ -136,3 +136,24 @@ answer leader ok
 rest`);
     assert.match(records.at(-1) ?? '', /stable good-0, candidate none/);
   });
+
+test('of two leaders with the same epoch, one does not overwrite an action that the other has recorded', async () => {
+  const { failure, told } = await retell(
+    `${AFTER_ONE_ROLLOUT}
+policy approval=2
+edit good-2
+rest
+elect anew
+say present approve=4
+show leader reloads
+show old reloads
+pass leader
+pass old
+answer leader ok
+answer old ok`.split('\n'),
+    false,
+  );
+  assert.equal(failure, null);
+  const records = told.slice(told.indexOf('> elect anew')).filter((it) => it.includes('recorded:'));
+  assert.equal(records.length, 1);
+});
