@@ -6,8 +6,9 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Millis, Owner, SetChange } from '../../../lib/model/situation.ts';
+import type { Millis, Owner, SetChange, TargetPod } from '../../../lib/model/situation.ts';
 import { isEmptyDeployment } from '../pods/serving.ts';
+import { byOwner } from '../pods/state.ts';
 import { webhookInDoubtUntil } from '../pods/unpinned.ts';
 import { hasTwoTemplates, isUnbounded } from '../releases/find-releases.ts';
 import type { Driver, Release, View } from '../snapshot.ts';
@@ -21,7 +22,10 @@ export const scaleDriver: Driver = {
   replacesPods: true,
   keepsOldTemplate: true,
   move: (view) => ({ sets: sizeSets(view) }),
-  wakeTimes: (view) => view.releases.map((release) => leftAloneUntil(view, release)),
+  wakeTimes: (view) => {
+    const podsOf = byOwner(view.releases.length === 0 ? [] : view.pods);
+    return view.releases.map((release) => leftAloneUntil(view, release, podsOf(release.owner)));
+  },
 };
 
 /** The ReplicaSets whose bound or size has to change, in the order in which they are written. */
@@ -56,13 +60,13 @@ function wantedSets(view: View, owner: Owner): readonly Sized[] {
   const release = view.releases.find((it) => it.owner.name === owner.name);
   if (release === undefined || !hasTwoTemplates(release)) return atRest(owner);
   if (isUnbounded(release, view.rollout)) return atRest(owner);
-  const until = leftAloneUntil(view, release);
+  const until = leftAloneUntil(view, release, byOwner(view.pods)(owner));
   return until !== null && view.now < until ? [] : sizeSetsInWave(view, release);
 }
 
 /** Until when we write none of the release's ReplicaSets. Null if there is no such wait. */
-function leftAloneUntil(view: View, release: Release): Millis | null {
-  const waits = [staysEmptyUntil(release), webhookInDoubtUntil(view, release)];
+function leftAloneUntil(view: View, release: Release, pods: readonly TargetPod[]): Millis | null {
+  const waits = [staysEmptyUntil(release), webhookInDoubtUntil(view, release, pods)];
   const ends = waits.filter((end) => end !== null);
   return ends.length === 0 ? null : Math.max(...ends);
 }

@@ -118,10 +118,10 @@ const WEBHOOK_DOUBT_MS: Millis = 20_000;
  * sign.
  */
 export function webhookInDoubtUntil(
-  { situation, rollout }: View,
-  { owner, template }: Release,
+  { rollout }: View,
+  { template }: Release,
+  own: readonly TargetPod[],
 ): Millis | null {
-  const own = situation.pods.filter((pod) => pod.owner === owner.name);
   // Older pods may be from before the policy.
   const since = Math.min(template.since, rollout.startedAt ?? template.since);
   const unpinned = unpinnedSince(own, since);
