@@ -43,6 +43,8 @@ export type Workload = Pick<
   readonly hasWritableClaim?: true;
   /** Of a DaemonSet: its pods belong on a node whose labels match one of these. */
   readonly nodes?: readonly Selector[];
+  /** Of a DaemonSet: it may adopt any pod without a controller that has these labels. */
+  readonly matchLabels?: Labels;
   /** A pod counts as available after it has been Ready for this time. */
   readonly minReadyMs: number;
   /** Since when the workload cannot create pods. */
@@ -86,6 +88,7 @@ export type RawWorkload = KubeObject & {
     readonly progressDeadlineSeconds?: number;
     readonly paused?: boolean;
     readonly minReadySeconds?: number;
+    readonly selector?: Selector;
     readonly strategy?: RawStrategy;
     readonly updateStrategy?: RawStrategy;
     readonly ordinals?: { readonly start?: number };
@@ -130,6 +133,8 @@ export function stripWorkload(
     minReadyMs: (spec?.minReadySeconds ?? 0) * 1000,
     ...(metadata.annotations?.[RUN_TWICE_ANNOTATION] === 'true' && { canRunTwice: true }),
     ...readPodTemplate(kind, spec?.template),
+    ...(kind === 'DaemonSet' &&
+      spec?.selector && { matchLabels: boundLabels(spec.selector.matchLabels) }),
     ...readPace(metadata, spec),
     ...readControllerState(metadata, status),
   };

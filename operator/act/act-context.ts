@@ -18,6 +18,7 @@ export type ActContext = Pick<
   | 'pods'
   | 'nodes'
   | 'workloadOf'
+  | 'templatesOf'
   | 'slots'
   | 'isLabelled'
   | 'webhookPods'

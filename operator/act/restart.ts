@@ -12,7 +12,7 @@ import type { Millis, Plan, Restarts } from '../../lib/model/situation.ts';
 import type { ActContext } from './act-context.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 import { isLeaving, replacingPolicy, hasReason } from '../../lib/inject/claim.ts';
-import { selects } from '../../lib/kube/selector.ts';
+import { selects, matches } from '../../lib/kube/selector.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
 import { isTargetPod, isAlive } from '../observe/selected-pods.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
@@ -22,7 +22,10 @@ import { withoutRenewed } from '../../lib/inject/pin.ts';
 /** After a failure, a pod is tried again this often: no watch tells when a webhook allows it. */
 const RETRY_MS: Millis = 5_000;
 
-type RestartContext = Pick<ActContext, 'kube' | 'slots' | 'lead' | 'log' | 'now' | 'cache'>;
+type RestartContext = Pick<
+  ActContext,
+  'kube' | 'slots' | 'lead' | 'log' | 'now' | 'cache' | 'workloadOf' | 'templatesOf'
+>;
 
 /** A new leader normally sees the previous leader's changes within milliseconds. New pods wait at most this long for that. */
 const CATCH_UP_MS: Millis = 1_000;
@@ -71,11 +74,16 @@ export async function restart(
   offer(observed, planned, restarts, context);
   const { replace, deleteDetached, evictDetached, reattach } = restarts;
   const { policy, selected } = observed;
+  const ways = {
+    detach: (pod: Pod) => detachPod(pod, context.kube, guardAgainstAdoption(pod, context)),
+    evict: (pod: Pod) => evictPod(pod, context.kube),
+    delete: (pod: Pod) => deletePod(pod, context.kube),
+  };
   const steps = [
     ...replace.map((it) => ({
       uid: it.uid,
       what: it.way,
-      run: (pod: Pod) => REPLACE[it.way](pod, context.kube),
+      run: ways[it.way],
     })),
     ...deleteDetached.map((uid) => ({
       uid,
@@ -107,9 +115,6 @@ export async function restart(
   return isDone ? null : context.now() + RETRY_MS;
 }
 
-/** The ways in which the planner replaces a pod. */
-const REPLACE = { detach: detachPod, evict: evictPod, delete: deletePod };
-
 export async function deletePod(
   { namespace, name, uid }: Pod,
   kube: RestartContext['kube'],
@@ -125,14 +130,44 @@ export async function deletePod(
 export async function detachPod(
   { namespace, name, uid, templateHash, hadSafeToEvict }: Pod,
   kube: RestartContext['kube'],
+  controller: object | null = null,
 ): Promise<void> {
   const labels = { [TEMPLATE_HASH]: `${DETACHED_PREFIX}${templateHash}` };
   const metadata = {
     uid,
     labels,
+    ...(controller && { ownerReferences: [controller] }),
     ...(!hadSafeToEvict && { annotations: { [SAFE_TO_EVICT]: 'true' } }),
   };
   await kube.patch(pathOf(PODS, { namespace, name }), { metadata }, 'merge');
+}
+
+/**
+ * A DaemonSet whose selector fits would adopt the detached pod, and delete its own pod on that node.
+ * That is worse than the rare wait of a ReplicaSet, so the Deployment then takes the pod at once.
+ * Returns that owner reference, or null.
+ */
+function guardAgainstAdoption(
+  { namespace, owner, labels }: Pod,
+  { templatesOf, workloadOf }: RestartContext,
+): object | null {
+  const mayBeAdopted = templatesOf(namespace).some((template) => {
+    if (template.owner?.kind !== 'DaemonSet') return false;
+    const matchLabels = workloadOf(namespace, template.owner)?.matchLabels;
+    return matchLabels !== undefined && matches({ matchLabels }, labels);
+  });
+  const uid = mayBeAdopted && owner ? workloadOf(namespace, owner)?.uid : undefined;
+  return uid === undefined ? null : asController(owner, uid);
+}
+
+function asController(deployment: Pod['owner'], uid: string): object {
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    name: deployment?.name,
+    uid,
+    controller: true,
+  };
 }
 
 /** `kubectl drain` refuses a node with a pod that has no controller, and a cluster autoscaler keeps it. So the Deployment itself controls the pod now. */
@@ -141,13 +176,6 @@ async function adopt(
   ownerUid: string,
   kube: RestartContext['kube'],
 ): Promise<void> {
-  const deployment = {
-    apiVersion: 'apps/v1',
-    kind: 'Deployment',
-    name: owner?.name,
-    uid: ownerUid,
-    controller: true,
-  };
   const patch = [
     { op: 'test', path: '/metadata/uid', value: uid },
     // The pod may have been given back to its ReplicaSet in the meantime.
@@ -156,7 +184,7 @@ async function adopt(
       path: `/metadata/labels/${TEMPLATE_HASH}`,
       value: `${DETACHED_PREFIX}${templateHash}`,
     },
-    { op: 'add', path: '/metadata/ownerReferences', value: [deployment] },
+    { op: 'add', path: '/metadata/ownerReferences', value: [asController(owner, ownerUid)] },
   ];
   await kube.patch(pathOf(PODS, { namespace, name }), patch, 'json');
 }
