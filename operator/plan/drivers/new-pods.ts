@@ -29,12 +29,13 @@ export function revisionOfNewPod(
 
 /** In an open release, all templates start on stable, except a new one that may have more pods. */
 export function startsOnByTemplate(view: View): Restarts['startsOn'] {
-  const open = view.releases.filter(({ stage }) => stage === 'open');
-  const onCandidate = open.filter((release) => isPinnedToCandidate(view, release));
-  return new Map([
-    ...open.flatMap(({ owner }) => owner.templates.map(({ name }) => [name, 'stable'] as const)),
-    ...onCandidate.map(({ template }) => [template.name, 'candidate'] as const),
-  ]);
+  const startsOn = new Map<string, 'candidate' | 'stable'>();
+  for (const release of view.releases.filter(({ stage }) => stage === 'open'))
+    for (const template of release.owner.templates) {
+      const getsCandidate = template === release.template && isPinnedToCandidate(view, release);
+      startsOn.set(template.name, getsCandidate ? 'candidate' : 'stable');
+    }
+  return startsOn;
 }
 
 /** For the next pod of the new template, which the webhook is about to pin. */
@@ -66,7 +67,8 @@ function mustHaveCandidate({ rollout }: View, release: Release): boolean {
 export function slotsLeft(view: View): number {
   const { pods, rollout, trial } = view;
   if (!isActive(rollout) || currentHold(view) !== null || isUncuredPodGoingBack(view)) return 0;
-  const holders = pods.filter((pod) => pod.role === undefined && hasSlot(view, pod));
+  const pickedByWaves = pods.filter(({ role }) => role === undefined);
+  const holders = pickedByWaves.filter((pod) => hasSlot(view, pod));
   const size = waveSize(view) - (trial?.stableWanted ?? 0) - countDetachedCanaries(view);
   // Until the first pod is Ready there is only that one, however large the wave is.
   const mayFillWave = rollout.noWaves !== null || holders.some(wasEverReady);
@@ -81,7 +83,9 @@ function isUncuredPodGoingBack(view: View): boolean {
   const { pods, rollout } = view;
   if (currentRestart(rollout) !== null) return false;
   const isBack = (name: string) => pods.some((pod) => pod.name === name && runsStable(pod, view));
-  return !rollout.uncured.every(isBack) && pods.some(({ ready }) => !ready);
+  // The successor of a Deployment's pod has another name. It has come when all pods are Ready.
+  const areAllReady = pods.every(({ ready }) => ready);
+  return !rollout.uncured.every(isBack) && !areAllReady;
 }
 
 /**

@@ -68,14 +68,14 @@ function findBlocker(view: ActiveView, awaited: readonly AwaitedPod[]): Reason |
 /** The bake goes on while a pod restarts, or while new pods join. */
 function keepsBaking(view: ActiveView, awaited: readonly AwaitedPod[]): boolean {
   const hasPodOnCandidate = view.answers.some(
-    ({ pod, answer }) => answer.kind === 'applied' || isRestarting(pod, view),
+    ({ pod, answer }) => answer.kind === 'applied' || appliedBeforeBake(pod, view),
   );
   return hasPodOnCandidate && !awaited.some(({ pod }) => beginsBakeAgain(pod, view));
 }
 
 function sayBaking(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
   const { rollout, candidate, policy } = view;
-  const restarting = awaited.filter(({ pod }) => isRestarting(pod, view));
+  const restarting = awaited.filter(({ pod }) => appliedBeforeBake(pod, view));
   if (restarting.length === 0) return baking(candidate, rollout.wave, policy);
   return {
     reason: 'MemberRestarting',
@@ -117,7 +117,7 @@ export function waitForPods(
  * The pod applied the candidate before the bake began. The wave waits only for a restart that the
  * policy allows.
  */
-function isRestarting(pod: TargetPod, snapshot: Snapshot): boolean {
+function appliedBeforeBake(pod: TargetPod, snapshot: Snapshot): boolean {
   const { rollout } = snapshot;
   const { link, running, asked } = pod;
   return (

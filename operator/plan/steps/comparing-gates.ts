@@ -12,8 +12,14 @@
  * "second try" next to that pod, which is then warming up too.
  */
 
-import type { Gate, GateVerdict, Measurement } from '../../../lib/model/situation.ts';
-import { causeOf, currentCause } from '../causes.ts';
+import type {
+  Comparison,
+  Gate,
+  GateVerdict,
+  Measurement,
+  Millis,
+} from '../../../lib/model/situation.ts';
+import { causeOf } from '../causes.ts';
 import { openBakeMs } from '../pods/waves.ts';
 import { bakingSince } from '../rollout.ts';
 import type { View } from '../snapshot.ts';
@@ -23,7 +29,7 @@ import { isOnAllPods, lastComparison, watchedSince } from './measurements.ts';
 /**
  * Without a second try, a suspect canary gets this much more time to show that it only warms up.
  */
-export const SUSPECT_MS = 90_000;
+const SUSPECT_MS = 90_000;
 
 /**
  * A comparison through Prometheus lags behind the pods by up to three scrapes, of a minute each.
@@ -39,7 +45,8 @@ export function judgeComparison(
   const { leaderSince, now, rollout } = view;
   const verdict = weighComparison(view, gate, measurements);
   const isInherited = leaderSince > (bakingSince(rollout) ?? now);
-  if (verdict.kind !== 'pass' || !isInherited || isOnAllPods(view)) return verdict;
+  const hasNothingToCompare = isOnAllPods(view);
+  if (verdict.kind !== 'pass' || !isInherited || hasNothingToCompare) return verdict;
 
   const waiting = { ...verdict, kind: 'wait', message: 'a new leader is measuring again' } as const;
   const until = leaderSince + openBakeMs(view);
@@ -52,7 +59,7 @@ function weighComparison(
   { name: gate, kind }: Gate,
   measurements: readonly Measurement[],
 ): GateVerdict {
-  const { now, rollout } = view;
+  const { now } = view;
   const last = lastComparison(measurements);
   if (last === undefined) {
     const why = measurements.findLast((it) => it.kind === 'unknown')?.message;
@@ -64,18 +71,33 @@ function weighComparison(
   const awaitsScrapes = isScraped && state === 'not judged' && now < dataFrom;
   if (awaitsScrapes) return { gate, kind: 'wait', message, until: dataFrom };
 
-  const isSuspect = state === 'suspect';
-  const isSecondTry = causeOf(rollout).comparesFreshPods;
-  const isOnlyTry = isScraped || (!isSecondTry && !hasSecondTry(view));
-  const needsMoreTime = state === 'rising' || (isSuspect && isOnlyTry);
-  const until = dataFrom + 2 * openBakeMs(view) + (isSuspect ? SUSPECT_MS : 0);
+  const extraMs = timeForEvidenceMs(view, state, isScraped);
   const details = {
     message,
     ...(rates && { rates }),
     ...(failsOnlyOnStable && { failsOnlyOnStable }),
   };
-  if (needsMoreTime && now < until) return { gate, kind: 'wait', ...details, until };
-  return { gate, kind: isSuspect || state === 'certain' ? 'fail' : 'pass', ...details };
+  if (extraMs !== null && now < dataFrom + extraMs)
+    return { gate, kind: 'wait', ...details, until: dataFrom + extraMs };
+  const hasFailed = state === 'suspect' || state === 'certain';
+  return { gate, kind: hasFailed ? 'fail' : 'pass', ...details };
+}
+
+/** How long the gate may gather evidence in this state. Null if the state decides at once. */
+function timeForEvidenceMs(
+  view: View,
+  state: Comparison['state'],
+  isScraped: boolean,
+): Millis | null {
+  if (state === 'rising') return 2 * openBakeMs(view);
+  if (state !== 'suspect') return null;
+  // Only the gate `errors` can tell a warm-up apart in a second try. Otherwise time has to tell.
+  const usesSecondTry = causeOf(view.rollout).comparesFreshPods || hasSecondTry(view);
+  return usesSecondTry && !isScraped ? null : longestComparisonMs(view);
+}
+
+export function longestComparisonMs(view: View): Millis {
+  return 2 * openBakeMs(view) + SUSPECT_MS;
 }
 
 export function reasonOfFailedGates(
@@ -96,7 +118,7 @@ function hasSecondTry(view: View): boolean {
   const { policy, releases, rollout } = view;
 
   return (
-    currentCause(rollout).getsSecondTry &&
+    causeOf(rollout).getsSecondTry &&
     policy.onFailure === 'Rollback' &&
     hasWayBack(view) &&
     releases.every(({ stage }) => stage !== 'open')

@@ -3,9 +3,8 @@
 import type { Assignment, Measure } from '../../../lib/model/situation.ts';
 import { causeOf } from '../causes.ts';
 import { freshPods } from '../pods/order.ts';
-import { openBakeMs } from '../pods/waves.ts';
 import type { View } from '../snapshot.ts';
-import { SUSPECT_MS } from './comparing-gates.ts';
+import { longestComparisonMs } from './comparing-gates.ts';
 import {
   canaryPods,
   controlPods,
@@ -23,6 +22,7 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
   if (rollout.kind !== 'Baking' || policy.gates.length === 0) return null;
   const candidate = rollout.candidate.revision;
   // Pods that this reconcile asks for the candidate run stable only for a moment longer.
+  // In a rollout of a template alone, both have the same revision, and no pod is leaving.
   const leaving = assignments.filter(
     ({ revision }) => revision === candidate && revision !== stable,
   );
@@ -37,7 +37,7 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
       .map(({ uid }) => uid)
       .filter((uid) => !leavingUids.has(uid)),
     ...planSecondTry(view),
-    ...planRest(view),
+    ...gatesToStopMeasuring(view),
   };
 }
 
@@ -45,10 +45,9 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
  * A wave may wait for days. The gate `errors` rests when it has had its time and found nothing:
  * each further round risks a false alarm.
  */
-function planRest(view: View): Pick<Measure, 'resting'> {
+function gatesToStopMeasuring(view: View): Pick<Measure, 'resting'> {
   const { policy, now } = view;
-  const longestComparisonMs = 2 * openBakeMs(view) + SUSPECT_MS;
-  if (now < watchedSince(view) + longestComparisonMs) return {};
+  if (now < watchedSince(view) + longestComparisonMs(view)) return {};
   const mayRest = (name: string) => {
     const measurements = measurementsOf(view, name);
     const state = lastComparison(measurements)?.state ?? '';
