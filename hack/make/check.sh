@@ -2,8 +2,15 @@
 # check.sh: all that CI runs: the static checks, and `make test`. No keyboard, a fresh clone, root.
 . "$(dirname "$0")/lib.sh"
 needs cluster
-packages
 cd "$ROOT"
+. hack/make/tiers.sh
+shell_scripts() { hack/make/shell.sh; }
+audit() { node hack/release/audit.ts; }
+
+# Installing packages and the audit wait for the network, so other checks run meanwhile.
+start_tier shell_scripts
+packages
+start_tier audit
 step() {
   echo "── $*"
   "$@"
@@ -20,8 +27,7 @@ diff <(echo "$before") <(generated) || {
 step tsc --noEmit
 step oxlint --type-aware
 step biome format
-echo '── hack/make/shell.sh'
-progress 'shellcheck and shfmt' hack/make/shell.sh
-step node hack/release/audit.ts
+finish_tier shell_scripts
+finish_tier audit
 echo "── static: $(passed $SECONDS)"
 exec hack/make/test.sh

@@ -31,7 +31,6 @@ tier promises
 [ -n "$all" ] || tier new_operator
 finish_tier readme
 [ -n "$all" ] || exit 0
-cluster_down readme
 
 for tool in gitops oldest; do progress "building test/cluster/go/$tool" test/cluster/go-tool.sh --build $tool; done
 failed=0

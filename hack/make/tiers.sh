@@ -98,6 +98,7 @@ disruptive() { node_test 60 --test-concurrency=1 'test/disruptive/**/*.test.ts';
 # Promise I7 is about a new operator, so its one story cannot run beside others.
 new_operator() { OPERATOR=shared node_test 5 test/disruptive/new-operator.test.ts; }
 # This story installs the operator and stops it, so it needs a cluster of its own.
-readme() { node_test 12 test/readme/readme.test.ts; }
+# That cluster ends with the story, because even an idle one takes CPU time from the other tiers.
+readme() { node_test 12 test/readme/readme.test.ts && cluster_end readme; }
 # These look through all that the stories before them have left on the cluster.
 hygiene() { node_test 10 --test-concurrency=1 'test/hygiene/**/*.test.ts'; }
