@@ -34,7 +34,18 @@ export const APPS: readonly KnownFailure[] = [
 ];
 
 /** Stories of `make twin`. */
-export const TWIN: readonly KnownFailure[] = [];
+export const TWIN: readonly KnownFailure[] = [
+  {
+    name: 'fix-for-all-pods',
+    breaks: ['capacity'],
+    fault: 'All pods crash, and get the fix one by one. The twin reads it at each restart.',
+  },
+  {
+    name: 'daemon-set-without-leader',
+    breaks: ['twice'],
+    fault: 'Without a leader, a held DaemonSet keeps its pods on nodes that it should leave.',
+  },
+];
 
 /** Seeds and stories of `test/simulation`. */
 export const SIMULATIONS: readonly KnownFailure[] = [];

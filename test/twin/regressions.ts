@@ -25,6 +25,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'fix-for-crash-recreate': {
     story: 'replicas=1 strategy=Recreate policy=restart reads=env : picky-image 25 edit',
   },
+  // If all pods crash, they get the fix as soon as the twin's pods do.
+  'fix-for-all-pods': {
+    story:
+      'replicas=4 strategy=surgeAll minReady=3 bad=crash bake=30 : scale=0 3 bad-edit 8 scale=4 3 edit',
+  },
   // A new workload of an old name starts on the present config.
   'replaced-workload': { story: 'replicas=1 : release+picky-image+replace' },
   'replaced-bad-workload': { story: 'replicas=1 bad=crash first=bad : 15 edit+replace' },
@@ -102,6 +107,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'webhook-away-refused': {
     story:
       'replicas=2 : bad-release+image rest webhook=0 3 scale=0 3 scale=2 32 webhook=2 10 revert',
+  },
+  // A DaemonSet with a refused template leaves a node whose labels changed, also without a leader.
+  'daemon-set-without-leader': {
+    story:
+      'kind=DaemonSet replicas=4 : bad-release+image rest operator=0 3 scale=1 30 operator=2 revert',
   },
   // An uninstall leaves no hold and no detached pod.
   'uninstall-in-release': { story: 'bake=30 : release+image 6 uninstall' },
