@@ -144,9 +144,10 @@ async function makePod(fleet: Fleet, spec: string): Promise<void> {
     (it) => !taken.has(it),
   );
   const template = templateName(workload.owner, spec);
+  // No reconcile runs while this pod is being made, so the webhook does not wait for one.
   const pin =
     cluster.webhook === 'answers' && !fleet.onlyReloads
-      ? await slots.take('web', { template })
+      ? await slots.take('web', { template, isHurried: true })
       : null;
   fleet.startedWith.set(uid, fleet.contents.get(pin?.revision ?? '')?.secret ?? secret);
   if (pin !== null && !fleet.hasRestartOn)
@@ -187,6 +188,7 @@ export function runKubelet(fleet: Fleet): void {
     if (begunAt === undefined) return pod;
     if (before.begunAt === undefined) fleet.startedOn.set(uid, fleet.textOf(pod));
     if (!fleet.hasRestartOn || pod.trouble !== undefined) return pod;
+    if (pod === before && containers[0]?.ready === (readySince !== undefined)) return pod;
     const starts = containers[0]?.starts ?? [begunAt];
     return {
       ...pod,
@@ -255,7 +257,7 @@ function crash(pod: Pod, now: number): Pod {
   } as const;
   return {
     ...pod,
-    containers: [{ name: 'app', ready: false, id: null, endedAt: now, starts }],
+    containers: [{ name: 'app', ready: false, id: null, endedAt: starts.at(-1) ?? now, starts }],
     trouble,
   };
 }

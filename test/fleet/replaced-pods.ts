@@ -3,7 +3,6 @@
  * which reload app.conf at once. Then only a change of listen.conf replaces pods.
  */
 
-import { isDeepStrictEqual } from 'node:util';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { observeOwners, templateOfPod } from '../../operator/observe/observe-workloads.ts';
 import { budgetsOver, isTargetPod, sidecarPod } from '../../operator/observe/selected-pods.ts';
@@ -27,6 +26,7 @@ import {
 import { isReplacedNow } from '../../operator/observe/observe-pods.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { hasRoom, runControllers, runKubelet, writeSet } from './kubernetes.ts';
+import { isSameData } from './same-data.ts';
 import { aPolicy, aWorkload, type WorkloadKind } from './settings.ts';
 import { isReleased } from '../../operator/plan/releases/release-records.ts';
 import { findUnwantedPods } from '../../operator/observe/unwanted-pods.ts';
@@ -69,7 +69,11 @@ async function playSecond(fleet: Fleet): Promise<void> {
 function reconcileIfDue(fleet: Fleet): void {
   const inputs = watchedInputs(fleet);
   const isTimerDue = fleet.now >= (fleet.last?.wakeAt ?? Number.POSITIVE_INFINITY);
-  if (!isTimerDue && isDeepStrictEqual(inputs, fleet.reconciledInputs)) return;
+  if (!isTimerDue && isSameData(inputs, fleet.reconciledInputs)) {
+    // The next comparison then finds the very same objects.
+    fleet.reconciledInputs = inputs;
+    return;
+  }
   const { news } = fleet.reconcile();
   // The ack of a sidecar starts another reconcile.
   if (news.length === 0) fleet.reconciledInputs = inputs;
