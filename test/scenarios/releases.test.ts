@@ -178,6 +178,22 @@ async function perform(
     case 'approve':
       fleet.say({ approve: { by: 'alice', reason: null, wave: Number(rest) } });
       return;
+    case 'promote':
+      fleet.say({ promote: { by: 'alice', reason: null, wave: null } });
+      return;
+    case 'reconcile':
+      fleet.reconcile();
+      return;
+    case 'leader':
+      fleet.takeOver();
+      return;
+    case 'undo': {
+      // `undo good 1`: kubectl reload undo, to the revision with that config.
+      const revision = [...fleet.contents.values()].find(({ text }) => text === rest)?.name ?? '';
+      const said = { by: 'alice', reason: null, reload: 'undo' };
+      fleet.requests = [{ ...said, kind: 'goTo', revision, rollout: null, missing: null }];
+      return;
+    }
     case 'request':
       fleet.requests = [requestOf(args)];
       return;
