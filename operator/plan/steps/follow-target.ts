@@ -60,9 +60,10 @@ function followRolloutUndo(view: View): State | null {
   const target = findUndoTarget(view);
   if (target === null) return null;
   // If the sources still have the content that the workload has left, it is marked as undone, so
-  // that it does not roll out again. A newer edit is not marked.
+  // that it does not roll out again. The same goes for a refused edit. A newer edit is not marked.
   const live = liveRevision(source);
-  const isLeftBehind = live !== target.revision && [stable, candidate].includes(live);
+  const wasTried = [stable, candidate].includes(live) || isQuarantined(view, live ?? '');
+  const isLeftBehind = live !== target.revision && wasTried;
   return startRollout(view, state, {
     revision: target.revision,
     startedBy: rollbackByWorkload(returned.owner.name, returned.template.name),
