@@ -41,7 +41,9 @@ export function allowedInRelease(snapshot: Snapshot, release: Release): number {
   // Pods that have not reported to a new leader may have the candidate.
   if (currentHold(snapshot) !== null || unreportedPods(snapshot).length > 0)
     return Math.min(reach, released.length);
-  const isProved = rollout.waves.length > 1 || released.some(wasEverReady);
+  // A wave that a person has promoted proves nothing.
+  const hasWavePassed = rollout.waves.some(({ passedAt }) => passedAt !== null);
+  const isProved = hasWavePassed || released.some(wasEverReady);
   return isProved ? reach : Math.min(1, reach);
 }
 
