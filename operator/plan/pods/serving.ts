@@ -59,11 +59,19 @@ export function findUnhealthy(view: View): readonly string[] {
   const excused = isActive(rollout) ? rollout.unhealthy : [];
   const failing = pods
     .filter((pod) => isFailing(pod, view) && pod.pin?.isPinned !== false)
-    .filter((pod) => mayRunStable(pod, view) || excused.includes(pod.name));
+    .filter((pod) => mayRunStableTarget(pod, view) || excused.includes(pod.name));
   // If most pods are not Ready without an error, they are standbys, which may take over.
   const isMinority = failing.length < pods.length / 2;
   const counted = isMinority ? failing : failing.filter(({ pin }) => pin?.trouble !== null);
   return counted.map(({ name }) => name).slice(0, MAX_UNHEALTHY);
+}
+
+/** A pod of a template that has not passed is our own canary, whatever content it has. */
+function mayRunStableTarget(pod: TargetPod, view: View): boolean {
+  const hasUnprovedTemplate = view.state.releases.some(
+    ({ template, isPassed }) => template === pod.template && !isPassed,
+  );
+  return mayRunStable(pod, view) && !hasUnprovedTemplate;
 }
 
 /** For a pod as it was observed, before it has a role. Unknown content counts as stable. */
