@@ -9,6 +9,7 @@
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
+import { isUnbounded } from '../releases/find-releases.ts';
 import type { Rollout } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { allowedUnavailable } from './shares.ts';
@@ -25,10 +26,24 @@ export function replacementBudget(
   const unready = pods.filter((pod) => pod.owner === name && !pod.ready && !due.includes(pod));
   // Without a surge, each replacement takes a serving pod away, so every unready pod counts.
   const tolerated = surge > 0 ? countBroken(snapshot, owner, unready) : 0;
-  const downCount = missing + unready.length - tolerated;
+  const leaving = surge > 0 ? 0 : countLeaving(snapshot, owner);
+  const downCount = missing + unready.length + leaving - tolerated;
   if (kind === 'StatefulSet') return downCount === 0 ? 1 : 0;
   const allowedSurge = Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted));
   return Math.max(0, allowedSurge + maxUnavailablePods(snapshot, owner) - downCount);
+}
+
+/**
+ * Counts the Ready pods of ReplicaSets that a release is scaling down. They go as soon as
+ * `maxUnavailable` allows it, so a replacement cannot rely on them.
+ */
+function countLeaving({ releases, rollout, pods }: Snapshot, { name }: Owner): number {
+  const release = releases.find(({ owner }) => owner.name === name);
+  if (!release?.driver.keepsOldTemplate || isUnbounded(release, rollout)) return 0;
+  const { from, template, stage } = release;
+  const staying = stage === 'open' ? [from.name, template.name] : [from.name];
+  const ready = pods.filter((pod) => pod.owner === name && pod.ready);
+  return ready.filter((pod) => !staying.includes(pod.template ?? '')).length;
 }
 
 /**
