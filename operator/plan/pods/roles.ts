@@ -26,7 +26,7 @@ import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { currentRestart } from '../causes.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import type { Release, Snapshot } from '../snapshot.ts';
-import { bootsFromSidecar, isPinnedTo, reloadsInPlace, runsCandidate } from './state.ts';
+import { bootsFromSidecar, isFailing, isPinnedTo, reloadsInPlace, runsCandidate } from './state.ts';
 import { excuse, isUncured } from './uncured.ts';
 
 /** Stands for any revision that is neither stable nor the candidate. */
@@ -66,7 +66,9 @@ function placeInRelease(snapshot: Snapshot, pod: TargetPod, release: Release): T
       // The controller is about to remove an old pod, so that pod need not catch up with stable.
       const isOld = pod.template !== release.template.name;
       const wouldCatchUp = candidate === null && pod.running?.revision !== stable;
-      return isOld && wouldCatchUp ? { ...pod, role: 'ignored' } : pod;
+      // But a StatefulSet waits for a failing pod, and stable may be its cure.
+      const blocksController = release.owner.kind === 'StatefulSet' && isFailing(pod, snapshot);
+      return isOld && wouldCatchUp && !blocksController ? { ...pod, role: 'ignored' } : pod;
     }
   }
 }
