@@ -35,9 +35,9 @@ export function deriveReasons(view: View): readonly Reason[] {
   const restart = currentRestart(view.rollout);
   return joinReasons(
     view.state.reasons,
-    // `succeed` reports only the success. The same status must also tell of a newer edit that is
-    // waiting, and of old pods that still serve.
-    hasJustSucceeded(view) ? reportIdle(view).state.reasons : [],
+    // `succeed` and `adopt` report only the new stable. The same status must also tell of a newer
+    // edit that is waiting, and of old pods that still serve.
+    hasJustSucceeded(view) || hasJustAdopted(view) ? reportIdle(view).state.reasons : [],
     restart === null ? [] : [restart.reason],
     sayNoWaves(view),
     sayRefusedTemplates(view),
@@ -48,6 +48,10 @@ export function deriveReasons(view: View): readonly Reason[] {
 function hasJustSucceeded({ rollout, situation }: View): boolean {
   const wasActive = situation.progress?.candidate != null;
   return wasActive && rollout.kind === 'Idle' && rollout.outcome === 'Succeeded';
+}
+
+function hasJustAdopted({ rollout, stable, situation }: View): boolean {
+  return rollout.kind === 'Idle' && stable !== null && situation.progress?.stable == null;
 }
 
 /** Says why the whole rollout has no waves, or else why some of its releases have none. */
