@@ -9,6 +9,7 @@ import type {
   Revision,
   Situation,
 } from '../../lib/model/situation.ts';
+import { countReached } from '../../operator/plan/pods/shares.ts';
 import { runsCandidate } from '../../operator/plan/pods/state.ts';
 import { type Fleet, measureGates, recordMeasurement } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
@@ -219,7 +220,10 @@ export function playActionsAndGates(
     // A comparison needs a bake, which a cure skips, and a pod without the candidate.
     const cannotCompare = isComparing && (after.isCure || isOnAllPods(situation, before));
     // A wave that adds no pod continues the bake, whose pods were compared already.
-    const wasCompared = isComparing && isBakeMeasured && isLastResultPass;
+    const reachOf = (wave: number) =>
+      countReached(before.waves[wave]?.upTo ?? 0, fleet.workload.wanted);
+    const addsNoPod = isBakeMeasured && reachOf(before.wave) <= reachOf(measured.wave);
+    const wasCompared = isComparing && addsNoPod && isLastResultPass;
     const hasGatePassed = isMeasured ? isLastResultPass : cannotCompare || wasCompared;
     if (endsWave)
       promise(hasGatePassed, 'a wave ends only after its gate passed, or by a promotion');
@@ -250,15 +254,17 @@ export function playActionsAndGates(
   };
 }
 
-/** The next template came when all replicas had the candidate, so no further pod gets it. */
+/** The next template came when all replicas served the candidate, so no further pod gets it. */
 function isEndedByTemplate(fleet: Fleet, before: Progress, after: Progress): boolean {
   const { name, since = 0 } = fleet.templates.at(-1) ?? {};
   const isInRollout = before.releases.some(
     ({ template, rollout }) => template === name && rollout === before.rollout,
   );
   const hasNextTemplate = !isInRollout && since > (before.startedAt ?? 0);
-  const isOnAllReplicas = fleet.countOn(before.candidate) >= fleet.workload.wanted;
-  return after.outcome === 'Succeeded' && hasNextTemplate && isOnAllReplicas;
+  const onCandidate = fleet.serving.filter((pod) => fleet.revisionOf(pod) === before.candidate);
+  const isOnAllReplicas = onCandidate.length >= fleet.workload.wanted;
+  const wasBakingWell = before.bakeStartedAt !== null && before.failed === null;
+  return after.outcome === 'Succeeded' && hasNextTemplate && isOnAllReplicas && wasBakingWell;
 }
 
 function isOnAllPods(situation: Situation, progress: Progress): boolean {

@@ -5,14 +5,15 @@
 
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Fleet } from '../fleet/index.ts';
+import { isStableBroken } from './broken-stable.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import { countReached } from '../../operator/plan/pods/shares.ts';
 
 export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
   const textsByUid = () => new Map(fleet.pods.map((pod) => [pod.uid, fleet.textOf(pod)]));
   let before = textsByUid();
-  /** Configs that were rolling out at zero replicas. They go to all new pods, as without us. */
-  const unguarded = new Set<string | undefined>();
+  const stables = new Set<string | undefined>();
+  let mayStepAside = false;
   const predecessors = trackPredecessors(fleet);
   return () => {
     predecessors.update();
@@ -22,14 +23,24 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
     before = textsByUid();
     // A new pod spec never gets older content, and a StatefulSet cannot make pods of its old one.
     const onNewSpec = booted.filter((pod) => isOnNewSpecOfStatefulSet(fleet, pod));
-    const forced = onNewSpec.filter((pod) => predecessors.of(pod) === undefined);
+    const forced = onNewSpec.filter(
+      (pod) => predecessors.of(pod) === undefined && fleet.revisionOf(pod) === progress?.candidate,
+    );
     const stable = fleet.contents.get(progress?.stable ?? '')?.text;
     const candidate = fleet.contents.get(progress?.candidate ?? '')?.text;
     const reach = countReached(progress?.waves.at(-1)?.upTo ?? 0, workload.wanted);
-    if (workload.wanted === 0) unguarded.add(candidate);
+    // Where nothing serves, all pods get the change at once, as without us.
+    const noWaves = progress?.noWaves ?? progress?.releases.find((it) => !it.isPassed)?.noWaves;
+    if (progress?.candidate == null) mayStepAside = false;
+    mayStepAside ||= fleet.serving.length === 0 || isStableBroken(fleet);
+    stables.add(stable);
+    // Nothing holds the way back (I18), even to config that became stable at zero replicas.
+    const goesBack = noWaves === 'GoingBack' && stables.has(candidate);
+    const stepsAside = mayStepAside && noWaves != null;
+    const isPromoted = progress?.heard.some((it) => it.verb === 'promote' && it.refused === null);
     for (const pod of changed) {
       const text = fleet.textOf(pod);
-      if (unguarded.has(text) || forced.includes(pod)) continue;
+      if (text === stable || (text === candidate && stepsAside) || forced.includes(pod)) continue;
       const withText = fleet.pods.filter(
         (it) => fleet.textOf(it) === text && !it.terminating && !forced.includes(it),
       );
@@ -38,12 +49,14 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
       const count = withText.filter(
         (it) => !leavesCanaries || it.templateHash === pod.templateHash,
       ).length;
-      if (text === candidate && text !== stable)
+      if (text === candidate)
         promise(count <= reach, 'no pod gets the candidate beyond the open wave (I1)', text);
       const replaced = predecessors.of(pod);
       const hadText = leavesCanaries && replaced !== undefined && fleet.textOf(replaced) === text;
       const refusing = hadText ? count : withText.length;
-      if (text.startsWith('bad'))
+      // A promotion ignores a failure. Only a pod that is replaced still waits for the first one (I15).
+      const isOrdered = text === candidate && (goesBack || (isPromoted && !booted.includes(pod)));
+      if (text.startsWith('bad') && !isOrdered)
         promise(refusing <= 1, 'a revision that every pod refuses reaches one (I1)', text);
     }
   };

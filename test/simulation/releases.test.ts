@@ -3,6 +3,7 @@
 import { test } from 'node:test';
 import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
+import { checkBrokenStable, isStableBroken } from './broken-stable.ts';
 import { promisesOf } from './fleet-report.ts';
 import { seeded } from './random.ts';
 import { checkAvailability, checkReach } from './release-promises.ts';
@@ -84,7 +85,7 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
   const { below: chance } = seeded(seed);
   const fleet = await createFleet(seed, chance);
   const promise = promisesOf(fleet);
-  const checks = [checkReach(fleet, promise), checkAvailability(fleet, promise)];
+  const checks = [checkReach, checkAvailability, checkBrokenStable].map((it) => it(fleet, promise));
   fleet.check = () => {
     for (const check of checks) check();
   };
@@ -126,14 +127,20 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
   actions?.calmDown('pass');
   const isWhole = () =>
     fleet.serving.length === fleet.workload.wanted && fleet.pods.length === fleet.workload.wanted;
-  const isOver = () =>
-    isWhole() && fleet.progress?.candidate === null && fleet.progress.phase !== 'Progressing';
+  const hasEnded = () =>
+    fleet.progress?.candidate === null && fleet.progress.phase !== 'Progressing';
+  const isOver = () => isWhole() && hasEnded();
   const hasReason = (code: string) =>
     fleet.progress?.reasons.some(({ reason }) => reason === code) === true;
   // A StatefulSet cannot make a pod on its old pod spec. The status asks for `kubectl rollout undo`.
   const waitsForTemplate = () => isWhole() && hasReason('PodsWait') && hasReason('TemplateRefused');
+  const restsOnBrokenStable = () =>
+    isStableBroken(fleet) && hasEnded() && fleet.pods.length === fleet.workload.wanted;
   const waitsForFix = () =>
-    hasReason('NoWayBack') || hasReason('AwaitingDecision') || waitsForTemplate();
+    hasReason('NoWayBack') ||
+    hasReason('AwaitingDecision') ||
+    waitsForTemplate() ||
+    restsOnBrokenStable();
   promise(
     await fleet.runs(400, () => isOver() || waitsForFix()),
     'every rollout ends, and the fleet is whole (I14, I16)',

@@ -3,6 +3,7 @@
 import { test } from 'node:test';
 import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
+import { checkBrokenStable, isStableBroken } from './broken-stable.ts';
 import { promisesOf } from './fleet-report.ts';
 import { seeded } from './random.ts';
 import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
@@ -135,7 +136,10 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   /** Revisions that became stable at zero replicas. They go to all new pods, as without us. */
   const unguarded = new Set<string | null>();
   const seen = new Set<string>();
+  let servedBefore = fleet.workload.wanted;
+  const checkStable = checkBrokenStable(fleet, promise);
   fleet.check = () => {
+    checkStable();
     const { progress, pods, workload } = fleet;
     if (progress === null) return;
     const { candidate, stable } = progress;
@@ -176,7 +180,9 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
           ? 1
           : allowedUnavailable(fleet.policy.maxUnavailable, workload.wanted);
       const serving = fleet.serving.length;
-      promise(serving >= workload.wanted - away, 'enough pods serve (I1)');
+      // A tighter limit cannot bring back the pods that are away already.
+      promise(serving >= Math.min(workload.wanted - away, servedBefore), 'enough pods serve (I1)');
+      servedBefore = serving;
     }
   };
 
@@ -352,10 +358,18 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   );
   promise(fleet.pods.length === fleet.workload.wanted, 'nobody is left behind (I5)');
   // A renewal is judged like an edit.
-  const mayRefuseRenewal = gateResult !== 'pass' || seemsToStartLate(fleet);
+  const fairReasons = [
+    ...(gateResult === 'fail' ? ['GateFailed'] : []),
+    ...(gateResult === 'no answer' ? ['DeadlineExceeded'] : []),
+    ...(seemsToStartLate(fleet) ? ['MemberNotReady'] : []),
+  ];
+  // With `onFailure: Pause`, the person aborts after such a failure.
+  if (fairReasons.length > 0 && fleet.policy.onFailure === 'Pause') fairReasons.push('Aborted');
+  const refusals = findRefusalsOfLastSecret(fleet);
   promise(
-    haveAllLastSecret(fleet) || (mayRefuseRenewal && isLastSecretRefused(fleet)),
+    haveAllLastSecret(fleet) || refusals.some((reason) => fairReasons.includes(reason)),
     'all started with what was renewed last',
+    refusals.join(),
   );
   const replaced = fleet.told.length;
   fleet.takeOver();
@@ -374,13 +388,11 @@ function haveAllLastSecret({ pods, startedWith, secret }: Fleet): boolean {
   return pods.every(({ uid }) => startedWith.get(uid) === secret);
 }
 
-function isLastSecretRefused({ progress, contents, secret }: Fleet): boolean {
-  if (progress === null || progress.phase === 'Healthy') return false;
-  return progress.quarantined.some(({ revision }) => contents.get(revision)?.secret === secret);
-}
-
-function isStableBroken({ progress, contents }: Fleet): boolean {
-  return !contents.get(progress?.stable ?? '')?.text.startsWith('good');
+function findRefusalsOfLastSecret({ progress, contents, secret }: Fleet): readonly string[] {
+  if (progress === null || progress.phase === 'Healthy') return [];
+  return progress.quarantined
+    .filter(({ revision }) => contents.get(revision)?.secret === secret)
+    .map(({ reason }) => reason);
 }
 
 /** If both clocks are behind the operator's, a new pod seems to have used up its timeout. */
