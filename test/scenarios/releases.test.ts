@@ -81,6 +81,8 @@ async function perform(
       return [
         `  ${[...fleet.contents.values()].reduce((text, { name, text: content }) => text.replaceAll(name, `"${content}"`), fleet.message)}`,
       ];
+    case 'pods':
+      return [`  ${describePods(fleet)}`];
     case 'ages':
       return [`  oldest first: ${fleet.pods.map(({ name }) => name).join(', ')}`];
     case 'started':
@@ -207,20 +209,24 @@ async function run(fleet: Fleet, seconds: number): Promise<readonly string[]> {
   let last = '';
   const began = fleet.now;
   fleet.check = () => {
-    const { progress, pods } = fleet;
-    const names = pods.flatMap((pod) => {
-      const name = `${pod.templateHash} + ${fleet.textOf(pod)}`;
-      return pod.terminating ? [] : pod.readySince === undefined ? `[${name}]` : name;
-    });
-    const counted = [...Map.groupBy(names.toSorted(), (name) => name)].map(
-      ([name, { length }]) => `${length} × ${name}`,
-    );
+    const { progress } = fleet;
     const outcome =
       progress?.candidate === null && progress.outcome !== null ? `, ${progress.outcome}` : '';
-    const state = `${progress?.phase} (${codeOf(progress?.reasons ?? [])}${outcome}): ${counted.join(', ') || 'no pod'}`;
+    const state = `${progress?.phase} (${codeOf(progress?.reasons ?? [])}${outcome}): ${describePods(fleet)}`;
     if (state !== last) lines.push(`  ${(fleet.now - began) / 1000}s ${state}`);
     last = state;
   };
   await fleet.runs(seconds);
   return lines;
+}
+
+function describePods(fleet: Fleet): string {
+  const names = fleet.pods.flatMap((pod) => {
+    const name = `${pod.templateHash} + ${fleet.textOf(pod)}`;
+    return pod.terminating ? [] : pod.readySince === undefined ? `[${name}]` : name;
+  });
+  const counted = [...Map.groupBy(names.toSorted(), (name) => name)].map(
+    ([name, { length }]) => `${length} × ${name}`,
+  );
+  return counted.join(', ') || 'no pod';
 }
