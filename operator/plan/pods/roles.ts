@@ -26,7 +26,15 @@ import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { currentRestart } from '../causes.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import type { Release, Snapshot } from '../snapshot.ts';
-import { bootsFromSidecar, isFailing, isPinnedTo, reloadsInPlace, runsCandidate } from './state.ts';
+import {
+  bootsFromSidecar,
+  isFailing,
+  isPinnedTo,
+  isSince,
+  reportsDue,
+  reloadsInPlace,
+  runsCandidate,
+} from './state.ts';
 import { excuse, isUncured } from './uncured.ts';
 
 /** Stands for any revision that is neither stable nor the candidate. */
@@ -78,12 +86,16 @@ function placeInOpenRelease(
   pod: TargetPod,
   { driver, template, from }: Release,
 ): TargetPod {
-  const { candidate, stable } = snapshot;
+  const { candidate, stable, rollout, now } = snapshot;
   const isNew = pod.template === template.name;
-  // A sidecar that has not reported yet gets the content of its template.
   const isUnreported = bootsFromSidecar(pod) && pod.pin?.on === null;
-  const hasContent = isUnreported || runsCandidate(pod, snapshot);
+  // A sidecar that starts in this rollout gets the content of its template.
+  const startsInRollout = pod.pin?.isStarting || isSince(pod.bornAt, rollout.startedAt ?? 0);
+  const hasContent = (isUnreported && startsInRollout) || runsCandidate(pod, snapshot);
   if (isNew && hasContent) return { ...countAs(pod, candidate), role: 'released' };
+  // An older one may have an earlier candidate, so the wave waits for its report.
+  if (isNew && isUnreported && now < reportsDue(snapshot))
+    return { ...countAs(pod, candidate), role: 'released', link: { kind: 'unreported' } };
 
   // Pods of the old template go back to stable, unless their successors would have the new
   // template.
