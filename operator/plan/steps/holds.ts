@@ -20,7 +20,7 @@ import { isActive } from '../rollout.ts';
 import { type ActiveSnapshot, hasCandidate, type Snapshot } from '../snapshot.ts';
 import { hasWayBack } from '../way-back.ts';
 import { type Hold, timed, untimed } from './hold.ts';
-import { finishesFirst, newerRevision } from './next-revision.ts';
+import { finishesFirst, hasWorkloadMovedOn, newerRevision } from './next-revision.ts';
 import {
   holdByEditRate,
   holdByInterval,
@@ -42,7 +42,8 @@ export function currentHold(snapshot: Snapshot): Hold | null {
     holdByUnpinnedPods(snapshot) ??
     holdByFailure(snapshot) ??
     currentStop(snapshot) ??
-    holdByNextRevision(snapshot)
+    holdByNextRevision(snapshot) ??
+    holdByNextTemplate(snapshot)
   );
 }
 
@@ -144,6 +145,20 @@ function holdByNextRevision(snapshot: Snapshot): Hold | null {
   if (revision === null || revision === snapshot.stable || finishesFirst(snapshot)) return null;
   const hold = holdByEditRate(snapshot);
   return hold && { ...hold, reasons: [{ reason: 'RevisionComesNext', revision }, ...hold.reasons] };
+}
+
+/**
+ * A workload has left the template that this rollout brings, and supersede.ts has yet to follow it.
+ * Until then, the waves would give the candidate to pods of the old template.
+ */
+function holdByNextTemplate(snapshot: Snapshot): Hold | null {
+  if (!hasCandidate(snapshot) || !hasWorkloadMovedOn(snapshot)) return null;
+  const { rollout, candidate } = snapshot;
+  // The next template may be waiting for the end of an undo or a renewal.
+  if (rollout.undone !== null || currentCause(rollout).renews) return null;
+  const revision = newerRevision(snapshot) ?? candidate;
+  const { reasons = [], until = null } = holdBeforeStart(snapshot) ?? {};
+  return { reasons: [{ reason: 'RevisionComesNext', revision }, ...reasons], until };
 }
 
 /**

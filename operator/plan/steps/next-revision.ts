@@ -21,13 +21,16 @@ export function newerRevision(snapshot: ActiveSnapshot): Revision | null {
 export function finishesFirst(snapshot: ActiveSnapshot): boolean {
   const { policy, rollout, candidate, stable, broughtBack } = snapshot;
   const { restart, bypassesSources } = causeOf(rollout);
-  const releasing = recordsOfRollout(snapshot).map(({ owner }) => owner);
-  // A workload has gone on to another template, so its release cannot finish.
-  const hasMovedOn = waitingReleases(snapshot).some(({ owner }) => releasing.includes(owner.name));
-  if (hasMovedOn || restart !== null) return false;
+  if (hasWorkloadMovedOn(snapshot) || restart !== null) return false;
   // An edit that still has the undone change must not end the undo.
   if (bypassesSources && broughtBack !== undefined) return true;
   // The rollout is for a template alone. After its first wave, an edit counts as a separate change.
   const isProvedTemplate = candidate === stable && openedWaves(rollout) > 1;
   return policy.onNewRevision === 'Finish' || isProvedTemplate;
+}
+
+/** A workload has gone on to another template, so its release cannot finish. */
+export function hasWorkloadMovedOn(snapshot: ActiveSnapshot): boolean {
+  const releasing = recordsOfRollout(snapshot).map(({ owner }) => owner);
+  return waitingReleases(snapshot).some(({ owner }) => releasing.includes(owner.name));
 }
