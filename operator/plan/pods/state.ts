@@ -205,12 +205,16 @@ export function isOnSuperseded(
  * it is being asked. A pod on an earlier stable waits for budget. A pod on a superseded revision
  * waits too, so that two good edits do not reload all pods at once.
  */
-export function isCalledBack({ running, asked }: TargetPod, snapshot: Snapshot): boolean {
+export function isCalledBack(pod: TargetPod, snapshot: Snapshot): boolean {
+  const { running, asked } = pod;
   const { candidate, state } = snapshot;
   // If the pod's revision is unknown, stable is the safest one.
   if (asked !== null || running === null || running.revision === null) return true;
   if (isQuarantined(snapshot, running.revision)) return true;
-  return candidate === null && running.at >= (state.stable?.since ?? 0);
+  // A pod that crashes on a superseded edit goes back before a healthy pod risks the next one.
+  const hasCrashed =
+    reloadsInPlace(pod) && isOnSuperseded(pod, snapshot) && isFailing(pod, snapshot);
+  return (candidate === null || hasCrashed) && running.at >= (state.stable?.since ?? 0);
 }
 
 /** Since when the pod's sidecar is not connected; null while it is. */
