@@ -7,7 +7,7 @@
 import type { NoWaves, Owner, TargetPod } from '../../../lib/model/situation.ts';
 import { isActive } from '../rollout.ts';
 import type { ActiveView, Facts, View } from '../snapshot.ts';
-import { hasStopped, isFailing, isPinnedTo, startedPods } from './state.ts';
+import { hasStopped, isFailing, isPinnedTo, isServing, startedPods } from './state.ts';
 
 const MAX_UNHEALTHY = 16;
 
@@ -30,7 +30,9 @@ export function whyNothingToProtect(
   // Our own canary is no evidence that stable fails. The detached pod that it replaces counts
   // instead.
   const isCanary = (pod: TargetPod) => isPinnedTo(pod, candidate) && !isPinnedTo(pod, stable);
-  const others = pods.filter((pod) => !isCanary(pod));
+  // Nor are the pods of earlier candidates, as long as some pod serves.
+  const judged = pods.some(isServing) ? pods.filter((pod) => mayRunStable(pod, facts)) : pods;
+  const others = judged.filter((pod) => !isCanary(pod));
   const failingDetached = owner.detached.length - owner.detachedReady;
   const failing = others.filter((pod) => isFailing(pod, facts)).length + failingDetached;
   return failing > (others.length + owner.detached.length) / 2 ? 'Unhealthy' : null;
