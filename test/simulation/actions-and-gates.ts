@@ -195,7 +195,8 @@ export function playActionsAndGates(
         after.candidate === null && after.stable === before.stable,
         'an abort ends the rollout at once',
       );
-      aborted.add(before.candidate);
+      // If the rollout had only a new template, its content is stable and stays good.
+      if (before.candidate !== before.stable) aborted.add(before.candidate);
     }
     const isSuspected = after.quarantined.some(
       ({ rollout, reason }) => rollout === before.rollout && reason === 'Suspected',

@@ -37,29 +37,35 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
     // Nothing holds the way back (I18), even to config that became stable at zero replicas.
     const goesBack = noWaves === 'GoingBack' && stables.has(candidate);
     const stepsAside = mayStepAside && noWaves != null;
-    const isPromoted = progress?.heard.some((it) => it.verb === 'promote' && it.refused === null);
     for (const pod of changed) {
       const text = fleet.textOf(pod);
       if (text === stable || (text === candidate && stepsAside) || forced.includes(pod)) continue;
       const withText = fleet.pods.filter(
         (it) => fleet.textOf(it) === text && !it.terminating && !forced.includes(it),
       );
+      const replaced = predecessors.of(pod);
+      const hadText = replaced !== undefined && fleet.textOf(replaced) === text;
       // Canaries of an earlier pod spec are on another target, and only a sidecar takes them back.
-      const leavesCanaries = onNewSpec.includes(pod) && !fleet.onlyReloads;
+      const leavesCanaries = (onNewSpec.includes(pod) || hadText) && !fleet.onlyReloads;
       const count = withText.filter(
         (it) => !leavesCanaries || it.templateHash === pod.templateHash,
       ).length;
       if (text === candidate)
         promise(count <= reach, 'no pod gets the candidate beyond the open wave (I1)', text);
-      const replaced = predecessors.of(pod);
-      const hadText = leavesCanaries && replaced !== undefined && fleet.textOf(replaced) === text;
       const refusing = hadText ? count : withText.length;
       // A promotion ignores a failure. Only a pod that is replaced still waits for the first one (I15).
-      const isOrdered = text === candidate && (goesBack || (isPromoted && !booted.includes(pod)));
+      const isOrdered =
+        text === candidate && (goesBack || (isPromoted(fleet) && !booted.includes(pod)));
       if (text.startsWith('bad') && !isOrdered)
         promise(refusing <= 1, 'a revision that every pod refuses reaches one (I1)', text);
     }
   };
+}
+
+function isPromoted({ progress }: Fleet): boolean {
+  return (
+    progress?.heard.some(({ verb, refused }) => verb === 'promote' && refused === null) === true
+  );
 }
 
 function isOnNewSpecOfStatefulSet({ workload, templates, progress }: Fleet, pod: Pod): boolean {
@@ -89,11 +95,16 @@ function trackPredecessors(fleet: Fleet) {
 
 export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => void {
   let before = fleet.serving;
+  let hadNoCrash = true;
   return () => {
     const { serving, workload } = fleet;
     const lost = before.filter(({ uid }) => !serving.some((pod) => pod.uid === uid));
     before = serving;
-    const taken = lost.filter(({ uid }) => !fleet.drained.has(uid));
+    // A promotion skips the bake, so the next pod may reload before the first one has crashed.
+    const crashed = fleet.pods.filter((pod) => !pod.terminating && pod.trouble !== undefined);
+    const excused = isPromoted(fleet) && hadNoCrash ? crashed.map(({ uid }) => uid) : [];
+    hadNoCrash = crashed.length === 0;
+    const taken = lost.filter(({ uid }) => !fleet.drained.has(uid) && !excused.includes(uid));
     // A reload that goes wrong costs its one pod, whatever the strategy allows.
     const allowed = workload.unavailable + Number(fleet.onlyReloads);
     promise(
