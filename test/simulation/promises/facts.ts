@@ -48,6 +48,9 @@ export function frameOf(
   const status = policy?.status;
   if (report === undefined || policy === null || status === undefined) return null;
   const before = observed.reports.get(pod.uid);
+  const seen = observed.pods.find(({ uid }) => uid === pod.uid);
+  const isRescued =
+    assign.revision !== status.candidateRevision && hasFailedOnEdit(seen, before, status);
   const isAsk = afterAssign(report, assign, 0).asked !== report.asked;
   return {
     policy,
@@ -61,7 +64,7 @@ export function frameOf(
       before?.asked === null &&
       before.refused?.content === assign.content &&
       before.refused.attempt !== assign.attempt,
-    isForward: isForward(status, before, assign, revisionOf),
+    isForward: isForward(status, before, assign, revisionOf) && !isRescued,
     isLate: isLate(operator),
   };
 }
@@ -79,6 +82,20 @@ function isForward(
   if (revision === status.candidateRevision) return true;
   // Who has no files yet starts on stable.
   return before !== undefined && before.booted && !isCalledBack(before, status, revisionOf);
+}
+
+/** The candidate has not cured the pod, or the pod crashes on an edit that never became stable. Stable is its way back. */
+function hasFailedOnEdit(
+  pod: KubePod | undefined,
+  report: Report | undefined,
+  status: ReloadPolicyStatus,
+): boolean {
+  if (pod === undefined || report?.running == null) return false;
+  const { uncured, stableSince } = rememberedIn(status);
+  const crashes = pod.containers.some(
+    ({ endedAt, starts }) => endedAt !== null && starts.length > 1,
+  );
+  return uncured.includes(pod.name) || (crashes && report.running.at >= (stableSince ?? 0));
 }
 
 /** It is told of what it was asked for, and not on the way back: by the handle, or by the swap where it watches its files. */

@@ -3,6 +3,8 @@ import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
 const DIGEST = /[0-9a-f]{64}/;
+/** The reason `BringsBackUndone` quotes changed lines on purpose, but only those of a ConfigMap. */
+const QUOTED_CHANGE = /ConfigMap web, key app\.conf( [+-]\\"[^"]*")+/g;
 
 /**
  * I9: secret bytes, and digests by which they could be guessed, are in no log, event and status. Here: what the operator says, of whatever is kept as a
@@ -14,7 +16,7 @@ export function secretsStay({ broken }: Judge): Partial<Hooks> {
       if (where === 'configmaps') return;
       const text = JSON.stringify(words);
       const beyondSeals = where === 'reloads' ? JSON.stringify(words, withoutSeals) : text;
-      if (text.includes(SECRET) || DIGEST.test(beyondSeals))
+      if (text.replaceAll(QUOTED_CHANGE, '').includes(SECRET) || DIGEST.test(beyondSeals))
         broken('what sources say is in no log, event or status (I9)', `${where}: ${text}`);
     },
   };
