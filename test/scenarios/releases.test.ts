@@ -181,7 +181,7 @@ async function perform(
       fleet.say({ approve: { by: 'alice', reason: null, wave: Number(rest) } });
       return;
     case 'promote':
-      fleet.say({ promote: { by: 'alice', reason: null, wave: null } });
+      fleet.say({ promote: { by: 'alice', reason: null, wave: Number(rest) || null } });
       return;
     case 'reconcile':
       fleet.reconcile();

@@ -8,6 +8,7 @@
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { countReached } from '../pods/shares.ts';
 import { departsWithCandidate, unreportedPods, wasEverReady } from '../pods/state.ts';
+import { isActive } from '../rollout.ts';
 import type { Release, Snapshot } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 import { isUnbounded } from './find-releases.ts';
@@ -41,8 +42,9 @@ export function allowedInRelease(snapshot: Snapshot, release: Release): number {
   // Pods that have not reported to a new leader may have the candidate.
   if (currentHold(snapshot) !== null || unreportedPods(snapshot).length > 0)
     return Math.min(reach, released.length);
-  // A wave that a person has promoted proves nothing.
-  const hasWavePassed = rollout.waves.some(({ passedAt }) => passedAt !== null);
+  // A wave that a person has promoted proves nothing, nor does one whose failures were forgiven.
+  const isForgiven = isActive(rollout) && rollout.forgiven > 0;
+  const hasWavePassed = !isForgiven && rollout.waves.some(({ passedAt }) => passedAt !== null);
   const isProved = hasWavePassed || released.some(wasEverReady);
   return isProved ? reach : Math.min(1, reach);
 }
