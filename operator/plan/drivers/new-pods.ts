@@ -43,7 +43,9 @@ function isPinnedToCandidate(view: View, release: Release): boolean {
   if (view.rollout.kind === 'Pending') return false;
   // The bound of a ReplicaSet has limited its pods before they are made.
   if (release.driver.keepsOldTemplate || mustHaveCandidate(view, release)) return true;
-  return releasedPods(view, release).length < allowedInRelease(view, release);
+  // All missing pods may be made before the next reconcile, so the wave needs room for each.
+  const coming = Math.max(1, release.owner.missing);
+  return releasedPods(view, release).length + coming <= allowedInRelease(view, release);
 }
 
 /**
