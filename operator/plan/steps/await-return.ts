@@ -5,7 +5,7 @@ import type { Reason, Revision, TargetPod } from '../../../lib/model/situation.t
 import { earliest, sentence } from '../../../lib/model/words.ts';
 import { readAnswer } from '../pods/answer.ts';
 import { hasRefused } from '../pods/attempts.ts';
-import { isCalledBack, reportsDue, startedPods, unreportedPods } from '../pods/state.ts';
+import { isCalledBack, isFailing, reportsDue, startedPods, unreportedPods } from '../pods/state.ts';
 import { whyStuck } from '../pods/stuck.ts';
 import { endAs, lastFailure, type State } from '../rollout.ts';
 import {
@@ -71,7 +71,7 @@ function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
   const { link, running, asked } = pod;
   const isRefusing = hasRefused(pod, stable, view);
   const isBack = running?.revision === stable && asked === null && !isRefusing;
-  if (isBack) return false;
+  if (isBack || isLeftToController(view, pod)) return false;
   switch (link.kind) {
     case 'connected':
       return isCalledBack(pod, view) || isRefusing;
@@ -80,6 +80,12 @@ function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
     case 'unreported':
       return false;
   }
+}
+
+/** The pod serves nobody, and only its controller removes it. That waits while new pods fail. */
+function isLeftToController(view: View, pod: TargetPod): boolean {
+  if (pod.role !== 'ignored' || !isFailing(pod, view)) return false;
+  return view.releases.some(({ stage, owner }) => stage === 'passed' && owner.name === pod.owner);
 }
 
 /** Why the pods are going back, what stops them, and which revision begins afterwards. */
