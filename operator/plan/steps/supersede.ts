@@ -16,12 +16,13 @@ import type { ActiveView, Release } from '../snapshot.ts';
 import { targetOf } from '../targets.ts';
 import { createView } from '../view.ts';
 import { adoptCandidate } from './adopt.ts';
+import { hasOtherTemplate } from './another-try.ts';
 import { isNearlyDone, isOnlyPodOvertaken, isRolledOutByKubernetes } from './early-success.ts';
 import { holdBeforeStart } from './holds.ts';
 import { finishesFirst } from './next-revision.ts';
 import { addToQuarantine } from './quarantine.ts';
 import { callBack } from './roll-back.ts';
-import { describeStart, startRollout } from './start.ts';
+import { describeStart, startIfAllowed, startRollout } from './start.ts';
 import { succeed } from './succeed.ts';
 
 /** `live` is the sources' revision. */
@@ -31,10 +32,25 @@ export function followDuringRollout(view: ActiveView, live: Revision): State | n
   if (hasLostItsTemplate(view))
     return callBack(state, { reason: 'GoingBack', revision: stable ?? '' });
   // The rollout is an undo, and the sources still have what it undoes.
-  if (live === rollout.undone) return null;
+  if (live === rollout.undone) return followTemplateInUndo(view, live);
   if (live !== candidate) return followNewerEdit(view, live);
   if (stable === null && startedPods(pods).length === 0) return adoptCandidate(view);
   return addTemplates(view);
+}
+
+/**
+ * A new template waits for the end of an undo, unless it blocks that undo: the pods of a StatefulSet
+ * or DaemonSet would come back on it. Then the template gets its try now.
+ */
+function followTemplateInUndo(view: ActiveView, live: Revision): State | null {
+  const isBlockedBy = ({ owner, driver }: Release) =>
+    !driver.keepsOldTemplate &&
+    view.pods.some((pod) => pod.owner === owner.name && pod.pin?.blocked != null);
+  if (!waitingReleases(view).some(isBlockedBy)) return null;
+  const isUntried = view.quarantined.some(
+    (it) => it.revision === live && hasOtherTemplate(view, it),
+  );
+  return isUntried ? startIfAllowed(view, live) : null;
 }
 
 /** The rollout was only for a template, and no workload is waiting for one any more. */
