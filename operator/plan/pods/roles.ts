@@ -25,15 +25,16 @@
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { currentRestart } from '../causes.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
-import type { Release, Snapshot } from '../snapshot.ts';
+import { pendingEdit, type Release, type Snapshot } from '../snapshot.ts';
 import {
   bootsFromSidecar,
   isFailing,
   isPinnedTo,
   isSince,
-  reportsDue,
   reloadsInPlace,
+  reportsDue,
   runsCandidate,
+  runsStable,
 } from './state.ts';
 import { excuse, isUncured } from './uncured.ts';
 
@@ -67,7 +68,7 @@ function placeInRelease(snapshot: Snapshot, pod: TargetPod, release: Release): T
   const { rollout, candidate, stable } = snapshot;
   switch (release.stage) {
     case 'waiting':
-      return isUnbounded(release, rollout) ? pod : placeInWaitingRelease(pod, release);
+      return isUnbounded(release, rollout) ? pod : placeInWaitingRelease(snapshot, pod, release);
     case 'open':
       return placeInOpenRelease(snapshot, pod, release);
     case 'passed': {
@@ -106,6 +107,7 @@ function placeInOpenRelease(
 }
 
 function placeInWaitingRelease(
+  snapshot: Snapshot,
   pod: TargetPod,
   { driver, template, from, isSameSpec }: Release,
 ): TargetPod {
@@ -114,7 +116,11 @@ function placeInWaitingRelease(
     return pod.template === from.name ? pod : { ...countAs(pod, OTHER_REVISION), role: 'ignored' };
   }
   const keepsItsSpec = pod.template === template.name || isSameSpec;
-  if (pod.pin === undefined || keepsItsSpec) return pod;
+  // The failing canary of an earlier template has nothing to lose, unless an edit comes next.
+  const isFailedCanary =
+    pod.template !== from.name && !runsStable(pod, snapshot) && isFailing(pod, snapshot);
+  const mayTryStable = isFailedCanary && pendingEdit(snapshot) === null;
+  if (pod.pin === undefined || keepsItsSpec || mayTryStable) return pod;
   const blocked = `it would come back on ${template.name}, a template that has not passed`;
   return { ...pod, pin: { ...pod.pin, blocked } };
 }
