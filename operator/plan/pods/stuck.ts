@@ -4,7 +4,7 @@ import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { firstNames, sentence } from '../../../lib/model/words.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { exhaustedBudgetName } from './limits.ts';
-import { hasFailed } from './state.ts';
+import { hasFailed, runsCandidate } from './state.ts';
 
 /**
  * `outside` has the messages of pods that wait for something else, such as a node.
@@ -44,8 +44,10 @@ function sayUnhealthyNeighbours(
   toEvict: readonly TargetPod[],
 ): readonly string[] {
   const waiting = new Set(toEvict.filter(({ ready }) => ready).map(({ owner }) => owner));
+  // A canary's failure may have been forgiven. The candidate is its cause, so the deadline runs.
+  const isCanary = (pod: TargetPod) => runsCandidate(pod, snapshot) && !pod.isUncured;
   const unhealthy = snapshot.pods.filter(
-    (pod) => waiting.has(pod.owner) && hasFailed(pod, snapshot),
+    (pod) => waiting.has(pod.owner) && hasFailed(pod, snapshot) && !isCanary(pod),
   );
   return unhealthy.map(({ name, owner, pin }) => {
     const trouble = pin?.trouble ? `: ${pin.trouble.message}` : '';
