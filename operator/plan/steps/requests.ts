@@ -19,6 +19,7 @@ import {
   type View,
 } from '../snapshot.ts';
 import { inServingSpecs } from '../targets.ts';
+import { followTarget } from './follow-target.ts';
 import { holdsOnlyTheEdit } from './holds.ts';
 import { addToQuarantine } from './quarantine.ts';
 import { failCandidate, rememberUndone } from './roll-back.ts';
@@ -35,6 +36,11 @@ export function takeRequest(view: View): { readonly state: State | null } & Pick
   const { reload, kind } = request;
   // An earlier reconcile recorded the request, and ended before it wrote the answer.
   if (state.request === reload) return { state: null, answer: { reload, refused: null } };
+  if (kind === 'goTo' && isRollbackOvertaken(view))
+    return {
+      state: null,
+      answer: { reload, refused: 'a newer release came while this undo was waiting' },
+    };
   // Pods on their way back to stable have to arrive first.
   if (rollout.kind === 'Returning' || source.kind === 'unknown')
     return { state: null, answer: null };
@@ -42,6 +48,12 @@ export function takeRequest(view: View): { readonly state: State | null } & Pick
   if (refused !== null) return { state: null, answer: { reload, refused } };
   const next = kind === 'retry' ? retry(view, request) : undoTo(view, request);
   return { state: { ...next, request: reload }, answer: { reload, refused: null } };
+}
+
+/** An undo that has waited for the rollback would take back this release, which may be the fix. */
+function isRollbackOvertaken(view: View): boolean {
+  if (view.rollout.kind !== 'Returning') return false;
+  return followTarget(view)?.rollout.startedBy?.kind === 'Release';
 }
 
 function whyRefused(view: View, request: RevisionRequest): string | null {
