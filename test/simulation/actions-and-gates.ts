@@ -219,7 +219,12 @@ export function playActionsAndGates(
     const needsGate = after.noWaves === null && !isPromoted && fleet.workload.wanted > 0;
     const endsWave = isForward && opened > 0 && needsGate;
     // A comparison needs a bake, which a cure skips, and a pod without the candidate.
-    const cannotCompare = isComparing && (after.isCure || isOnAllPods(situation, before));
+    // It also needs a canary that serves. A promotion may have forgiven that none does.
+    const hasNoCanary =
+      after.forgiven > 0 &&
+      !fleet.serving.some((pod) => fleet.revisionOf(pod) === before.candidate);
+    const cannotCompare =
+      isComparing && (after.isCure || hasNoCanary || isOnAllPods(situation, before));
     // A wave that adds no pod continues the bake, whose pods were compared already.
     const reachOf = (wave: number) =>
       countReached(before.waves[wave]?.upTo ?? 0, fleet.workload.wanted);

@@ -185,7 +185,7 @@ export function accept(context: Context, operator: Operator, pod: Pod): void {
 /** Its watch tells of the next change in that table, of all there are, lists again, or is told old ones once more. */
 export function show({ api }: Context, operator: Operator, table: Table, how: string): void {
   const { watches } = operator;
-  if (how === 'again') return goBack(watches, table, 3);
+  if (how === 'again') return goBack(watches, table, countRepeatable(api, operator, table));
   if (how === 'anew')
     return listAgain(api, watches, table).forEach((change) => hear(operator, change));
   for (
@@ -194,6 +194,18 @@ export function show({ api }: Context, operator: Operator, table: Table, how: st
     change = how === 'all' ? nextChange(api, watches, table) : null
   )
     hear(operator, change);
+}
+
+/**
+ * A real watch goes back only if etcd is restored, and the leader must follow it then. So a watch that has shown the leader's last status repeats nothing
+ * older than that.
+ */
+function countRepeatable(api: Context['api'], { watches, wrote }: Operator, table: Table): number {
+  const max = 3;
+  if (table !== 'policies' || wrote === null) return max;
+  const shown =
+    watches.policies.seen - api.changes.policies.findLastIndex((it) => it.object === wrote);
+  return shown < 0 ? max : Math.min(max, shown);
 }
 
 /** As lead.ts does it. */

@@ -5,7 +5,7 @@
 
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Fleet } from '../fleet/index.ts';
-import { isStableBroken } from './broken-stable.ts';
+import { isPromoted, isStableBroken } from './broken-stable.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import { countReached } from '../../operator/plan/pods/shares.ts';
 
@@ -62,12 +62,6 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
   };
 }
 
-function isPromoted({ progress }: Fleet): boolean {
-  return (
-    progress?.heard.some(({ verb, refused }) => verb === 'promote' && refused === null) === true
-  );
-}
-
 function isOnNewSpecOfStatefulSet({ workload, templates, progress }: Fleet, pod: Pod): boolean {
   const release = progress?.releases.find(({ isPassed }) => !isPassed);
   if (workload.owner.kind !== 'StatefulSet' || release === undefined) return false;
@@ -95,15 +89,19 @@ function trackPredecessors(fleet: Fleet) {
 
 export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => void {
   let before = fleet.serving;
-  let hadNoCrash = true;
+  /** The rollout in which a pod began to crash, while it still does. */
+  let crashedIn: number | undefined;
   return () => {
-    const { serving, workload } = fleet;
+    const { serving, workload, progress } = fleet;
     const lost = before.filter(({ uid }) => !serving.some((pod) => pod.uid === uid));
     before = serving;
     // A promotion skips the bake, so the next pod may reload before the first one has crashed.
     const crashed = fleet.pods.filter((pod) => !pod.terminating && pod.trouble !== undefined);
-    const excused = isPromoted(fleet) && hadNoCrash ? crashed.map(({ uid }) => uid) : [];
-    hadNoCrash = crashed.length === 0;
+    const excused =
+      isPromoted(fleet) && crashedIn !== progress?.rollout ? crashed.map(({ uid }) => uid) : [];
+    if (crashed.length === 0) crashedIn = undefined;
+    if (crashed.some(({ uid }) => lost.some((pod) => pod.uid === uid)))
+      crashedIn = progress?.rollout;
     const taken = lost.filter(({ uid }) => !fleet.drained.has(uid) && !excused.includes(uid));
     // A reload that goes wrong costs its one pod, whatever the strategy allows.
     const allowed = workload.unavailable + Number(fleet.onlyReloads);

@@ -135,7 +135,10 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
   // A StatefulSet cannot make a pod on its old pod spec. The status asks for `kubectl rollout undo`.
   const waitsForTemplate = () => isWhole() && hasReason('PodsWait') && hasReason('TemplateRefused');
   const restsOnBrokenStable = () =>
-    isStableBroken(fleet) && hasEnded() && fleet.pods.length === fleet.workload.wanted;
+    isStableBroken(fleet) &&
+    fleet.progress?.outcome != null &&
+    fleet.pods.length >= fleet.workload.wanted &&
+    !fleet.pods.some(({ isDetached }) => isDetached);
   const waitsForFix = () =>
     hasReason('NoWayBack') ||
     hasReason('AwaitingDecision') ||
