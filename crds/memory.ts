@@ -49,6 +49,8 @@ const PROGRESS_FIELDS = {
   failed: z.object({ reason: text, message: text }).nullable(),
   forgiven: z.number(),
   isCure: z.boolean(),
+  isUrgent: z.boolean(),
+  usedMarks: texts,
   isAtZero: z.boolean(),
   heard: listOf({
     ...attribution,

@@ -49,6 +49,9 @@ export function dataKey(field: string) {
 export const CHANGE = 'fleetreload.dev/change';
 export const CHANGE_MAX = 128;
 
+/** The annotation of a source that lets one edit skip its bakes. Its value is the reason. */
+export const URGENT = 'fleetreload.dev/urgent';
+
 export const changeName = z.string().min(1).max(CHANGE_MAX);
 
 const LABEL_KEY =

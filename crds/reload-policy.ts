@@ -5,7 +5,7 @@ import { durationField } from './duration.ts';
 import { Gates } from './gates/gates.ts';
 import { Handle, HANDLES } from './handles/handle.ts';
 import { type Kind, objectOf } from './kind.ts';
-import { CHANGE, changeName, objectName, Selector } from './names.ts';
+import { CHANGE, changeName, objectName, Selector, URGENT } from './names.ts';
 import { Preflight } from './preflight.ts';
 import { ReloadPolicyStatus } from './reload-policy-status.ts';
 import { type Rule, ruled, exactlyOneOf } from './rule.ts';
@@ -32,7 +32,7 @@ const Targets = ruled(
 );
 
 /** `bake` is the wait before the next wave. The first one is long enough to catch an app that crashes a minute after a bad edit. */
-const DEFAULT_WAVES = [
+export const DEFAULT_WAVES = [
   { upTo: 1, bake: '2m' },
   { upTo: '25%', bake: '30s' },
   { upTo: '100%', bake: '30s' },
@@ -108,7 +108,18 @@ const SpecFields = z.object({
     .enum(['WithConfig', 'All', 'None'])
     .optional()
     .describe(
-      'Which new pod templates go in waves. WithConfig, or left out: a template that comes with an edit of the sources. All: every template. None: Kubernetes rolls templates out at its own pace.',
+      'Which new pod templates go in waves. WithConfig, or left out: a template that comes with an edit of the sources, or that changes env or args and no image. All: every template. None: Kubernetes rolls templates out at its own pace.',
+    ),
+  releaseBudget: durationField('releaseBudget', { from: '1m', upTo: '24h' })
+    .optional()
+    .describe(
+      'How long a release may take, such as 4m30s for Helm, which waits five minutes. The bakes of the default waves shrink to fit. Other waves never do. A duration from 1m to 24h. Left out: no limit.',
+    ),
+  urgentEdits: z
+    .enum(['Allow', 'Forbid'])
+    .optional()
+    .describe(
+      `Allow, or left out: an edit skips its bakes if its source has a new value in the annotation ${URGENT}. Forbid: the annotation is ignored.`,
     ),
   change: changeName
     .optional()
@@ -195,6 +206,8 @@ export const ReloadClassSpec = SpecFields.pick({
   onNewRevision: true,
   mode: true,
   releases: true,
+  releaseBudget: true,
+  urgentEdits: true,
   revisionHistoryLimit: true,
 });
 

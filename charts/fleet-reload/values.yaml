@@ -95,7 +95,7 @@ defaultClass:
   # Creates the ReloadClass default. Policies of protected namespaces use it, unless an annotation names another class. It stays after an uninstall.
   create: true
   # Its spec, such as {mode: Observe}. See docs/guides/protect.md.
-  spec: {}
+  spec: { releaseBudget: 4m30s }
 
 crds:
   # The definitions of ReloadPolicy, ReloadClass and Reload come, and are upgraded, with the release.

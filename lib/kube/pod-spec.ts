@@ -34,6 +34,8 @@ export type User = {
 export type Container = {
   readonly name: string;
   readonly image?: string;
+  readonly command?: readonly string[] | undefined;
+  readonly args?: readonly string[] | undefined;
   readonly restartPolicy?: string | undefined;
   readonly env?: readonly EnvVar[] | undefined;
   readonly envFrom?: readonly EnvFrom[] | undefined;
@@ -265,5 +267,12 @@ export const CLUSTER_CONFIG_MAPS = new Set([
 export function configIn(spec: Referring): readonly string[] {
   return referencesIn(spec).filter(
     (reference) => !CLUSTER_CONFIG_MAPS.has(reference.slice(reference.indexOf('/') + 1)),
+  );
+}
+
+/** Whether the pod has config in its own spec: arguments, or variables with a value. */
+export function hasInlineConfig({ containers = [] }: Referring): boolean {
+  return containers.some(
+    ({ env = [], args = [] }) => args.length > 0 || env.some(({ value }) => value !== undefined),
   );
 }

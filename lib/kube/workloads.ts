@@ -12,7 +12,7 @@ import {
   shortHash,
   RUN_TWICE_ANNOTATION,
 } from './pod-marks.ts';
-import { placesIn, type Referring, hasWritableClaim } from './pod-spec.ts';
+import { placesIn, type Referring, hasWritableClaim, type Container } from './pod-spec.ts';
 import type { Selector } from './selector.ts';
 import { BOUND_LABEL, parseBound, SET_ANNOTATIONS } from './replica-sets.ts';
 import {
@@ -276,7 +276,7 @@ function keepsPodsOf(
 /** What the operator keeps of a ReplicaSet or ControllerRevision: the template that pods are made from. */
 export type Template = Pick<
   PlannedTemplate,
-  'name' | 'spec' | 'since' | 'isBack' | 'restartedAt' | 'size'
+  'name' | 'spec' | 'since' | 'isBack' | 'restartedAt' | 'images' | 'inlineConfig' | 'size'
 > & {
   readonly namespace: string;
   /** Null if no workload controls it. */
@@ -359,11 +359,15 @@ function readCreation({ creationTimestamp }: KubeObject['metadata']): Pick<Templ
 function describePods(
   template: PodTemplate | undefined,
   before: Template | undefined,
-): Pick<Template, 'labels' | 'spec' | 'places' | 'restartedAt'> {
+): Pick<Template, 'labels' | 'spec' | 'places' | 'restartedAt' | 'images' | 'inlineConfig'> {
+  const { initContainers = [], containers = [] } = template?.spec ?? {};
+  const all = [...initContainers, ...containers];
   const restartedAt = template?.metadata?.annotations?.['kubectl.kubernetes.io/restartedAt'];
   return {
     labels: before?.labels ?? boundLabels(template?.metadata?.labels),
     spec: before?.spec ?? digestSpec(template?.spec ?? {}),
+    images: before?.images ?? digestSpec(all.map(({ image }) => image)),
+    inlineConfig: before?.inlineConfig ?? digestSpec(all.map(inlineConfigOf)),
     places: before?.places ?? placesIn(template?.spec ?? {}),
     ...(restartedAt !== undefined && { restartedAt: cut(restartedAt, 40) }),
   };
@@ -428,4 +432,9 @@ function digestTemplate({ metadata, spec }: PodTemplate = {}): string {
 function withSortedKeys(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+/** A variable whose value is a digest only asks for a restart, as Reloader's variables do. */
+function inlineConfigOf({ env = [], args = [] }: Container): object {
+  return [env.filter(({ value = '' }) => !DIGEST.test(value)), args];
 }

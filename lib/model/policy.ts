@@ -31,6 +31,8 @@ export type Policy = {
   readonly onNewRevision: 'Supersede' | 'Finish';
   /** Which new pod templates go in waves: those that come with other content, all, or none. */
   readonly releases: 'WithConfig' | 'All' | 'None';
+  /** A release's bakes shrink, so that it ends within this time. */
+  readonly releaseBudgetMs?: Millis;
   /** The measured gates. The readiness gate is always on, and is not in this list. */
   readonly gates: readonly Gate[];
 };

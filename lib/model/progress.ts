@@ -51,6 +51,10 @@ export type Progress = {
   readonly noWaves: NoWaves | null;
   /** Pods on stable fail, and the canary does not. The remaining waves have no bakes. */
   readonly isCure: boolean;
+  /** The edit was marked as urgent, so its waves have no bakes. */
+  readonly isUrgent: boolean;
+  /** The last urgent marks that were used. Each is good for one edit. */
+  readonly usedMarks: readonly string[];
   /** The workloads are at zero replicas, and the waves pass at once. */
   readonly isAtZero: boolean;
   /** The names of pods that were failing when the rollout began. They get the candidate first, and their failure is no evidence. */
@@ -185,6 +189,8 @@ export const INITIAL_PROGRESS: Progress = {
   takenBack: [],
   noWaves: null,
   isCure: false,
+  isUrgent: false,
+  usedMarks: [],
   isAtZero: false,
   unhealthy: [],
   uncured: [],

@@ -119,6 +119,9 @@ export type Template = {
   readonly isBack: boolean;
   /** The annotation that `kubectl rollout restart` writes. A restart changes only this. */
   readonly restartedAt?: string;
+  /** Digests of the containers' images, and of their inline config: `env` and `args`. */
+  readonly images?: string;
+  readonly inlineConfig?: string;
   /** Terminating pods count, too. */
   readonly hasPods: boolean;
   /** The size and the bound of a ReplicaSet. */
@@ -272,6 +275,8 @@ export type PresentSource = {
   readonly isSpent?: boolean;
   /** The revision changes a source with `together: true`. */
   readonly isTogether?: boolean;
+  /** A digest of the annotation `fleetreload.dev/urgent`, for each edited source that has it. */
+  readonly urgentMarks?: readonly string[];
 };
 
 /** What to measure in one bake. The canary runs the candidate, the control runs stable. Both are in the order of the rollout. */

@@ -218,6 +218,8 @@ function progresses(): fc.Arbitrary<Progress> {
     failed: fc.option(plain({ reason: failure, message: words(MESSAGE_MAX) })),
     forgiven: count,
     isCure: fc.boolean(),
+    isUrgent: fc.boolean(),
+    usedMarks: fc.array(fc.stringMatching(/^[0-9a-f]{8}$/), { maxLength: 16 }),
     isAtZero: fc.boolean(),
     heard: fc.array(
       plain({

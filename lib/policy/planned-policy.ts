@@ -1,7 +1,11 @@
 /** Converts a policy's spec for the planner. That includes when rollouts may go forward: in the cron windows, and while no freeze holds them. */
 
 import { millis } from '../../crds/duration.ts';
-import type { ReloadPolicySpec, ReloadPolicy } from '../../crds/reload-policy.ts';
+import {
+  DEFAULT_WAVES,
+  type ReloadPolicy,
+  type ReloadPolicySpec,
+} from '../../crds/reload-policy.ts';
 import type { Policy, Trigger, Millis, Window } from '../model/situation.ts';
 import { FEW_FILES } from '../sources/content.ts';
 import { mapGates } from '../gates/table.ts';
@@ -37,8 +41,21 @@ export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
     onFailure: spec.onFailure,
     onNewRevision: spec.onNewRevision,
     releases: spec.releases ?? 'WithConfig',
+    ...readReleaseBudget(spec),
     gates: mapGates(spec.gates, (kind, entry) => kind.plan(entry)),
   };
+}
+
+/** Bakes that a person wrote never shrink. */
+function readReleaseBudget({
+  releaseBudget,
+  waves,
+}: ReloadPolicySpec): Pick<Policy, 'releaseBudgetMs'> {
+  if (releaseBudget === undefined) return {};
+  const written = waves.map(({ upTo, bake }) => ({ upTo, bake }));
+  return isDeepStrictEqual(written, DEFAULT_WAVES)
+    ? { releaseBudgetMs: millis(releaseBudget) }
+    : {};
 }
 
 /** Several sources are usually edited one after another, so the default waits 2 s for the next edit. */

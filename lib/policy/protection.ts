@@ -14,7 +14,7 @@ import {
   PROTECT_LABEL,
   shortHash,
 } from '../kube/pod-marks.ts';
-import { configIn } from '../kube/pod-spec.ts';
+import { configIn, hasInlineConfig } from '../kube/pod-spec.ts';
 import { type Selectable, selects } from '../kube/selector.ts';
 import type { KubeObject, Metadata } from '../kube/client.ts';
 import { cut } from '../text/cut.ts';
@@ -27,13 +27,14 @@ export type Protectable = Readonly<ReturnType<typeof readProtectable>>;
 export type RawProtectable = KubeObject & { readonly spec?: { readonly template?: PodTemplate } };
 
 export function readProtectable(kind: WorkloadRef['kind'], { metadata, spec }: RawProtectable) {
+  const podSpec = spec?.template?.spec ?? {};
   const labels = boundLabels(spec?.template?.metadata?.labels);
   return {
     owner: workloadId(kind, metadata.name),
     ref: { kind, name: metadata.name },
     uid: metadata.uid,
     labels,
-    readsConfig: configIn(spec?.template?.spec ?? {}).length > 0,
+    readsConfig: configIn(podSpec).length > 0 || hasInlineConfig(podSpec),
     isOptedOut:
       metadata.annotations?.[PROTECT_LABEL] === 'false' || labels[INJECT_LABEL] === 'false',
     isDeleted: metadata.deletionTimestamp !== undefined,

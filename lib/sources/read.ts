@@ -44,6 +44,8 @@ export type Reading =
       readonly editedAt: ReadonlyMap<string, number>;
       /** The sources that a machine renews, such as `Secret/db`. */
       readonly renewed?: readonly string[];
+      /** By `ConfigMap/web`: the digest of its annotation `fleetreload.dev/urgent`. */
+      readonly urgentMarks?: ReadonlyMap<string, string | undefined>;
     }
   | { readonly kind: 'unknown'; readonly message: string }
   | {
@@ -168,6 +170,9 @@ export function sourceReader(
       changes,
       changedBy: changedBy(objects),
       editedAt: editTimes(sources, objects),
+      urgentMarks: new Map(
+        found.map(({ source, object }) => [keyOfSource(source), object?.urgentMark]),
+      ),
       renewed: sources.filter((_, i) => objects[i]?.isRenewed).map(keyOfSource),
     };
   }

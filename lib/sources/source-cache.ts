@@ -1,8 +1,9 @@
 /** Caches the content of the ConfigMaps and Secrets that policies name. The watch has only their metadata, and says when to read again. */
 
-import { CHANGE, CHANGE_MAX } from '../../crds/names.ts';
-import type { Source } from '../../crds/source.ts';
+import { CHANGE, CHANGE_MAX, URGENT } from '../../crds/names.ts';
+import { type Source, withoutHash } from '../../crds/source.ts';
 import type { Kube, Labels } from '../kube/client.ts';
+import { shortHash } from '../kube/pod-marks.ts';
 import type { SourceFile } from './content.ts';
 import {
   editorOf,
@@ -23,6 +24,8 @@ export type ReadObject = {
   readonly lastEdit: Edit | null;
   /** The annotation `fleetreload.dev/change`, or empty. */
   readonly change: string;
+  /** A digest of the annotation `fleetreload.dev/urgent`, if the object has it. */
+  readonly urgentMark?: string;
   /** The files were dropped, because the namespace is over MAX_NAMESPACE_BYTES. */
   readonly isLeftOut: boolean;
   /** A controller, such as cert-manager, renews the object. */
@@ -141,6 +144,7 @@ export function createSourceCache(
         ),
       ),
       change: cut(annotations[CHANGE] ?? '', CHANGE_MAX),
+      ...readUrgentMark(name, annotations[URGENT]),
       isLeftOut,
       isRenewed: isRenewed(raw.metadata),
       labels: labelsForCopy(raw.metadata.labels ?? {}, labelRules),
@@ -188,4 +192,10 @@ export const KEY_BYTES = 512;
 
 export function keyOfSource({ kind, name }: Pick<Source, 'kind' | 'name'>): string {
   return `${kind}/${name}`;
+}
+
+/** kustomize gives each edit another name, which must not make an old mark new. */
+function readUrgentMark(name: string, reason = ''): Pick<ReadObject, 'urgentMark'> {
+  if (reason === '' || reason === 'false') return {};
+  return { urgentMark: shortHash(`${withoutHash(name)} ${reason}`, 8) };
 }

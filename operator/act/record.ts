@@ -4,13 +4,14 @@ import { isDeepStrictEqual } from 'node:util';
 import { MEMORY_VERSION, readMemory } from '../../crds/memory.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isReplacing } from '../../lib/inject/claim.ts';
+import { isGenerated, isReplacing } from '../../lib/inject/claim.ts';
 import { usersOf } from '../../lib/inject/identity.ts';
 import { joinBounds } from '../../lib/kube/namespace-limits.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
 import { warnOfDeadline } from '../../lib/kube/replica-sets.ts';
 import type { Observed } from '../observe/observe.ts';
 import { FEW_FILES, maxFilesIn } from '../../lib/sources/content.ts';
+import { sayDifferentVerdicts } from '../observe/other-policies.ts';
 import { countJobPods, isTargetPod, whyLeftOut } from '../observe/selected-pods.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import { type StatusFacts, buildStatus } from '../../lib/policy/policy-status.ts';
@@ -183,13 +184,18 @@ function statusPreconditions(
 }
 
 /** Collects what the status says beside the rollout: which pods serve, which of them the policy protects (`guarded`), and why not the others. */
-function sightOf(observed: Observed, { sees }: ActContext): Sight {
+function sightOf(observed: Observed, { sees, policies }: ActContext): Sight {
   const { policy, situation, selected, addresses, references, restless } = observed;
   const targets = new Map(situation.pods.map((pod) => [pod.uid, pod]));
   const serving = selected.filter((pod) => targets.has(pod.uid) || isDeparting(pod));
+  // A pod that has only inline config needs no pin.
+  const needsNothing = isGenerated(policy) && policy.spec.sources.length === 0;
   const isGuarded = (pod: Pod) =>
     targets.get(pod.uid)?.managed !== false &&
-    (addresses.has(pod.uid) || pod.slot !== undefined || (pod.managed && isDeparting(pod)));
+    (needsNothing ||
+      addresses.has(pod.uid) ||
+      pod.slot !== undefined ||
+      (pod.managed && isDeparting(pod)));
   // A policy that names no sources leaves out Secrets that the operator may not see.
   const unseen = sees.secrets(policy.metadata.namespace)
     ? []
@@ -199,6 +205,7 @@ function sightOf(observed: Observed, { sees }: ActContext): Sight {
     guarded: new Set(serving.filter(isGuarded).map(({ uid }) => uid)),
     whyLeftOut: (pod) => whyLeftOut(pod, observed),
     jobs: countJobPods(selected),
+    otherVerdict: sayDifferentVerdicts(policy, { policies }),
     unseen: unseen.map((ref) => ref.slice('Secret/'.length)).toSorted(),
     restless,
     liveBecause: policy.spec.sources.length === 0 ? observed.harm : null,

@@ -17,6 +17,7 @@ import { compareWithStable, findUndoneChange } from '../../lib/preflight/content
 import { stableIn } from '../../crds/reload-policy-status.ts';
 import type { Checks } from '../../lib/preflight/preflight.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
+import { keyOfSource } from '../../lib/sources/source-cache.ts';
 
 /** Edits that have not started a rollout yet, as this leader saw them. `revision`: the result of the last edit. */
 export type Burst = NonNullable<Situation['edited']> & { readonly revision: Revision };
@@ -231,4 +232,12 @@ export function editedSources(
   return reading.revision.sources.filter(
     (it) => it.digest !== null && findSource(stable.sources, it)?.digest !== it.digest,
   );
+}
+
+/** The marks of the edited sources. A new policy gets all marks, which belong to earlier edits. */
+export function findUrgentMarks(policy: ReloadPolicy, reading: Reading): readonly string[] {
+  if (reading.kind !== 'present' || policy.spec.urgentEdits === 'Forbid') return [];
+  const isNewPolicy = policy.status?.stableRevision === undefined;
+  const sources = isNewPolicy ? reading.revision.sources : editedSources(policy, reading);
+  return sources.flatMap((source) => reading.urgentMarks?.get(keyOfSource(source)) ?? []);
 }

@@ -22,15 +22,16 @@ import { loadContents, wantedByWorkloads, observeRequests, OVER_BUDGET } from '.
 import { withEarlierRefusal } from './earlier-stable.ts';
 import { withOwnDigests, regroup } from './derived-revisions.ts';
 import {
-  editedSince,
-  restlessSources,
   changesTogether,
+  editedSince,
   findBroughtBack,
+  findUrgentMarks,
   heldBy,
   heldByPreflight,
   isNewChange,
   type Judged,
   judgedSpec,
+  restlessSources,
 } from './edits.ts';
 import { observePods } from './observe-pods.ts';
 import { isChangingTemplate, observeWorkloads, type Workloads } from './observe-workloads.ts';
@@ -380,6 +381,7 @@ function sourceOf(
     revision: reading.revision.name,
     ...traits,
     isTogether: changesTogether(policy, reading),
+    urgentMarks: findUrgentMarks(policy, reading),
   };
 }
 

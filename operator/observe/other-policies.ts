@@ -1,7 +1,15 @@
 /** How the other policies of the namespace affect this policy: they may select the same pods, or read the same sources. */
 
+import { stableIn } from '../../crds/reload-policy-status.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { conflictWith, isOlder, isReplacing, takesNoPods } from '../../lib/inject/claim.ts';
+import {
+  conflictWith,
+  hasRefusedEdit,
+  isOlder,
+  isReplacing,
+  takesNoPods,
+} from '../../lib/inject/claim.ts';
+import { describeSource } from '../../lib/inject/eligibility.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { inBatches } from '../../lib/limits/limiters.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
@@ -126,5 +134,24 @@ export function waitForTurn(
   const turn = whoseTurn(others.map(describe), now);
   if (turn !== null) return turn;
   for (const key of keys) turns.set(key, uid, now + CLAIM_MS);
+  return null;
+}
+
+/** Workloads that share a source keep their own verdicts. Says so if one has refused what another runs. */
+export function sayDifferentVerdicts(policy: ReloadPolicy, { policies }: Policies): string | null {
+  const own = stableIn(policy.status)?.sources ?? [];
+  const hasRefused = hasRefusedEdit(policy);
+
+  for (const other of policiesIn(policies.list(policy.metadata.namespace))) {
+    if (other.metadata.uid === policy.metadata.uid || hasRefusedEdit(other) === hasRefused)
+      continue;
+    const differing = stableIn(other.status)?.sources.find(
+      (it) => (findSource(own, it) ?? it).digest !== it.digest,
+    );
+    if (differing === undefined) continue;
+
+    const verdict = hasRefused ? 'accepted' : 'refused';
+    return `policy ${other.metadata.name} has ${verdict} an edit, and runs different content of ${describeSource(differing)}`;
+  }
   return null;
 }

@@ -8,6 +8,7 @@ import { isUnproved } from '../../lib/model/reasons.ts';
 import type { Progress, Revision } from '../../lib/model/situation.ts';
 import { endAs, type State } from './rollout.ts';
 import type { View } from './snapshot.ts';
+import { withMarksUsed } from './steps/urgency.ts';
 import { loadState, storeState } from './stored-state.ts';
 
 /** The pod specs in which a revision is refused, as digests. If none is known, all are meant. */
@@ -31,6 +32,7 @@ export function adoptForNewWorkload(view: View): State | null {
     quarantined: state.quarantined.filter((entry) => entry.revision !== revision),
     rollout: endAs({ ...fresh.rollout, number: rollout.number }, { kind: 'Idle', outcome }),
     request: state.request,
+    usedMarks: withMarksUsed(view).usedMarks,
     reasons: [{ reason: 'Adopted', revision }],
   };
 }

@@ -28,6 +28,8 @@ export type Sight = {
   readonly restless: readonly string[];
   /** Settings of the workloads that do not fit the policy. */
   readonly warnings?: readonly string[];
+  /** Names a policy that runs different content of a shared source. */
+  readonly otherVerdict?: string | null;
   /** Why the pods read all their sources live, if they do. */
   readonly liveBecause?: Harm | null;
 };

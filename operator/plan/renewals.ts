@@ -28,7 +28,7 @@ export function waitsForEdit(snapshot: Snapshot): boolean {
   const { renews, restart } = currentCause(rollout);
   const isEditMoving =
     isActive(rollout) && rollout.pace === 'Moving' && !renews && restart === null;
-  return driver.replacesPods && isEditMoving && isEditHidden(snapshot) && !isUrgent(snapshot);
+  return driver.replacesPods && isEditMoving && isEditHidden(snapshot) && !cannotWait(snapshot);
 }
 
 /** The time from which `trigger.renewalInterval` lets a renewal begin. Null if it need not wait. */
@@ -39,7 +39,7 @@ export function nextRenewalAt(snapshot: Snapshot): Millis | null {
   // The sources may have gone back, so the rollout of an edit must not go on meanwhile.
   const endsOtherRollout = isActive(rollout) && !currentCause(rollout).renews;
   if (isJoining(snapshot) || endsOtherRollout) return null;
-  if (holdsUntriedEdit(snapshot) || isUrgent(snapshot)) return null;
+  if (holdsUntriedEdit(snapshot) || cannotWait(snapshot)) return null;
   return renewedAt + policy.trigger.renewalIntervalMs;
 }
 
@@ -54,7 +54,7 @@ function holdsUntriedEdit({ source, rollout }: Snapshot): boolean {
 }
 
 /** The renewal may be the fix for pods that fail, or a restart may be waiting for it. */
-function isUrgent(snapshot: Snapshot): boolean {
+function cannotWait(snapshot: Snapshot): boolean {
   if (hasExpiredCertificate(snapshot, snapshot.stable)) return true;
   const hasNewTemplate = waitingReleases(snapshot).some(({ triedWith }) => triedWith === null);
   return hasNewTemplate || snapshot.pods.some((pod) => isFailing(pod, snapshot));

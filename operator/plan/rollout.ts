@@ -1,5 +1,6 @@
 /** The planner's state. ARCHITECTURE.md has a diagram of the states of a rollout. */
 
+import { isLastWave } from '../../lib/model/progress.ts';
 import type {
   EarlierTarget,
   Millis,
@@ -18,7 +19,10 @@ export type State = {
   readonly quarantined: readonly Quarantined[];
   /** The present rollout, or the last one. */
   readonly rollout: Rollout;
-} & Pick<Progress, 'releases' | 'takenBack' | 'renewedAt' | 'request' | 'edits' | 'reasons'>;
+} & Pick<
+  Progress,
+  'releases' | 'takenBack' | 'renewedAt' | 'usedMarks' | 'request' | 'edits' | 'reasons'
+>;
 
 export type Rollout = ActiveRollout | EndedRollout;
 
@@ -64,6 +68,7 @@ export type Candidacy = { readonly candidate: Target } & Pick<
   | 'canaries'
   | 'unhealthy'
   | 'isCure'
+  | 'isUrgent'
   | 'isAtZero'
 >;
 
@@ -108,3 +113,8 @@ export function lastFailure({
 
 /** In place of the number of a rollout, where there was none. Rollouts are numbered from 1. */
 export const NO_ROLLOUT = 0;
+
+/** The last wave is open, and an earlier one has passed its gates. */
+export function isInProvedLastWave(rollout: Rollout): boolean {
+  return isLastWave(rollout) && rollout.waves.some(({ passedAt }) => passedAt !== null);
+}

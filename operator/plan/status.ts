@@ -52,14 +52,19 @@ export function judgeStatus(situation: Situation, progress: Progress, sight: Sig
   const isInForce = inactive.length === 0;
   const gaps = isInForce ? findGaps(pods, sight) : [];
 
-  const summary =
+  const ownSummary =
     summarizeRevert(situation, progress) ?? checkPhase(situation, progress, failing, gaps);
+  const summary = withOtherVerdict(ownSummary, sight);
   const protection = isInForce ? sayProtection(gaps, sight) : sayInactive(inactive);
   const conditions = [...conditionsOfPhase(summary), protection];
   const followsSources = isInForce && sight.unseen.length === 0 && sight.liveBecause == null;
   const protectedCount = followsSources ? sight.guarded.size : 0;
   const { phase, findings, message } = summary;
   return { phase, findings, message, conditions, failing, protectedCount, changesAt };
+}
+
+function withOtherVerdict(summary: Summary, { otherVerdict }: Sight): Summary {
+  return otherVerdict ? { ...summary, message: `${summary.message}; ${otherVerdict}` } : summary;
 }
 
 /** The table's first row. Degraded would make Flux and Helm fail the revert or the fix. */

@@ -14,7 +14,7 @@ import {
 
 export function loadState(progress: Progress): State {
   const { stable, stableSpecs, stableSince: since, earlier, quarantined } = progress;
-  const { releases, takenBack, renewedAt, request, edits, reasons } = progress;
+  const { releases, takenBack, renewedAt, usedMarks, request, edits, reasons } = progress;
   return {
     stable: stable === null ? null : { revision: stable, specs: stableSpecs ?? undefined, since },
     earlier,
@@ -23,6 +23,7 @@ export function loadState(progress: Progress): State {
     releases,
     takenBack,
     renewedAt,
+    usedMarks,
     request,
     edits,
     reasons,
@@ -78,6 +79,17 @@ function storeStage(rollout: Rollout): Partial<Progress> {
 /** Picks the fields of an active rollout that are the same in both forms. */
 export function candidacyIn(from: Omit<Candidacy, 'candidate'>): Omit<Candidacy, 'candidate'> {
   const { undone, pace, progressedAt, failed, forgiven } = from;
-  const { canaries, unhealthy, isCure, isAtZero } = from;
-  return { undone, pace, progressedAt, failed, forgiven, canaries, unhealthy, isCure, isAtZero };
+  const { canaries, unhealthy, isCure, isUrgent, isAtZero } = from;
+  return {
+    undone,
+    pace,
+    progressedAt,
+    failed,
+    forgiven,
+    canaries,
+    unhealthy,
+    isCure,
+    isUrgent,
+    isAtZero,
+  };
 }

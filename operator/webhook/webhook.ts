@@ -5,6 +5,7 @@
  *   the pod, and the operator rolls the edit out by replacing pods in waves.
  */
 
+import { pinCronJobPod } from '../../lib/inject/cron-jobs.ts';
 import { cut } from '../../lib/text/cut.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { escaped, firstLine } from '../../lib/text/one-line.ts';
@@ -127,6 +128,9 @@ async function reviewPod(
   const newPod = review.pod as PodManifest;
   const labels = newPod.metadata?.labels ?? {};
   const policies = await policiesFor(review.namespace, newPod, isHurried);
+  const cronJobPod = pinCronJobPod(newPod, policies, Date.now());
+  if (cronJobPod !== null) return answerCronJob(review, cronJobPod);
+
   const injections = inject(newPod, policies);
   const withSidecars = injections.findLast((it) => it.kind === 'injected')?.pod ?? newPod;
   // One policy may pin the pod, while others give it sidecars.
@@ -177,6 +181,14 @@ async function reviewPod(
     const wantsWarning = labels[INJECT_LABEL] === 'true' || refusals.length > 0;
     return wantsWarning ? `fleet-reload leaves this pod as it is: ${messages.join('; ')}` : null;
   }
+}
+
+function answerCronJob(review: PodReview, pod: PodManifest): Verdict {
+  return {
+    answer: { status: 200, body: buildResponse(review, patchOf(review.pod, pod), null) },
+    result: 'pinned',
+    fields: { message: 'an edit was refused, so this CronJob starts on the last good content' },
+  };
 }
 
 /** The first pod of a workload may meet the generated policy of a deleted one, just before that goes. */

@@ -16,6 +16,7 @@ import type { Bound, TargetPod, Template } from '../../../lib/model/situation.ts
 import { mustRunAlone } from '../harm.ts';
 import { byOwner } from '../pods/state.ts';
 import { allowedInRelease, countOldCanaries } from '../releases/reach.ts';
+import { isInProvedLastWave } from '../rollout.ts';
 import type { Release, View } from '../snapshot.ts';
 
 /** A ReplicaSet, with the bound and the size that it should have. */
@@ -45,7 +46,8 @@ export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
   // The controller lowers the stable set only when the surge is used up, which a quota may prevent.
   const evictable = owner.stuck !== null || isUnschedulable ? spareReady : 0;
   const elsewhere = capped.reduce((sum, { bound }) => sum + (bound?.pods ?? 0), 0);
-  return [...capped, sizeStableSet(release, { reach, elsewhere, evictable })];
+  const isProved = stage === 'open' && isInProvedLastWave(view.rollout);
+  return [...capped, sizeStableSet(release, { reach, elsewhere, evictable, isProved })];
 }
 
 /**
@@ -79,6 +81,8 @@ type PodCounts = {
   readonly elsewhere: number;
   /** The stable pods that may go to make room for new ones. */
   readonly evictable: number;
+  /** An earlier wave has passed, so the last bake need not hold the Deployment. */
+  readonly isProved: boolean;
 };
 
 function sizeStableSet(release: Release, counts: PodCounts): Sized {
@@ -100,10 +104,11 @@ function sizeStableSet(release: Release, counts: PodCounts): Sized {
 /** How much of the surge the stable set uses. */
 function countExtraPods(
   { owner, template, from }: Release,
-  { reach, elsewhere, evictable }: PodCounts,
+  { reach, elsewhere, evictable, isProved }: PodCounts,
 ): number {
   const isRollingBack = elsewhere > reach;
   if (isRollingBack) return owner.surge;
+  if (isProved) return 0;
   // One spare pod stays. Otherwise the Deployment would be complete before the verdict.
   const mayHaveSpare = owner.surge > 0 && !mustRunAlone(owner) && evictable === 0;
   const stillHasSpare = sizeOf(from) > owner.wanted - elsewhere || sizeOf(template) === 0;

@@ -29,7 +29,8 @@ function countPodsInWaves(pods: readonly TargetPod[]): number {
  */
 export function openBakeMs(snapshot: Snapshot): Millis {
   const { rollout, policy } = snapshot;
-  if (isActive(rollout) && rollout.isCure) return 0;
+  const skipsBakes = isActive(rollout) && (rollout.isCure || rollout.isUrgent);
+  if (skipsBakes) return 0;
   return (findOpenWave(snapshot) ?? policy.waves.at(-1))?.bakeMs ?? 0;
 }
 

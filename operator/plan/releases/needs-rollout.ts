@@ -1,7 +1,7 @@
 /**
  * Decides whether a new pod template needs a rollout in waves. As a rule it does if it comes with
- * an edit of the config, or if the policy says `releases: All`. Otherwise it is left to its
- * controller.
+ * an edit of the config, if it changes `env` or `args` and no image, or if the policy says
+ * `releases: All`. Otherwise it is left to its controller.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
@@ -85,7 +85,13 @@ function needsFirstRollout(
   if (hasPendingEdit(source, stable, past.pods)) return 'yes';
   if (hasUnprovedSpec(release, past.unfinished)) return 'yes';
   const canGoInWaves = release.owner.ownPace === undefined;
-  return policy.releases === 'All' && canGoInWaves ? 'yes' : 'no';
+  const wantsWaves = policy.releases === 'All' || changesInlineConfig(release);
+  return wantsWaves && canGoInWaves ? 'yes' : 'no';
+}
+
+/** With a new image, changed variables are usually a part of that version, and no config change. */
+function changesInlineConfig({ template, from }: NewRelease): boolean {
+  return template.inlineConfig !== from.inlineConfig && template.images === from.images;
 }
 
 /** `kubectl rollout restart` made the template. */

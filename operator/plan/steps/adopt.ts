@@ -23,6 +23,7 @@ import { isSameTarget, targetOf } from '../targets.ts';
 import { createView } from '../view.ts';
 import { startIfAllowed } from './start.ts';
 import { succeed } from './succeed.ts';
+import { withMarksUsed } from './urgency.ts';
 
 /**
  * A policy without a stable target takes the sources' revision if no pod runs another one.
@@ -99,7 +100,7 @@ function adopt(
   reason: Extract<ReasonCode, `Adopted${string}`>,
 ): State {
   const stable = { ...targetOf(view, revision), since: view.now };
-  return { ...view.state, stable, reasons: [{ reason, revision }] };
+  return { ...withMarksUsed(view), stable, reasons: [{ reason, revision }] };
 }
 
 /** The revision has served on some pod, and no pod runs another one. */

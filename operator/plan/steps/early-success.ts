@@ -4,7 +4,6 @@
  * every pod, and start old code, for nothing.
  */
 
-import { isLastWave } from '../../../lib/model/progress.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { mustRunAlone } from '../harm.ts';
 import { countMissing } from '../pods/missing.ts';
@@ -12,16 +11,17 @@ import { isPinnedTo } from '../pods/state.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { countUnreleased } from '../releases/reach.ts';
 import { recordsOfRollout } from '../releases/release-records.ts';
+import { isInProvedLastWave } from '../rollout.ts';
 import type { ActiveView } from '../snapshot.ts';
 import { judgeGates } from './measured-gates.ts';
 
 /** An earlier wave has passed, and the last one is baking. */
 export function isNearlyDone(view: ActiveView): boolean {
   const { rollout, answers } = view;
-  const isLateWave = isLastWave(rollout) && rollout.waves.some(({ passedAt }) => passedAt !== null);
+
   const hasAllPods = countUnreleased(view) + countMissing(view) === 0;
   const areAllHealthy = answers.every(({ answer }) => answer.kind === 'applied');
-  return isLateWave && hasAllPods && areAllHealthy && isBakingWell(view);
+  return isInProvedLastWave(rollout) && hasAllPods && areAllHealthy && isBakingWell(view);
 }
 
 /**

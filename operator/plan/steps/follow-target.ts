@@ -3,7 +3,8 @@
  * 1. `kubectl rollout undo` has taken a workload back, during its release or after it.
  * 2. Kubernetes has finished a release without us, so it becomes stable (adopt.ts).
  * 3. The sources have changed, or a new template is waiting.
- * 4. Pods are due for a restart (restarts.ts).
+ * 4. The edit was marked as urgent (urgency.ts).
+ * 5. Pods are due for a restart (restarts.ts).
  *
  * Each step returns the new state, or null for no change.
  */
@@ -23,6 +24,7 @@ import { followRestarts } from './restarts.ts';
 import { failCandidate } from './roll-back.ts';
 import { startIfAllowed, startRollout } from './start.ts';
 import { followDuringRollout } from './supersede.ts';
+import { followUrgentMark } from './urgency.ts';
 
 export function followTarget(view: View): State | null {
   // Pods that leave read the live objects, so an edit needs no rollout of its own.
@@ -32,6 +34,7 @@ export function followTarget(view: View): State | null {
     followRolloutUndo(view) ??
     adoptUnheldRelease(view) ??
     followSources(view) ??
+    followUrgentMark(view) ??
     followRestarts(view)
   );
 }

@@ -28,6 +28,7 @@ import {
 import { whyStuck } from '../pods/stuck.ts';
 import { openBakeMs } from '../pods/waves.ts';
 import { countUnreleased } from '../releases/reach.ts';
+import { affordableBakeMs } from '../releases/time-budget.ts';
 import { bakingSince } from '../rollout.ts';
 import type { ActiveView } from '../snapshot.ts';
 import { type Wait, waitForAnswers, waitForPods } from './await-pods.ts';
@@ -89,7 +90,8 @@ function judgeBake(
   const { policy, now, rollout, candidate } = view;
   // If the clock was ahead when the bake began, the bake does not get longer.
   const bakeStart = Math.min(bakingSince(rollout) ?? now, now);
-  const until = bakeStart + openBakeMs(view);
+  // A gate that has a suspicion keeps the wave waiting below, whatever the budget says.
+  const until = bakeStart + Math.min(openBakeMs(view), affordableBakeMs(view));
   const wait = {
     kind: 'wait',
     stage: 'bake',

@@ -62,6 +62,7 @@ function sayChecked(view: ActiveView): string {
     return `${pods} got Ready; no bake and no gate ran, since ${NO_WAVES[rollout.noWaves].words}`;
   if (promoter !== null)
     return `${pods} got Ready; ${promoter} skipped the last bake and its gates`;
+  if (rollout.isUrgent) return `${pods} got Ready; bakes were skipped, since the edit was urgent`;
   if (rollout.isCure)
     return `${pods} got Ready; bakes were skipped, since pods on stable were failing`;
 

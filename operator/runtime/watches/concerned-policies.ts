@@ -2,14 +2,16 @@
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy, withoutHash } from '../../../crds/source.ts';
-import { keyOf } from '../../../lib/kube/cache.ts';
+import { hasRefusedEdit } from '../../../lib/inject/claim.ts';
+import { type Change, keyOf } from '../../../lib/kube/cache.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { selects } from '../../../lib/kube/selector.ts';
 import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import { isPinOf, isStableOf } from '../../../lib/sources/revisions.ts';
 import { objectFor } from '../../../lib/sources/names.ts';
-import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
+import { type PolicyEntry, policyIn } from '../../../lib/policy/read-policy.ts';
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
+import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 
 type PolicyKeys = readonly string[];
 
@@ -34,6 +36,19 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
   return {
     matching,
     selecting,
+    /** Policies whose status may tell that the changed policy has another verdict on a shared source. */
+    comparingVerdicts: (change: Change<PolicyEntry>): PolicyKeys => {
+      const policy = policyIn(change.object);
+      const before = change.kind === 'changed' ? policyIn(change.before) : undefined;
+      if (policy === undefined) return [];
+
+      const { namespace } = policy.metadata;
+      const hadRefused = before !== undefined && hasRefusedEdit(before);
+      if (hasRefusedEdit(policy) !== hadRefused)
+        return matching(namespace, sharesSourceWith(policy));
+      const hasNewStable = policy.status?.stableRevision !== before?.status?.stableRevision;
+      return hasNewStable && change.kind !== 'added' ? matching(namespace, hasRefusedEdit) : [];
+    },
     /** Policies that select at least one of these pods of the namespace. */
     selectingAny: (namespace: string, pods: readonly Pod[]): Iterable<string> => {
       // Pods with the same owner and labels are selected by the same policies.
@@ -72,4 +87,9 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
       );
     },
   };
+}
+
+function sharesSourceWith(policy: ReloadPolicy): (other: ReloadPolicy) => boolean {
+  const sources = new Set(sourcesOfPolicy(policy).map(keyOfSource));
+  return (other) => sourcesOfPolicy(other).some((it) => sources.has(keyOfSource(it)));
 }

@@ -1,0 +1,53 @@
+/**
+ * While a bare edit is refused, the CronJobs that read it start on the last good content. Other Jobs
+ * read it live, because they may be the migration that the edit needs.
+ */
+
+import { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { sourcesOf } from '../../crds/source.ts';
+import { controllerIn, INJECT_LABEL } from '../kube/pod-marks.ts';
+import type { PodManifest } from '../kube/pod-spec.ts';
+import { findSource } from '../sources/content.ts';
+import { pinnedName, type SourceRef } from '../sources/revisions.ts';
+import { hasReason, hasRefusedEdit, takesNoPods } from './claim.ts';
+import { withoutRenewed, withRenamedSources } from './pin.ts';
+
+const WEEK_MINUTES = 7 * 24 * 60;
+
+/** Returns the pod with the stable copies in place of refused sources. Null if nothing changes. */
+export function pinCronJobPod(
+  pod: PodManifest,
+  policies: readonly ReloadPolicy[],
+  now: number,
+): PodManifest | null {
+  if (!isOfCronJob(pod, now) || pod.metadata?.labels?.[INJECT_LABEL] === 'false') return null;
+
+  const stableSources = policies.filter(refusesBareEdit).flatMap(findStableSources);
+  return withRenamedSources(pod, (kind, name) => {
+    const digest = findSource(stableSources, { kind, name })?.digest;
+    return digest == null ? null : pinnedName(name, digest);
+  });
+}
+
+/** A CronJob ends the name of each Job with its scheduled time, in minutes since 1970. */
+function isOfCronJob({ metadata }: PodManifest, now: number): boolean {
+  const job = controllerIn(metadata?.ownerReferences ?? []);
+  if (job?.kind !== 'Job') return false;
+  const scheduledMinute = Number(/-(\d{8})$/.exec(job.name)?.[1]);
+  return Math.abs(now / 60_000 - scheduledMinute) < WEEK_MINUTES;
+}
+
+/** If a template came with the edit, the CronJob may have a new image, which needs that edit. */
+function refusesBareEdit(policy: ReloadPolicy): boolean {
+  const releases = policy.status?.memory?.progress?.releases ?? [];
+  const hasCopies = !takesNoPods(policy) && !hasReason(policy, 'RevisionGone', 'RevisionNotKept');
+  return hasCopies && hasRefusedEdit(policy) && releases.every(({ isPassed }) => isPassed);
+}
+
+/** A copy that has only some keys of its source may lack those that the CronJob reads. */
+function findStableSources(policy: ReloadPolicy): readonly SourceRef[] {
+  const { revisions = [], stableRevision } = policy.status ?? {};
+  const partial = sourcesOf(policy.spec.sources).filter(({ keys }) => keys !== null);
+  const sources = revisions.find(({ name }) => name === stableRevision)?.sources ?? [];
+  return withoutRenewed(policy, sources).filter((it) => findSource(partial, it) === undefined);
+}

@@ -1,0 +1,43 @@
+/**
+ * Fits a release into its pipeline's timeout. The time that pods took to start in this wave tells
+ * how long the remaining pods will take. The bake gets what is left.
+ *
+ * For example, the budget is 270 s, and the canary took 60 s. Three more pods start in two rounds,
+ * which is 120 s. So the canary bakes for 90 s.
+ */
+
+import type { Millis } from '../../../lib/model/policy.ts';
+import { isLastWave } from '../../../lib/model/progress.ts';
+import type { Owner } from '../../../lib/model/situation.ts';
+import { mustRunAlone } from '../harm.ts';
+import { countReached } from '../pods/shares.ts';
+import { bakingSince } from '../rollout.ts';
+import type { Snapshot } from '../snapshot.ts';
+
+/** The gate `errors` needs this long for its first result. */
+const MIN_FIRST_BAKE_MS: Millis = 30_000;
+
+/** The longest bake that the budget allows for the open wave. Infinity if there is no limit. */
+export function affordableBakeMs(snapshot: Snapshot): Millis {
+  const { policy, rollout, releases, now } = snapshot;
+  const owners = releases.filter(({ stage }) => stage === 'open').map(({ owner }) => owner);
+  if (policy.releaseBudgetMs === undefined || owners.length === 0) return Infinity;
+
+  // No pipeline waits for the last bake, and an only pod is complete as soon as it is Ready.
+  if (isLastWave(rollout) || owners.every(mustRunAlone)) return Infinity;
+
+  const bakeStart = bakingSince(rollout) ?? now;
+  const startsMs = Math.max(...owners.map((it) => remainingStartsMs(snapshot, it, bakeStart)));
+  const leftMs = (rollout.startedAt ?? now) + policy.releaseBudgetMs - bakeStart - startsMs;
+  return Math.max(Math.floor(leftMs), rollout.wave === 0 ? MIN_FIRST_BAKE_MS : 0);
+}
+
+function remainingStartsMs({ policy, rollout }: Snapshot, owner: Owner, bakeStart: Millis): Millis {
+  const podsAtOnce = Math.max(1, owner.surge + owner.unavailable);
+  const reach = policy.waves.map(({ upTo }) => countReached(upTo, owner.wanted));
+  const rounds = reach.map((pods, i) => Math.ceil((pods - (reach[i - 1] ?? 0)) / podsAtOnce));
+
+  const waveMs = Math.max(0, bakeStart - (rollout.waves.at(-1)?.openedAt ?? bakeStart));
+  const roundMs = waveMs / Math.max(1, rounds[rollout.wave] ?? 1);
+  return roundMs * rounds.slice(rollout.wave + 1).reduce((sum, count) => sum + count, 0);
+}

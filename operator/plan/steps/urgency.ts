@@ -1,0 +1,31 @@
+/**
+ * An urgent edit skips its bakes. A person marks it with an annotation of the source. The annotation
+ * usually stays there, so we remember each mark, and accept it only once.
+ */
+
+import type { State } from '../rollout.ts';
+import { hasCandidate, liveRevision, type View } from '../snapshot.ts';
+
+const MAX_USED_MARKS = 16;
+
+/** Makes the rollout urgent if its edit has a new mark. The mark may come after the edit. */
+export function followUrgentMark(view: View): State | null {
+  if (!hasCandidate(view) || liveRevision(view.source) !== view.candidate) return null;
+  if (findNewMarks(view).length === 0) return null;
+  return { ...withMarksUsed(view), rollout: { ...view.rollout, isUrgent: true } };
+}
+
+export function withMarksUsed(view: View): State {
+  const { usedMarks } = view.state;
+  const present = presentMarks(view);
+  const older = usedMarks.filter((mark) => !present.includes(mark));
+  return { ...view.state, usedMarks: [...older, ...present].slice(-MAX_USED_MARKS) };
+}
+
+function findNewMarks(view: View): readonly string[] {
+  return presentMarks(view).filter((mark) => !view.state.usedMarks.includes(mark));
+}
+
+function presentMarks({ source }: View): readonly string[] {
+  return source.kind === 'present' ? (source.urgentMarks ?? []).slice(0, MAX_USED_MARKS) : [];
+}
