@@ -86,6 +86,7 @@ soak: ## fifty apps that read one ConfigMap, fifty harmless edits, and ten rando
 
 generate: ## the CRDs and docs/reference from the types in crds/ and the metrics, the chart's README from its values, two pictures
 	@hack/make/npm.sh node hack/generate/crds.ts
+	@hack/make/npm.sh node hack/generate/profiles.ts
 	@hack/make/npm.sh node hack/generate/charts.ts
 	@hack/make/npm.sh node hack/generate/reference-pages.ts
 	@hack/make/npm.sh node hack/demo/picture.ts

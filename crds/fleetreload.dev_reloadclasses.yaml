@@ -257,8 +257,8 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
                                 message: name must be lower case letters, digits and -, such as errors
-                              - rule: "!(self in ['job', 'readiness'])"
-                                message: "name: job and readiness are the names of other gates"
+                              - rule: "!(self in ['job', 'readiness', 'refusal'])"
+                                message: "name: job, readiness and refusal are the names of other gates"
                           port:
                             description: The app's port, on the pod's own address.
                             type: integer
@@ -424,8 +424,8 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
                                 message: name must be lower case letters, digits and -, such as errors
-                              - rule: "!(self in ['job', 'readiness'])"
-                                message: "name: job and readiness are the names of other gates"
+                              - rule: "!(self in ['job', 'readiness', 'refusal'])"
+                                message: "name: job, readiness and refusal are the names of other gates"
                           prometheus:
                             description: What to ask Prometheus.
                             type: object
@@ -862,6 +862,30 @@ spec:
                           x-kubernetes-validations:
                             - rule: "''.matches(self) in [true, false]"
                               message: pattern must be a regular expression in RE2's syntax, without look-around and back references
+                    refusal:
+                      description: Looks in the app's log for its own word that it has refused the config. The name of this gate is refusal.
+                      type: object
+                      required:
+                        - container
+                        - phrases
+                      properties:
+                        container:
+                          description: The container whose log is read.
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
+                              message: "container must be a container's name: lower case letters, digits and -"
+                        phrases:
+                          description: The gate fails if a log line contains one of these, such as Error reloading config.
+                          type: array
+                          minItems: 1
+                          maxItems: 8
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
                   x-kubernetes-validations:
                     - rule: "!has(self.http) || !has(self.metrics) || self.http.all(h, !self.metrics.exists(m, m.name == h.name))"
                       message: "gates: a name is there twice, in http and in metrics"
@@ -945,15 +969,160 @@ spec:
                     - Enforce
                     - Observe
                 releases:
-                  description: "Which new pod templates go in waves. WithConfig, or left out: a template that comes with an edit of the sources. All: every template. None: Kubernetes rolls templates out at its own pace."
+                  description: "Which new pod templates go in waves. WithConfig, or left out: a template that comes with an edit of the sources, or that changes env or args and no image. All: every template. None: Kubernetes rolls templates out at its own pace."
                   type: string
                   enum:
                     - WithConfig
                     - All
                     - None
+                releaseBudget:
+                  description: "How long a release may take, such as 4m30s for Helm, which waits five minutes. The bakes of the default waves shrink to fit. Other waves never do. A duration from 1m to 24h. Left out: no limit."
+                  type: string
+                  maxLength: 32
+                  x-kubernetes-validations:
+                    - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1m') && duration(self) <= duration('24h')
+                      message: releaseBudget must be a duration such as 30s or 1h30m, from 1m to 24h
+                urgentEdits:
+                  description: "Allow, or left out: an edit skips its bakes if its source has a new value in the annotation fleetreload.dev/urgent. Forbid: the annotation is ignored."
+                  type: string
+                  enum:
+                    - Allow
+                    - Forbid
                 revisionHistoryLimit:
                   description: How many ended Reloads are kept of each outcome, such as Succeeded or Superseded, with the revisions that they name; and of requests. Besides, those of what is in quarantine.
                   type: integer
                   default: 10
                   minimum: 0
                   maximum: 100
+                profiles:
+                  description: Profiles of programs, in addition to the built-in ones. They decide how the workloads of this class get their edits.
+                  type: array
+                  maxItems: 32
+                  items:
+                    type: object
+                    required:
+                      - name
+                    properties:
+                      name:
+                        description: The name of the program. A profile replaces the built-in one of the same name.
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                      images:
+                        description: Names of its images, without registry and tag. traefik also matches mirrored-traefik.
+                        type: array
+                        maxItems: 8
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                      commands:
+                        description: Names of its executable. They are compared with the first word of a container's command.
+                        type: array
+                        maxItems: 8
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                      pathFlags:
+                        description: The flags whose value is a config file or directory, such as --config.file.
+                        type: array
+                        maxItems: 8
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                      paths:
+                        description: Its config files and directories, if it has none of these flags. The main file comes first.
+                        type: array
+                        maxItems: 8
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                      watches:
+                        description: The program rereads these paths by itself.
+                        type: boolean
+                      http:
+                        description: The program reloads on a POST request.
+                        type: object
+                        required:
+                          - port
+                          - path
+                        properties:
+                          port:
+                            description: The app's port, on the pod's own loopback.
+                            type: integer
+                            minimum: 1
+                            maximum: 65535
+                          path:
+                            description: The path of the request, with its query if there is one, such as /-/reload.
+                            type: string
+                            maxLength: 1024
+                            x-kubernetes-validations:
+                              - rule: self.matches("^/[\\x21-\\x7e]*$")
+                                message: path must begin with / and have no spaces, such as /-/reload
+                          ifFlags:
+                            description: The endpoint exists only with all of these flags.
+                            type: array
+                            maxItems: 8
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 256
+                          unlessFlags:
+                            description: Each of these flags may move or protect the endpoint, so it is not used.
+                            type: array
+                            maxItems: 8
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 256
+                      signal:
+                        description: The program reloads on a signal. It is used only if the workload asks for the delivery Reload.
+                        type: object
+                        required:
+                          - signal
+                          - process
+                        properties:
+                          signal:
+                            description: The signal on which the program reloads.
+                            type: string
+                            enum:
+                              - SIGHUP
+                              - SIGUSR1
+                              - SIGUSR2
+                              - SIGWINCH
+                          process:
+                            description: The name of the process, such as nginx.
+                            type: string
+                            minLength: 1
+                            maxLength: 15
+                          renewsWorkers:
+                            description: The process replaces its workers if it accepts the config, which proves a reload.
+                            type: boolean
+                      refusals:
+                        description: Phrases that the program logs when it refuses new config.
+                        type: array
+                        maxItems: 8
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                      check:
+                        description: A command that checks the config. {config} stands for the main file.
+                        type: array
+                        maxItems: 16
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                      holdsState:
+                        description: A restart loses data or sessions, so an only pod is not replaced for an edit.
+                        type: boolean
+                      canRunTwice:
+                        description: Two pods can serve side by side, even if the workload has one replica.
+                        type: boolean
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name

@@ -115,6 +115,8 @@ const FIELDS = {
   files: z.number(),
   /** Sources that change all the time, such as `ConfigMap leader`. */
   restless: texts,
+  /** Why no serving pod is replaced for an edit: a code of lib/model/delivery.ts. */
+  harm: text,
   /** The workloads to which stable belongs, and a digest of their pod specs. */
   workloads: z.object({ uids: texts, specs: text }),
   /** Sources that machines renew, such as `Secret/db`. Without a leader, new pods read them live. */

@@ -74,6 +74,12 @@ const Quarantined = z.object({
   isFinal: z.boolean().optional().describe('It was a second try. There is no third one by itself.'),
 });
 
+const SourceDelivery = z.object({
+  source: z.string().max(263).describe('The source, such as ConfigMap/web.'),
+  delivery: z.string().max(16).describe('Watch, Reload, Restart, NextStart or Live.'),
+  reason: z.string().max(32).describe('A code for the reason. kubectl reload status explains it.'),
+});
+
 const ObservedSource = z.object({
   kind: SourceKind.describe('The kind of the source.'),
   name: z.string().max(253).describe('The name of the source.'),
@@ -211,6 +217,11 @@ export const ReloadPolicyStatus = z.object({
     ),
   pods: PodCounts.optional().describe('Counts of pods. They are at most 10 s old.'),
   protected: shortText.optional().describe('pods.protected of pods.total, such as 27/27.'),
+  deliveries: z
+    .array(SourceDelivery)
+    .max(SOURCES_MAX)
+    .optional()
+    .describe('For a generated policy: how an edit of each source reaches the pods.'),
   observedSources: z
     .array(ObservedSource)
     .max(SOURCES_MAX)

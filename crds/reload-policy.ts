@@ -7,8 +7,9 @@ import { Handle, HANDLES } from './handles/handle.ts';
 import { type Kind, objectOf } from './kind.ts';
 import { CHANGE, changeName, objectName, Selector, URGENT } from './names.ts';
 import { Preflight } from './preflight.ts';
+import { Profile } from './profile.ts';
 import { ReloadPolicyStatus } from './reload-policy-status.ts';
-import { type Rule, ruled, exactlyOneOf } from './rule.ts';
+import { exactlyOneOf, mapOf, type Rule, ruled } from './rule.ts';
 import { shareField, Trigger, Waves, Windows } from './schedule.ts';
 import { Sources, sourcesOf } from './source.ts';
 import { UNWRITTEN } from './structural.ts';
@@ -192,8 +193,7 @@ export const ReloadPolicySpec = ruled(
   liveSourcesNeedRestart,
 );
 
-export type ReloadClassSpec = z.output<typeof ReloadClassSpec>;
-export const ReloadClassSpec = SpecFields.pick({
+const InheritedFields = SpecFields.pick({
   preflight: true,
   trigger: true,
   waves: true,
@@ -209,6 +209,15 @@ export const ReloadClassSpec = SpecFields.pick({
   releaseBudget: true,
   urgentEdits: true,
   revisionHistoryLimit: true,
+});
+
+export type ReloadClassSpec = z.output<typeof ReloadClassSpec>;
+export const ReloadClassSpec = InheritedFields.extend({
+  profiles: mapOf('name', z.array(Profile).max(32))
+    .optional()
+    .describe(
+      'Profiles of programs, in addition to the built-in ones. They decide how the workloads of this class get their edits.',
+    ),
 });
 
 /** A policy inherits these fields entry by entry: its `gates.http` does not drop the `gates.metrics` of its class. Other fields win as a whole. */
@@ -240,7 +249,7 @@ export const reloadPolicyKind: Kind = {
   nameMax: 63,
   spec: ReloadPolicySpec.describe('The desired behaviour.'),
   inherited: [
-    ...Object.keys(ReloadClassSpec.shape),
+    ...Object.keys(InheritedFields.shape),
     ...MERGED_FIELDS.flatMap((field) =>
       Object.keys(SpecFields.shape[field].unwrap().shape).map((entry) => `${field}.${entry}`),
     ),

@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import path from 'node:path';
-import { awaitFiles, recoverJournal, serveHealth } from './runtime/boot.ts';
+import { awaitFiles, bootstrap, recoverJournal, serveHealth } from './runtime/boot.ts';
 import { createDriver, withFailpoint } from './runtime/drive.ts';
 import { createStopwatch, createEffectRunner } from './runtime/effects.ts';
 import {
@@ -10,6 +10,7 @@ import {
   readText,
 } from './files/volume-folders.ts';
 import { askApp } from './handles/loopback.ts';
+import { createLiveFollower, readLiveVersion } from './runtime/follow-live.ts';
 import { freeMemoryWhenIdle, createKeeper } from './runtime/idle-tasks.ts';
 import {
   storeCa,
@@ -180,6 +181,7 @@ function main(): void {
   const firstFiles = awaitFiles({
     folders,
     bootstrapRoot: options.bootstrap,
+    liveRoot: options.isLiveRefused ? null : options.live,
     state: () => driver.state(),
     post: (event) => {
       driver.post(event);
@@ -188,6 +190,36 @@ function main(): void {
     },
     log,
   });
+  const copyLive = (): boolean => {
+    const { good: lastGood, try: currentTry } = driver.state().journal;
+    if (lastGood === null || currentTry !== null) return false;
+    try {
+      deleteReplacedFiles(folders);
+      driver.post({
+        kind: 'copiedLive',
+        placed: bootstrap(folders, options.bootstrap, new Date(), options.live),
+      });
+      log('warn', 'copied an edit of the live sources: the operator is out of reach');
+      return true;
+    } catch (error) {
+      log('error', `an edit of the live sources could not be copied: ${errorSummary(error)}`);
+      return false;
+    }
+  };
+  const { live } = options;
+  if (live !== null) {
+    const readVersion = () => readLiveVersion(live, folders);
+    setInterval(
+      createLiveFollower({
+        isConnected: stream.isConnected,
+        readVersion,
+        copy: copyLive,
+        now: monotonic,
+      }),
+      LIVE_POLL_MS,
+    );
+  }
+
   const checkStartup = () => {
     if (!driver.state().journal.booted && mayStart(driver.state().journal))
       driver.post({ kind: 'started' });
@@ -221,6 +253,8 @@ function logAck({ revision, attempt, outcome, tookMs }: Ack, log: Log): void {
     log('info', 'applied', { event: 'Applied', revision, attempt, proof: outcome.proof, tookMs });
   else log('warn', 'refused', { event: 'Refused', revision, attempt, because: outcome.because });
 }
+
+const LIVE_POLL_MS = 5_000;
 
 /** A clock in ms that never jumps, and keeps running while the sidecar restarts. */
 function monotonic(): number {

@@ -26,6 +26,10 @@ export function readOptions(env: Readonly<Record<string, string | undefined>>) {
     root,
     /** The folder where the kubelet mounts the stable copy of each source. The pod starts with it if the operator does not answer. */
     bootstrap: path.join(root, 'bootstrap'),
+    /** The folder where the kubelet mounts the live sources. Null unless the policy is a generated one. */
+    live: env['FLEETRELOAD_LIVE'] === undefined ? null : path.join(root, 'live'),
+    /** The live sources had a refused edit when the pod was created. */
+    isLiveRefused: env['FLEETRELOAD_LIVE'] === 'refused',
     /** The folder for the journal. It survives a restart of the container. */
     state: path.join(root, 'state'),
     /** The file with the ServiceAccount token for the operator. */

@@ -9,7 +9,10 @@ const LAYERS = [
   'lib/text',
   'lib/model',
   'operator/plan',
-  ...below('lib', 'process protocol limits kube pki http sources inject gates preflight policy'),
+  ...below(
+    'lib',
+    'process protocol limits kube pki http sources inject delivery gates preflight policy',
+  ),
   ...below('operator', 'link gates webhook observe report act runtime'),
   'operator',
   ...below('sidecar', 'log state files handles decide link runtime'),

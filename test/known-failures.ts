@@ -15,23 +15,7 @@ export type KnownFailure = {
 };
 
 /** Cells of `make apps`. */
-export const APPS: readonly KnownFailure[] = [
-  {
-    name: 'traefik-1: green probes',
-    breaks: ['failed requests'],
-    fault: 'A wrong upstream arrives sooner than by the kubelet, and no gate judges an only pod.',
-  },
-  {
-    name: 'traefik-1: typo',
-    breaks: ['failed requests'],
-    fault: 'Traefik would keep its routes. We restart it, it has none, and the policy is Healthy.',
-  },
-  {
-    name: 'traefik-3: typo',
-    breaks: ['failed requests'],
-    fault: 'Traefik would keep its routes. Two canaries start without any, until the gate fails.',
-  },
-];
+export const APPS: readonly KnownFailure[] = [];
 
 /** Stories of `make twin`. */
 export const TWIN: readonly KnownFailure[] = [

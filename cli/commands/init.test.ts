@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { parse, parseAllDocuments } from 'yaml';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
-import { HANDLES_BY_IMAGE, proposePolicy } from './manifests.ts';
+import { parse } from 'yaml';
+import type { RawWorkload } from '../../lib/kube/workloads.ts';
+import { NO_SURROUNDINGS } from '../preview/label.ts';
+import { proposePolicy } from './manifests.ts';
 
 type Spec = {
   readonly handle?: Readonly<Record<string, unknown>>;
@@ -18,7 +18,7 @@ function propose(
   const app = {
     name: 'app',
     image,
-    volumeMounts: [{ name: 'config', mountPath: '/etc/app' }],
+    volumeMounts: [{ name: 'config', mountPath: '/etc/nginx/conf.d' }],
     ...container,
   };
   const pod = {
@@ -29,15 +29,15 @@ function propose(
     },
   };
   const { stdout, stderr } = proposePolicy(
-    { kind: 'Deployment', name: 'web' },
-    'shop',
-    pod as PodManifest,
+    'Deployment',
+    { metadata: { name: 'web' }, spec: { template: pod } } as unknown as RawWorkload,
+    NO_SURROUNDINGS,
   );
   return { spec: (parse(stdout) as { readonly spec: Spec }).spec, stderr: stderr.join() };
 }
 
 test('an unknown image gets a policy that names only its workload and a class', () => {
-  assert.deepEqual(propose('shop/my-nginx:1').spec, {
+  assert.deepEqual(propose('shop/nginx-exporter:1').spec, {
     targets: { workload: { kind: 'Deployment', name: 'web' } },
     className: 'default',
   });
@@ -45,27 +45,27 @@ test('an unknown image gets a policy that names only its workload and a class', 
 
 for (const image of ['nginx', 'nginx:1.27', 'example.com:5000/library/nginx@sha256:00'])
   test(`${image} is reloaded`, () =>
-    assert.deepEqual(propose(image).spec.handle, HANDLES_BY_IMAGE.get('nginx')));
+    assert.deepEqual(propose(image).spec.handle, {
+      signal: { signal: 'SIGHUP', process: 'nginx', container: 'app' },
+      verify: { workers: 'Renewed' },
+    }));
 
 test('an edit of a variable restarts an app that reloads its files', () => {
   const { spec } = propose('nginx', { envFrom: [{ secretRef: { name: 'db' } }] });
   assert.deepEqual(
     [spec.sources, spec.handle?.['restartOn']],
-    [[{ configMap: { name: 'web' } }, { secret: { name: 'db' } }], { variables: true }],
+    [
+      [{ configMap: { name: 'web' } }, { secret: { name: 'db' } }],
+      { variables: true, sources: ['Secret/db'] },
+    ],
   );
 });
 
 test('an app whose pods the webhook would refuse is restarted, and the user learns why', () => {
   const { spec, stderr } = propose('nginx', {}, { runAsNonRoot: true });
   assert.equal(spec.handle, undefined);
-  assert.match(stderr, /^nginx can reload, but the policy restarts it: .*runAsUser/);
+  assert.match(
+    stderr,
+    /^the policy restarts pods, because the sidecar cannot be added: .*runAsUser/,
+  );
 });
-
-for (const [image, handle] of HANDLES_BY_IMAGE)
-  test(`the handle for ${image} is the one that its example tries`, () => {
-    const files = globSync(`examples/programs/${image.replace('eclipse-', '')}/*.yaml`);
-    const objects = files.flatMap((file) =>
-      parseAllDocuments(readFileSync(file, 'utf8')).map((it) => it.toJS() as { spec?: Spec }),
-    );
-    assert.partialDeepStrictEqual(objects.find(({ spec }) => spec?.handle)?.spec?.handle, handle);
-  });

@@ -12,8 +12,9 @@ import {
   getPolicy,
   findReload,
 } from '../cluster/objects.ts';
-import { readProtection } from '../doctor/protection.ts';
+import { previewProtection, type ProtectionRow, readProtection } from '../doctor/protection.ts';
 import { observePods } from '../cluster/pods.ts';
+import { fileOption, parseObjects, readFiles } from '../manifests/files.ts';
 import { buildPolicyTree } from '../show/policy-tree.ts';
 import {
   createRedrawer,
@@ -28,7 +29,12 @@ import {
   formatDuration,
 } from '../show/screen.ts';
 import { done, type Outcome, toProblem } from '../terminal/outcome.ts';
-import { type ContextsCall, clusterCommand, multiClusterCommand } from './command.ts';
+import {
+  clusterCommand,
+  type ContextsCall,
+  filesOrClusterCommand,
+  multiClusterCommand,
+} from './command.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { Problem } from '../../lib/text/problem.ts';
 
@@ -92,42 +98,79 @@ async function listInContexts({
   return { exitCode: stderr.length > 0 ? 1 : 0, stdout, stderr };
 }
 
-export const status = clusterCommand<ListOptions>(
+export const status = filesOrClusterCommand<
+  ListOptions & { readonly filename?: readonly string[] }
+>(
   {
     usage: 'status',
     description:
-      'show what is protected: each workload that reads config, what would judge an edit, and the command that closes a gap',
-    example: 'kubectl reload status -A',
-    options: LIST_OPTIONS,
+      'show for each workload how an edit arrives, what judges it, and what stays unprotected. It also works before you add the label or install the operator',
+    example: 'helm template shop ./chart | kubectl reload status -f -',
+    options: [
+      ...LIST_OPTIONS,
+      fileOption('a file of manifests, or - for stdin, in place of the cluster; repeatable'),
+    ],
+  },
+  ({ options: { filename, output } }) => {
+    if (filename === undefined) return null;
+    const rows = previewProtection(parseObjects(readFiles(filename)).map(({ value }) => value));
+    return showProtection(rows, output, ' in these files', ['NAMESPACE', 'POLICY', 'PROTECTED']);
   },
   async ({ cluster, options: { allNamespaces: everywhere = false, output } }) => {
     const rows = await readProtection(cluster, everywhere);
-    const heads = ['NAMESPACE', 'WORKLOAD', 'POLICY', 'PROTECTED', 'JUDGED BY', 'GAP'];
-    const cells = rows.map(
-      ({ namespace, workload, policies, protectedPods, pods, judgedBy, gap }) => {
-        const gapText = gap ? `${gap.message}: ${gap.command}` : '';
-        return [
-          namespace,
-          workload,
-          policies.join(),
-          `${protectedPods}/${pods}`,
-          judgedBy.join(', '),
-          gapText,
-        ];
-      },
-    );
-    const columnsOf = (row: readonly string[]) => (everywhere ? row : row.slice(1));
-    const text =
-      renderStructured(rows, output) ??
-      (rows.length > 0 ? renderTable(columnsOf(heads), cells.map(columnsOf)) : null);
-    return text === null
-      ? done(
-          '',
-          `no workload${everywhere ? '' : ` in ${cluster.namespace}`} reads a ConfigMap or Secret`,
-        )
-      : done(text);
+    return everywhere
+      ? showProtection(rows, output, '', [])
+      : showProtection(rows, output, ` in ${cluster.namespace}`, ['NAMESPACE']);
   },
 );
+
+/** One table has the workloads, and a second one their sources. */
+function showProtection(
+  rows: readonly ProtectionRow[],
+  output: Format | undefined,
+  where: string,
+  hiddenColumns: readonly string[],
+): Outcome {
+  const structured = renderStructured(rows, output);
+  if (structured != null) return done(structured);
+  if (rows.length === 0) return done('', `no workload${where} reads a ConfigMap or Secret`);
+
+  const render = (heads: readonly string[], cells: readonly (readonly string[])[]) => {
+    const shown = (row: readonly string[]) =>
+      row.filter((_, i) => !hiddenColumns.includes(heads[i] ?? ''));
+    return cells.length === 0 ? [] : [renderTable(shown(heads), cells.map(shown)).trimEnd()];
+  };
+  const workloads = rows.map(
+    ({ namespace, workload, policies, protectedPods, pods, judgedBy, gap }) => [
+      namespace,
+      workload,
+      policies.join(),
+      `${protectedPods}/${pods}`,
+      judgedBy.join(', ') || 'nothing',
+      gap ? `${gap.message}: ${gap.command}` : '',
+    ],
+  );
+  const sources = rows.flatMap(({ namespace, workload, deliveries }) =>
+    deliveries.map(({ source, delivery, why }) => [
+      namespace,
+      workload,
+      source,
+      delivery === 'Live' ? 'Live (unprotected)' : delivery,
+      why,
+    ]),
+  );
+  const isPreview = rows.some(({ policies, gap }) => policies.length === 0 && !gap?.isChosen);
+
+  return done(
+    [
+      ...render(['NAMESPACE', 'WORKLOAD', 'POLICY', 'PROTECTED', 'JUDGED BY', 'GAP'], workloads),
+      ...render(['NAMESPACE', 'WORKLOAD', 'SOURCE', 'DELIVERY', 'WHY'], sources),
+      ...(isPreview
+        ? ['For a workload without a policy, this shows what the label would do.']
+        : []),
+    ].join('\n\n'),
+  );
+}
 
 type GetOptions = { readonly watch?: true; readonly output?: Format };
 

@@ -1,37 +1,21 @@
 /** The commands that check or print manifests: `lint`, `inject`, `migrate` and `init`. */
 
 import { Option } from 'commander';
-import {
-  collectValues,
-  fileOption,
-  parseObjects,
-  readFiles,
-  parsePolicy,
-  DRY_RUN_INJECTION,
-} from '../manifests/files.ts';
+import { DELIVERY_ANNOTATION } from '../../lib/kube/pod-marks.ts';
+import { HARMS } from '../../lib/model/delivery.ts';
+import { collectValues, fileOption, parseObjects, readFiles } from '../manifests/files.ts';
 import { injectInto } from '../manifests/inject.ts';
 import { lintFiles } from '../manifests/lint.ts';
-import {
-  type AnnotatedObject,
-  migrateObjects,
-  readNamespace,
-  toSourceSpec,
-} from '../migrate/migrate.ts';
+import { type AnnotatedObject, migrateObjects, readNamespace } from '../migrate/migrate.ts';
+import { previewLabel, readSurroundings, type Surroundings } from '../preview/label.ts';
 import { filesOrClusterCommand, offlineCommand, clusterCommand } from './command.ts';
 import { stringify } from 'yaml';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { WorkloadRef } from '../../crds/reload-policy.ts';
-import { injectEach, type InjectOptions } from '../../lib/inject/inject.ts';
-import {
-  type PodManifest,
-  configIn,
-  type Referring,
-  variablesIn,
-} from '../../lib/kube/pod-spec.ts';
+import { type InjectOptions } from '../../lib/inject/inject.ts';
 import { pathOf } from '../../lib/kube/client.ts';
-import { WORKLOADS } from '../../lib/kube/workloads.ts';
+import { type RawWorkload, WORKLOADS } from '../../lib/kube/workloads.ts';
 import { done, Misuse, type Outcome, refused } from '../terminal/outcome.ts';
-import { workloadId } from '../../lib/kube/workload-id.ts';
 
 export const lint = offlineCommand<{ readonly filename: readonly string[] }>(
   {
@@ -97,26 +81,6 @@ export const migrate = filesOrClusterCommand<{ readonly filename?: readonly stri
   async ({ cluster }) => migrateObjects(await readNamespace(cluster)),
 );
 
-const bySighup = (process: string) => ({ signal: { signal: 'SIGHUP', process } });
-const NGINX = { ...bySighup('nginx'), verify: { workers: 'Renewed' } };
-
-/** The handle (the way to reload) of each well-known app, by the last part of its image's name. examples/programs has the same ones. */
-export const HANDLES_BY_IMAGE: ReadonlyMap<string, object> = new Map(
-  Object.entries({
-    alertmanager: { http: { port: 9093, path: '/-/reload' } },
-    coredns: { signal: { signal: 'SIGUSR1', process: 'coredns' } },
-    'eclipse-mosquitto': bySighup('mosquitto'),
-    envoy: { fileWatch: {} },
-    haproxy: { signal: { signal: 'SIGUSR2', process: 'haproxy' }, verify: { workers: 'Renewed' } },
-    nginx: NGINX,
-    'nginx-unprivileged': NGINX,
-    postgres: bySighup('postgres'),
-    prometheus: bySighup('prometheus'),
-    traefik: { fileWatch: {} },
-    unbound: bySighup('unbound'),
-  }),
-);
-
 const SHORT_KINDS: Readonly<Record<string, string>> = {
   deploy: 'deployment',
   sts: 'statefulset',
@@ -130,7 +94,8 @@ export const init = clusterCommand(
       'print a policy for a workload. For a well-known image such as nginx, the policy reloads the app and restarts no pod',
     example: 'kubectl reload init deployment/web -n shop > policy.yaml',
   },
-  async ({ cluster: { kube, namespace }, args: [workload = ''] }) => {
+  async ({ cluster, args: [workload = ''] }) => {
+    const { kube, namespace } = cluster;
     const [typed = '', name] = workload.split('/');
     const word = typed.toLowerCase().replace(/\.apps$/, '');
     const found = WORKLOADS.find(({ plural }) =>
@@ -139,58 +104,55 @@ export const init = clusterCommand(
     if (found === undefined || !name)
       throw new Misuse('name the workload as deployment/NAME, statefulset/NAME or daemonset/NAME');
     const path = pathOf({ apiVersion: 'apps/v1', plural: found.plural }, { namespace, name });
-    const object = await kube.get<{ readonly spec: { readonly template: PodManifest } }>(path);
+    const object = await kube.get<RawWorkload>(path);
     if (object === null)
       return refused(`there is no ${found.kind} ${name} in the namespace ${namespace}`);
-    return proposePolicy({ kind: found.kind, name }, namespace, object.spec.template);
+    return proposePolicy(found.kind, object, await readSurroundings(cluster, namespace));
   },
 );
 
-/** The policy as YAML. stderr says why a well-known app is restarted after all, or what its handle needs. */
-export function proposePolicy(workload: WorkloadRef, namespace: string, pod: PodManifest): Outcome {
-  const policyWith = (fields: object) => ({
-    apiVersion: API_VERSION,
-    kind: 'ReloadPolicy',
-    metadata: { name: workload.name.slice(0, 63).replace(/[-.]+$/, ''), namespace },
-    spec: { targets: { workload }, className: 'default', ...fields },
-  });
-  const restarting = done(stringify(policyWith({})));
-  const sources = configIn(pod.spec as Referring);
-  const programs = pod.spec.containers.map(({ image = '' }) =>
-    image.replace(/^[^@]*\//, '').replace(/[:@].*/, ''),
-  );
-  const program = programs.find((it) => HANDLES_BY_IMAGE.has(it));
-  if (program === undefined || sources.length === 0) return restarting;
-  // A reload of one container would not bring an edit to the others.
-  if (pod.spec.containers.length > 1)
+/** The policy as YAML. It is what the label would generate, if the workload asked for Reload where that is possible. */
+export function proposePolicy(
+  kind: WorkloadRef['kind'],
+  raw: RawWorkload,
+  surroundings: Surroundings,
+): Outcome {
+  const { name, namespace } = raw.metadata;
+  const print = (fields: object, ...notes: readonly string[]): Outcome => {
+    const metadata = { name: name.slice(0, 63).replace(/[-.]+$/, ''), namespace };
+    const spec = { targets: { workload: { kind, name } }, className: 'default', ...fields };
     return {
-      ...restarting,
-      stderr: [`${program} can reload, but the pod has other containers: the policy restarts it`],
+      ...done(stringify({ apiVersion: API_VERSION, kind: 'ReloadPolicy', metadata, spec })),
+      stderr: notes,
     };
+  };
 
-  const restartOn = variablesIn(pod.spec as Referring).length > 0 && {
-    restartOn: { variables: true },
-  };
-  const reloading = policyWith({
-    sources: sources.map(toSourceSpec),
-    handle: { ...HANDLES_BY_IMAGE.get(program), ...restartOn },
-  });
-  const { policy = null, problems = [] } = parsePolicy(reloading) ?? {};
-  const [injection] = injectEach(
-    pod,
-    policy ? [policy] : [],
-    DRY_RUN_INJECTION,
-    workloadId(workload.kind, workload.name),
+  const byLabel = previewLabel(kind, raw, surroundings);
+  const annotations = { [DELIVERY_ANNOTATION]: 'Reload', ...raw.metadata.annotations };
+  const reloading = previewLabel(
+    kind,
+    { ...raw, metadata: { ...raw.metadata, annotations } },
+    surroundings,
   );
-  if (injection.kind === 'injected')
-    return done(
-      stringify(reloading),
-      `${program} reloads without a restart. examples/programs says what its config needs for that`,
+  const rereadsByItself = byLabel.deliveries.sources.some(
+    ({ reason }) => reason === 'ProgramWatches' || reason === 'ReloaderContainer',
+  );
+  const { deliveries, fields, sidecarRefusal } =
+    rereadsByItself || reloading.deliveries.reloaded === null ? byLabel : reloading;
+
+  if (fields.handle !== undefined && sidecarRefusal === null)
+    return print(
+      fields,
+      ...deliveries.sources.map(({ source, delivery }) => `${source}: ${delivery}`),
     );
-  return {
-    ...restarting,
-    stderr: [
-      `${program} can reload, but the policy restarts it: ${problems[0] ?? injection.message}`,
-    ],
-  };
+
+  const notes =
+    sidecarRefusal === null
+      ? []
+      : [`the policy restarts pods, because the sidecar cannot be added: ${sidecarRefusal}`];
+  if (deliveries.harm !== null)
+    notes.push(
+      `this policy restarts the workload for each edit, although ${HARMS[deliveries.harm]}`,
+    );
+  return print({}, ...notes);
 }

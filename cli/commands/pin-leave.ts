@@ -13,6 +13,7 @@ import {
   takesNoPods,
   readsLive,
 } from '../../lib/inject/claim.ts';
+import { sayDeliveryReason } from '../../lib/model/delivery.ts';
 import { judgeProgress, readSourceVersions } from './wait.ts';
 import { type Cluster, poll } from '../cluster/cluster.ts';
 import { findPolicy, listPolicies, getPolicy } from '../cluster/objects.ts';
@@ -60,8 +61,13 @@ export const pin = clusterCommand<Options>(
     let stdout = '';
     for (const policy of policies) {
       const { metadata } = policy;
-      if (readsLive(policy)) {
-        const message = `${metadata.name} pins no pod: ${whyUnprotected(policy)}`;
+      const harm = policy.status?.memory?.harm;
+      if (readsLive(policy) || harm !== undefined) {
+        const why =
+          harm === undefined
+            ? whyUnprotected(policy)
+            : `a restart could do harm, because ${sayDeliveryReason(harm)}`;
+        const message = `${metadata.name} pins no pod: ${why}`;
         if (!all) return refused(message);
         stdout += `${message}\n`;
         continue;

@@ -4,9 +4,10 @@
  */
 
 import { gatesIn } from '../../crds/gates/gates.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { sourcesOfPolicy } from '../../crds/source.ts';
+import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
+import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import { sourcesIn } from '../../lib/gates/errors/errors-gate.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import {
   isGenerated,
@@ -16,20 +17,32 @@ import {
   readsLive,
 } from '../../lib/inject/claim.ts';
 import { type Labels, listInPages, pathIn, type Resource, PODS } from '../../lib/kube/client.ts';
-import { INJECT_LABEL, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
+import { CLASS_ANNOTATION, INJECT_LABEL, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
-import { WORKLOADS } from '../../lib/kube/workloads.ts';
+import { type RawWorkload, stripWorkload, WORKLOADS } from '../../lib/kube/workloads.ts';
+import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
 import {
   indexPolicies,
   type Protectable,
-  type RawProtectable,
   readProtectable,
   whyUnprotected,
 } from '../../lib/policy/protection.ts';
 import { isPin, pinPrefixOf, withoutDigest } from '../../lib/sources/revisions.ts';
+import { keyOfSource } from '../../lib/sources/source-cache.ts';
+import { isObject } from '../../lib/text/json.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { findOperatorNamespace, getNamespace } from '../cluster/operators.ts';
+import { parsePolicy, sameNamespace } from '../manifests/files.ts';
+import {
+  type AnyObject,
+  findSurroundings,
+  type LabelPreview,
+  NO_SURROUNDINGS,
+  previewLabel,
+  readSurroundings,
+  type Surroundings,
+} from '../preview/label.ts';
 import { type Finding, runCheck } from './checks.ts';
 
 /** `gap` says what is missing, and the command that adds it. A gap with `isChosen` is somebody's decision, and no fault. */
@@ -42,6 +55,12 @@ export type ProtectionRow = {
   readonly protectedPods: number;
   /** What would detect a bad edit, such as `readiness` or `http gate`. */
   readonly judgedBy: readonly string[];
+  /** How an edit of each source arrives. Without a policy: how it would arrive with the label. */
+  readonly deliveries: readonly {
+    readonly source: string;
+    readonly delivery: string;
+    readonly why: string;
+  }[];
   readonly gap: {
     readonly message: string;
     readonly command: string;
@@ -57,6 +76,10 @@ export type WorkloadState = {
   readonly template: PodManifest;
   readonly policies: readonly ReloadPolicy[];
   readonly pods: readonly Pod[];
+  /** How many pods the workload wants. */
+  readonly wanted?: number;
+  /** What the label would do. Set only for a workload without a policy. */
+  readonly preview?: LabelPreview | undefined;
 };
 
 /** Leaves out kube-system and the operator's namespace, where no pod can be protected. */
@@ -78,13 +101,10 @@ export async function readProtection(
       all.push(...items.map((item) => strip(item)));
     return all;
   };
-  const policies = await listPolicies(cluster, { everywhere });
+  // Without the operator, the cluster does not know this kind.
+  const policies = (await listPolicies(cluster, { everywhere }).catch(nullIf('NotFound'))) ?? [];
   const workloadLists = WORKLOADS.map(({ kind, plural }) =>
-    listAll({ apiVersion: 'apps/v1', plural }, (raw: RawProtectable) => ({
-      namespace: raw.metadata.namespace ?? '',
-      workload: readProtectable(kind, raw),
-      template: raw.spec?.template as PodManifest,
-    })),
+    listAll({ apiVersion: 'apps/v1', plural }, (raw: RawWorkload) => readWorkload(kind, raw)),
   );
   const [pods, operatorNamespace, ...workloads] = await Promise.all([
     listAll(PODS, (raw: RawPod) => stripPod(raw)),
@@ -102,6 +122,12 @@ export async function readProtection(
     const policiesOf = indexPolicies(
       policies.filter(({ metadata }) => metadata.namespace === namespace),
     );
+    const needsPreview = ({ workload }: (typeof found)[number]) =>
+      policiesOf(workload).length === 0;
+    const surroundings = {
+      ...(found.some(needsPreview) ? await readSurroundings(cluster, namespace) : NO_SURROUNDINGS),
+      className: namespaceObject?.metadata.annotations?.[CLASS_ANNOTATION],
+    };
     for (const it of found) {
       const ownPods = podsByOwner.get(`${namespace} ${it.workload.owner.key}`) ?? [];
       rows.push(
@@ -110,6 +136,7 @@ export async function readProtection(
           namespaceLabels,
           policies: policiesOf(it.workload),
           pods: ownPods,
+          preview: needsPreview(it) ? it.previewIn(surroundings) : undefined,
         }),
       );
     }
@@ -119,11 +146,48 @@ export async function readProtection(
   );
 }
 
+/** The rows for rendered manifests, as if they were applied to a namespace with the label. */
+export function previewProtection(manifests: readonly unknown[]): readonly ProtectionRow[] {
+  const objects = manifests.filter((it) => isObject(it) && isObject(it['metadata'])) as AnyObject[];
+  const surroundings = findSurroundings(objects);
+  const policiesOf = indexPolicies(objects.flatMap((it) => parsePolicy(it)?.policy ?? []));
+
+  return objects.flatMap((object) => {
+    const kind = WORKLOADS.find((it) => it.kind === object.kind)?.kind;
+    const found = kind && readWorkload(kind, object as RawWorkload);
+    if (!found?.workload.readsConfig) return [];
+
+    const policies = policiesOf(found.workload).filter((it) =>
+      sameNamespace(it, object.metadata.namespace),
+    );
+    const preview = policies.length === 0 ? found.previewIn(surroundings) : undefined;
+    const row = describeWorkload({ ...found, namespaceLabels: null, policies, pods: [], preview });
+    const hasOwnGap = row.gap?.isChosen || preview?.deliveries.mistake;
+    return hasOwnGap ? row : { ...row, gap: null };
+  });
+}
+
+function readWorkload(kind: WorkloadRef['kind'], raw: RawWorkload) {
+  const workload = readProtectable(kind, raw);
+  return {
+    namespace: raw.metadata.namespace ?? '',
+    workload,
+    template: raw.spec?.template as PodManifest,
+    wanted: stripWorkload(kind, raw).wanted,
+    previewIn: (surroundings: Surroundings) =>
+      workload.isOptedOut ? undefined : previewLabel(kind, raw, surroundings),
+  };
+}
+
 export function describeWorkload(state: WorkloadState): ProtectionRow {
-  const { namespace, workload, template, policies, pods } = state;
+  const { namespace, workload, policies, pods, preview } = state;
   // The other policies only observe, are leaving, or leave edits to Kubernetes.
   const enforcing = policies.filter((policy) => !takesNoPods(policy) && !readsLive(policy));
-  const isOwnedByEach = enforcing.map(ownedBy);
+  const isOwnedByEach = enforcing.map(protectedBy);
+  const deliveries = describeDeliveries(state);
+  const isAllLive =
+    deliveries.length > 0 && deliveries.every(({ delivery }) => delivery === 'Live');
+  const judging = preview?.policy && !isAllLive ? [preview.policy] : enforcing;
   const name = `${workload.ref.kind.toLowerCase()}/${workload.ref.name}`;
   const protectedPods =
     enforcing.length === 0
@@ -135,23 +199,59 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
     policies: policies.map(({ metadata }) => metadata.name),
     pods: pods.length,
     protectedPods,
-    judgedBy: [...new Set(enforcing.flatMap((policy) => judgesOf(policy, template)))],
+    judgedBy: [...new Set(judging.flatMap((policy) => judgesOf(policy, state)))],
+    deliveries,
     gap: findGap(state, name, enforcing),
   };
+}
+
+/** A pod that has only inline config needs neither a pin nor the sidecar. */
+function protectedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
+  const followsNoSource =
+    isGenerated(policy) && policy.status?.revisions?.[0]?.sources.length === 0;
+  return followsNoSource ? () => true : ownedBy(policy);
+}
+
+function describeDeliveries({ preview, policies }: WorkloadState): ProtectionRow['deliveries'] {
+  const chosen =
+    preview?.deliveries.sources ?? policies.flatMap(({ status }) => status?.deliveries ?? []);
+  const written = policies.filter((it) => !isGenerated(it) && !takesNoPods(it));
+  return [
+    ...chosen.map(({ source, delivery, reason }) =>
+      preview?.sidecarRefusal
+        ? { source, delivery: 'Live', why: preview.sidecarRefusal }
+        : { source, delivery, why: sayDeliveryReason(reason) },
+    ),
+    ...written.flatMap((policy) =>
+      sourcesOfPolicy(policy).map((source) => ({
+        source: keyOfSource(source),
+        delivery: deliveryByHandle(policy, source),
+        why: `policy ${policy.metadata.name} says so`,
+      })),
+    ),
+  ];
+}
+
+function deliveryByHandle({ spec: { handle } }: ReloadPolicy, source: Source): Delivery {
+  if (source.live) return 'Live';
+  if (handle.restart || handle.restartOn?.sources?.includes(keyOfSource(source))) return 'Restart';
+  return handle.fileWatch ? 'Watch' : 'Reload';
 }
 
 /** Without a readiness probe, only a crash makes a pod unready. */
 function judgesOf(
   { spec: { gates, handle } }: ReloadPolicy,
-  template: PodManifest,
+  { template, wanted }: WorkloadState,
 ): readonly string[] {
   const { mode = 'Enforce', counter, pattern } = gates.errors ?? {};
+  // An only pod has no other pod to be compared with.
+  const comparesErrors = mode === 'Enforce' && wanted !== 1;
   const hasCounters = pattern === undefined && sourcesIn(template, counter).page !== null;
   return [
     template.spec.containers.some((container) => 'readinessProbe' in container)
       ? 'readiness'
       : 'crashes',
-    ...(mode === 'Enforce' ? [`errors in ${hasCounters ? 'metrics' : 'logs'}`] : []),
+    ...(comparesErrors ? [`errors in ${hasCounters ? 'metrics' : 'logs'}`] : []),
     ...(handle.verify ? ['verify'] : []),
     ...new Set(
       gatesIn(gates, (_kind, _entry, kind) => (kind === 'errors' ? [] : `${kind} gate`)).flat(),
@@ -183,10 +283,12 @@ function findGap(
     return gap('pods are pinned to config that no policy follows', command);
   }
 
+  const mistake = state.preview?.deliveries.mistake;
+  if (mistake) return gap(mistake, `edit ${name}`);
+
   const [first] = policies;
   if (first === undefined) return explainMissingPolicy(state, name);
-  if (readsLive(first))
-    return gap('a restart could harm it, so it reads its config live', `reload init ${name}`);
+  if (readsLive(first)) return gap('it reads its config live', `reload get ${first.metadata.name}`);
   if (enforcing.length === 0) {
     const object =
       isGenerated(first) && !first.spec.leave
@@ -238,7 +340,7 @@ function findGapInPods(
     ].includes('true');
   for (const policy of enforcing) {
     const { name: policyName } = policy.metadata;
-    const unprotected = pods.filter((pod) => !ownedBy(policy)(pod));
+    const unprotected = pods.filter((pod) => !protectedBy(policy)(pod));
     const refused = unprotected.find(
       ({ unpinnable, leftOut }) => (unpinnable ?? leftOut) !== undefined,
     );
@@ -246,6 +348,11 @@ function findGapInPods(
       return gap('no label', `label namespace ${namespace} ${INJECT_LABEL}=true`);
     if (refused !== undefined)
       return gap('the webhook left pods out', `reload doctor ${refused.name}`);
+    if (unprotected[0] && policy.status?.memory?.harm !== undefined)
+      return gap(
+        'pods are protected from their next start. When a restart is safe',
+        `delete pod ${unprotected[0].name}`,
+      );
     if (unprotected.length > 0)
       return isReplacing(policy)
         ? gap('pods without a pin', `reload pin ${policyName}`)

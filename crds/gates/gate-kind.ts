@@ -57,7 +57,7 @@ export function oneOf<Schema extends z.ZodType>(
   };
 }
 
-const RESERVED_GATE_NAMES = ['job', 'readiness'];
+const RESERVED_GATE_NAMES = ['job', 'readiness', 'refusal'];
 
 /** The `name` field of a gate. The name appears in messages and metrics. */
 export function gateName() {
@@ -65,8 +65,8 @@ export function gateName() {
     z.string().min(1).max(63),
     matches(DNS_LABEL, 'name must be lower case letters, digits and -, such as errors'),
     {
-      cel: "!(self in ['job', 'readiness'])",
-      message: 'name: job and readiness are the names of other gates',
+      cel: "!(self in ['job', 'readiness', 'refusal'])",
+      message: 'name: job, readiness and refusal are the names of other gates',
       holds: (name) => !RESERVED_GATE_NAMES.includes(name),
     },
   ).describe(

@@ -8,6 +8,7 @@ import type { GateKind } from './gate-kind.ts';
 import { http } from './http.ts';
 import { job } from './job.ts';
 import { metrics } from './metrics.ts';
+import { refusal } from './refusal.ts';
 
 /** The kinds of gates that are measured. CONTRIBUTING.md shows how to add one. */
 export const GATES = {
@@ -15,6 +16,7 @@ export const GATES = {
   metrics,
   job,
   errors,
+  refusal,
 } as const;
 
 const Readiness = z.object({

@@ -129,6 +129,11 @@ const RestartOn = ruled(
       .describe(
         'Keys of the sources, such as listen.conf. A * stands for any characters, such as in listen.*.',
       ),
+    sources: setOf(z.array(z.string().max(263)).min(1).max(64))
+      .optional()
+      .describe(
+        'Whole sources, such as ConfigMap/web. The sidecar leaves their volumes alone. Needs variables: true.',
+      ),
     variables: z
       .boolean()
       .default(false)
@@ -141,6 +146,11 @@ const RestartOn = ruled(
     cel: 'has(self.keys) || self.variables',
     message: 'restartOn must have keys, or variables: true',
     holds: ({ keys, variables }) => keys !== undefined || variables,
+  },
+  {
+    cel: '!has(self.sources) || self.variables',
+    message: 'restartOn.sources needs variables: true',
+    holds: ({ sources, variables }) => sources === undefined || variables,
   },
 );
 export type RestartOn = z.output<typeof RestartOn>;

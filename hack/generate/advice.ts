@@ -38,6 +38,10 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   BudgetExhausted:
     'Repair pods that are not Ready, add a replica, or relax the budget. One replica with `minAvailable: 1` never allows an eviction.',
   RefusedElsewhere: 'Fix the source, or retry the edit in the other policy.',
+  AwaitingNextStart:
+    'Nothing, if the edit can wait. Otherwise delete the pod when a restart is safe. The phase is Healthy meanwhile.',
+  AdoptedLive:
+    'Nothing. If new pods have the sidecar, check that a NetworkPolicy lets them reach the operator.',
   PolicyPaused: 'To continue, remove `spec.paused`.',
   RolloutPaused: 'Ask that person, then run `kubectl reload resume POLICY`.',
   Frozen:
@@ -151,7 +155,13 @@ export const ADVICE_ON_PODS: Readonly<
   PodsUnpinned:
     'Pods read the live sources, so a bad edit reaches them. Run `kubectl reload pin POLICY` before the next edit.',
   ReadsLive:
-    'A restart could harm this workload, so the label [leaves its edits to Kubernetes](../guides/protect.md#workloads-that-are-not-restarted). Write a policy to reload or restart it.',
+    'Edits arrive as without Fleet Reload. `kubectl reload status` gives the reason for each source.',
+  InvalidDelivery:
+    'Correct the annotation that the message names. No serving pod is replaced until then.',
+  SidecarMissing:
+    'The kubelet delivers edits to these pods. Restart them when it is safe, so that they get the sidecar.',
+  Delivered:
+    'The pods have the new files. If the app does not reread them, restart it when that is safe.',
   PinLeftOver:
     'The workload was scaled to one pod or changed its strategy, and now reads its sources live. Pods from before are still pinned, and get no edits. Delete them when a restart is safe.',
   NoPods: 'The selector matches no pod. Correct `spec.targets`, unless the app is scaled to zero.',

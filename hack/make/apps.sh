@@ -1,5 +1,5 @@
 #!/bin/bash
-# apps.sh: real programs with and without the label, on a cluster of its own (KEEP=1 keeps it). ONLY="vault nginx-3" picks rows.
+# apps.sh: real programs with and without the label, on a cluster of its own (KEEP=1 keeps it). ONLY="vault nginx-3" picks rows. PROFILES=none leaves each program to its shape.
 . "$(dirname "$0")/lib.sh"
 needs go
 alone apps
@@ -7,4 +7,9 @@ packages
 cd "$ROOT"
 cluster_fresh apps
 progress 'installing the operator' node test/support/install-shared.ts
+if [ "${PROFILES:-}" = none ]; then
+  # An empty profile of a class replaces the built-in one of its name.
+  empty=$(basename -s .yaml profiles/*.yaml | sed 's/.*/{name: &}/' | paste -sd, -)
+  "$KUBECTL" patch reloadclass default --type=merge -p "spec: {profiles: [$empty]}"
+fi
 node test/apps/main.ts

@@ -15,9 +15,10 @@ step() {
   echo "── $*"
   "$@"
 }
-generated() { find crds docs charts -type f -exec cksum {} + | sort; }
+generated() { find crds docs charts lib/delivery -type f -exec cksum {} + | sort; }
 before=$(generated)
 step node hack/generate/crds.ts
+step node hack/generate/profiles.ts
 step node hack/generate/charts.ts
 step node hack/generate/reference-pages.ts
 diff <(echo "$before") <(generated) || {

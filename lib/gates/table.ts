@@ -6,12 +6,14 @@ import type { GateRunner } from './gate.ts';
 import { http } from './http/http.ts';
 import { job } from './job/job.ts';
 import { metrics } from './metrics/metrics.ts';
+import { refusal } from './refusal/refusal-gate.ts';
 
 const RUNNERS: { readonly [Name in GateName]: GateRunner<GateEntry<Name>> } = {
   http,
   metrics,
   job,
   errors,
+  refusal,
 };
 
 /** Calls `use` for every gate that the policy sets, with the runner of its kind. */

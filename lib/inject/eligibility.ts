@@ -18,7 +18,9 @@ import { ownVolumes, filledVariable, type InjectionInput } from './sidecar-conta
 import {
   allContainers,
   type Container,
+  isForWindows,
   type PodManifest,
+  usesNodeDns,
   variableSources,
   type Volume,
 } from '../kube/pod-spec.ts';
@@ -45,9 +47,7 @@ export function checkEligibility(input: InjectionInput): string | null {
 }
 
 function checkNode({ pod: { spec } }: InjectionInput): string | null {
-  const windows =
-    spec.os?.name === 'windows' || spec.nodeSelector?.['kubernetes.io/os'] === 'windows';
-  return windows
+  return isForWindows(spec)
     ? 'the pod is for Windows nodes, and the sidecar is a Linux program: let a policy with no such pods select it'
     : null;
 }
@@ -96,11 +96,7 @@ function checkProcesses({ pod: { spec }, handle }: InjectionInput): string | nul
 /** Only the cluster's DNS knows the operator's name. */
 function checkDns({ pod: { spec }, options: { operator } }: InjectionInput): string | null {
   const { hostNetwork = false, dnsPolicy = 'ClusterFirst' } = spec;
-  if (
-    !operator.includes('.svc') ||
-    !(dnsPolicy === 'Default' || (hostNetwork && dnsPolicy === 'ClusterFirst'))
-  )
-    return null;
+  if (!operator.includes('.svc') || !usesNodeDns(spec)) return null;
   return `the pod asks its node's DNS (${hostNetwork ? 'hostNetwork: true, ' : ''}dnsPolicy: ${dnsPolicy}), which does not know ${operator}: set dnsPolicy to ${hostNetwork ? 'ClusterFirstWithHostNet' : 'ClusterFirst'}`;
 }
 

@@ -10,10 +10,11 @@ import { isSidecar } from '../kube/pod-marks.ts';
 import {
   allContainers,
   type Container,
+  isLiveVolume,
   type Item,
-  type ShownKeys,
   type Mount,
   type PodManifest,
+  type ShownKeys,
   type Volume,
 } from '../kube/pod-spec.ts';
 import { pathOfSource } from '../sources/content.ts';
@@ -47,7 +48,9 @@ type ShownSource = {
 export type Shown = ShownKeys & { readonly kind: Source['kind']; readonly name: string };
 
 /** The ConfigMaps and Secrets that a volume shows, in order. Null stands for anything else in a projected volume, such as a token. */
-export function shownBy({ configMap, secret, projected }: Volume): readonly (Shown | null)[] {
+export function shownBy(volume: Volume): readonly (Shown | null)[] {
+  const { configMap, secret, projected } = volume;
+  if (isLiveVolume(volume)) return [];
   if (configMap) return [{ ...configMap, kind: 'ConfigMap', name: configMap.name ?? '' }];
   if (secret) return [{ ...secret, kind: 'Secret', name: secret.secretName ?? '' }];
   return (projected?.sources ?? []).map((each) => {

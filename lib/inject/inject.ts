@@ -14,10 +14,12 @@ import {
   type Volume,
 } from '../kube/pod-spec.ts';
 import { INJECT_LABEL, isSidecar, SIDECAR_CONTAINER, sidecarNameFor } from '../kube/pod-marks.ts';
+import { keyOfSource } from '../sources/source-cache.ts';
 import {
   identify,
-  policiesSelecting,
+  isGenerated,
   isReplacing,
+  policiesSelecting,
   sidecarOf,
   startsOn as stableOf,
 } from './claim.ts';
@@ -36,6 +38,7 @@ import {
   sourceIn,
 } from './filled-volumes.ts';
 import { identityOf, checkProcessSharing, userSeen } from './identity.ts';
+import { withLiveVolumes } from './live-volumes.ts';
 import {
   inMemory,
   ownVolumes,
@@ -112,7 +115,7 @@ export function injectEach(
     };
     const injection = injectFor(claim, injected);
     if (injection.kind !== 'injected') return injection;
-    injected = injection.pod;
+    injected = isGenerated(policy) ? withLiveVolumes(injection.pod, pod, policy) : injection.pod;
     return { ...injection, pod: restore(injected) };
   };
   return [injectNext(oldest), ...others.map(injectNext)];
@@ -172,7 +175,10 @@ function injectFor(
       ? null
       : (whyNoRevision(policy) ?? exemptedBy(policy, pod, 'sidecar')));
   if (refusal !== null) return refused(refusal);
-  const { pod: uncontestedPod, restore } = withoutVolumes(pod, contested);
+  const { pod: uncontestedPod, restore } = withoutVolumes(
+    pod,
+    new Map([...contested, ...pinnedVolumes(pod, policy)]),
+  );
   const input: InjectionInput = {
     pod: uncontestedPod,
     options,
@@ -193,6 +199,14 @@ function injectFor(
   const sharingRefusal = checkProcessSharing(uncontestedPod, handle);
   if (sharingRefusal !== null) return refused(sharingRefusal);
   return { kind: 'injected', policy: name, pod: restore(withSidecar(input, user)) };
+}
+
+/** The volumes of `restartOn.sources` get a pin, so the sidecar does not fill them. */
+function pinnedVolumes({ spec: { volumes = [] } }: PodManifest, policy: ReloadPolicy): Contested {
+  const { sources = [] } = policy.spec.handle.restartOn ?? {};
+  const isPinned = (volume: Volume) =>
+    shownBy(volume).some((it) => it !== null && sources.includes(keyOfSource(it)));
+  return new Map(volumes.filter(isPinned).map(({ name }) => [name, policy.metadata.name]));
 }
 
 export function hasSidecarOf(policy: ReloadPolicy, pod: PodManifest): boolean {

@@ -4,6 +4,7 @@ import {
   allContainers,
   type Container,
   type EnvVar,
+  isLiveVolume,
   optionalIn,
   type PodManifest,
   referencesIn,
@@ -135,6 +136,7 @@ export function withRenamedSources(
     }),
   });
   const renameInVolume = (volume: Volume): Volume => {
+    if (isLiveVolume(volume)) return volume;
     const sources = volume.projected?.sources?.map((it) =>
       renameIn(renameIn(it, 'configMap', 'ConfigMap'), 'secret', 'Secret'),
     );

@@ -280,7 +280,7 @@ export function projectionOf(source: SourcePath, keys: ShownKeys): Projection {
 const API_TOKEN_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 /** A volume with the last stable revision, on which a pod starts when the operator does not answer. Before the first stable revision it is empty. */
-function bootstrapVolume(name: string, source: Source, stable: string): Volume {
+export function bootstrapVolume(name: string, source: Source, stable: string): Volume {
   return source.kind === 'Secret'
     ? { name, secret: { secretName: stable, optional: true } }
     : { name, configMap: { name: stable, optional: true } };

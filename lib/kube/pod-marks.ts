@@ -42,6 +42,15 @@ export const PROTECT_LABEL = 'fleetreload.dev/protect';
 export const CLASS_ANNOTATION = 'fleetreload.dev/class';
 /** With `true` on a Deployment of one replica, its old pod stays through the bakes of a release. */
 export const RUN_TWICE_ANNOTATION = 'fleetreload.dev/can-run-twice';
+/** This annotation of a workload chooses the delivery, such as `Watch` or `Restart, flags=Watch`. */
+export const DELIVERY_ANNOTATION = 'fleetreload.dev/delivery';
+
+/** This annotation of a workload names the profile of its first container. */
+export const PROFILE_ANNOTATION = 'fleetreload.dev/profile';
+
+/** The sidecar of a generated policy sees the live sources in volumes with this prefix. The app does not. */
+export const LIVE_VOLUME_PREFIX = 'fleet-live-';
+
 /** This label names the policy for which the operator created a Job or a `<source>-stable` object. */
 export const POLICY_LABEL = 'fleetreload.dev/policy';
 export const MANAGED_BY = 'app.kubernetes.io/managed-by';

@@ -1,7 +1,7 @@
 /** The fields of a pod's manifest that we read, and the search for the ConfigMaps and Secrets that a pod refers to. */
 
 import { SOURCES_MAX } from '../../crds/source.ts';
-import { MAX_NAME_LENGTH } from './pod-marks.ts';
+import { LIVE_VOLUME_PREFIX, MAX_NAME_LENGTH } from './pod-marks.ts';
 import type { Metadata } from './client.ts';
 
 /** The part of a pod that we read. All other fields are kept as they are. */
@@ -236,7 +236,7 @@ function forEachReference(
     if (configMap?.name !== undefined) visit(`ConfigMap/${configMap.name}`, configMap, place);
     if (secretName !== undefined) visit(`Secret/${secretName}`, secret ?? {}, place);
   };
-  for (const volume of volumes)
+  for (const volume of volumes.filter((it) => !isLiveVolume(it)))
     for (const [i, { configMap, secret }] of [
       volume,
       ...(volume.projected?.sources ?? []),
@@ -275,4 +275,18 @@ export function hasInlineConfig({ containers = [] }: Referring): boolean {
   return containers.some(
     ({ env = [], args = [] }) => args.length > 0 || env.some(({ value }) => value !== undefined),
   );
+}
+
+export function isForWindows({ os, nodeSelector }: PodSpec): boolean {
+  return os?.name === 'windows' || nodeSelector?.['kubernetes.io/os'] === 'windows';
+}
+
+/** The pod asks its node's DNS server, which knows no Services. */
+export function usesNodeDns({ hostNetwork = false, dnsPolicy = 'ClusterFirst' }: PodSpec): boolean {
+  return dnsPolicy === 'Default' || (hostNetwork && dnsPolicy === 'ClusterFirst');
+}
+
+/** Such a volume is the sidecar's fallback, and does not count as a use of its source. */
+export function isLiveVolume({ name }: Volume): boolean {
+  return name.startsWith(LIVE_VOLUME_PREFIX);
 }

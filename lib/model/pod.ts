@@ -8,6 +8,8 @@ export type TargetPod = {
   readonly bornAt: Millis;
   /** The pod has our sidecar, or can be pinned. Other pods are counted and named, but never waited for. */
   readonly managed: boolean;
+  /** Its generated policy delivers by sidecar, but the pod has none. The kubelet updates its files. */
+  readonly readsLive?: boolean;
   /** `booting`: the app has not started yet. Such a pod does not count in shares. */
   readonly phase: 'booting' | 'running';
   /** Every app container is ready. Our own sidecar does not count. */

@@ -46,6 +46,11 @@ const HEALTHY = {
     ({ revision }) =>
       `${revision} is stable without waves: Kubernetes released it while a part of Fleet Reload was away`,
   ),
+  AdoptedLive: reason(
+    ['revision'],
+    ({ revision }) =>
+      `${revision} arrives without waves, because no pod has a sidecar that reaches the operator`,
+  ),
   AdoptedAgain: reason(
     ['revision'],
     ({ revision }) => `${revision} is stable again, as it was before: pods start on it`,
@@ -178,6 +183,11 @@ const PAUSED = {
     ['names'],
     ({ names }) =>
       `policy ${sayNames(names)} reads the same source and refused the edit: another edit, or a retry there, lets it begin here`,
+  ),
+  AwaitingNextStart: reason(
+    ['revision', 'names'],
+    ({ revision, names }) =>
+      `${revision} is waiting for the next pod. When a restart is safe, run kubectl delete pod ${names[0]}`,
   ),
   PolicyPaused: reason([], () => 'the policy is paused'),
   RolloutPaused: reason(['by', 'text'], ({ by, text }) => `paused by ${by}${text && `: ${text}`}`),

@@ -1,3 +1,4 @@
+import type { Harm } from './delivery.ts';
 import type { DepartedPod, TargetPod } from './pod.ts';
 import type { Attempt, Millis, Policy, Revision, Uid } from './policy.ts';
 import type { Progress, Attribution } from './progress.ts';
@@ -68,6 +69,8 @@ export type Situation = {
   readonly isWebhookAway?: boolean;
   /** The label generated the policy, so nobody has asked for restarts. */
   readonly isGenerated?: boolean;
+  /** Why no serving pod is replaced for an edit. See operator/plan/next-start.ts. */
+  readonly harm?: Harm;
   /** `mode: Observe`. */
   readonly isObserving?: boolean;
   /** `spec.leave`: pods are replaced by pods that read the live objects. */

@@ -14,6 +14,9 @@ export const FINDINGS = [
   'ReadsLive',
   'PinLeftOver',
   'NoPods',
+  'InvalidDelivery',
+  'SidecarMissing',
+  'Delivered',
 ] as const;
 export type Finding = { readonly reason: (typeof FINDINGS)[number]; readonly text: string };
 

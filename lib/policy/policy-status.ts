@@ -5,6 +5,7 @@
  */
 
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
+import type { SourceDelivery } from '../model/delivery.ts';
 import { cut } from '../text/cut.ts';
 import type { Memory, StoredProgress } from '../../crds/memory.ts';
 import { OFFENDERS_MAX, type ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
@@ -49,6 +50,7 @@ export type StatusFacts = {
   /** What stable and candidate are made of. */
   readonly revisions: readonly { readonly name: string; readonly sources: readonly SourceRef[] }[];
   readonly observed: readonly ObservedSource[];
+  readonly deliveries?: readonly SourceDelivery[] | undefined;
   readonly sourceRevision?: string | undefined;
   readonly pods: readonly TargetPod[];
   /** Pods that still serve, and are no targets any more. */
@@ -66,7 +68,7 @@ export function buildStatus(
   facts: StatusFacts,
   before: ReloadPolicyStatus | undefined,
 ): ReloadPolicyStatus {
-  const { progress, verdict, generation, gates = [], now } = facts;
+  const { progress, verdict, generation, gates = [], deliveries = [], now } = facts;
   const stored = storeProgress(progress);
   const { phase } = progress;
   const { reasons = [] } = stored;
@@ -88,6 +90,7 @@ export function buildStatus(
     pods,
     protected: `${pods.protected}/${pods.total}`,
     observedSources: [...facts.observed],
+    ...(deliveries.length > 0 && { deliveries: [...deliveries] }),
     ...(gates.length > 0 && {
       gates: gates.map(({ gate, kind, message, rates }) => ({
         name: gate,

@@ -136,8 +136,8 @@ for (const [state, writes, why] of CASES)
       isObserving: () => false,
       hasPinnedPods: () => true,
     };
-    const planned = planGeneratedPolicies({ ...atRest, ...state }).map((write) =>
-      write.kind === 'patch' ? write.spec : write.kind,
+    const planned = planGeneratedPolicies({ fieldsOf: () => ({}), ...atRest, ...state }).map(
+      (write) => (write.kind === 'patch' ? write.spec : write.kind),
     );
     assert.deepEqual(planned, writes);
   });

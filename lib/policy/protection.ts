@@ -3,9 +3,12 @@
  * unless it opts out or a person wrote a policy for it. The operator and `kubectl reload status` share this file.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { API_VERSION } from '../../crds/kind.ts';
-import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
-import { hasLeft, isGenerated, replacesPods, takesNoPods } from '../inject/claim.ts';
+import { type ReloadPolicy, ReloadPolicySpec, type WorkloadRef } from '../../crds/reload-policy.ts';
+import { readConfigShape } from '../delivery/config-shape.ts';
+import type { DeliveryFields } from '../delivery/delivery-fields.ts';
+import { hasLeft, isGenerated, isReplacing, replacesPods, takesNoPods } from '../inject/claim.ts';
 import {
   boundLabels,
   CLASS_ANNOTATION,
@@ -20,6 +23,7 @@ import type { KubeObject, Metadata } from '../kube/client.ts';
 import { cut } from '../text/cut.ts';
 import type { PodTemplate } from '../kube/workloads.ts';
 import { type WorkloadId, workloadId } from '../kube/workload-id.ts';
+import { isObject } from '../text/json.ts';
 
 /** The facts about a workload that decide its protection. `labels` are those of its pod template. */
 export type Protectable = Readonly<ReturnType<typeof readProtectable>>;
@@ -39,6 +43,7 @@ export function readProtectable(kind: WorkloadRef['kind'], { metadata, spec }: R
       metadata.annotations?.[PROTECT_LABEL] === 'false' || labels[INJECT_LABEL] === 'false',
     isDeleted: metadata.deletionTimestamp !== undefined,
     className: classIn(metadata),
+    shape: readConfigShape(spec?.template, metadata.annotations),
   };
 }
 
@@ -92,7 +97,10 @@ export type NamespaceState = {
   readonly policies: readonly ReloadPolicy[];
   /** Whether the class has `mode: Observe`. */
   readonly isObserving: (className: string) => boolean;
+  /** Whether a pod of the workload has a pin or our sidecar. */
   readonly hasPinnedPods: (owner: WorkloadId) => boolean;
+  /** The fields that carry out the workload's deliveries. */
+  readonly fieldsOf: (workload: Protectable) => DeliveryFields;
 };
 
 /** Returns the writes that bring the generated policies of a namespace up to date. At rest there are none. */
@@ -124,7 +132,7 @@ function planFor(
   const className = workload.className ?? state.className ?? '';
   if (policy === undefined)
     return isWanted && workload.readsConfig
-      ? { kind: 'create', body: generatePolicy(workload, className) }
+      ? { kind: 'create', body: generatePolicy(workload, className, state.fieldsOf(workload)) }
       : null;
   if (workloadUidOf(policy) === undefined) return null;
 
@@ -138,20 +146,73 @@ function planFor(
   const mustUnpin = isLeaving
     ? state.isObserving(className)
     : policy.spec.mode === 'Observe' && state.hasPinnedPods(workload.owner);
-  if (!isWanted || mustUnpin)
-    return isLeaving ? null : { kind: 'patch', policy, spec: { leave: true, mode: 'Enforce' } };
+  if (!isWanted || mustUnpin) return planLeave(policy);
   if (isLeaving) return { kind: 'patch', policy, spec: { className, leave: null, mode: null } };
-  return policy.spec.className === className
-    ? null
-    : { kind: 'patch', policy, spec: { className } };
+  return planUpdate(policy, className, state.fieldsOf(workload));
+}
+
+function planLeave(policy: ReloadPolicy): PolicyWrite | null {
+  const { spec, status = {} } = policy;
+  // Such pods must not be replaced. Without a policy, their sidecars follow the live sources.
+  const keepsSidecars = !replacesPods(policy) && status.memory?.harm !== undefined;
+  if (keepsSidecars) {
+    const isUpToDate = status.sourceRevision === status.stableRevision && !isInRollout(policy);
+    if (spec.leave) return { kind: 'patch', policy, spec: { leave: null } };
+    return isUpToDate || spec.mode === 'Observe' ? { kind: 'delete', policy } : null;
+  }
+  return spec.leave ? null : { kind: 'patch', policy, spec: { leave: true, mode: 'Enforce' } };
+}
+
+function planUpdate(
+  policy: ReloadPolicy,
+  className: string,
+  fields: DeliveryFields,
+): PolicyWrite | null {
+  if (policy.spec.className !== className) return { kind: 'patch', policy, spec: { className } };
+
+  // Sidecars may have the candidate's files, so they stay under control until the rollout has ended.
+  const dropsSidecar = fields.handle === undefined;
+  if (dropsSidecar && (isReplacing(policy) || isInRollout(policy))) return null;
+
+  const { targets, sources, handle, gates } = policy.spec;
+  const wanted = ReloadPolicySpec.safeParse({ targets, ...fields }).data;
+  if (wanted === undefined) return null;
+  const isSame = isDeepStrictEqual(
+    [sources, handle, gates.refusal],
+    [wanted.sources, wanted.handle, wanted.gates.refusal],
+  );
+  if (isSame) return null;
+
+  const spec = {
+    sources: wanted.sources,
+    handle: dropsSidecar ? null : replacingPatch(handle, wanted.handle),
+    gates: { refusal: wanted.gates.refusal ?? null },
+  };
+  return { kind: 'patch', policy, spec };
+}
+
+/** A merge patch that turns `before` into `after`. It has a null for each field that goes. */
+function replacingPatch(before: unknown, after: unknown): unknown {
+  if (!isObject(before) || !isObject(after) || Array.isArray(after)) return after ?? null;
+  const keys = Object.keys({ ...before, ...after });
+  return Object.fromEntries(keys.map((key) => [key, replacingPatch(before[key], after[key])]));
+}
+
+/** Pods are moving to a candidate, or back from it. */
+export function isInRollout({ status: { rollout = 0, outcome } = {} }: ReloadPolicy): boolean {
+  return rollout > 0 && outcome === undefined;
 }
 
 function workloadUidOf({ metadata }: ReloadPolicy): string | undefined {
   return metadata.ownerReferences?.[0]?.uid;
 }
 
-/** The policy names no sources: it follows all that its pods refer to, also when their names change. */
-function generatePolicy({ ref, uid }: Protectable, className: string) {
+/** Without `fields`, the policy names no sources: it follows all that its pods refer to, also when their names change. */
+export function generatePolicy(
+  { ref, uid }: Protectable,
+  className: string,
+  fields: DeliveryFields,
+) {
   const name = generatedName(ref);
   return {
     apiVersion: API_VERSION,
@@ -161,7 +222,7 @@ function generatePolicy({ ref, uid }: Protectable, className: string) {
       labels: { [GENERATED_LABEL]: name },
       ownerReferences: [{ apiVersion: 'apps/v1', ...ref, uid }],
     },
-    spec: { targets: { workload: ref }, className },
+    spec: { targets: { workload: ref }, className, ...fields },
   };
 }
 

@@ -257,7 +257,8 @@ export function inherit({ spec, overrides }: OwnSpec, classOf: ClassLookup): Inh
     };
   if (found instanceof Problem)
     return { spec, classFault: `ReloadClass ${className} is not valid: ${found.message}` };
-  const effective = overlay({ ...spec, ...found } as ReloadPolicySpec, overrides);
+  const { profiles: _, ...inherited } = found;
+  const effective = overlay({ ...spec, ...inherited } as ReloadPolicySpec, overrides);
   // Each object is valid alone. Only the names of gates can clash between them.
   const clash =
     Object.keys(overrides['gates'] ?? {}).length > 0

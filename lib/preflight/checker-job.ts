@@ -43,8 +43,8 @@ type CheckInput = {
 export type CheckVerdict =
   | { readonly kind: 'passed' }
   | { readonly kind: 'running' }
-  /** `message` is for the user. */
-  | { readonly kind: 'failed'; readonly message: string };
+  /** `message` is for the user. `hasRun`: the command itself has failed. */
+  | { readonly kind: 'failed'; readonly message: string; readonly hasRun?: true };
 
 export type Check = ReturnType<typeof createCheck>;
 
@@ -127,11 +127,12 @@ export function createCheck(
     if (condition !== null) {
       const detail =
         (await readLastOutput(kube, job, mayQuoteOutput)) ?? condition.message ?? 'its pod is gone';
-      return failed(
+      const failure = failed(
         mayQuoteOutput
           ? detail
           : `${detail}; its pod reads a Secret, so only kubectl logs -n ${namespace} job/${name} says more`,
       );
+      return { ...failure, hasRun: true };
     }
     const [pod] = await listJobPods(kube, job);
     podProblem =
@@ -246,7 +247,7 @@ export function createCheck(
     );
   }
 
-  function failed(detail: string): CheckVerdict {
+  function failed(detail: string): Extract<CheckVerdict, { kind: 'failed' }> {
     const what =
       checker.staysUp === undefined
         ? `${checker.command?.join(' ')} failed`

@@ -5,11 +5,13 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { refusalIn } from '../kube/jobs.ts';
 import type { Kube } from '../kube/client.ts';
 import { KubeError } from '../kube/errors.ts';
+import { workloadId } from '../kube/workload-id.ts';
 import type { Log } from '../process/process.ts';
 import type { Pod } from '../kube/pods.ts';
 import { createQueue, type Time } from '../kube/queue.ts';
 import type { RevisionContent } from '../sources/content.ts';
 import { type Check, createCheck, type CheckVerdict, RUNNING } from './checker-job.ts';
+import { createGuessedCheck, type Guess } from './guessed-check.ts';
 import { validateInChildProcess } from './schema-faults.ts';
 import { keyOf } from '../kube/cache.ts';
 
@@ -93,23 +95,31 @@ export function createChecks({
     policy: ReloadPolicy,
     content: RevisionContent | null,
     pods: readonly Pod[],
+    guess?: Guess,
   ): CheckVerdict {
     const { namespace, uid } = policy.metadata;
     const { jsonSchema, command } = policy.spec.preflight;
     const hasSchemas = jsonSchema.length > 0;
-    if (content === null || (!hasSchemas && command === undefined)) {
+    if (content === null || (!hasSchemas && (command ?? guess) === undefined)) {
       forget(uid);
       return PASSED;
     }
     // Without pods, the workload to check with is unknown, and no pod needs the edit yet.
     if (command !== undefined && pods.length === 0) return RUNNING;
     const owner = command && pods.find((pod) => pod.owner !== null)?.owner;
-    const fingerprint = JSON.stringify([content.name, jsonSchema, command, owner?.key]);
+    const fingerprint = JSON.stringify([
+      content.name,
+      jsonSchema,
+      command ?? guess?.command,
+      owner?.key,
+    ]);
     const before = byUid.get(uid);
     if (before?.fingerprint === fingerprint) return before.verdict;
     forget(uid);
     const check =
-      command === undefined ? null : createCheck(kube, { policy, content, owner: owner ?? null });
+      command === undefined
+        ? checkByGuess(policy, content, guess)
+        : createCheck(kube, { policy, content, owner: owner ?? null });
     byUid.set(uid, {
       policy,
       content,
@@ -120,6 +130,24 @@ export function createChecks({
     });
     (hasSchemas ? schemaQueue : jobQueue).add(`${namespace}/${uid}`);
     return RUNNING;
+  }
+
+  function checkByGuess(
+    policy: ReloadPolicy,
+    edit: RevisionContent,
+    guess: Guess | undefined,
+  ): Check | null {
+    const {
+      targets: { workload },
+      preflight,
+    } = policy.spec;
+    if (guess === undefined || workload === undefined) return null;
+    const spec = { ...policy.spec, preflight: { ...preflight, command: guess.command } };
+    const input = { policy: { ...policy, spec }, owner: workloadId(workload.kind, workload.name) };
+    return createGuessedCheck(
+      createCheck(kube, { ...input, content: edit }),
+      createCheck(kube, { ...input, content: guess.stable }),
+    );
   }
 
   async function checkSchemas(key: string): Promise<void> {

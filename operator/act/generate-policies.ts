@@ -3,16 +3,24 @@
  * This file creates, changes and deletes those policies. Only changes in the cluster start it: it has no timer.
  */
 
+import { type DeliveryFields, toPolicyFields } from '../../lib/delivery/delivery-fields.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import { pathIn, POLICIES, policiesAt } from '../../lib/kube/client.ts';
 import { createQueue, type Queue } from '../../lib/kube/queue.ts';
-import { type ClassLookup, policiesIn } from '../../lib/policy/read-policy.ts';
+import { inBatches } from '../../lib/limits/limiters.ts';
+import { type ClassLookup, policiesIn, policyIn } from '../../lib/policy/read-policy.ts';
 import {
   countUnprotected,
+  generatedName,
   planGeneratedPolicies,
   type PolicyWrite,
   type Protectable,
 } from '../../lib/policy/protection.ts';
+import {
+  type DeliveryContext,
+  isOnlyPinned,
+  observeDeliveries,
+} from '../observe/observe-deliveries.ts';
 import type { ActContext } from './act-context.ts';
 import { isAlive } from '../observe/selected-pods.ts';
 import { distinctOwners, type WorkloadId } from '../../lib/kube/workload-id.ts';
@@ -34,7 +42,8 @@ export type Protection = {
 type GeneratorContext = Pick<
   ActContext,
   'kube' | 'namespace' | 'policies' | 'pods' | 'sees' | 'lead' | 'metrics' | 'log'
->;
+> &
+  DeliveryContext;
 
 /** The pause after a run, for each workload of the namespace. Many changes in a large namespace then share one run. */
 const REST_MS_PER_WORKLOAD = 0.2;
@@ -76,10 +85,15 @@ export function createPolicyGenerator(
     if (!isServed(namespace)) return;
     let pinnedOwners: ReadonlyMap<string, WorkloadId> | undefined;
     const pinnedPods = () =>
-      context.pods.list(namespace).filter((pod) => pod.slot !== undefined && isAlive(pod));
+      context.pods
+        .list(namespace)
+        .filter((pod) => (pod.slot !== undefined || pod.managed) && isAlive(pod));
+    const workloads = workloadsIn(namespace);
+    const fields = await chooseFields(namespace, workloads);
     const writes = planGeneratedPolicies({
       className: classNameIn(namespace),
-      workloads: workloadsIn(namespace),
+      workloads,
+      fieldsOf: ({ uid }) => fields.get(uid) ?? {},
       policies: listPolicies(namespace),
       isObserving: (className) => {
         const found = classOf(className);
@@ -98,6 +112,26 @@ export function createPolicyGenerator(
       });
     }
     if (errors.length > 0) throw errors[0];
+  }
+
+  /** By workload uid. Nothing is read in a namespace without the label. */
+  async function chooseFields(namespace: string, workloads: readonly Protectable[]) {
+    const fields = new Map<string, DeliveryFields>();
+    const className = classNameIn(namespace);
+    if (className === null) return fields;
+
+    const withPinnedPods = distinctOwners(context.pods.list(namespace).filter(isOnlyPinned));
+    for await (const workload of inBatches(workloads.filter(({ isOptedOut }) => !isOptedOut))) {
+      const { uid, ref, owner, shape } = workload;
+      const policy = policyIn(context.policies.get(`${namespace}/${generatedName(ref)}`));
+      const deliveries = await observeDeliveries(
+        { namespace, owner, className: workload.className ?? className, policy },
+        context,
+      );
+      if (deliveries !== null)
+        fields.set(uid, toPolicyFields(deliveries, shape, withPinnedPods.has(owner.key)));
+    }
+    return fields;
   }
 
   async function carryOut(namespace: string, write: PolicyWrite): Promise<void> {

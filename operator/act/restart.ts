@@ -34,6 +34,18 @@ function isCatchingUp({ isCaughtUp = false, leaderSince, now }: Observed['situat
   return !isCaughtUp && now < leaderSince + CATCH_UP_MS;
 }
 
+/** A new pod should wait a moment, because the next reconcile will have a better offer. */
+function isAboutToChange(
+  situation: Observed['situation'],
+  { candidate, reasons }: Plan['progress'],
+): boolean {
+  const isEditComing = reasons.some(
+    ({ reason }) => reason === 'JustBegun' || reason === 'PreflightRunning',
+  );
+  if (situation.harm !== undefined && isEditComing) return true;
+  return candidate !== null && isCatchingUp(situation);
+}
+
 /** Tells the webhook which revisions new pods start with, and how many of them may start on the candidate (the slots). */
 function offer(
   { policy, contents, selected, references, names, situation, templates, succession }: Observed,
@@ -54,7 +66,7 @@ function offer(
     names,
     freeSlots: slots,
     ...(situation.workloads.some(({ stuck }) => stuck !== null) && { refusingAt: situation.now }),
-    ...(progress.candidate !== null && isCatchingUp(situation) && { isEarly: true }),
+    ...(isAboutToChange(situation, progress) && { isEarly: true }),
     seen: new Set(selected.flatMap(({ slot }) => slot ?? [])),
     known: references,
     controllers: succession.controllers,

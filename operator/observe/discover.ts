@@ -5,6 +5,8 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
+import type { SourceState } from '../../lib/delivery/choose-deliveries.ts';
+import { categorize, type Category } from '../../lib/delivery/source-category.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { controllerUid, MAX_NAME_LENGTH } from '../../lib/kube/pod-marks.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -12,12 +14,7 @@ import { CLUSTER_CONFIG_MAPS, usedInVariables } from '../../lib/kube/pod-spec.ts
 import { createExpiring, inBatches } from '../../lib/limits/limiters.ts';
 import type { Sees } from './rights.ts';
 import { type Names, objectFor, sourceFor } from '../../lib/sources/names.ts';
-import {
-  isRenewed,
-  type SourceData,
-  sourcePath,
-  type VersionOf,
-} from '../../lib/sources/source-kinds.ts';
+import { type SourceData, sourcePath, type VersionOf } from '../../lib/sources/source-kinds.ts';
 import {
   absentIn,
   isPin,
@@ -28,32 +25,14 @@ import {
   withoutDigest,
 } from '../../lib/sources/revisions.ts';
 import { type SourceKind, findSource } from '../../lib/sources/content.ts';
-import type { Template } from '../../lib/kube/workloads.ts';
+import type { Template, Workload } from '../../lib/kube/workloads.ts';
 import { isGenerated } from '../../lib/inject/claim.ts';
 
 /** Finds the sources of a policy that names none: the ConfigMaps and Secrets that its pods refer to. */
 export type Discovery = ReturnType<typeof createDiscovery>;
 
-/**
- * The kubelet updates a mounted directory in running pods, and apps may count on that for content
- * that expires. So a `certificate` is a source only if an app reads it at startup. The same goes for
- * a `renewed` object, unless a person has asked for restarts by writing a policy.
- */
-type Category = 'config' | 'certificate' | 'renewed' | 'ignored';
 /** `controller` is the uid of the object's controller. */
 type Categorized = { readonly category: Category; readonly controller: string | undefined };
-
-const TRUST_BUNDLE_LABEL = 'trust.cert-manager.io/bundle';
-const LEADER_LOCK_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
-const TLS_SECRET_TYPE = 'kubernetes.io/tls';
-/** Secrets of these types are not config. */
-const CREDENTIAL_TYPES = new Set([
-  'kubernetes.io/service-account-token',
-  'kubernetes.io/dockercfg',
-  'kubernetes.io/dockerconfigjson',
-  'bootstrap.kubernetes.io/token',
-  'helm.sh/release.v1',
-]);
 
 /** An object keeps its category until it is recreated. Only the category is cached, because annotations may hold the whole content. */
 const CACHE = { max: 10_000, ttlMs: 600_000 };
@@ -78,6 +57,8 @@ export function createDiscovery(
       workloadUids: ReadonlySet<string> = new Set(),
       names: Names = {},
       templates: readonly Template[] = [],
+      /** By source: whether its delivery is one of ours. Other sources are judged by their category. */
+      isDelivered: ReadonlyMap<string, boolean> = new Map(),
     ): Promise<readonly Source[]> => {
       const { namespace } = policy.metadata;
       const previousSources = sourcesOfPolicy(policy);
@@ -104,7 +85,9 @@ export function createDiscovery(
         // A missing object is a source if it was one before, or if it is optional and may be created later.
         const isAwaited = last !== undefined || isOptional;
         const isSource =
-          found === null ? isAwaited : isConfig(found.category, readAtStartup.has(ref), policy);
+          found === null
+            ? isAwaited
+            : (isDelivered.get(ref) ?? isConfig(found.category, readAtStartup.has(ref), policy));
         if (isSource)
           sources.push({
             kind,
@@ -114,6 +97,20 @@ export function createDiscovery(
           });
       }
       return sources;
+    },
+
+    /** `source` is an object that the workload's pods read, such as `ConfigMap/web`. */
+    stateOf: async (
+      source: string,
+      { namespace, uid, controller }: Workload,
+    ): Promise<SourceState> => {
+      const [kind, name] = source.split('/') as [Source['kind'], string];
+      if (isHidden(kind, namespace)) return 'unseen';
+      const found = await findCategory(kind, namespace, name);
+      if (found === null) return 'missing';
+      const isOfOwnController =
+        found.controller !== undefined && [uid, controller].includes(found.controller);
+      return isOfOwnController ? 'ignored' : found.category;
     },
   };
 
@@ -211,6 +208,11 @@ async function collectReferences(
   return { refs, required, readAtStartup };
 }
 
+/**
+ * The kubelet updates a mounted directory in running pods, and apps may count on that for content
+ * that expires. So a `certificate` is a source only if an app reads it at startup. The same goes for
+ * a `renewed` object, unless a person has asked for restarts by writing a policy.
+ */
 function isConfig(category: Category, isReadAtStartup: boolean, policy: ReloadPolicy): boolean {
   switch (category) {
     case 'config':
@@ -222,17 +224,4 @@ function isConfig(category: Category, isReadAtStartup: boolean, policy: ReloadPo
     case 'ignored':
       return false;
   }
-}
-
-function categorize({ type = '', metadata }: SourceData): Category {
-  const { labels = {}, annotations = {} } = metadata;
-  if (
-    CREDENTIAL_TYPES.has(type) ||
-    KEPT_LABEL in labels ||
-    TRUST_BUNDLE_LABEL in labels ||
-    LEADER_LOCK_ANNOTATION in annotations
-  )
-    return 'ignored';
-  if (isRenewed(metadata)) return 'renewed';
-  return type === TLS_SECRET_TYPE ? 'certificate' : 'config';
 }

@@ -5,6 +5,7 @@
  * - Whether preflight holds it, and whether it brings back a change that a person undid.
  */
 
+import type { Checker } from '../../crds/preflight.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Millis, Progress, Revision, Situation } from '../../lib/model/situation.ts';
 import { type SourceContent, type RevisionContent, findSource } from '../../lib/sources/content.ts';
@@ -160,11 +161,13 @@ type Edit = {
   readonly contents: readonly RevisionContent[];
   readonly pods: readonly Pod[];
   readonly isReleasing: boolean;
+  /** A profile's check command. The policy's own command takes its place. */
+  readonly guessedCheck?: Checker | undefined;
 };
 
 /** Holds an edit that preflight is checking or has rejected. Only a new edit is checked. A revision that is rolling out has passed, even if a newer operator would hold it. */
 export function heldByPreflight(
-  { policy, reading, contents, pods, isReleasing }: Edit,
+  { policy, reading, contents, pods, isReleasing, guessedCheck }: Edit,
   checks: Pick<Checks, 'verdictOn'>,
 ) {
   const { spec, status } = policy;
@@ -178,7 +181,8 @@ export function heldByPreflight(
     edit && stable && !isReleasing
       ? compareWithStable(stable.sources, edit.sources, spec.preflight)
       : null;
-  const verdict = checks.verdictOn(policy, comparisonFault === null ? edit : null, pods);
+  const guess = guessedCheck && stable && { command: guessedCheck, stable };
+  const verdict = checks.verdictOn(policy, comparisonFault === null ? edit : null, pods, guess);
   if (verdict.kind === 'running')
     return heldBy('PreflightRunning', 'preflight checks the edit before any pod gets it');
   return heldBy(

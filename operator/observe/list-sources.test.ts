@@ -12,7 +12,7 @@ test('a live source is left to the app: it is in no revision, and no pod is repl
   } as unknown as ObserveContext;
   const { policy } = await withSources(
     aPolicy({ sources, handle: { restart: {} } }),
-    { templates: [], harm: null },
+    { templates: [], selected: [], deliveries: null },
     {},
     context,
   );

@@ -8,12 +8,12 @@ import {
   sourcesOf,
   sourcesOfPolicy,
 } from '../../crds/source.ts';
+import type { Deliveries } from '../../lib/delivery/choose-deliveries.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import type { Template } from '../../lib/kube/workloads.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { type Names, sourceFor } from '../../lib/sources/names.ts';
 import { newestTemplates, type Workloads } from './observe-workloads.ts';
-import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
+import { selectedPods } from './selected-pods.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { reloadedIn, sourcesOfYounger } from './other-policies.ts';
 import { distinctOwners } from '../../lib/kube/workload-id.ts';
@@ -31,7 +31,7 @@ type Listed = {
 /** Only a policy that replaces pods gets another list than its spec has. */
 export async function withSources(
   policy: ReloadPolicy,
-  { templates, harm }: Pick<Workloads, 'templates' | 'harm'>,
+  workloads: Pick<Workloads, 'selected' | 'templates' | 'deliveries'>,
   names: Names,
   context: ObserveContext,
 ): Promise<Listed> {
@@ -44,12 +44,7 @@ export async function withSources(
       found: null,
       tooManyMessage: null,
     };
-  if (harm !== null && !hasRefusedEdit(policy)) {
-    // The list stays empty, so the webhook has nothing to pin.
-    const found = collectReferences(pods, context.slots.expected(policy.metadata.uid));
-    return { policy, found, tooManyMessage: null };
-  }
-  return await withDiscoveredSources(policy, pods, templates, names, context);
+  return await withDiscoveredSources(policy, workloads, names, context);
 }
 
 /** Drops the sources with `live: true`. Adds the sources of younger policies for the same pods. */
@@ -81,15 +76,12 @@ async function withNamedSources(
 /** Finds the sources of a policy that names none, in its pods. */
 async function withDiscoveredSources(
   policy: ReloadPolicy,
-  selected: readonly Pod[],
-  templates: readonly Template[],
+  { selected, templates, deliveries }: Pick<Workloads, 'selected' | 'templates' | 'deliveries'>,
   names: Names,
   context: ObserveContext,
 ): Promise<Listed> {
   const { namespace, uid } = policy.metadata;
-  const pods = (await withOtherWorkloads(selected, context.scales)).pods.filter(
-    ({ phase, owner }) => phase !== 'ended' && owner !== null,
-  );
+  const pods = selected.filter(({ phase, owner }) => phase !== 'ended' && owner !== null);
   const newPodReferences = new Set(context.slots.expected(uid));
   const found = collectReferences(pods, newPodReferences);
   const tooMany = (count: string): Listed => ({
@@ -105,6 +97,7 @@ async function withDiscoveredSources(
   const workloadUids = new Set(
     workloads.flatMap((it) => [it.uid, it.controller]).filter((it) => it !== undefined),
   );
+  const isDelivered = findDelivered(policy, deliveries, names);
   const discovered = await context.discovery.sourcesFor(
     policy,
     pods,
@@ -112,6 +105,7 @@ async function withDiscoveredSources(
     workloadUids,
     names,
     [...newestTemplates(templates).values()],
+    isDelivered,
   );
   const reloadedByOthers = await reloadedIn(pods, namespace, context);
   // A release may delete a source that only the old template uses. If that source were required, it would hold the release for ever.
@@ -120,7 +114,10 @@ async function withDiscoveredSources(
       Object.keys(places).map((it) => sourceFor(names, it)),
     ),
   );
+  // Other webhooks add sources to pods. Those wait for no next start, because the app may reread them.
+  const takesOthers = deliveries?.harm == null;
   const sources = discovered
+    .filter((source) => isDelivered.get(keyOfSource(source)) ?? takesOthers)
     .filter((source) => !reloadedByOthers.has(keyOfSource(source)))
     .map((source) =>
       templates.length === 0 || inNewest.has(keyOfSource(source))
@@ -130,6 +127,21 @@ async function withDiscoveredSources(
   return sources.length <= SOURCES_MAX
     ? { policy: withSourceList(policy, sources), found, tooManyMessage: null }
     : tooMany(`${sources.length}`);
+}
+
+/** By source: false if it is Live. A source with a refused edit stays ours, or new pods would read it. */
+function findDelivered(
+  policy: ReloadPolicy,
+  deliveries: Deliveries | null,
+  names: Names,
+): ReadonlyMap<string, boolean> {
+  const kept = hasRefusedEdit(policy) ? sourcesOfPolicy(policy).map(keyOfSource) : [];
+  return new Map(
+    deliveries?.sources.map(({ source: object, delivery }) => {
+      const source = sourceFor(names, object);
+      return [source, delivery !== 'Live' || kept.includes(source)];
+    }),
+  );
 }
 
 function withSourceList(policy: ReloadPolicy, sources: readonly Source[]): ReloadPolicy {

@@ -1,5 +1,6 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload, ReloadStatus } from '../../crds/reload.ts';
+import type { ConfigShape } from '../../lib/delivery/config-shape.ts';
 import type { Refusals } from '../../lib/kube/kube-events.ts';
 import type { DisruptionBudget } from '../../lib/kube/namespace-limits.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -8,7 +9,7 @@ import type { Scales } from '../../lib/kube/scales.ts';
 import type { Template, Workload } from '../../lib/kube/workloads.ts';
 import type { Expiring } from '../../lib/limits/limiters.ts';
 import type { KnownWindows } from '../../lib/policy/planned-policy.ts';
-import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
+import type { ClassLookup, PolicyEntry } from '../../lib/policy/read-policy.ts';
 import type { Checks } from '../../lib/preflight/preflight.ts';
 import type { Log } from '../../lib/process/process.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
@@ -42,6 +43,9 @@ export type ObserveContext = {
   readonly budgets: Pick<Store<DisruptionBudget>, 'list'>;
   /** Finds a workload by its kind and name, such as `Deployment web`. */
   readonly workloadOf: (namespace: string, owner: WorkloadId) => Workload | undefined;
+  /** How the workload's pods read their sources. */
+  readonly shapeOf: (namespace: string, owner: WorkloadId) => ConfigShape | undefined;
+  readonly classOf: ClassLookup;
   readonly scales: Scales;
   readonly refusals: Refusals;
   /** The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod templates. */

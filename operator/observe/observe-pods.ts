@@ -5,12 +5,15 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isGenerated, ownedBy } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import {
+  findSource,
   pathOfSource,
   type RevisionContent,
   type SourceContent,
 } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { isPin, pinnedName, withoutDigest } from '../../lib/sources/revisions.ts';
+import { keyOfSource } from '../../lib/sources/source-cache.ts';
+import { isOnlyPinned } from './observe-deliveries.ts';
 import { newestTemplates, templateOfPod, type Workloads } from './observe-workloads.ts';
 import {
   departedPods,
@@ -84,8 +87,17 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   // With `restartOn`, pods reload for most edits, and are replaced only if a key that the app reads at startup differs.
   const needsReplacement = (revisions: readonly string[]) =>
     restartOn !== undefined &&
-    isReplacedNow(restartOn, { contents, progress, selected, running: revisions });
-  const isReplacing = needsReplacement(running);
+    isReplacedNow(restartOn, {
+      contents: isGenerated(policy) ? withCommonSources(contents) : contents,
+      progress,
+      selected,
+      running: revisions,
+    });
+  const hasOldPin = (pod: Pod) =>
+    isGenerated(policy) && restartOn !== undefined && isOnlyPinned(pod);
+  const isReplacing = pods.some(hasOldPin) || needsReplacement(running);
+  const readsLive = (pod: Pod) =>
+    isGenerated(policy) && restart === undefined && !pod.managed && pod.slot === undefined;
   const isReplacingNext =
     !isReplacing &&
     reading.kind === 'present' &&
@@ -102,6 +114,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     if (usesReplacement && ['kube-system', context.namespace].includes(namespace))
       return systemPod(pod, input);
     if (isLeaving) return leavingPod(pod, isOurs(pod), input);
+    if (hasOldPin(pod)) return restartingPod(pod, input);
     const hasSidecar = addresses.has(pod.uid);
     const reloaded = () => ({
       hasSidecar,
@@ -126,7 +139,10 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     /** The policy has `restartOn`, and this rollout replaces its pods. */
     isReplacing,
     situation: {
-      pods: pods.map((pod) => withOwner(convertPod(pod), pod)),
+      pods: pods.map((pod) => {
+        const converted = withOwner(convertPod(pod), pod);
+        return readsLive(pod) ? { ...converted, readsLive: true } : converted;
+      }),
       departed: hasConflict ? [] : departedPods(selected, runningOf, input),
       budgets: usesReplacement ? budgetsOver(pods, context.budgets.list(namespace)) : [],
       driver: usesReplacement ? 'replace' : 'reload',
@@ -135,6 +151,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
       ...(isLeaving && { isLeaving }),
       ...(isGenerated(policy) && { isGenerated: true }),
       ...(isObserving && { isObserving }),
+      ...(input.harm && { harm: input.harm }),
     } satisfies Partial<Situation>,
   };
 }
@@ -173,7 +190,8 @@ function buildPodInput(
     workloadOf,
     newestTemplateOf: (owner) => newest.get(owner)?.name,
     topologyOf: (pod) => topologyOf(pod, spreadKeys, context.nodes.get),
-    harm: workloads.harm,
+    harm: workloads.deliveries?.harm ?? null,
+    isGenerated: isGenerated(policy),
     unreplaced: context.cache.unreplaced.get(uid) ?? new Map<string, string>(),
     now,
   };
@@ -183,6 +201,12 @@ function buildPodInput(
 function mayLeave(reading: Reading, progress: Progress | null): boolean {
   if (reading.kind !== 'present' || progress?.stable !== reading.revision.name) return false;
   return progress.candidate === null || progress.startedBy?.kind === 'Leave';
+}
+
+/** A source that joins or leaves a generated policy is no edit, and must replace no pod. */
+function withCommonSources(contents: readonly RevisionContent[]): readonly RevisionContent[] {
+  const isInAll = (source: SourceContent) => contents.every((it) => findSource(it.sources, source));
+  return contents.map((it) => ({ ...it, sources: it.sources.filter(isInAll) }));
 }
 
 type RestartInput = {
@@ -212,7 +236,7 @@ export function isReplacedNow(
 
 /** Returns a function that reduces a revision's startup keys to one comparable value. The value has digests of Secrets, so it must never be shown. */
 export function startReader(
-  { keys = [], variables }: RestartOn,
+  { keys = [], variables, sources: wholeSources = [] }: RestartOn,
   pods: readonly Pod[],
 ): (content: RevisionContent) => string {
   const patterns = keys.map(compilePattern);
@@ -222,6 +246,7 @@ export function startReader(
     const startupFiles = sources.flatMap((source) => {
       const isVariable = variablesOf(source);
       const sourceFiles = filesOf.get(pathOfSource(source)) ?? [];
+      if (wholeSources.includes(keyOfSource(source))) return sourceFiles;
       return sourceFiles.filter(
         ({ key }) => patterns.some((matchesKey) => matchesKey(key)) || isVariable(key),
       );

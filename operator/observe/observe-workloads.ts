@@ -1,16 +1,19 @@
 /** Observes the workloads of the selected pods, and their pod templates. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { boundingPolicy, replacesPods } from '../../lib/inject/claim.ts';
+import { boundingPolicy, isReplacing, replacesPods } from '../../lib/inject/claim.ts';
 import { lacksPods } from '../../lib/kube/kube-events.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
+import {
+  deliveriesOfPolicy,
+  type ObservedDeliveries,
+  withoutIdleSidecar,
+} from './observe-deliveries.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
-import type { Harm } from '../plan/harm.ts';
 import type { Millis, Owner } from '../../lib/model/situation.ts';
 import type { ObserveContext } from './observe-context.ts';
-import { findHarm } from './live-delivery.ts';
 import { distinctOwners, ownsPodsDirectly, type WorkloadId } from '../../lib/kube/workload-id.ts';
 import { observeSuccession, type Succession, withoutLeftovers } from './succession.ts';
 import { digestSpecs } from '../plan/targets.ts';
@@ -29,8 +32,8 @@ export type Workloads = {
   readonly owners: readonly Owner[];
   /** A workload has a change that its controller has not observed yet. */
   readonly isChanging: boolean;
-  /** Why the policy replaces no pod for an edit, or null. */
-  readonly harm: Harm | null;
+  /** Null unless the label generated the policy. */
+  readonly deliveries: ObservedDeliveries | null;
   readonly succession: Succession;
 };
 
@@ -39,6 +42,7 @@ export async function observeWorkloads(
   context: ObserveContext,
 ): Promise<Workloads> {
   const { namespace } = policy.metadata;
+  const deliveries = await deliveriesOfPolicy(policy, context);
   const findWorkload = (owner: WorkloadId) => context.workloadOf(namespace, owner);
   const matching = selectedPods(policy, context.pods.list(namespace));
   const found = replacesPods(policy)
@@ -81,14 +85,18 @@ export async function observeWorkloads(
   });
   const isChanging = owners.some(({ name }) => workloadOf(name)?.isChanging === true);
   const specs = digestSpecs(owners);
+  const hasIdleSidecars = deliveries !== null && isReplacing(policy);
+  const templateOf = (pod: Pod) => templates.find(({ name }) => name === templateOfPod(pod));
   return {
-    selected: present.pods,
+    selected: hasIdleSidecars
+      ? present.pods.map((pod) => (pod.managed ? withoutIdleSidecar(pod, templateOf(pod)) : pod))
+      : present.pods,
     otherWorkloads: [...found.workloads.keys()],
     workloadOf,
     templates,
-    owners,
+    owners: deliveries?.canRunTwice ? owners.map((it) => ({ ...it, canRunTwice: true })) : owners,
     isChanging,
-    harm: findHarm(policy, context),
+    deliveries,
     succession: observeSuccession(policy, { pods: present.pods, templates, specs }, findWorkload),
   };
 }

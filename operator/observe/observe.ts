@@ -5,8 +5,10 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { millis } from '../../crds/duration.ts';
+import type { Checker } from '../../crds/preflight.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
+import { findCheckCommand } from '../../lib/delivery/delivery-fields.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { hasOtherDigestKey, progressOf } from '../../lib/policy/policy-status.ts';
 import type { ObserveContext } from './observe-context.ts';
@@ -47,7 +49,7 @@ import { findExpiries } from './expiries.ts';
 /** The whole input of a reconcile, collected before any decision. */
 export type Observed = Pick<
   Workloads,
-  'selected' | 'otherWorkloads' | 'templates' | 'workloadOf' | 'harm' | 'succession'
+  'selected' | 'otherWorkloads' | 'templates' | 'workloadOf' | 'deliveries' | 'succession'
 > & {
   readonly policy: ReloadPolicy;
   /** The status as it was read, even if `policy` has a reset status. */
@@ -239,7 +241,11 @@ async function observeRevisions(
   );
   const stored = { reloads, requests, loaded, reading, contents, regroupedPolicy, progress };
   const noTraits: RenewalTraits = {};
-  if (reading.kind !== 'present' || read.kind !== 'present') return { ...stored, traits: noTraits };
+  // With NextStart there is only one next pod, and it has to get the renewal and the edit together.
+  const isNextStart =
+    workloads.deliveries?.harm != null && policy.spec.handle.restart !== undefined;
+  if (reading.kind !== 'present' || read.kind !== 'present' || isNextStart)
+    return { ...stored, traits: noTraits };
 
   let kept: ReturnType<typeof keptRevisions> | undefined;
   const { revision, ...traits } = renewalFirst({
@@ -281,12 +287,18 @@ function findHold(
     reading,
     contents,
     pods,
+    guessedCheck: findGuessedCheck(listed.workloads),
     isReleasing: live.hasNewTemplate || traits.isRenewal === true,
   };
   // Preflight checks an edit before any pod gets it. A call without an edit makes it drop the edit that it was checking.
   if (!runsPreflight) context.checks.verdictOn(regroupedPolicy, null, pods);
   const held = runsPreflight ? heldByPreflight(edit, context.checks) : holdBeforePreflight;
   return { held, isHeldByPreflight: runsPreflight && held !== null };
+}
+
+/** An only pod has no canary before it, so the check command of its profile runs first. */
+function findGuessedCheck({ deliveries, owners }: Workloads): Checker | undefined {
+  return deliveries !== null && owners[0]?.wanted === 1 ? findCheckCommand(deliveries) : undefined;
 }
 
 /** `isReplacing`: the policy has `restartOn`, and this rollout replaces its pods. */
@@ -315,7 +327,7 @@ function describeSources(
   const { regroupedPolicy, reading, contents, progress, traits } = stored;
   const { uid } = policy.metadata;
   const isObserving = policy.spec.mode === 'Observe';
-  const needsTurn = held === null && !traits.isRenewal;
+  const needsTurn = held === null && !traits.isRenewal && !policy.spec.paused;
   return {
     edited: editedSince(context.cache.bursts, uid, reading, progress, now),
     source: (isObserving ? null : held) ?? sourceOf(regroupedPolicy, reading, traits),

@@ -4,6 +4,7 @@
  */
 
 import { MESSAGE_MAX } from '../../crds/kind.ts';
+import { type Harm, HARMS } from '../../lib/model/delivery.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { hasSecret } from '../../lib/kube/pod-spec.ts';
@@ -14,7 +15,6 @@ import { templateOfPod } from './observe-workloads.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { indexReferences, pinnedName, type SourceRef } from '../../lib/sources/revisions.ts';
 import { hasOptedIn } from '../../lib/kube/pod-marks.ts';
-import { type Harm, HARMS } from '../plan/harm.ts';
 
 export type PodInput = {
   readonly contents: readonly RevisionContent[];
@@ -30,6 +30,7 @@ export type PodInput = {
   readonly topologyOf: (pod: Pod) => TargetPod['topology'];
   /** Why no pod is replaced for an edit. */
   readonly harm?: Harm | null;
+  readonly isGenerated?: boolean;
   /** Why the API server refused to replace a pod, by pod uid. */
   readonly unreplaced: ReadonlyMap<string, string>;
   readonly now: Millis;
@@ -242,9 +243,13 @@ function isOlderThanEdit({ refersTo = [], begunAt }: Pod, { editedAt }: PodInput
   return begunAt !== undefined && refersTo.some((ref) => begunAt < (editedAt.get(ref) ?? 0));
 }
 
-/** The pod was pinned before its workload began to read its sources live. */
-function hasLeftoverPin({ slot }: Pod, { harm, contents, stable }: PodInput): boolean {
-  if (harm == null || slot === undefined) return false;
+/** The pod got its pin or its sidecar before its workload began to read all sources live. */
+function hasLeftoverPin(
+  { slot, managed }: Pod,
+  { isGenerated, contents, stable }: PodInput,
+): boolean {
+  const isOurs = slot !== undefined || managed;
+  if (!isGenerated || !isOurs) return false;
   return contents.find(({ name }) => name === stable)?.sources.length === 0;
 }
 
@@ -253,7 +258,8 @@ function whyBlocked(pod: Pod, workload: Workload, input: PodInput): string | nul
   if (harm == null) return sayPendingRelease(pod, workload, newestTemplateOf);
   // A new template is the owner's own request for a restart, and a crashing pod is down already.
   const hasNewTemplate = templateOfPod(pod) !== newestTemplateOf(workload.owner.key);
-  const mayStop = harm !== 'OnDelete' && (hasNewTemplate || pod.trouble !== undefined);
+  const isCrashing = pod.readySince === undefined && pod.trouble !== undefined;
+  const mayStop = isCrashing || (hasNewTemplate && harm !== 'OnDelete');
   if (mayStop) return sayPendingRelease(pod, workload, newestTemplateOf);
   return `that could harm ${workload.owner.key}: ${HARMS[harm]}. Delete the pod when it is safe`;
 }

@@ -4,10 +4,15 @@
  * so.
  */
 
-import type { TargetPod, Uid } from '../../lib/model/situation.ts';
+import {
+  DELIVERY_REASONS,
+  type DeliveryReason,
+  type SourceDelivery,
+} from '../../lib/model/delivery.ts';
+import type { Situation, TargetPod, Uid } from '../../lib/model/situation.ts';
 import type { Condition, Finding } from '../../lib/model/verdict.ts';
-import { type Harm, HARMS } from './harm.ts';
 import type { PodVitals } from './pods/failing.ts';
+import { followsLiveSources } from './pods/state.ts';
 
 /** What the status needs to know, and the steps do not. */
 export type Sight = {
@@ -30,22 +35,57 @@ export type Sight = {
   readonly warnings?: readonly string[];
   /** Names a policy that runs different content of a shared source. */
   readonly otherVerdict?: string | null;
-  /** Why the pods read all their sources live, if they do. */
-  readonly liveBecause?: Harm | null;
+  /** For a generated policy: the delivery of each source, and a mistake in the annotations. */
+  readonly deliveries?: readonly SourceDelivery[];
+  readonly mistake?: string | null;
+  /** False if the policy follows no source. */
+  readonly hasSources?: boolean;
 };
 
 /** Lists the gaps, each with its remedy. The first one becomes the condition's reason. */
-export function findGaps(pods: readonly TargetPod[], sight: Sight): readonly Finding[] {
-  const { guarded, jobs, unseen, liveBecause } = sight;
-  if (liveBecause != null) return findLiveGaps(pods, liveBecause);
-  const leftOut = pods.filter(({ managed }) => !managed);
+export function findGaps(situation: Situation, sight: Sight): readonly Finding[] {
+  const { pods } = situation;
+  const { mistake } = sight;
+  const mistakes: Finding[] = mistake ? [{ reason: 'InvalidDelivery', text: mistake }] : [];
+  const liveReason = whyAllLive(sight);
+  if (liveReason !== null) return [...mistakes, ...findLiveGaps(pods, liveReason)];
+  return [...mistakes, ...findMissingSidecars(situation, sight), ...findGapsInPods(pods, sight)];
+}
+
+/** Why the pods read all their config live. Null if they do not, or if another gap says so. */
+export function whyAllLive({ deliveries = [], hasSources }: Sight): DeliveryReason | null {
+  if (hasSources) return null;
+  return deliveries.find(isUnprotected)?.reason ?? null;
+}
+
+function isUnprotected({ delivery, reason }: SourceDelivery): boolean {
+  return delivery === 'Live' && !['Unseen', 'Certificate', 'NotConfig'].includes(reason);
+}
+
+function findMissingSidecars(situation: Situation, { whyLeftOut }: Sight): readonly Finding[] {
+  const { pods } = situation;
+  const live = pods.filter((pod) => followsLiveSources(situation, pod));
+  if (live[0] === undefined) return [];
+  const why = live[0].managed
+    ? 'it does not reach the operator, so check the NetworkPolicies'
+    : (whyLeftOut(live[0]) ?? 'their successors will get it');
+  const text = `${live.length} of ${pods.length} pods have no working sidecar, and get edits as without Fleet Reload (${firstThree(sortedNames(live))}): ${why}`;
+  return [{ reason: 'SidecarMissing', text }];
+}
+
+function findGapsInPods(pods: readonly TargetPod[], sight: Sight): readonly Finding[] {
+  const { guarded, jobs, unseen } = sight;
+  const leftOut = pods.filter(({ managed, readsLive }) => !managed && !readsLive);
   const older = pods.filter(({ managed, pin }) => managed && pin?.mayBeOlder);
   const unpinned = pods.filter(
     ({ uid, managed, pin }) => managed && !guarded.has(uid) && !pin?.mayBeOlder,
   );
   const sayPods = (group: readonly TargetPod[], what: string, remedy: string) =>
     `${group.length} of ${pods.length} pods ${what} (${firstThree(sortedNames(group))}): ${remedy}`;
-  const pinThem = 'kubectl reload pin restarts them in waves';
+  const isNextStart = sight.deliveries?.some(({ delivery }) => delivery === 'NextStart');
+  const pinThem = isNextStart
+    ? 'their successors will be pinned'
+    : 'kubectl reload pin restarts them in waves';
 
   const gaps: Finding[] = [];
   if (pods.length + jobs === 0)
@@ -60,7 +100,11 @@ export function findGaps(pods: readonly TargetPod[], sight: Sight): readonly Fin
   }
   if (older.length > 0) {
     const what = 'may run older content, since they started before the last edit';
-    gaps.push({ reason: 'PodsMayBeOlder', text: sayPods(older, what, pinThem) });
+    // With NextStart it is expected that a pod runs older content.
+    gaps.push({
+      reason: isNextStart ? 'PodsUnpinned' : 'PodsMayBeOlder',
+      text: sayPods(older, what, pinThem),
+    });
   }
   if (unpinned.length > 0) {
     const text = sayPods(unpinned, 'read the live objects', pinThem);
@@ -76,10 +120,10 @@ function explainLeftOut(pods: readonly TargetPod[], { whyLeftOut }: Sight): stri
   return shared ?? `kubectl reload doctor ${sortedNames(pods)[0]} says why`;
 }
 
-function findLiveGaps(pods: readonly TargetPod[], harm: Harm): readonly Finding[] {
+function findLiveGaps(pods: readonly TargetPod[], reason: DeliveryReason): readonly Finding[] {
   const readsLive: Finding = {
     reason: 'ReadsLive',
-    text: `edits arrive as without Fleet Reload, because a restart could harm this workload: ${HARMS[harm]}. To allow restarts, write a policy for it`,
+    text: `edits arrive as without Fleet Reload, because ${DELIVERY_REASONS[reason]}`,
   };
   const pinned = sortedNames(pods.filter(({ pin }) => pin?.isLeftover === true));
   if (pinned.length === 0) return [readsLive];
@@ -100,8 +144,16 @@ export function sayProtection(gaps: readonly Finding[], sight: Sight): Condition
 }
 
 /** What is worth saying, although it is no gap. */
-function sideNotes({ jobs, restless, warnings = [] }: Sight): readonly string[] {
+function sideNotes({
+  jobs,
+  restless,
+  warnings = [],
+  deliveries = [],
+  hasSources,
+}: Sight): readonly string[] {
   const notes: string[] = [];
+  const live = hasSources ? deliveries.find(isUnprotected) : undefined;
+  if (live) notes.push(`${live.source} is read live, because ${DELIVERY_REASONS[live.reason]}`);
   if (jobs > 0) {
     const podsTake = jobs === 1 ? '1 pod of a Job takes' : `${jobs} pods of Jobs take`;
     notes.push(`${podsTake} no part: Job pods are never reloaded`);

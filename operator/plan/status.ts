@@ -8,12 +8,14 @@
  * | Healthy or Paused | pods fail now                                 | Degraded    |
  * | Healthy           | the sources or some pods differ from stable   | Progressing |
  * | Healthy           | we cannot know what some pods run             | Paused      |
+ * | Paused            | the edit only waits for the next pod          | Healthy     |
  * | any               |                                               | as proposed |
  *
  * Failing pods do not change Progressing, because the rollout may be the fix. A "finding" is
  * something that this check adds to the planner's reasons.
  */
 
+import { HARMS } from '../../lib/model/delivery.ts';
 import { isQuarantined } from '../../lib/model/progress.ts';
 import { codeOf, type ReasonCode, sayReasons } from '../../lib/model/reasons.ts';
 import type { Progress, Reason, Situation } from '../../lib/model/situation.ts';
@@ -21,10 +23,16 @@ import type { Condition, Finding, Verdict } from '../../lib/model/verdict.ts';
 import { causeOf } from './causes.ts';
 import { type Health, judgeHealth } from './pods/failing.ts';
 import { startedPods } from './pods/state.ts';
-import { findGaps, sayFindings, sayProtection, type Sight } from './protection-gaps.ts';
+import { findGaps, sayFindings, sayProtection, type Sight, whyAllLive } from './protection-gaps.ts';
 
 /** These gaps in the protection do not change the phase. */
-const HARMLESS_GAPS: readonly Finding['reason'][] = ['NoPods', 'PodsUnpinned', 'ReadsLive'];
+const HARMLESS_GAPS: readonly Finding['reason'][] = [
+  'NoPods',
+  'PodsUnpinned',
+  'ReadsLive',
+  'SidecarMissing',
+  'InvalidDelivery',
+];
 
 /** One pod on a broken node does not make a large fleet Degraded. */
 const FAILING_SHARE = 0.1;
@@ -50,17 +58,38 @@ export function judgeStatus(situation: Situation, progress: Progress, sight: Sig
   const { failing, changesAt } = judgeHealth(vitals, now);
   const inactive = whyInactive(progress);
   const isInForce = inactive.length === 0;
-  const gaps = isInForce ? findGaps(pods, sight) : [];
+  const gaps = isInForce ? findGaps(situation, sight) : [];
 
   const ownSummary =
     summarizeRevert(situation, progress) ?? checkPhase(situation, progress, failing, gaps);
-  const summary = withOtherVerdict(ownSummary, sight);
+  const summary = withOtherVerdict(withDeliveryNote(ownSummary, situation, sight), sight);
   const protection = isInForce ? sayProtection(gaps, sight) : sayInactive(inactive);
   const conditions = [...conditionsOfPhase(summary), protection];
-  const followsSources = isInForce && sight.unseen.length === 0 && sight.liveBecause == null;
+  const followsSources = isInForce && sight.unseen.length === 0 && whyAllLive(sight) === null;
   const protectedCount = followsSources ? sight.guarded.size : 0;
   const { phase, findings, message } = summary;
   return { phase, findings, message, conditions, failing, protectedCount, changesAt };
+}
+
+/** A source is watched only because a restart would do harm. Nothing says that the app rereads it. */
+function withDeliveryNote(
+  summary: Summary,
+  { pods }: Situation,
+  { deliveries = [] }: Sight,
+): Summary {
+  const mayBeUnread = deliveries.some(
+    ({ delivery, reason }) => delivery === 'Watch' && reason in HARMS,
+  );
+  if (summary.phase !== 'Healthy' || summary.findings.length > 0 || !mayBeUnread) return summary;
+  if (!pods.some(({ running }) => running?.proof === 'Delivered')) return summary;
+
+  const text = 'the files are delivered, but the app may read them only at its next start';
+  return {
+    ...summary,
+    reason: 'Delivered',
+    findings: [{ reason: 'Delivered', text }],
+    message: `${text}; ${summary.message}`,
+  };
 }
 
 function withOtherVerdict(summary: Summary, { otherVerdict }: Sight): Summary {
@@ -110,12 +139,15 @@ function checkPhase(
 
   const failures = failuresAtRest(situation, progress, failing);
   if (failures.length > 0) return summarize('Degraded', failures);
+  if (codeOf(reasons) === 'AwaitingNextStart') return summarize('Healthy');
   if (isCatchingUp) return summarize('Progressing');
   if (!claimsAllIsWell) return summarize(proposed);
   const doubts = gaps.filter(({ reason }) => !HARMLESS_GAPS.includes(reason));
   if (doubts.length > 0) return summarize('Paused', doubts);
   // We do not follow live sources, so the status must not claim that pods are up to date.
-  const disclaimers = gaps.filter(({ reason }) => reason === 'ReadsLive');
+  const disclaimers = gaps.filter(
+    ({ reason }) => reason === 'ReadsLive' || reason === 'SidecarMissing',
+  );
   return summarize(proposed, disclaimers);
 }
 

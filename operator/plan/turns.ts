@@ -56,6 +56,7 @@ function editState(other: OtherPolicy, now: Millis): EditState {
 function stateInRollout({ progress, hasPods }: OtherPolicy, now: Millis): EditState {
   const [firstWave] = progress.waves;
   if (firstWave?.passedAt != null) return 'passed';
+  if (progress.reasons.some(({ reason }) => reason === 'AwaitingNextStart')) return 'away';
   // A held pod that has the edit may still start, for example when a node becomes available.
   const isRecent = firstWave !== undefined && now < firstWave.openedAt + KEEPS_TURN_MS;
   return hasPods && (progress.phase === 'Progressing' || isRecent) ? 'begun' : 'away';

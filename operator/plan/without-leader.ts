@@ -7,6 +7,8 @@ export type LastKnown = {
   readonly progress: Progress;
   /** The sources had refused content when the leader last looked. */
   readonly isLiveRefused: boolean;
+  /** We replace no pod of this workload, so a pod that misses an edit now keeps the old content. */
+  readonly isNeverReplaced?: boolean;
   /** The digests of the pod specs that the leader has seen. Undefined if they were too many. */
   readonly podSpecs: readonly string[] | undefined;
 };
@@ -16,11 +18,13 @@ export type NewPod = { readonly template: string | null; readonly spec: string |
 
 /** A new pod starts on stable, except that a new pod spec never gets older content. */
 export function startWithoutLeader(
-  { progress, isLiveRefused, podSpecs }: LastKnown,
+  { progress, isLiveRefused, isNeverReplaced, podSpecs }: LastKnown,
   { template, spec }: NewPod,
 ): 'stable' | 'candidate' | 'live' {
   const isOfOpenRelease = isReleased(progress, template ?? undefined) && progress.waves.length > 0;
   if (isOfOpenRelease && progress.candidateSpecs !== progress.stableSpecs) return 'candidate';
+  if (isNeverReplaced && !isLiveRefused) return 'live';
+
   const isNewSpec = spec !== null && podSpecs?.includes(spec) === false;
   // Nobody has copied the content that came with that spec.
   return isNewSpec && !isLiveRefused ? 'live' : 'stable';

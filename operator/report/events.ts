@@ -278,3 +278,14 @@ export async function emitLeftOut(
     cache.leftOutEvents.set(uid, emitted);
   }
 }
+
+/** The Event for a new mistake in the annotations of a protected workload. */
+export function mistakeEvents(
+  before: ReloadPolicyStatus | undefined,
+  after: ReloadPolicyStatus,
+): readonly Event[] {
+  const findMistake = (status: ReloadPolicyStatus | undefined) =>
+    status?.conditions?.find(({ reason }) => reason === 'InvalidDelivery');
+  const mistake = findMistake(after);
+  return mistake && !findMistake(before) ? [warning(mistake.reason, mistake.message)] : [];
+}

@@ -10,10 +10,11 @@ import { plan } from '../plan/plan.ts';
 import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import {
-  failingEvents,
-  newlyAcknowledged,
   emitLeftOut,
   emitOnEditedSources,
+  failingEvents,
+  mistakeEvents,
+  newlyAcknowledged,
   transitionsOf,
 } from '../report/events.ts';
 import { publish } from '../act/publish.ts';
@@ -263,6 +264,7 @@ async function reportChange(
   const events = [
     ...transitionsOf(before, progress, answer, editorOfRevision(reading, candidate)),
     ...failingEvents(policy.status, status),
+    ...mistakeEvents(policy.status, status),
   ];
   // A new reason to wait is no Event, and an engineer looks for it in the log.
   if (events.length === 0 && !isDeepStrictEqual(before?.reasons, reasons))

@@ -100,18 +100,18 @@ async function grantWithoutLeader(
 ): Promise<PinOptions | Problem | null> {
   const { status, metadata } = policy;
   if (hasReason(policy, 'RevisionGone')) return null;
-  const { names, podSpecs } = status?.memory ?? {};
+  const { names, podSpecs, harm } = status?.memory ?? {};
   const spec = podSpecs && readSpec ? await readSpec(metadata.namespace, pod) : null;
   const start = startWithoutLeader(
     {
       progress: progressOf(status) ?? INITIAL_PROGRESS,
       isLiveRefused: hasRefusedEdit(policy),
+      isNeverReplaced: harm !== undefined,
       podSpecs,
     },
     { template: templateOf(pod.metadata ?? {}), spec },
   );
-  if (start === 'live')
-    return new Problem('no leader answers, so a new pod spec reads the live objects');
+  if (start === 'live') return new Problem('no leader answers, so this pod reads the live objects');
   const name = start === 'stable' ? status?.stableRevision : status?.candidateRevision;
   const revision = status?.revisions?.find((it) => it.name === name);
   if (revision === undefined) return null;

@@ -7,7 +7,13 @@
 import { advance } from './advance.ts';
 import { describeLastGood, failTry, leaveTry } from './go-back.ts';
 import { ack, beginTry, endAsApplied, endAsRefused, isReloadedBySwap, isSameTry } from './tries.ts';
-import { isUntouched, type Journal, type DiskRevision, type TryAt } from '../state/journal.ts';
+import {
+  type DiskRevision,
+  isUntouched,
+  type Journal,
+  storedRevisions,
+  type TryAt,
+} from '../state/journal.ts';
 import { type Assign, compareEpochs } from '../../lib/protocol/protocol.ts';
 import {
   enter,
@@ -28,6 +34,8 @@ export type SidecarEvent =
   | { readonly kind: 'started' }
   /** No assignment came, so the files of the bootstrap volume were put in place. */
   | { readonly kind: 'bootstrapped'; readonly placed: DiskRevision }
+  /** The operator is out of reach, so an edit of the live sources was put in place. */
+  | { readonly kind: 'copiedLive'; readonly placed: DiskRevision }
   /** The journal could not be written, so the effects of the event `lost` were not run. */
   | { readonly kind: 'unwritable'; readonly because: string; readonly lost: SidecarEvent };
 
@@ -51,6 +59,8 @@ export function step(state: SidecarState, event: SidecarEvent, now: number): Dec
       return stay({ ...state, journal: { ...state.journal, booted: true } });
     case 'bootstrapped':
       return stay(onBootstrapped(state, event.placed, now));
+    case 'copiedLive':
+      return onCopiedLive(state, event.placed, now);
     case 'unwritable':
       return onUnwritable(state, event.because, event.lost, now);
   }
@@ -113,6 +123,12 @@ function onBootstrapped(state: SidecarState, placed: DiskRevision, now: number):
     tookMs: null,
   } as const;
   return { ...state, journal: { ...journal, good: lastGood, unsure: journal.booted } };
+}
+
+/** Nobody has told the app, so the journal becomes `unsure`, and the next assignment reloads it. */
+function onCopiedLive(state: SidecarState, placed: DiskRevision, now: number): Decision {
+  const next = onBootstrapped({ ...state, journal: { ...state.journal, good: null } }, placed, now);
+  return { state: next, effects: [{ do: 'collect', keep: storedRevisions(next.journal) }] };
 }
 
 function onUnwritable(

@@ -145,6 +145,7 @@ export function createStream(options: StreamOptions) {
       socket.send(JSON.stringify(frame));
       return true;
     },
+    isConnected: (): boolean => socket?.readyState === WebSocket.OPEN,
     close() {
       closed = true;
       clearTimeout(reconnectTimer);

@@ -57,6 +57,8 @@ export function recoverJournal(
 export type AwaitFilesOptions = {
   readonly folders: Folders;
   readonly bootstrapRoot: string;
+  /** The folder with the live sources, if they go before the stable copies. */
+  readonly liveRoot?: string | null;
   readonly state: () => SidecarState;
   readonly post: (event: SidecarEvent) => void;
   readonly log: Log;
@@ -69,6 +71,7 @@ export type AwaitFilesOptions = {
 export function awaitFiles({
   folders,
   bootstrapRoot,
+  liveRoot = null,
   state: getState,
   post,
   log,
@@ -80,7 +83,7 @@ export function awaitFiles({
     if (lastGood !== null) return;
     if (currentTry === null) {
       try {
-        const placed = bootstrap(folders, bootstrapRoot, new Date());
+        const placed = bootstrap(folders, bootstrapRoot, new Date(), liveRoot);
         log('info', 'took the bootstrap volume: no assignment came', {
           files: placed.files.length,
         });
@@ -104,7 +107,12 @@ export function awaitFiles({
  * The kubelet mounts the stable copy of each source (a ConfigMap or Secret) below `root`.
  * Throws in the kubelet's words if a required source is missing.
  */
-export function bootstrap(folders: Folders, root: string, now: Date): DiskRevision {
+export function bootstrap(
+  folders: Folders,
+  root: string,
+  now: Date,
+  liveRoot: string | null = null,
+): DiskRevision {
   const volumes = [...folders.values()];
   // An injected pod adds the policy's sources that no volume shows, because they count for the digest.
   const mounted = volumes.every(isByHand) ? [] : volumesByHand(root, new Set());
@@ -113,7 +121,10 @@ export function bootstrap(folders: Folders, root: string, now: Date): DiskRevisi
       [...volumes, ...mounted].flatMap((volume) => volume.sources.map(({ source }) => source)),
     ),
   ];
-  const mounts = sources.flatMap((source) => findMount(source, root, isRequired(volumes, source)));
+  const mounts = sources.flatMap((source) => {
+    const live = liveRoot === null ? [] : findMount(source, liveRoot, false);
+    return live.length > 0 ? live : findMount(source, root, isRequired(volumes, source));
+  });
   using openFolders = new DisposableStack();
   const opened = mounts.map((mount) => ({
     ...mount,

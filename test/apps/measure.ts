@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { retry } from './retry.ts';
 import type { Row } from './rows.ts';
-import type { Cell, Measurement } from './score.ts';
+import { type Cell, KUBELET_DELAY_MS, type Measurement } from './score.ts';
 import type { Side } from './side.ts';
 import { isGood, type Step } from './steps.ts';
 import {
@@ -24,9 +24,8 @@ const MAX_STEP_MS = 360_000;
 /**
  * The kubelet updates a pod's files every 60 to 90 s. That random delay is longer than the outages
  * that we compare, so we restart its timer before a change, and end it after the mean delay.
+ * The kubelet does not report an update that changes no file. It needs about a second.
  */
-const KUBELET_DELAY_MS = 38_000;
-/** The kubelet does not report an update that changes no file. It needs about a second. */
 const KUBELET_SYNC_MS = 5000;
 
 export async function measureStep(row: Row, step: Step, labelled: Side, twin: Side): Promise<Cell> {

@@ -64,11 +64,25 @@ function losesMoreWrites(lost: number | null, otherLost: number | null): boolean
   return exceedsRequests(lost, otherLost);
 }
 
+/** The mean time until the kubelet updates a pod's files. */
+export const KUBELET_DELAY_MS = 38_000;
+
+/** A bad edit that only arrives sooner counts as the same. Our sidecar is quicker than the kubelet. */
+function countHeadStart(side: Measurement, other: Measurement, isGoodConfig: boolean): number {
+  const failsInPlace = ({ isStillFailing, podStarts }: Measurement) =>
+    isStillFailing && podStarts === 0;
+  if (isGoodConfig || !failsInPlace(side) || !failsInPlace(other)) return 0;
+  return (KUBELET_DELAY_MS / 1000) * REQUESTS_PER_SECOND;
+}
+
 /** The rules by which `side` did worse than `other`. */
 function findDisadvantages(side: Measurement, other: Measurement, isGoodConfig: boolean): string[] {
   const isHelmRight = ({ helmExit }: Measurement) => (helmExit === 0) === isGoodConfig;
   const rules = {
-    'failed requests': exceedsRequests(side.failedRequests, other.failedRequests),
+    'failed requests': exceedsRequests(
+      side.failedRequests - countHeadStart(side, other, isGoodConfig),
+      other.failedRequests,
+    ),
     'lost writes': losesMoreWrites(side.lostWrites, other.lostWrites),
     'two masters': (side.twoMastersSeconds ?? 0) > (other.twoMastersSeconds ?? 0) + SWITCH_SECONDS,
     delivery: isGoodConfig && other.isLive && !side.isLive,

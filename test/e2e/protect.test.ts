@@ -5,139 +5,24 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isReady, type Pod, SOME_CPU } from '../support/containers.ts';
-import { makeAnew } from '../support/fleet.ts';
+import { SOME_CPU } from '../support/containers.ts';
 import { importImage, kubectl, onCluster } from '../support/kubectl.ts';
 import { plugin } from '../support/plugin.ts';
 import { type Stage, story } from '../support/story.ts';
-import { until } from '../support/until.ts';
+import {
+  API,
+  configOf,
+  containerOf,
+  createShop,
+  isPinned,
+  POD_SECURITY,
+  protectionOf,
+  QUICK,
+  READINESS,
+  workloadOf,
+} from '../support/shop.ts';
 
 await importImage('busybox');
-
-const API = 'fleetreload.dev/v1alpha1';
-const QUICK = {
-  waves: [
-    { upTo: 1, bake: '1s' },
-    { upTo: '100%', bake: '1s' },
-  ],
-};
-
-const configOf = (name: string, version: string) => ({
-  apiVersion: 'v1',
-  kind: 'ConfigMap',
-  metadata: { name },
-  data: { version },
-});
-const READINESS = { tcpSocket: { port: 8080 }, periodSeconds: 1 };
-/** The app ends at once on the version `bad`. */
-const containerOf = (name: string) => ({
-  name: 'app',
-  image: 'localhost/busybox:1',
-  command: ['sh', '-c', '[ "$version" != bad ] && exec httpd -f -p 8080'],
-  readinessProbe: READINESS,
-  envFrom: [{ configMapRef: { name } }],
-  resources: SOME_CPU,
-  securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
-});
-const POD_SECURITY = {
-  runAsNonRoot: true,
-  runAsUser: 65532,
-  seccompProfile: { type: 'RuntimeDefault' },
-};
-
-/** All workloads have the same labels, so only their kind and name tell their pods apart. */
-function workloadOf(
-  name: string,
-  { kind = 'Deployment', replicas = 2, annotations = {}, more = {} } = {},
-) {
-  const labels = { app: 'shop' };
-  const spec = {
-    terminationGracePeriodSeconds: 0,
-    securityContext: POD_SECURITY,
-    containers: [containerOf(name)],
-  };
-  return {
-    apiVersion: 'apps/v1',
-    kind,
-    metadata: { name, annotations },
-    spec: {
-      replicas,
-      selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec },
-      ...more,
-    },
-  };
-}
-
-/** A namespace with a class of its own, which has the namespace's name. */
-async function createShop({ namespace, cluster, t }: Stage, classSpec: object = QUICK) {
-  await makeAnew(namespace);
-  const run = (...args: readonly string[]) => kubectl([...args, '-n', namespace]);
-  const apply = (...items: readonly object[]) =>
-    kubectl(
-      ['apply', '-n', namespace, '-f', '-'],
-      JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
-    );
-  const setClass = (spec: object) =>
-    apply({ apiVersion: API, kind: 'ReloadClass', metadata: { name: namespace }, spec });
-  await setClass(classSpec);
-  t.after(() => kubectl(['delete', 'reloadclass', namespace, '--ignore-not-found']));
-  await run('annotate', 'namespace', namespace, `fleetreload.dev/class=${namespace}`);
-  const seen = new Map<string, Pod>();
-  const allPods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`, (pod) =>
-    seen.set(pod.metadata.uid, pod),
-  );
-  const policies = await cluster.follow<ReloadPolicy>(
-    `/apis/${API}/namespaces/${namespace}/reloadpolicies`,
-  );
-  const pods = () =>
-    allPods.list().filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-  const status = (policy = 'deployment-web') =>
-    policies.get(`${namespace}/${policy}`)?.status ?? {};
-  const names = () =>
-    policies
-      .list()
-      .map(({ metadata }) => metadata.name)
-      .toSorted()
-      .join();
-  const wait = (what: string, holds: () => boolean | Promise<boolean>) =>
-    until(what, holds, 180_000);
-  return {
-    run,
-    apply,
-    setClass,
-    seen,
-    pods,
-    status,
-    wait,
-    protect: (value = '=true') =>
-      run('label', 'namespace', namespace, `fleetreload.dev/protect${value}`),
-    hasPolicies: (expected: string) =>
-      wait(`the policies are ${expected || 'gone'}`, () => names() === expected),
-    isWhole: (count: number) =>
-      wait(`${count} pods are Ready`, () => pods().length === count && pods().every(isReady)),
-    /** The value that each pod started with. */
-    versions: async () =>
-      (
-        await Promise.all(
-          pods().map(({ metadata }) =>
-            kubectl([
-              'exec',
-              '-n',
-              namespace,
-              metadata.name,
-              '--',
-              'sh',
-              '-c',
-              'echo $version',
-            ]).catch(() => '?'),
-          ),
-        )
-      )
-        .map((it) => it.trim())
-        .join(),
-  };
-}
 
 /** A protected namespace with two pinned pods of the Deployment `web`. */
 async function createProtectedWeb(stage: Stage) {
@@ -147,10 +32,6 @@ async function createProtectedWeb(stage: Stage) {
   await shop.isWhole(2);
   assert.ok(shop.pods().every(isPinned), 'the first pods of a new workload are pinned');
   return shop;
-}
-
-function isPinned({ metadata }: Pod): boolean {
-  return metadata.annotations?.['fleetreload.dev/revision'] !== undefined;
 }
 
 story(
@@ -393,10 +274,6 @@ story(
   },
 );
 
-function protectionOf({ conditions }: NonNullable<ReloadPolicy['status']>): string | undefined {
-  return conditions?.find(({ type }) => type === 'Protected')?.reason;
-}
-
 story('an edit restarts no workload that a restart would harm', async (stage) => {
   const shop = await createShop(stage);
   const fragile = [
@@ -412,42 +289,46 @@ story('an edit restarts no workload that a restart would harm', async (stage) =>
     shop.pods().filter(({ metadata }) => metadata.name.startsWith('fragile'));
   const uids = () => new Set(fragilePods().map(({ metadata }) => metadata.uid));
   const before = uids();
-  assert.ok(!fragilePods().some(isPinned), 'their pods read the ConfigMap itself');
 
   await shop.apply(configOf('web', '2'));
   await shop.wait('the neighbour has the edit', () => shop.status().outcome === 'Succeeded');
   assert.deepEqual(uids(), before);
   for (const { kind, metadata } of fragile) {
     const status = shop.status(`${kind.toLowerCase()}-${metadata.name}`);
-    assert.deepEqual([status.phase, protectionOf(status)], ['Healthy', 'ReadsLive']);
+    assert.deepEqual([status.phase, status.reasons?.[0]?.reason], ['Healthy', 'AwaitingNextStart']);
   }
 });
 
-story('a StatefulSet reads live while it has one pod, and is protected with two', async (stage) => {
-  const shop = await createShop(stage);
-  const says = (reason: string) =>
-    shop.wait(reason, () => protectionOf(shop.status('statefulset-web')) === reason);
-  const runs = (versions: string) =>
-    shop.wait(`the pods run ${versions}`, async () => (await shop.versions()) === versions);
-  await shop.protect();
-  await shop.apply(configOf('web', '1'), workloadOf('web', { kind: 'StatefulSet' }));
-  await shop.isWhole(2);
+story(
+  'a StatefulSet waits for its next start with one pod, and is restarted with two',
+  async (stage) => {
+    const shop = await createShop(stage);
+    const says = (reason: string) =>
+      shop.wait(reason, () => protectionOf(shop.status('statefulset-web')) === reason);
+    const runs = (versions: string) =>
+      shop.wait(`the pods run ${versions}`, async () => (await shop.versions()) === versions);
+    await shop.protect();
+    await shop.apply(configOf('web', '1'), workloadOf('web', { kind: 'StatefulSet' }));
+    await shop.isWhole(2);
 
-  await shop.run('scale', 'statefulset/web', '--replicas=1');
-  await shop.apply(configOf('web', '2'));
-  await says('PinLeftOver');
-  await runs('1');
-  await shop.run('delete', 'pod', 'web-0');
-  await says('ReadsLive');
-  await runs('2');
+    await shop.run('scale', 'statefulset/web', '--replicas=1');
+    await shop.apply(configOf('web', '2'));
+    await shop.wait('the status has the command', () =>
+      /kubectl delete pod web-0/.test(shop.status('statefulset-web').message ?? ''),
+    );
+    await runs('1');
+    await shop.run('delete', 'pod', 'web-0');
 
-  await shop.run('scale', 'statefulset/web', '--replicas=2');
-  await runs('2,2');
-  assert.equal(shop.seen.size, 4, 'no pod was replaced for a change of size');
-  await shop.apply(configOf('web', '3'));
-  await runs('3,3');
-  await says('Protected');
-});
+    await runs('2');
+
+    await shop.run('scale', 'statefulset/web', '--replicas=2');
+    await runs('2,2');
+    assert.equal(shop.seen.size, 4, 'no pod was replaced for a change of size');
+    await shop.apply(configOf('web', '3'));
+    await runs('3,3');
+    await says('Protected');
+  },
+);
 
 story(
   'a budget that allows no eviction does not keep an only replica running twice',

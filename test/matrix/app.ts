@@ -1,6 +1,6 @@
 /** The matrix's app. With the config `crashes` it ends after 8 s. With `errors` its probe stays green, and each order fails. */
 
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync, watch } from 'node:fs';
 import { createServer } from 'node:http';
 
 const counts = { 200: 0, 500: 0 };
@@ -8,7 +8,9 @@ let config = '';
 let crash: NodeJS.Timeout | undefined;
 
 function load(): void {
-  config = readFileSync('/config/value', 'utf8');
+  const value = process.env['VALUE'] ?? readFileSync('/config/value', 'utf8');
+  if (value === config) return;
+  config = value;
   // So the test knows the config of a container that has ended.
   writeFileSync('/dev/termination-log', config);
   clearTimeout(crash);
@@ -29,8 +31,9 @@ function takeOrder(): 200 | 500 {
 }
 
 load();
+// The files of a pinned pod never change.
+watch('/config', load);
 createServer(({ url }, response) => {
-  if (url === '/reload') load();
   const samples = Object.entries(counts).map(
     ([code, count]) => `http_requests_total{code="${code}"} ${count}\n`,
   );

@@ -3,10 +3,11 @@
 /**
  * `edit` changes the ConfigMap alone. `checksum` also changes an annotation of the template.
  * `kustomize` renames the ConfigMap, and prunes the old one. `release` also changes the pod spec.
+ * `env` changes only a variable in the template.
  */
-const WAYS = ['edit', 'checksum', 'kustomize', 'release'] as const;
-/** `hot` is a Deployment whose app reloads. */
-const WORKLOADS = ['deployment', 'statefulset', 'hot'] as const;
+const WAYS = ['edit', 'checksum', 'kustomize', 'release', 'env'] as const;
+/** `hot` is a Deployment whose app watches its file. `single` is a Deployment of one replica. */
+const WORKLOADS = ['deployment', 'statefulset', 'hot', 'single'] as const;
 /** The slowest come first, so that the run does not end with a few long cells. */
 const CHANGES = ['good', 'errors', 'crashes'] as const;
 
@@ -20,4 +21,15 @@ const WORDS = process.env['ONLY']?.split(' ').filter(Boolean) ?? [];
 
 export const CELLS = CHANGES.flatMap((change) =>
   WAYS.flatMap((way) => WORKLOADS.map((workload): Cell => ({ way, workload, change }))),
-).filter((cell) => WORDS.every((word) => Object.values<string>(cell).includes(word)));
+)
+  .filter(isPromised)
+  .filter((cell) => WORDS.every((word) => Object.values<string>(cell).includes(word)));
+
+/** The gate `errors` compares pods with each other, so it cannot judge an only pod. */
+function isPromised({ workload, change }: Cell): boolean {
+  return workload !== 'single' || change !== 'errors';
+}
+
+export function replicasOf({ workload }: Cell): number {
+  return workload === 'single' ? 1 : 4;
+}

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
-import type { Cell } from './cells.ts';
+import { type Cell, replicasOf } from './cells.ts';
 
-export const PODS = 4;
 const APP = stripTypeScriptTypes(readFileSync(`${import.meta.dirname}/app.ts`, 'utf8'));
 
 /** What a pipeline applies. Each workload has Kubernetes' default strategy. */
-export function manifestsOf({ way, workload }: Cell, value: string) {
+export function manifestsOf(cell: Cell, value: string) {
+  const { way, workload } = cell;
   const hash = value === 'old' ? '7c8d9bk4t2' : 'g5h6f2m9t8';
   const name = way === 'kustomize' ? `web-config-${hash}` : 'web-config';
   const selector = { matchLabels: { app: 'web' } };
@@ -19,7 +19,10 @@ export function manifestsOf({ way, workload }: Cell, value: string) {
     name: 'web',
     image: 'localhost/node:24',
     command: ['node', '--input-type=module', '-e', APP],
-    env: [{ name: 'VERSION', value: way === 'release' && value !== 'old' ? '2.0' : '1.0' }],
+    env: [
+      { name: 'VERSION', value: way === 'release' && value !== 'old' ? '2.0' : '1.0' },
+      ...(way === 'env' ? [{ name: 'VALUE', value }] : []),
+    ],
     resources: { requests: { cpu: '10m' } },
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
     readinessProbe: { httpGet: { path: '/', port: 8080 }, periodSeconds: 2, timeoutSeconds: 3 },
@@ -35,27 +38,23 @@ export function manifestsOf({ way, workload }: Cell, value: string) {
     containers: [container],
     volumes: [{ name: 'config', configMap: { name } }],
   };
-  // The label cannot know how an app reloads. Waves and gates still come from the class.
-  const policy = {
-    apiVersion: 'fleetreload.dev/v1alpha1',
-    kind: 'ReloadPolicy',
-    metadata: { name: 'web' },
-    spec: {
-      className: 'default',
-      targets: { selector },
-      sources: [{ configMap: { name } }],
-      handle: { http: { port: 8080, path: '/reload' } },
-    },
-  };
   return {
-    config: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { value } },
-    policies: workload === 'hot' ? [policy] : [],
+    config: {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name },
+      data: { value: way === 'env' ? 'old' : value },
+    },
+
     workload: {
       apiVersion: 'apps/v1',
       kind: workload === 'statefulset' ? 'StatefulSet' : 'Deployment',
-      metadata: { name: 'web' },
+      metadata: {
+        name: 'web',
+        annotations: workload === 'hot' ? { 'fleetreload.dev/delivery': 'Watch' } : {},
+      },
       spec: {
-        replicas: PODS,
+        replicas: replicasOf(cell),
         selector,
         template: { metadata: { labels: selector.matchLabels, annotations }, spec: pod },
       },

@@ -13,7 +13,7 @@ import { kubectl } from '../support/kubectl.ts';
 import { type Stage, story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 import { type Cell, CELLS } from './cells.ts';
-import { manifestsOf, PODS } from './manifests.ts';
+import { manifestsOf } from './manifests.ts';
 import { allServe, observe, type Seen } from './observe.ts';
 
 /** Throws if a poll breaks the promise. Returns true when the wait is over. */
@@ -47,10 +47,10 @@ async function install(stage: Stage, cell: Cell): Promise<void> {
     until(what, () => poll(stage, cell, check), INSTALL_TIMEOUT_MS);
   await makeAnew(stage.namespace);
   await kubectl(['label', 'namespace', stage.namespace, 'fleetreload.dev/protect=true']);
-  const { config, policies, workload } = manifestsOf(cell, 'old');
+  const { config, workload } = manifestsOf(cell, 'old');
   // Pods wait only 3 s for a new policy. On a busy machine they would start unprotected.
   const withoutPods = { ...workload, spec: { ...workload.spec, replicas: 0 } };
-  await apply(stage, [config, ...policies, withoutPods]);
+  await apply(stage, [config, withoutPods]);
   await waitFor('the policy has a status', ({ status }) => status.stableRevision !== undefined);
   await apply(stage, [workload]);
   await waitFor('all pods serve the old config', (now) => now.isReady && allServe(now, 'old'));
@@ -58,8 +58,8 @@ async function install(stage: Stage, cell: Cell): Promise<void> {
 
 async function applyChange(stage: Stage, cell: Cell): Promise<void> {
   const before = await observe(stage, cell);
-  const { config, policies, workload } = manifestsOf(cell, cell.change);
-  await apply(stage, [config, ...policies, workload]);
+  const { config, workload } = manifestsOf(cell, cell.change);
+  await apply(stage, [config, workload]);
   if (cell.way === 'kustomize') {
     const { name } = manifestsOf(cell, 'old').config.metadata;
     await kubectl(['delete', 'configmap', '-n', stage.namespace, name]);
@@ -74,9 +74,9 @@ function checkGoodChange(before: Seen): Check {
     assertReadyIsTrue(now);
     for (const { uid, config } of now.pods) if (config !== undefined) uids.add(uid);
     const started = uids.size - before.pods.length;
-    assert.ok(started <= PODS, `${started} pods were started for ${PODS}`);
+    assert.ok(started <= now.replicas, `${started} pods were started for ${now.replicas}`);
     const serving = now.pods.filter(({ serves }) => serves);
-    assert.ok(serving.length >= PODS - 1, 'more than one pod is unavailable');
+    assert.ok(serving.length >= Math.max(1, now.replicas - 1), 'more than one pod is unavailable');
     return now.isReady && allServe(now, 'good');
   };
 }
@@ -85,7 +85,7 @@ function checkBadChange({ way, workload, change }: Cell): Check {
   const hasSecondTry = way === 'edit' && change === 'errors';
   const maxReached = hasSecondTry ? 2 : 1;
   // Only a person can give a StatefulSet its old pod spec back.
-  const canGoBack = workload !== 'statefulset' || way !== 'release';
+  const canGoBack = workload !== 'statefulset' || (way !== 'release' && way !== 'env');
   const reached = new Set<string>();
   return (now) => {
     const { status, pods } = now;

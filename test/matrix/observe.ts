@@ -4,8 +4,7 @@ import { get } from 'node:http';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { ask } from '../support/starting-fleet.ts';
 import type { Stage } from '../support/story.ts';
-import type { Cell } from './cells.ts';
-import { PODS } from './manifests.ts';
+import { type Cell, replicasOf } from './cells.ts';
 
 const ORDERS_PER_POLL = 3;
 
@@ -20,8 +19,8 @@ type AppPod = {
 };
 
 /** Reads the status first, and then asks the pods: what the status claims must be true by then. */
-export async function observe({ namespace, cluster: { kube } }: Stage, { workload }: Cell) {
-  const name = workload === 'hot' ? 'web' : `${workload}-web`;
+export async function observe({ namespace, cluster: { kube } }: Stage, cell: Cell) {
+  const name = cell.workload === 'statefulset' ? 'statefulset-web' : 'deployment-web';
   const policy = await kube.get<ReloadPolicy>(
     `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies/${name}`,
   );
@@ -34,6 +33,7 @@ export async function observe({ namespace, cluster: { kube } }: Stage, { workloa
   return {
     status,
     pods,
+    replicas: replicasOf(cell),
     isReady: status.observedGeneration === metadata?.generation && ready?.status === 'True',
   };
 }
@@ -54,8 +54,8 @@ async function askPod({
   return { uid, serves: app?.ready === true, config: answer };
 }
 
-export function allServe({ pods }: Seen, value: string): boolean {
-  return pods.length === PODS && pods.every(({ serves, config }) => serves && config === value);
+export function allServe({ pods, replicas }: Seen, value: string): boolean {
+  return pods.length === replicas && pods.every(({ serves, config }) => serves && config === value);
 }
 
 /** Unlike `ask`, this reuses connections: all cells together send hundreds of orders a second. */

@@ -35,6 +35,7 @@ export function gatesOf(context: Context, self: () => Operator): Gates {
 function all(spec: GatesSpec, self: () => Operator): readonly MeasuredGate[] {
   return mapGates(spec, (runner, entry, kind) => {
     const { name } = runner.plan(entry);
+    if (kind === 'refusal') throw new Error('the simulated apps have no logs');
     return kind === 'errors' ? quietErrorsGate(name) : gate(name, kind, { entry }, self);
   });
 }

@@ -14,7 +14,7 @@ import { causeOutage } from './stage/outages.ts';
 import { act, setUpSide, type Side, tearDownSide } from './stage/side.ts';
 import type { Stage } from './stage/stage.ts';
 import { beginHistory, type Commit, commitStep, isGood, listHeads } from './story/commits.ts';
-import { mustReadLive } from './story/shape.ts';
+import { mustKeepItsPods } from './story/shape.ts';
 import { type Action, formatStory, type Step, type Story } from './story/story.ts';
 
 export type Context = {
@@ -130,7 +130,7 @@ async function waitForStart(context: Context, viewTwins: () => Twins, git: Commi
 
 /** A busy operator is too late for the first pods, and few rules would apply. True if it was. */
 async function deleteEarlyPods(stage: Stage, namespace: string, git: Commit): Promise<boolean> {
-  if (mustReadLive(git) || git.reads === 'nothing') return false;
+  if (mustKeepItsPods(git) || git.reads === 'nothing') return false;
   const early = stage.view(namespace).pods.filter(({ isManaged }) => !isManaged);
   for (const { name } of early) await stage.kube.remove(pathOf(PODS, { namespace, name }));
   return early.length > 0;

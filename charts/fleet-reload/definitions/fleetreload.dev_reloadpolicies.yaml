@@ -1054,6 +1054,15 @@ spec:
                               - rule: self.matches("^[-._a-zA-Z0-9]*[*]?[-._a-zA-Z0-9]*$")
                                 message: an entry of restartOn.keys must be a key of a source, such as listen.conf, with one * at most, such as listen.*
                           x-kubernetes-list-type: set
+                        sources:
+                          description: "Whole sources, such as ConfigMap/web. The sidecar leaves their volumes alone. Needs variables: true."
+                          type: array
+                          minItems: 1
+                          maxItems: 64
+                          items:
+                            type: string
+                            maxLength: 263
+                          x-kubernetes-list-type: set
                         variables:
                           description: The keys from which the pods take variables, too. Without it, pods that do so get no sidecar.
                           type: boolean
@@ -1069,6 +1078,8 @@ spec:
                       x-kubernetes-validations:
                         - rule: has(self.keys) || self.variables
                           message: "restartOn must have keys, or variables: true"
+                        - rule: "!has(self.sources) || self.variables"
+                          message: "restartOn.sources needs variables: true"
                   x-kubernetes-validations:
                     - rule: "[has(self.restart), has(self.signal), has(self.http), has(self.fileWatch), has(self.model)].filter(given, given).size() == 1"
                       message: handle must be exactly one of restart, signal, http, fileWatch, model
@@ -1279,8 +1290,8 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
                                 message: name must be lower case letters, digits and -, such as errors
-                              - rule: "!(self in ['job', 'readiness'])"
-                                message: "name: job and readiness are the names of other gates"
+                              - rule: "!(self in ['job', 'readiness', 'refusal'])"
+                                message: "name: job, readiness and refusal are the names of other gates"
                           port:
                             description: The app's port, on the pod's own address.
                             type: integer
@@ -1446,8 +1457,8 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
                                 message: name must be lower case letters, digits and -, such as errors
-                              - rule: "!(self in ['job', 'readiness'])"
-                                message: "name: job and readiness are the names of other gates"
+                              - rule: "!(self in ['job', 'readiness', 'refusal'])"
+                                message: "name: job, readiness and refusal are the names of other gates"
                           prometheus:
                             description: What to ask Prometheus.
                             type: object
@@ -1884,6 +1895,30 @@ spec:
                           x-kubernetes-validations:
                             - rule: "''.matches(self) in [true, false]"
                               message: pattern must be a regular expression in RE2's syntax, without look-around and back references
+                    refusal:
+                      description: Looks in the app's log for its own word that it has refused the config. The name of this gate is refusal.
+                      type: object
+                      required:
+                        - container
+                        - phrases
+                      properties:
+                        container:
+                          description: The container whose log is read.
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
+                              message: "container must be a container's name: lower case letters, digits and -"
+                        phrases:
+                          description: The gate fails if a log line contains one of these, such as Error reloading config.
+                          type: array
+                          minItems: 1
+                          maxItems: 8
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
                   x-kubernetes-validations:
                     - rule: "!has(self.http) || !has(self.metrics) || self.http.all(h, !self.metrics.exists(m, m.name == h.name))"
                       message: "gates: a name is there twice, in http and in metrics"
@@ -1962,12 +1997,25 @@ spec:
                     - Enforce
                     - Observe
                 releases:
-                  description: "Which new pod templates go in waves. WithConfig, or left out: a template that comes with an edit of the sources. All: every template. None: Kubernetes rolls templates out at its own pace."
+                  description: "Which new pod templates go in waves. WithConfig, or left out: a template that comes with an edit of the sources, or that changes env or args and no image. All: every template. None: Kubernetes rolls templates out at its own pace."
                   type: string
                   enum:
                     - WithConfig
                     - All
                     - None
+                releaseBudget:
+                  description: "How long a release may take, such as 4m30s for Helm, which waits five minutes. The bakes of the default waves shrink to fit. Other waves never do. A duration from 1m to 24h. Left out: no limit."
+                  type: string
+                  maxLength: 32
+                  x-kubernetes-validations:
+                    - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1m') && duration(self) <= duration('24h')
+                      message: releaseBudget must be a duration such as 30s or 1h30m, from 1m to 24h
+                urgentEdits:
+                  description: "Allow, or left out: an edit skips its bakes if its source has a new value in the annotation fleetreload.dev/urgent. Forbid: the annotation is ignored."
+                  type: string
+                  enum:
+                    - Allow
+                    - Forbid
                 change:
                   description: "A name for the present content of the sources, such as a checksum or a commit. Let your renderer write it: Argo CD, Flux and Helm then wait for the verdict on this edit, and cannot take the one before. If a source has the annotation fleetreload.dev/change, they also wait until it has the same value."
                   type: string
@@ -2213,7 +2261,7 @@ spec:
                 gates:
                   description: The results of the measured gates in this bake. Updated only when the rollout changes its state.
                   type: array
-                  maxItems: 18
+                  maxItems: 19
                   items:
                     type: object
                     required:
@@ -2412,6 +2460,29 @@ spec:
                   description: pods.protected of pods.total, such as 27/27.
                   type: string
                   maxLength: 64
+                deliveries:
+                  description: "For a generated policy: how an edit of each source reaches the pods."
+                  type: array
+                  maxItems: 64
+                  items:
+                    type: object
+                    required:
+                      - source
+                      - delivery
+                      - reason
+                    properties:
+                      source:
+                        description: The source, such as ConfigMap/web.
+                        type: string
+                        maxLength: 263
+                      delivery:
+                        description: Watch, Reload, Restart, NextStart or Live.
+                        type: string
+                        maxLength: 16
+                      reason:
+                        description: A code for the reason. kubectl reload status explains it.
+                        type: string
+                        maxLength: 32
                 observedSources:
                   description: The version of each source that was read last, in the order of spec.sources.
                   type: array

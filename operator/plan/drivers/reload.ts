@@ -11,8 +11,9 @@ import type {
   Revision,
   TargetPod,
 } from '../../../lib/model/situation.ts';
+import { earliest } from '../../../lib/model/words.ts';
 import { createAssignment, needsSending, nextTryAt } from '../pods/attempts.ts';
-import { isPinnedTo, reloadsInPlace, timeoutMs } from '../pods/state.ts';
+import { cutOffAt, isPinnedTo, reloadsInPlace, timeoutMs } from '../pods/state.ts';
 import type { Driver, View } from '../snapshot.ts';
 import { bootsOnCandidate } from './new-pods.ts';
 
@@ -20,7 +21,13 @@ export const reloadDriver: Driver = {
   replacesPods: false,
   keepsOldTemplate: true,
   move: (view, assignments) => ({ forSidecars: sidecarAssignments(view, assignments) }),
-  wakeTimes: (view, assignments) => [...retryTimes(view), ...answerDeadlines(view, assignments)],
+  wakeTimes: (view, assignments) => [
+    ...retryTimes(view),
+    earliest(
+      view.pods.map((pod) => cutOffAt(view, pod)).filter((at) => at !== null && at > view.now),
+    ),
+    ...answerDeadlines(view, assignments),
+  ],
 };
 
 /** The sidecar of a pod that is replaced gets only the files that its app starts with. */

@@ -8,7 +8,7 @@
 import type { Assignment, Millis, Restarts, TargetPod } from '../../../lib/model/situation.ts';
 import { endDetachedPods } from '../pods/detached.ts';
 import { limitReplacements } from '../pods/limits.ts';
-import { countMissing } from '../pods/missing.ts';
+import { countMissing, MAX_MISSING } from '../pods/missing.ts';
 import {
   bootsFromSidecar,
   graceEndsAt,
@@ -21,6 +21,7 @@ import {
 } from '../pods/state.ts';
 import { failedUnpinned, podToTry, unpinnedSince } from '../pods/unpinned.ts';
 import type { Driver, Snapshot, View } from '../snapshot.ts';
+import { doAllStartOnCandidate } from '../steps/holds.ts';
 import { rollsUntil, withoutBusyWorkloads } from './busy-workloads.ts';
 import { slotsLeft, startsOnByTemplate } from './new-pods.ts';
 import { judgeDeletions, replaceForReleases } from './release.ts';
@@ -58,7 +59,8 @@ function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
     replace: [],
     ...endDetachedPods(view),
   };
-  if (view.now < replacesFrom(view)) return idle;
+  const slotsForAll = doAllStartOnCandidate(view) ? MAX_MISSING : 0;
+  if (view.now < replacesFrom(view)) return { ...idle, slots: slotsForAll };
   const forReleases = replaceForReleases(view);
   if (!view.driver.replacesPods) return { ...idle, replace: forReleases };
 
@@ -68,7 +70,7 @@ function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
   const due = podsToReplace(view, assignments, Math.max(0, slots - missing));
   return {
     ...idle,
-    slots: isSettled(view) || missing <= slots ? slots : 0,
+    slots: Math.max(slotsForAll, isSettled(view) || missing <= slots ? slots : 0),
     replace: [
       ...forReleases,
       ...limitReplacements(view, withoutBusyWorkloads(view, due, forReleases)),

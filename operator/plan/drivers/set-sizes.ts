@@ -13,7 +13,7 @@
  */
 
 import type { Bound, TargetPod, Template } from '../../../lib/model/situation.ts';
-import { mustRunAlone } from '../harm.ts';
+import { mustRunAlone } from '../pods/serving.ts';
 import { byOwner } from '../pods/state.ts';
 import { allowedInRelease, countOldCanaries } from '../releases/reach.ts';
 import { isInProvedLastWave } from '../rollout.ts';

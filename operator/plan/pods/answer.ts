@@ -5,6 +5,7 @@
  */
 
 import type { Millis, Pin, Revision, TargetPod } from '../../../lib/model/situation.ts';
+import { awaitsPerson } from '../next-start.ts';
 import type { PodAnswer, Snapshot } from '../snapshot.ts';
 import { hasWayBack } from '../way-back.ts';
 import { failedAnswer, readSidecarAnswer } from './reload-answer.ts';
@@ -23,9 +24,14 @@ const IMAGE_TIMEOUT_MS: Millis = 90_000;
 
 export function readAnswer(snapshot: Snapshot, observed: TargetPod, revision: Revision): PodAnswer {
   const pod = forgetOldRestarts(snapshot, observed);
-  return isReplaced(pod)
+  const answer = isReplaced(pod)
     ? readPodState(snapshot, pod, revision)
     : readSidecarAnswer(snapshot, pod, revision);
+
+  const isOnlyUnready = answer.kind === 'failed' && answer.failure.reason === 'MemberNotReady';
+  return isOnlyUnready && awaitsPerson(snapshot, pod)
+    ? awaitOutsideCause(answer.failure.message)
+    : answer;
 }
 
 function isReplaced(pod: TargetPod): pod is ReplacedPod {

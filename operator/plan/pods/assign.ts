@@ -7,6 +7,7 @@
 
 import type { Assignment, TargetPod } from '../../../lib/model/situation.ts';
 import type { View } from '../snapshot.ts';
+import { doAllStartOnCandidate } from '../steps/holds.ts';
 import { type Admission, admitNobody, admitPods } from './admit-pods.ts';
 import { createAssignment, needsSending } from './attempts.ts';
 import type { ReloadBudget } from './reload-budget.ts';
@@ -28,6 +29,9 @@ function assignPod(view: View, pod: TargetPod, admission: Admission): Assignment
   if (link.kind === 'unreported') return null;
   // A trial puts a failed pod back on stable, to see whether it recovers there.
   if (stable !== null && trial?.onStable.has(uid)) return createAssignment(view, pod, stable);
+
+  if (candidate !== null && pod.phase === 'booting' && doAllStartOnCandidate(view))
+    return createAssignment(view, pod, candidate);
 
   const attempt = admission.admitted.get(uid);
   if (candidate !== null && attempt !== undefined)

@@ -26,6 +26,8 @@ const SECOND_MS: Millis = 1_000;
  */
 const KUBELET_LAG_MS: Millis = 10_000;
 
+const START_MS: Millis = 300_000;
+
 export function readSidecarAnswer(
   snapshot: Snapshot,
   pod: TargetPod,
@@ -79,7 +81,15 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
     return { kind: 'awaited', until: reportedBy, message: `${notReady} any more` };
   const wasReadyWhenBakeBegan = rollout.kind === 'Baking' && appliedAt <= rollout.since;
   if (wasReadyWhenBakeBegan) return failedAnswer('MemberNotReady', `${notReady} any more`);
-  return failAfterTimeout(snapshot, appliedAt, 'MemberNotReady', notReady);
+  // The policy's timeout is for a reload. A start may take much longer, unless the app crashes.
+  const isStarting =
+    snapshot.isGenerated && running.proof === 'Booted' && pod.startedAt.length <= 2;
+  return failAfterTimeout(
+    snapshot,
+    appliedAt + (isStarting ? START_MS : 0),
+    'MemberNotReady',
+    notReady,
+  );
 }
 
 /** The pod is awaited until the policy's timeout has passed, and has failed afterwards. */

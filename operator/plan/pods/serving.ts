@@ -90,3 +90,8 @@ export function passesAtZero(view: ActiveView): boolean {
   const hasNewSpec = view.releases.some(({ stage, isSameSpec }) => stage === 'open' && !isSameSpec);
   return (view.rollout.isAtZero || hasNewSpec) && isScaledToZero(view);
 }
+
+/** One replica may be a database, so its pods overlap no longer than Kubernetes would let them. */
+export function mustRunAlone({ wanted, canRunTwice }: Owner): boolean {
+  return wanted === 1 && canRunTwice !== true;
+}

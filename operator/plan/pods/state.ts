@@ -262,3 +262,20 @@ export function wasEverReady({ ready, pin }: TargetPod): boolean {
 export function isYetToServe(pod: TargetPod): boolean {
   return !isServing(pod) && !hasStopped(pod);
 }
+
+/** The pod of a generated policy has no sidecar, or one that does not reach the operator. */
+export function followsLiveSources(
+  clock: Clock & Pick<Situation, 'isGenerated'>,
+  pod: TargetPod,
+): boolean {
+  return pod.readsLive === true || clock.now >= (cutOffAt(clock, pod) ?? Infinity);
+}
+
+/** When a silent sidecar of a generated policy counts as cut off. Null if it is not silent. */
+export function cutOffAt(
+  clock: Clock & Pick<Situation, 'isGenerated'>,
+  { link, ready, bornAt }: TargetPod,
+): Millis | null {
+  if (!clock.isGenerated || !ready || link.kind !== 'unreported') return null;
+  return Math.max(reportsDue(clock), bornAt + REPORT_MS);
+}

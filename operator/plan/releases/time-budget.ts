@@ -9,7 +9,7 @@
 import type { Millis } from '../../../lib/model/policy.ts';
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Owner } from '../../../lib/model/situation.ts';
-import { mustRunAlone } from '../harm.ts';
+import { mustRunAlone } from '../pods/serving.ts';
 import { countReached } from '../pods/shares.ts';
 import { bakingSince } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';

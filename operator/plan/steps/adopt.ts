@@ -1,8 +1,9 @@
 /**
- * "Adopts" a target: makes it stable without a rollout. That happens in three cases:
+ * "Adopts" a target: makes it stable without a rollout. That happens in four cases:
  * - A new policy needs its first stable target. If its pods run other content, a rollout begins.
  * - The first rollout has no pod left to test its candidate.
  * - Kubernetes has finished a release that we did not hold to waves.
+ * - The kubelet delivers the edit, because no pod of a generated policy has a working sidecar.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
@@ -10,6 +11,7 @@ import type { ReasonCode } from '../../../lib/model/reasons.ts';
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import {
   byOwner,
+  followsLiveSources,
   hasStopped,
   isFailing,
   isServing,
@@ -18,9 +20,16 @@ import {
 } from '../pods/state.ts';
 import { isEditHidden } from '../renewals.ts';
 import { endAs, type State } from '../rollout.ts';
-import { type ActiveView, hasCandidate, pendingEdit, type View } from '../snapshot.ts';
+import {
+  type ActiveView,
+  hasCandidate,
+  liveRevision,
+  pendingEdit,
+  type View,
+} from '../snapshot.ts';
 import { isSameTarget, targetOf } from '../targets.ts';
 import { createView } from '../view.ts';
+import { holdForPair } from './pacing.ts';
 import { startIfAllowed } from './start.ts';
 import { succeed } from './succeed.ts';
 import { withMarksUsed } from './urgency.ts';
@@ -92,6 +101,31 @@ function runsLiveContent(view: View): boolean {
       return isHealthy && newPods.every(readsLive) && !canStillBeHeld;
     })
   );
+}
+
+/**
+ * The pods are older than the label, were left out by the webhook, or cannot reach the operator.
+ * They follow the live sources. Stable has to follow too, or the next pod would get old content.
+ */
+export function adoptLiveEdit(view: View): State | null {
+  const { rollout, stable, source } = view;
+  const live = liveRevision(source);
+  if (stable === null || live === null || isQuarantined(view, live)) return null;
+  if (!doNewestPodsReadLive(view)) return null;
+
+  const adopted = adopt(view, live, 'AdoptedLive');
+  if (hasCandidate(view)) return { ...succeed(view), reasons: adopted.reasons };
+  // A template may follow, and its pods would have the sidecar.
+  const mayAdopt = live !== stable && rollout.kind === 'Idle' && holdForPair(view) === null;
+  return mayAdopt ? adopted : null;
+}
+
+function doNewestPodsReadLive(view: View): boolean {
+  const { situation } = view;
+  const newest = situation.workloads[0]?.templates[0]?.name;
+  const pods = situation.pods.filter(({ template }) => newest === undefined || template === newest);
+
+  return pods.length > 0 && pods.every((pod) => followsLiveSources(view, pod));
 }
 
 function adopt(

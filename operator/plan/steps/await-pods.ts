@@ -15,6 +15,7 @@ import {
 } from '../../../lib/model/words.ts';
 import { rollingOwners } from '../drivers/busy-workloads.ts';
 import { nextInReleases } from '../drivers/release.ts';
+import { sayNextStart } from '../next-start.ts';
 import { isLate } from '../pods/order.ts';
 import { settleDeadlines, whyBlocked } from '../pods/reload-budget.ts';
 import { runsCandidate } from '../pods/state.ts';
@@ -59,6 +60,10 @@ function findBlocker(view: ActiveView, awaited: readonly AwaitedPod[]): Reason |
     .filter(({ stage, owner }) => stage === 'open' && owner.isPaused)
     .map(({ owner }) => `${owner.name} is paused`);
   return (
+    sayNextStart(
+      view,
+      awaited.map(({ pod }) => pod),
+    ) ??
     whyStuck(view, [...outside, ...paused], withoutCandidate(view, awaited)) ??
     // A release ignores PodDisruptionBudgets.
     whyStuck({ ...view, budgets: [] }, [], nextInReleases(view))

@@ -107,7 +107,8 @@ function reportOnStable(view: View, stable: Revision): StepResult {
       { reason: 'MemberRefused', revision: stable, text: sentence(refusals) },
     ]);
   // No pod is managed, so the kubelets deliver every edit to all pods at once.
-  if (areAllUnmanaged(pods)) return withReasons(state, [{ reason: 'Unmanaged' }]);
+  if (areAllUnmanaged(pods) && !pods.every(({ readsLive }) => readsLive))
+    return withReasons(state, [{ reason: 'Unmanaged' }]);
   const isBehind = started.some(({ running }) => running !== null && running.revision !== stable);
   // Keep the reason that tells how the revision became stable.
   const origin = state.reasons.find(

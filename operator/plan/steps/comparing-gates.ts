@@ -66,7 +66,7 @@ function weighComparison(
     return { gate, kind: 'pass', message: `not judged: ${why ?? 'no pods were compared yet'}` };
   }
   const { state, message, rates, failsOnlyOnStable } = last;
-  const isScraped = kind !== 'errors';
+  const isScraped = kind === 'values';
   const dataFrom = watchedSince(view) + (isScraped ? SCRAPE_LAG_MS : 0);
   const awaitsScrapes = isScraped && state === 'not judged' && now < dataFrom;
   if (awaitsScrapes) return { gate, kind: 'wait', message, until: dataFrom };

@@ -5,8 +5,8 @@
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
-import { mustRunAlone } from '../harm.ts';
 import { countMissing } from '../pods/missing.ts';
+import { mustRunAlone } from '../pods/serving.ts';
 import { isPinnedTo } from '../pods/state.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { countUnreleased } from '../releases/reach.ts';

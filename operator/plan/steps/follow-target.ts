@@ -1,7 +1,7 @@
 /**
  * Begins, supersedes or cancels a rollout. The first of these that applies decides:
  * 1. `kubectl rollout undo` has taken a workload back, during its release or after it.
- * 2. Kubernetes has finished a release without us, so it becomes stable (adopt.ts).
+ * 2. Kubernetes has delivered a change without us, so it becomes stable (adopt.ts).
  * 3. The sources have changed, or a new template is waiting.
  * 4. The edit was marked as urgent (urgency.ts).
  * 5. Pods are due for a restart (restarts.ts).
@@ -14,12 +14,13 @@ import type { ReleaseRecord, StartCause } from '../../../lib/model/situation.ts'
 import { sayStart } from '../../../lib/model/words.ts';
 import { currentRestart } from '../causes.ts';
 import { findUndoTarget } from '../earlier-targets.ts';
+import { isNextStart } from '../next-start.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { recordsOfRollout } from '../releases/release-records.ts';
 import { isRenewal } from '../renewals.ts';
 import type { State } from '../rollout.ts';
 import { hasCandidate, liveRevision, type View } from '../snapshot.ts';
-import { adoptUnheldRelease, findFirstStable } from './adopt.ts';
+import { adoptLiveEdit, adoptUnheldRelease, findFirstStable } from './adopt.ts';
 import { followRestarts } from './restarts.ts';
 import { failCandidate } from './roll-back.ts';
 import { startIfAllowed, startRollout } from './start.ts';
@@ -33,6 +34,7 @@ export function followTarget(view: View): State | null {
     cancelUndoneRelease(view) ??
     followRolloutUndo(view) ??
     adoptUnheldRelease(view) ??
+    adoptLiveEdit(view) ??
     followSources(view) ??
     followUrgentMark(view) ??
     followRestarts(view)
@@ -94,7 +96,7 @@ function followSources(view: View): State | null {
   // Nor does a renewal wait for new pods: they may be unable to start on the old password.
   const hasUntriedRenewal =
     isRenewal(view) && view.driver.replacesPods && !isQuarantined(view, revision);
-  const mayInterruptRollback = hasUntriedTemplate || hasUntriedRenewal;
+  const mayInterruptRollback = hasUntriedTemplate || hasUntriedRenewal || isNextStart(view);
   if (rollout.kind === 'Returning' && !mayInterruptRollback) return null;
   if (stable === null) return findFirstStable(view, revision);
   const isUpToDate = revision === stable && waiting.length === 0;

@@ -188,3 +188,12 @@ function findUnpinnableSuccessor(pods: readonly TargetPod[], since: Millis): Tar
   const managedOwners = new Set(pods.filter(({ managed }) => managed).map(({ owner }) => owner));
   return unpinnable.find(({ owner }) => managedOwners.has(owner));
 }
+
+/** Whether a pod that starts now gets the candidate, whatever the wave: see next-start.ts. */
+export function doAllStartOnCandidate(snapshot: Snapshot): boolean {
+  const { harm, rollout, releases } = snapshot;
+  const isOpen = isActive(rollout) && rollout.kind !== 'Pending';
+  // In a release, the content belongs to the template.
+  const isBareEdit = releases.every(({ stage }) => stage === 'passed');
+  return harm !== undefined && isOpen && isBareEdit && currentHold(snapshot) === null;
+}

@@ -6,6 +6,7 @@
 
 import type { Millis } from '../../../lib/model/situation.ts';
 import { formatTime } from '../../../lib/model/words.ts';
+import { isNextStart } from '../next-start.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { awaitsEditUntil, awaitsTemplateUntil } from '../releases/pairing.ts';
 import { nextRenewalAt, waitsForEdit } from '../renewals.ts';
@@ -15,6 +16,9 @@ import { type Hold, timed, untimed } from './hold.ts';
 
 /** The time from the beginning of a rollout until another edit may supersede it. */
 const SUPERSEDE_MS: Millis = 5_000;
+
+/** A person may apply two sources and delete the pod at once: see next-start.ts. */
+const QUICK_SUPERSEDE_MS: Millis = 500;
 
 /** How often to poll whether another policy has passed the same edit, or still refuses it. */
 const TURN_POLL_MS: Millis = 3_000;
@@ -26,13 +30,14 @@ export function holdByEditRate(snapshot: Snapshot): Hold | null {
   const { policy, edited, now, rollout } = snapshot;
   // Each rollout keeps its revision as an object. A writer in a loop must not fill the cluster with
   // them.
-  const supersedableAt = (rollout.startedAt ?? 0) + SUPERSEDE_MS;
+  const supersedableAt =
+    (rollout.startedAt ?? 0) + (snapshot.harm ? QUICK_SUPERSEDE_MS : SUPERSEDE_MS);
   if (isActive(rollout) && rollout.failed === null && now < supersedableAt)
     return timed({ reason: 'JustBegun' }, supersedableAt);
   const pair = holdForPair(snapshot);
   if (pair !== null) return pair;
   const { quietMs, maxWaitMs } = policy.trigger;
-  if (edited !== null && quietMs > 0) {
+  if (edited !== null && quietMs > 0 && !isNextStart(snapshot)) {
     const until = Math.min(edited.last + quietMs, edited.first + maxWaitMs);
     if (now < until) return timed({ reason: 'AwaitingQuiet' }, until);
   }
@@ -42,7 +47,8 @@ export function holdByEditRate(snapshot: Snapshot): Hold | null {
 /** An edit waits a moment for a template, and a template for an edit. */
 export function holdForPair(snapshot: Snapshot): Hold | null {
   const { source, now, stable } = snapshot;
-  const templateUntil = awaitsTemplateUntil(snapshot);
+  // With NextStart, the edit touches no pod of the old template.
+  const templateUntil = isNextStart(snapshot) ? null : awaitsTemplateUntil(snapshot);
   if (templateUntil !== null) return timed({ reason: 'AwaitingTemplate' }, templateUntil);
   const isUnedited = source.kind === 'present' && source.revision === stable;
   const editUntil = Math.max(0, ...waitingReleases(snapshot).map(awaitsEditUntil));
@@ -68,8 +74,10 @@ export function holdOfRenewal(snapshot: Snapshot): Hold | null {
  * Waits for another policy that has the same edit first. No event reports its progress, so this
  * hold polls.
  */
-export function holdByOtherPolicy({ turn, now }: Snapshot): Hold | null {
-  if (turn === null) return null;
+export function holdByOtherPolicy({ turn, harm, now }: Snapshot): Hold | null {
+  // A pod that a person restarts meanwhile would miss the edit, and may never reread its files.
+  const cannotWait = harm !== undefined && turn?.kind === 'begun';
+  if (turn === null || cannotWait) return null;
   const names = [turn.policy];
   if (turn.kind === 'begun') return timed({ reason: 'AwaitingTurn', names }, now + TURN_POLL_MS);
   return timed({ reason: 'RefusedElsewhere', names }, now + REFUSED_POLL_MS);

@@ -39,6 +39,7 @@ import {
 import type { Log } from '../../../lib/process/process.ts';
 import {
   classOfNamespace,
+  isInRollout,
   type Protectable,
   readProtectable,
 } from '../../../lib/policy/protection.ts';
@@ -365,7 +366,13 @@ function isSelectedAlike(a: Pod, b: Pod): boolean {
 function protectionInputOf(entry: PolicyEntry): string {
   if (entry.kind !== 'policy') return '';
   const { generation, ownerReferences } = entry.policy.metadata;
-  return `${generation} ${ownerReferences?.[0]?.uid} ${hasLeft(entry.policy)}`;
+  const { deliveries, sourceRevision, stableRevision, memory } = entry.policy.status ?? {};
+  const rollout = [
+    hasLeft(entry.policy),
+    isInRollout(entry.policy),
+    sourceRevision === stableRevision,
+  ];
+  return JSON.stringify([generation, ownerReferences?.[0]?.uid, deliveries, memory?.harm, rollout]);
 }
 
 function targetsOf(entry: PolicyEntry): object {

@@ -45,6 +45,9 @@ export function createWatches(options: WatchOptions) {
           copy.list(namespace).map(({ protectable }) => protectable),
         ),
     } satisfies Protection,
+    classOf: classes.get,
+    shapeOf: (namespace: string, { kind, name }: WorkloadId) =>
+      workloads.get(kind)?.get(`${namespace}/${name}`)?.protectable.shape,
     podOf: (uid: string): Pod | undefined => podsByUid.get(uid),
     /** The pod of a sidecar. `address` is the pod's uid, followed by `/container` if the pod has several sidecars. */
     podAt: (address: string): Pod | undefined => {

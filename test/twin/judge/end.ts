@@ -1,7 +1,7 @@
 /** What must hold when the user's objects are good and at rest. */
 
 import { type Commit, isGood } from '../story/commits.ts';
-import { mustReadLive } from '../story/shape.ts';
+import { mustKeepItsPods } from '../story/shape.ts';
 import type { Sample } from './facts.ts';
 import type { Fault } from './rules.ts';
 import { describeView, type PodView, readyPods, type View } from './view.ts';
@@ -43,7 +43,7 @@ export function runsTemplate({ pods }: View, git: Commit): boolean {
 }
 
 /** Equal to the twin is enough after a gap in the protection, or where Kubernetes itself stops. */
-function endsLikeTwin({ ours, plain, git, hadGap, wasAlwaysLive, isInstalled }: Sample): boolean {
+function endsLikeTwin({ ours, plain, git, hadGap, wasAlwaysKept, isInstalled }: Sample): boolean {
   const isTwinStuck = !runsTemplate(plain, git) || !plain.isRolledOut;
   const waitsForPerson = git.strategy === 'OnDelete';
   if (!hadGap && !isTwinStuck && !waitsForPerson) return false;
@@ -51,11 +51,11 @@ function endsLikeTwin({ ours, plain, git, hadGap, wasAlwaysLive, isInstalled }: 
   if (!isTwinStuck && ours.pods.length > git.replicas) return false;
 
   const isHeldBack = ours.pods.some(({ isManaged, value }) => isManaged && value !== git.value);
-  const mustDeliver = isInstalled && !isTwinStuck && !waitsForPerson && !mustReadLive(git);
+  const mustDeliver = isInstalled && !isTwinStuck && !waitsForPerson && !mustKeepItsPods(git);
   if (isHeldBack && (mustDeliver || hasArrived(plain, git))) return false;
 
-  // If both twins read live, only the second in which a pod started decides its config.
-  const servesWell = (pod: PodView) => wasAlwaysLive || isGood(pod);
+  // If neither twin is restarted, only the second in which a pod started decides its config.
+  const servesWell = (pod: PodView) => wasAlwaysKept || isGood(pod);
   const hasRightImage = (pod: PodView) => isTwinStuck || pod.image === git.image;
   const count = (view: View) => readyPods(view).filter(servesWell).filter(hasRightImage).length;
   return count(ours) >= Math.min(count(plain), git.replicas);
@@ -69,7 +69,8 @@ function isCalm(view: View, git: Commit): boolean {
   // The operator cannot know what a pod without a pin has read, and says so.
   if (policy?.reason === 'PodsMayBeOlder') return hasUnmanagedPod(view);
   // A documented limit: the pod was pinned before its workload began to read live.
-  if (policy?.reason === 'PinLeftOver') return mustReadLive(git) && pods.some((it) => it.isManaged);
+  if (policy?.reason === 'PinLeftOver')
+    return mustKeepItsPods(git) && pods.some((it) => it.isManaged);
   return policy === null || policy.phase === 'Healthy';
 }
 

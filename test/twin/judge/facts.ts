@@ -1,7 +1,7 @@
 /** What the rules must remember of a story's past. It decides which promises apply. */
 
 import { type Commit, isBad, isGood, isMismatch } from '../story/commits.ts';
-import { mustReadLive } from '../story/shape.ts';
+import { mustKeepItsPods } from '../story/shape.ts';
 import type { Action, ActionVerb, OutageVerb } from '../story/story.ts';
 import { readyPods, type Twins } from './view.ts';
 
@@ -14,7 +14,7 @@ export type Facts = {
   readonly isOnePodPromised: boolean;
   /** Pods may have started without protection, so an edit need not reach them. */
   readonly hadGap: boolean;
-  readonly wasAlwaysLive: boolean;
+  readonly wasAlwaysKept: boolean;
   /** No `undo` or `pause` has made the cluster differ from Git. */
   readonly followsGit: boolean;
   readonly isPaused: boolean;
@@ -46,11 +46,11 @@ const DISTURBING: readonly ActionVerb[] = [
 const LAG_SECONDS = 3;
 
 export function beginFacts(git: Commit): Facts {
-  const hadGap = mustReadLive(git) || git.reads === 'nothing';
+  const hadGap = mustKeepItsPods(git) || git.reads === 'nothing';
   return {
     isOnePodPromised: isGood(git) && canHaveWaves(git) && !hadGap,
     hadGap,
-    wasAlwaysLive: mustReadLive(git),
+    wasAlwaysKept: mustKeepItsPods(git),
     followsGit: true,
     isPaused: false,
     isInstalled: true,
@@ -68,17 +68,17 @@ export function beginFacts(git: Commit): Facts {
 export function noteAction(facts: Facts, action: Action, moment: Moment): Facts {
   const { verb, changes } = action;
   const { git, ours } = moment;
-  const hadGap = facts.hadGap || verb === 'unlabel' || mustReadLive(git);
+  const hadGap = facts.hadGap || verb === 'unlabel' || mustKeepItsPods(git);
   const disturbs = DISTURBING.includes(verb) || git.replicas !== ours.replicas;
   const isBareEdit = verb === 'apply' && changes.every(({ kind }) => kind === 'edit');
   const isAtRest = facts.wasFull && facts.followsGit && ours.isRolledOut;
-  const mustKeepPods = mustReadLive(git) && isBareEdit && isAtRest;
+  const mustKeepPods = mustKeepItsPods(git) && isBareEdit && isAtRest;
   const uids = ours.pods.map(({ uid }) => uid);
   return {
     ...facts,
     isOnePodPromised: facts.isOnePodPromised && !hadGap && !meetsLimit(action, moment),
     hadGap,
-    wasAlwaysLive: facts.wasAlwaysLive && mustReadLive(git),
+    wasAlwaysKept: facts.wasAlwaysKept && mustKeepItsPods(git),
     followsGit: facts.followsGit && verb !== 'undo' && verb !== 'pause',
     isPaused: verb === 'pause' || (facts.isPaused && verb !== 'resume'),
     unevenRemovals: facts.unevenRemovals + countUnevenRemovals(verb, moment),

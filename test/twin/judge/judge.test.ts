@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { beginHistory, commitStep } from '../story/commits.ts';
-import { mustReadLive } from '../story/shape.ts';
+import { mustKeepItsPods } from '../story/shape.ts';
 import { parseStory } from '../story/story.ts';
 import { judgeEnd } from './end.ts';
 import {
@@ -34,7 +34,7 @@ function aView(text: string, replicas: number): View {
 /** The first pods serve all through the story. Then the twins have the pods `ours | plain`. */
 function aSample(text: string, pods: string, more: Partial<View> = {}): Sample {
   const story = parseStory(text);
-  const firstPod = mustReadLive(story.shape) ? 'v0/v0* ' : 'v0/v0 ';
+  const firstPod = mustKeepItsPods(story.shape) ? 'v0/v0* ' : 'v0/v0 ';
   let history = beginHistory(story);
   const atRest = () => {
     const [git] = history;

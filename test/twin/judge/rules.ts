@@ -1,7 +1,7 @@
 /** What must hold all through a story. */
 
 import { isBad, isGood, isMismatch } from '../story/commits.ts';
-import { maxUnavailable, mustReadLive } from '../story/shape.ts';
+import { maxUnavailable, mustKeepItsPods } from '../story/shape.ts';
 import type { Sample } from './facts.ts';
 import { type PodView, readyPods, type View } from './view.ts';
 
@@ -15,6 +15,9 @@ type Rule = Fault & {
   readonly addsMinReady?: true;
   readonly isBroken: (sample: Sample) => boolean;
 };
+
+/** These reasons say that the app may not have read the edit. */
+const DISCLAIMERS = ['ReadsLive', 'SidecarMissing', 'AwaitingNextStart', 'Delivered'];
 
 const RULES: readonly Rule[] = [
   {
@@ -102,9 +105,13 @@ const RULES: readonly Rule[] = [
   },
   {
     rule: 'status',
-    message: 'the policy says Protected of a workload that must read its sources live',
+    message: 'the policy says Protected while a pod reads its ConfigMap directly',
     toleranceSeconds: 10,
-    isBroken: ({ ours, wasAlwaysLive }) => wasAlwaysLive && ours.policy?.isProtected === true,
+    isBroken: ({ ours, git, isOperatorAway }) =>
+      !isOperatorAway &&
+      ours.policy?.isProtected === true &&
+      git.reads !== 'nothing' &&
+      ours.pods.some(({ isManaged }) => !isManaged),
   },
 ];
 
@@ -154,8 +161,7 @@ function inheritsConfig({ ours, git, podsOfDeleted }: Sample): boolean {
 
 function isWronglyReady({ ours, git, followsGit, isOperatorAway }: Sample): boolean {
   if (!followsGit || isOperatorAway || !ours.policy?.isReady) return false;
-  // This reason says that edits are left to Kubernetes.
-  if (mustReadLive(git) && ours.policy.reason === 'ReadsLive') return false;
+  if (mustKeepItsPods(git) && DISCLAIMERS.includes(ours.policy.reason ?? '')) return false;
   return readyPods(ours).some(({ value }) => value !== git.value);
 }
 

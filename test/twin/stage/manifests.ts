@@ -111,7 +111,8 @@ export function podSpec(git: Commit, { namespace, isSham }: Placement): object {
     automountServiceAccountToken: false,
     containers: [container],
     volumes,
-    ...(isSham && { schedulerName: SHAM_SCHEDULER }),
+    // A sham pod can run no sidecar. With its node's DNS, the label adds none.
+    ...(isSham && { schedulerName: SHAM_SCHEDULER, dnsPolicy: 'Default' }),
     ...(git.kind === 'DaemonSet' && {
       nodeSelector: { [nodeLabel(namespace)]: 'true' },
       tolerations: [{ operator: 'Exists' }],

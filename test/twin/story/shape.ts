@@ -84,10 +84,10 @@ export function maxUnavailable({ kind, strategy, replicas }: Shape): number {
 }
 
 /**
- * Whether the label must leave the workload to read its sources live, because replacing a pod
+ * Whether the label must restart nothing for a bare edit, because replacing a pod
  * would do harm. This does not call the product's function: the judge must not share its mistakes.
  */
-export function mustReadLive({ policy, kind, strategy, replicas, claim }: Shape): boolean {
+export function mustKeepItsPods({ policy, kind, strategy, replicas, claim }: Shape): boolean {
   if (policy !== 'generated') return false;
   if (strategy === 'OnDelete') return true;
   const canSurge = kind === 'Deployment' && strategy !== 'Recreate' && strategy !== 'surge0';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { endsWell, listHeads } from './commits.ts';
-import { mustReadLive } from './shape.ts';
+import { mustKeepItsPods } from './shape.ts';
 import { formatStory, parseStep, parseStory } from './story.ts';
 
 test('a story is printed without its usual settings', () => {
@@ -64,4 +64,4 @@ for (const [shape, isLive] of [
   ['replicas=1 strategy=Recreate policy=restart', false],
 ] as const)
   test(`"${shape}" ${isLive ? 'must read its sources live' : 'is protected'}`, () =>
-    assert.equal(mustReadLive(parseStory(`${shape} :`).shape), isLive));
+    assert.equal(mustKeepItsPods(parseStory(`${shape} :`).shape), isLive));

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
+import { readConfigShape } from '../../lib/delivery/config-shape.ts';
 import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
 import { type RawWorkload, stripWorkload } from '../../lib/kube/workloads.ts';
-import { findHarm } from './live-delivery.ts';
 import { hasRefusedEdit } from '../../lib/inject/claim.ts';
+import { deliveriesOfPolicy } from './observe-deliveries.ts';
 
 const ON_DELETE = { updateStrategy: { type: 'OnDelete' } };
 const RECREATE = { strategy: { type: 'Recreate' } };
@@ -34,24 +35,19 @@ for (const [kind, spec, harm, shape] of [
   ['DaemonSet', onNodes({}), null, 'no status yet, and two nodes'],
   ['DaemonSet', onNodes({ zone: 'a' }), 'OnlyPodStops', 'no status yet, and one node'],
 ] as const) {
-  test(`replacing a pod of a ${kind} with ${shape}: ${harm ?? 'no harm'}`, () => {
-    assert.equal(harmFor(kind, spec, { [GENERATED_LABEL]: 'web' }), harm);
+  test(`replacing a pod of a ${kind} with ${shape}: ${harm ?? 'no harm'}`, async () => {
+    assert.equal(await harmFor(kind, spec, { [GENERATED_LABEL]: 'web' }), harm);
   });
 }
 
-test('a policy that a person wrote may replace any pod', () => {
-  assert.equal(harmFor('StatefulSet', ON_DELETE, {}), null);
+test('a policy that a person wrote may replace any pod', async () => {
+  assert.equal(await harmFor('StatefulSet', ON_DELETE, {}), null);
 });
 
-test('a workload at zero replicas reads live only if it did so before', () => {
-  const atZero = (reason: string) =>
-    harmFor(
-      'StatefulSet',
-      { replicas: 0 },
-      { [GENERATED_LABEL]: 'web' },
-      { conditions: [{ type: 'Protected', reason }] },
-    );
-  assert.deepEqual([atZero('ReadsLive'), atZero('Protected')], ['OnlyPodStops', null]);
+test('a workload at zero replicas keeps the harm that it had', async () => {
+  const atZero = (harm?: string) =>
+    harmFor('StatefulSet', { replicas: 0 }, { [GENERATED_LABEL]: 'web' }, { memory: { harm } });
+  assert.deepEqual([await atZero('OnlyPodStops'), await atZero()], ['OnlyPodStops', null]);
 });
 
 for (const [state, isRefused, edit] of [
@@ -65,11 +61,19 @@ for (const [state, isRefused, edit] of [
   });
 }
 
-function harmFor(kind: WorkloadRef['kind'], spec: object, labels: object, status = {}) {
+async function harmFor(kind: WorkloadRef['kind'], spec: object, labels: object, status = {}) {
   const metadata = { name: 'web', namespace: 'shop', labels };
-  const policy = { metadata, status, spec: { targets: { workload: { kind, name: 'web' } } } };
-  return findHarm(policy as ReloadPolicy, {
+  const policy = {
+    metadata,
+    status,
+    spec: { sources: [], targets: { workload: { kind, name: 'web' } } },
+  };
+  const deliveries = await deliveriesOfPolicy(policy as unknown as ReloadPolicy, {
+    shapeOf: () => readConfigShape({}),
+    classOf: () => undefined,
+    discovery: { stateOf: async () => 'config' },
     workloadOf: () => stripWorkload(kind, { metadata, spec } as RawWorkload),
     nodes: { list: () => [{ zone: 'a' }, { zone: 'b' }] },
   });
+  return deliveries?.harm ?? null;
 }

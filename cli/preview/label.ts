@@ -1,0 +1,127 @@
+/** Says what the label would do to a workload. It needs neither the label nor the operator. */
+
+import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
+import {
+  chooseDeliveries,
+  type Deliveries,
+  type SourceState,
+} from '../../lib/delivery/choose-deliveries.ts';
+import { type DeliveryFields, toPolicyFields } from '../../lib/delivery/delivery-fields.ts';
+import { profilesOfClass } from '../../lib/delivery/recognize-programs.ts';
+import { categorize } from '../../lib/delivery/source-category.ts';
+import { injectEach } from '../../lib/inject/inject.ts';
+import { CLASSES, pathOf } from '../../lib/kube/client.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
+import type { PodManifest } from '../../lib/kube/pod-spec.ts';
+import { type RawWorkload, stripWorkload } from '../../lib/kube/workloads.ts';
+import { generatePolicy, readProtectable } from '../../lib/policy/protection.ts';
+import {
+  type ClassEntry,
+  type ClassLookup,
+  inherit,
+  readClass,
+  splitOwnSpec,
+} from '../../lib/policy/read-policy.ts';
+import { type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { DRY_RUN_INJECTION, parsePolicy } from '../manifests/files.ts';
+
+export type Surroundings = {
+  readonly categories: ReadonlyMap<string, SourceState>;
+  readonly classOf: ClassLookup;
+  /** The class that the Namespace names. */
+  readonly className?: string | undefined;
+};
+
+export type LabelPreview = {
+  readonly deliveries: Deliveries;
+  readonly fields: DeliveryFields;
+  /** The policy that the operator would generate, with the fields of its class. */
+  readonly policy: ReloadPolicy | null;
+  /** Why the webhook would not add the sidecar that the policy needs, or null. */
+  readonly sidecarRefusal: string | null;
+};
+
+export const NO_SURROUNDINGS: Surroundings = { categories: new Map(), classOf: () => undefined };
+
+export function previewLabel(
+  kind: WorkloadRef['kind'],
+  raw: RawWorkload,
+  surroundings: Surroundings,
+): LabelPreview {
+  const { categories, classOf } = surroundings;
+  const protectable = readProtectable(kind, raw);
+  const { shape, owner } = protectable;
+  const className = protectable.className ?? surroundings.className ?? 'default';
+  const profiles = profilesOfClass(classOf(className));
+
+  const deliveries = chooseDeliveries({
+    workload: stripWorkload(kind, raw),
+    shape,
+    profiles,
+    categories,
+  });
+  const fields = toPolicyFields(deliveries, shape);
+  const {
+    metadata: { name },
+    ...manifest
+  } = generatePolicy(protectable, className, fields);
+  const policy = parsePolicy({ ...manifest, metadata: { name } })?.policy ?? null;
+  if (policy === null) return { deliveries, fields, policy, sidecarRefusal: null };
+
+  const [injection] = injectEach(
+    raw.spec?.template as PodManifest,
+    [policy],
+    DRY_RUN_INJECTION,
+    owner,
+  );
+  const { spec } = inherit(splitOwnSpec(policy.spec, manifest.spec), classOf);
+  return {
+    deliveries,
+    fields,
+    policy: { ...policy, spec },
+    sidecarRefusal: injection.kind === 'refused' ? injection.message : null,
+  };
+}
+
+/** Reads only metadata. What the user may not list counts as ordinary config. */
+export async function readSurroundings(
+  { kube }: Cluster,
+  namespace: string,
+): Promise<Surroundings> {
+  const list = async (path: string, options: object) =>
+    (await kube.list<SourceData>(path, options).catch(nullIf('Forbidden', 'NotFound')))?.items ??
+    [];
+  const listSources = async (kind: 'ConfigMap' | 'Secret', type?: string) => {
+    const query = type && { query: { fieldSelector: `type=${type}` } };
+    const items = await list(sourcePath(kind, namespace), { metadataOnly: true, ...query });
+    return items.map((item) => ({ ...item, kind, ...(type && { type }) }));
+  };
+
+  const classes = await list(pathOf(CLASSES), {});
+  return findSurroundings([
+    ...classes.map((item) => ({ ...item, kind: 'ReloadClass' })),
+    ...(await listSources('ConfigMap')),
+    ...(await listSources('Secret')),
+    ...(await listSources('Secret', 'kubernetes.io/tls')),
+  ]);
+}
+
+export type AnyObject = SourceData & {
+  readonly kind: string;
+  readonly spec?: { readonly secretName?: string };
+};
+
+export function findSurroundings(objects: readonly AnyObject[]): Surroundings {
+  const categories = new Map<string, SourceState>();
+  const classes = new Map<string, ClassEntry>();
+  for (const object of objects) {
+    const { kind, metadata, spec } = object;
+    if (kind === 'ConfigMap' || kind === 'Secret')
+      categories.set(`${kind}/${metadata.name}`, categorize(object));
+    // cert-manager will create this Secret.
+    if (kind === 'Certificate') categories.set(`Secret/${spec?.secretName}`, 'certificate');
+    if (kind === 'ReloadClass') classes.set(metadata.name, readClass(object));
+  }
+  return { categories, classOf: (name) => classes.get(name) };
+}

@@ -1,0 +1,23 @@
+// `make generate` writes this file from profiles/.
+
+import type { Profile } from '../../crds/profile.ts';
+
+// biome-ignore format: generated
+export const BUILT_IN_PROFILES: readonly Profile[] = [
+  {"name":"alertmanager","images":["alertmanager"],"commands":["alertmanager"],"pathFlags":["--config.file"],"paths":["/etc/alertmanager/alertmanager.yml"],"http":{"port":9093,"path":"/-/reload","unlessFlags":["--web.listen-address","--web.config.file","--web.route-prefix","--web.external-url"]},"signal":{"signal":"SIGHUP","process":"alertmanager"},"refusals":["Loading configuration file failed"],"holdsState":true},
+  {"name":"configmap-reload","images":["configmap-reload"],"pathFlags":["--volume-dir","-volume-dir"],"watches":true},
+  {"name":"coredns","images":["coredns"],"commands":["coredns"],"pathFlags":["-conf"],"paths":["/etc/coredns/Corefile"],"watches":true,"signal":{"signal":"SIGUSR1","process":"coredns"},"refusals":["Restart failed","Corefile parse failed"]},
+  {"name":"envoy","images":["envoy"],"commands":["envoy"],"refusals":["Filesystem config update rejected","Filesystem config update failure"]},
+  {"name":"gunicorn","commands":["gunicorn"],"canRunTwice":true},
+  {"name":"haproxy","images":["haproxy"],"commands":["haproxy"],"pathFlags":["-f"],"paths":["/usr/local/etc/haproxy/haproxy.cfg"],"signal":{"signal":"SIGUSR2","process":"haproxy","renewsWorkers":true},"refusals":["Fatal errors found in configuration"],"check":["haproxy","-c","-f","{config}"],"canRunTwice":true},
+  {"name":"litellm","images":["litellm"],"commands":["litellm"],"canRunTwice":true},
+  {"name":"mosquitto","images":["mosquitto"],"commands":["mosquitto"],"pathFlags":["-c"],"paths":["/mosquitto/config/mosquitto.conf"],"signal":{"signal":"SIGHUP","process":"mosquitto"},"refusals":["Error found at","Invalid line in acl_file"],"holdsState":true},
+  {"name":"nginx","images":["nginx","nginx-unprivileged"],"commands":["nginx"],"pathFlags":["-c"],"paths":["/etc/nginx/nginx.conf","/etc/nginx"],"signal":{"signal":"SIGHUP","process":"nginx","renewsWorkers":true},"refusals":["[emerg]"],"check":["nginx","-t","-c","{config}"],"canRunTwice":true},
+  {"name":"postgres","images":["postgres","postgresql"],"commands":["postgres"],"pathFlags":["config_file","hba_file","ssl_cert_file"],"paths":["/etc/postgresql"],"signal":{"signal":"SIGHUP","process":"postgres"},"refusals":["no changes were applied","was not reloaded"],"holdsState":true},
+  {"name":"prometheus","images":["prometheus"],"commands":["prometheus"],"pathFlags":["--config.file"],"paths":["/etc/prometheus/prometheus.yml"],"http":{"port":9090,"path":"/-/reload","ifFlags":["--web.enable-lifecycle"],"unlessFlags":["--web.listen-address","--web.config.file","--web.route-prefix","--web.external-url"]},"signal":{"signal":"SIGHUP","process":"prometheus"},"refusals":["Error reloading config"],"holdsState":true},
+  {"name":"spring-boot","paths":["/config"],"http":{"port":8080,"path":"/actuator/refresh","unlessFlags":["--server.port","--management.server.port"]}},
+  {"name":"traefik","images":["traefik"],"commands":["traefik"],"pathFlags":["--providers.file.directory","--providers.file.filename"],"paths":["/etc/traefik"],"watches":true,"refusals":["Error occurred during watcher callback","Error while building configuration","Cannot start the provider *file.Provider"]},
+  {"name":"unbound","images":["unbound"],"commands":["unbound"],"pathFlags":["-c"],"paths":["/etc/unbound/unbound.conf"],"signal":{"signal":"SIGHUP","process":"unbound"},"check":["unbound-checkconf","{config}"],"canRunTwice":true},
+  {"name":"valkey","images":["valkey"],"commands":["valkey-server"],"holdsState":true},
+  {"name":"vault","images":["vault"],"commands":["vault"],"holdsState":true},
+];

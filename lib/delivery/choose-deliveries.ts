@@ -1,0 +1,215 @@
+/**
+ * Chooses how an edit of each source reaches a workload's pods. This is pure. The operator and
+ * `kubectl reload` share it. `chooseRow` is the table of docs/guides/deliveries.md.
+ */
+
+import type { Profile } from '../../crds/profile.ts';
+import { PROFILE_ANNOTATION } from '../kube/pod-marks.ts';
+import type { Workload } from '../kube/workloads.ts';
+import {
+  type Delivery,
+  type DeliveryReason,
+  type Harm,
+  needsSidecar,
+  type SourceDelivery,
+} from '../model/delivery.ts';
+import { Problem } from '../text/problem.ts';
+import type { ConfigShape, SourceUse } from './config-shape.ts';
+import {
+  annotationProblem,
+  type AskedDeliveries,
+  NOTHING_ASKED,
+  parseDeliveryAnnotation,
+} from './delivery-annotation.ts';
+import {
+  hasReloader,
+  type KnownProgram,
+  readsAsConfig,
+  recognizePrograms,
+} from './recognize-programs.ts';
+import type { Category } from './source-category.ts';
+
+export type DeliveryInput = {
+  readonly workload: Pick<Workload, 'wanted' | 'surge' | 'isOnDelete' | 'hasWritableClaim'>;
+  readonly shape: ConfigShape;
+  readonly profiles: readonly Profile[];
+  /** By `ConfigMap/web`. A source without an entry counts as config. */
+  readonly categories: ReadonlyMap<string, SourceState>;
+};
+
+export type SourceState = Category | 'unseen' | 'missing';
+
+export type Deliveries = {
+  readonly sources: readonly SourceDelivery[];
+  /** Why no serving pod is replaced for an edit. Null if pods may be replaced. */
+  readonly harm: Harm | null;
+  readonly programs: readonly KnownProgram[];
+  /** The program that the sidecar tells to reload, if a source has that delivery. */
+  readonly reloaded: KnownProgram | null;
+  /** What is wrong with the workload's annotations, which are then ignored. */
+  readonly mistake: string | null;
+};
+
+type Facts = DeliveryInput &
+  Pick<Deliveries, 'harm' | 'programs' | 'reloaded'> & { readonly asked: AskedDeliveries };
+type Choice = Omit<SourceDelivery, 'source'>;
+
+export function chooseDeliveries(input: DeliveryInput): Deliveries {
+  const { shape, workload } = input;
+  const programs = recognizePrograms(shape, input.profiles);
+  const reloaded =
+    programs.find((it) => canBeTold(it) && shape.uses.some((use) => readsAsConfig(it, use))) ??
+    null;
+
+  const parsed = readAnnotations(input, reloaded);
+  const mistake = parsed instanceof Problem ? parsed.message : null;
+  const asked = parsed instanceof Problem ? NOTHING_ASKED : parsed;
+  // The author may have meant to forbid restarts, so a mistake must not cause one.
+  const harm =
+    harmOfReplacing(workload, programs) ?? (mistake === null ? null : 'InvalidAnnotation');
+
+  const facts = { ...input, programs, reloaded, asked, harm };
+  const sources = withoutMixedWaits(
+    shape.uses.map((use) => ({ source: use.source, ...chooseForSource(use, facts) })),
+  );
+  return {
+    sources,
+    harm: remainingHarm(harm, sources),
+    programs,
+    reloaded: hasDelivery(sources, 'Reload') ? reloaded : null,
+    mistake,
+  };
+}
+
+function chooseForSource(use: SourceUse, facts: Facts): Choice {
+  const category = facts.categories.get(use.source);
+  if (category === 'ignored') return { delivery: 'Live', reason: 'NotConfig' };
+  if (category === 'unseen') return { delivery: 'Live', reason: 'Unseen' };
+
+  const choice = chooseRow(use, facts);
+  const obstacle = needsSidecar(choice) ? findObstacle(use, facts) : null;
+  // Never Restart: this app would not have been restarted without us.
+  return obstacle === null ? choice : { delivery: 'Live', reason: obstacle };
+}
+
+/** The first matching row wins. */
+function chooseRow(use: SourceUse, facts: Facts): Choice {
+  const { shape, asked, programs, reloaded, harm } = facts;
+
+  const annotated = asked.bySource.get(use.source) ?? asked.forAll;
+  if (annotated !== null && isPossible(annotated, use, reloaded))
+    return { delivery: annotated, reason: 'Annotated' };
+
+  if (hasReloader(shape, use)) return { delivery: 'Watch', reason: 'ReloaderContainer' };
+  const isWatched = programs.some((it) => it.profile.watches && readsAsConfig(it, use));
+  if (isWatched) return { delivery: 'Watch', reason: 'ProgramWatches' };
+
+  // Reloader only changes the template, which restarts nothing with OnDelete.
+  const mayRestart = harm !== 'OnDelete' && harm !== 'InvalidAnnotation';
+  if (use.isRestartedByReloader && mayRestart)
+    return { delivery: 'Restart', reason: 'ReloaderAnnotation' };
+
+  if (isMountedCertificate(use, facts)) return { delivery: 'Live', reason: 'Certificate' };
+  if (harm === null) return { delivery: 'Restart', reason: 'Replaceable' };
+
+  // A signal would need a shared process namespace, so only an annotation chooses one.
+  const hasEndpoint = reloaded?.endpoint != null && readsAsConfig(reloaded, use);
+  if (hasEndpoint) return { delivery: 'Reload', reason: harm };
+  return { delivery: use.directories.length > 0 ? 'Watch' : 'NextStart', reason: harm };
+}
+
+function isMountedCertificate(
+  { source, isVariable, hasSubPath }: SourceUse,
+  { categories }: Facts,
+): boolean {
+  const category = categories.get(source);
+  const expires = category === 'certificate' || category === 'renewed';
+  return expires && !isVariable && !hasSubPath;
+}
+
+function harmOfReplacing(
+  workload: DeliveryInput['workload'],
+  programs: readonly KnownProgram[],
+): Harm | null {
+  if (workload.isOnDelete) return 'OnDelete';
+  if (workload.wanted !== 1) return null;
+  if (workload.surge === 0) return 'OnlyPodStops';
+  const holdsState =
+    workload.hasWritableClaim || programs.some(({ profile }) => profile.holdsState);
+  return holdsState ? 'OnlyPodHoldsState' : null;
+}
+
+/** Why the sidecar cannot deliver the source, or null. */
+function findObstacle(use: SourceUse, { shape, categories, harm }: Facts): DeliveryReason | null {
+  // A missing Secret is often a certificate that has yet to be issued.
+  const isMissingSecret =
+    categories.get(use.source) === 'missing' && use.source.startsWith('Secret/');
+  if (isMissingSecret) return 'Missing';
+  if (use.sharesVolume) return 'SidecarProjection';
+  const needsHarmfulRestart = use.isVariable && harm !== null;
+  return use.hasSubPath || needsHarmfulRestart ? 'SidecarReadOnce' : shape.sidecarObstacle;
+}
+
+/** One revision spans all sources. An edit that waits for the next pod would hold all later ones. */
+function withoutMixedWaits(sources: readonly SourceDelivery[]): readonly SourceDelivery[] {
+  const hasPromptDelivery = sources.some(needsSidecar) || hasDelivery(sources, 'Restart');
+  if (!hasPromptDelivery) return sources;
+  return sources.map((it) =>
+    it.delivery === 'NextStart' ? { ...it, delivery: 'Live', reason: 'ReadAtStart' } : it,
+  );
+}
+
+/** The owner's own request decides over what the workload's shape suggests. */
+function remainingHarm(harm: Harm | null, sources: readonly SourceDelivery[]): Harm | null {
+  if (hasDelivery(sources, 'Restart')) return null;
+  return harm ?? (hasDelivery(sources, 'NextStart') ? 'NextStartAsked' : null);
+}
+
+function hasDelivery(sources: readonly SourceDelivery[], wanted: Delivery): boolean {
+  return sources.some(({ delivery }) => delivery === wanted);
+}
+
+function canBeTold({ endpoint, profile }: KnownProgram): boolean {
+  return endpoint !== null || profile.signal !== undefined;
+}
+
+/** A running container sees an edit only in a directory. */
+function isPossible(
+  delivery: Delivery,
+  { directories }: SourceUse,
+  reloaded: KnownProgram | null,
+): boolean {
+  if (delivery === 'Reload')
+    return directories.some(({ container }) => container === reloaded?.container);
+  return delivery !== 'Watch' || directories.length > 0;
+}
+
+/** A delivery for all sources must be possible for at least one. The others follow the table. */
+function readAnnotations(
+  { shape, profiles }: DeliveryInput,
+  reloaded: KnownProgram | null,
+): AskedDeliveries | Problem {
+  const { uses, profileAnnotation } = shape;
+  const names = profiles.map(({ name }) => name);
+  if (profileAnnotation !== '' && !names.includes(profileAnnotation))
+    return new Problem(`the annotation ${PROFILE_ANNOTATION} must be one of ${names.join(', ')}`);
+
+  const asked = parseDeliveryAnnotation(shape);
+  if (asked instanceof Problem) return asked;
+
+  for (const use of uses) {
+    const delivery = asked.bySource.get(use.source);
+    if (delivery !== undefined && !isPossible(delivery, use, reloaded))
+      return sayImpossible(delivery);
+  }
+  const { forAll } = asked;
+  if (forAll === null || uses.length === 0) return asked;
+  return uses.some((use) => isPossible(forAll, use, reloaded)) ? asked : sayImpossible(forAll);
+}
+
+function sayImpossible(delivery: Delivery): Problem {
+  const reader = delivery === 'Reload' ? ', by a program whose profile can reload it' : '';
+  return annotationProblem(
+    `asks for ${delivery}, which needs a source that is mounted without subPath${reader}`,
+  );
+}

@@ -1,0 +1,157 @@
+/**
+ * Reduces a workload to what decides its deliveries: its programs, and how they read each source.
+ * The operator caches this for every workload, so each list and text has a limit.
+ */
+
+import { posix } from 'node:path';
+import { SOURCES_MAX } from '../../crds/source.ts';
+import { shownBy } from '../inject/filled-volumes.ts';
+import { appsOf } from '../inject/identity.ts';
+import { DELIVERY_ANNOTATION, MAX_NAME_LENGTH, PROFILE_ANNOTATION } from '../kube/pod-marks.ts';
+import {
+  allContainers,
+  configIn,
+  type Container,
+  isForWindows,
+  optionalIn,
+  type PodSpec,
+  readOnceIn,
+  referencesIn,
+  usesNodeDns,
+  type Volume,
+} from '../kube/pod-spec.ts';
+import type { PodTemplate } from '../kube/workloads.ts';
+import type { DeliveryReason } from '../model/delivery.ts';
+import { cut } from '../text/cut.ts';
+
+export type ConfigShape = {
+  readonly programs: readonly Program[];
+  readonly uses: readonly SourceUse[];
+  readonly deliveryAnnotation: string;
+  readonly profileAnnotation: string;
+  /** Why no sidecar can run in these pods, or null. */
+  readonly sidecarObstacle: DeliveryReason | null;
+};
+
+/** A container that runs as long as its pod. */
+export type Program = {
+  readonly container: string;
+  /** Without registry, path and tag. */
+  readonly image: string;
+  /** The beginning of its command and arguments, joined by spaces. */
+  readonly commandLine: string;
+};
+
+export type SourceUse = {
+  /** Such as `ConfigMap/web`. */
+  readonly source: string;
+  readonly isOptional: boolean;
+  /** The mounts whose files the kubelet would update. */
+  readonly directories: readonly Directory[];
+  readonly isVariable: boolean;
+  readonly hasSubPath: boolean;
+  /** A projected volume has it together with something else. */
+  readonly sharesVolume: boolean;
+  readonly isRestartedByReloader: boolean;
+};
+
+export type Directory = { readonly container: string; readonly path: string };
+
+type Annotations = Readonly<Record<string, string>>;
+
+const MAX_PROGRAMS = 8;
+const MAX_MOUNTS = 64;
+const MAX_TEXT = 2_048;
+
+export function readConfigShape(
+  template: PodTemplate | undefined,
+  ofWorkload: Annotations = {},
+): ConfigShape {
+  const spec: PodSpec = { containers: [], ...template?.spec };
+  const annotations = { ...template?.metadata?.annotations, ...ofWorkload };
+  const apps = appsOf({ spec }).slice(0, MAX_PROGRAMS);
+  return {
+    programs: apps.map(readProgram),
+    uses: readUses(spec, apps, annotations),
+    deliveryAnnotation: cut(annotations[DELIVERY_ANNOTATION] ?? '', MAX_TEXT),
+    profileAnnotation: cut(annotations[PROFILE_ANNOTATION] ?? '', MAX_NAME_LENGTH),
+    sidecarObstacle: findSidecarObstacle(spec),
+  };
+}
+
+function readProgram({ name, image = '', command = [], args = [] }: Container): Program {
+  const [withTag = ''] = cut(image, MAX_TEXT).split('@');
+  const [imageName = ''] = posix.basename(withTag).split(':');
+  return {
+    container: name,
+    image: imageName,
+    commandLine: cut([...command, ...args].join(' '), MAX_TEXT),
+  };
+}
+
+function readUses(
+  spec: PodSpec,
+  apps: readonly Container[],
+  annotations: Annotations,
+): readonly SourceUse[] {
+  const { volumes = [] } = spec;
+  const containers = allContainers({ spec });
+  const optional = new Set(optionalIn(spec));
+  const inVariables = new Set(referencesIn({ containers }));
+  const withoutVariables = containers.map(({ name, volumeMounts }) => ({ name, volumeMounts }));
+  const withSubPath = new Set(readOnceIn({ volumes, containers: withoutVariables }));
+  const mixedVolumes = volumes.filter((volume) => shownBy(volume).length > 1);
+  const inMixedVolumes = new Set(referencesIn({ volumes: mixedVolumes }));
+  const directories = listDirectories(volumes, apps);
+  const isRestartedByReloader = readReloaderAnnotations(annotations);
+
+  const sources = configIn(spec).filter(({ length }) => length <= MAX_NAME_LENGTH);
+  return sources.slice(0, SOURCES_MAX).map((source) => ({
+    source,
+    isOptional: optional.has(source),
+    directories: directories
+      .filter(({ shows }) => shows.includes(source))
+      .map((it) => it.directory),
+    isVariable: inVariables.has(source),
+    hasSubPath: withSubPath.has(source),
+    sharesVolume: inMixedVolumes.has(source),
+    isRestartedByReloader: isRestartedByReloader(source),
+  }));
+}
+
+function listDirectories(volumes: readonly Volume[], apps: readonly Container[]) {
+  const sourcesByVolume = new Map(volumes.map((it) => [it.name, referencesIn({ volumes: [it] })]));
+  const directories = apps.flatMap(({ name: container, volumeMounts = [] }) =>
+    volumeMounts
+      .filter(({ subPath, subPathExpr }) => !subPath && !subPathExpr)
+      .map(({ name, mountPath }) => ({
+        shows: sourcesByVolume.get(name) ?? [],
+        directory: { container, path: cut(mountPath, MAX_NAME_LENGTH) },
+      })),
+  );
+  return directories.filter(({ shows }) => shows.length > 0).slice(0, MAX_MOUNTS);
+}
+
+/** Reads Stakater Reloader's `auto`, and its lists of names. Regular expressions are not matched. */
+function readReloaderAnnotations(annotations: Annotations): (source: string) => boolean {
+  const read = (prefix: string, key: string) =>
+    cut(annotations[`${prefix}reloader.stakater.com/${key}`] ?? '', MAX_TEXT);
+  const namesIn = (prefix: string) =>
+    read(prefix, 'reload')
+      .split(',')
+      .map((name) => name.trim());
+
+  return (source) => {
+    const [kind, name = ''] = source.toLowerCase().split('/');
+    if (read('', 'auto') === 'false') return false;
+    if (namesIn(`${kind}.`).includes(name)) return true;
+    const isAuto = read('', 'auto') === 'true' || read(`${kind}.`, 'auto') === 'true';
+    return isAuto && !namesIn(`${kind}s.exclude.`).includes(name);
+  };
+}
+
+function findSidecarObstacle(spec: PodSpec): DeliveryReason | null {
+  if (isForWindows(spec)) return 'SidecarWindows';
+  if (spec.hostPID) return 'SidecarHostPid';
+  return usesNodeDns(spec) ? 'SidecarDns' : null;
+}

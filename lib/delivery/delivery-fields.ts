@@ -1,0 +1,92 @@
+/** Turns a workload's deliveries into the fields of its policy. */
+
+import type { RefusalSpec } from '../../crds/gates/refusal.ts';
+import type { Checker } from '../../crds/preflight.ts';
+import { withoutHash } from '../../crds/source.ts';
+import type { Delivery } from '../model/delivery.ts';
+import type { Deliveries } from './choose-deliveries.ts';
+import type { ConfigShape, SourceUse } from './config-shape.ts';
+import type { KnownProgram } from './recognize-programs.ts';
+
+/** As in a manifest, without defaults. All are absent if no source needs the sidecar. */
+export type DeliveryFields = {
+  readonly sources?: readonly object[];
+  readonly handle?: object;
+  readonly gates?: { readonly refusal: RefusalSpec };
+};
+
+/** `hasPinnedPods`: some pods are from an earlier delivery, and get an edit only by being replaced. */
+export function toPolicyFields(
+  deliveries: Deliveries,
+  { uses }: ConfigShape,
+  hasPinnedPods = false,
+): DeliveryFields {
+  const usesWith = (...wanted: readonly Delivery[]) =>
+    uses.filter(({ source }) =>
+      deliveries.sources.some((it) => it.source === source && wanted.includes(it.delivery)),
+    );
+  const inSidecar = usesWith('Watch', 'Reload');
+  if (inSidecar.length === 0) return {};
+
+  const restarted = usesWith('Restart').map(({ source }) => withoutHash(source));
+  const replacesPods =
+    hasPinnedPods || restarted.length > 0 || inSidecar.some(({ isVariable }) => isVariable);
+  const restartOn = { variables: true, ...(restarted.length > 0 && { sources: restarted }) };
+  const refusal = findRefusalGate(deliveries.programs, inSidecar);
+  return {
+    sources: usesWith('Watch', 'Reload', 'Restart').map(toSourceEntry),
+    handle: { ...toHandle(deliveries.reloaded), ...(replacesPods && { restartOn }) },
+    ...(refusal && { gates: { refusal } }),
+  };
+}
+
+function toSourceEntry({ source, isOptional }: SourceUse): object {
+  const [kind, name] = withoutHash(source).split('/');
+  const entry = { name, ...(isOptional && { optional: true }) };
+  return kind === 'Secret' ? { secret: entry } : { configMap: entry };
+}
+
+function toHandle(reloaded: KnownProgram | null): object {
+  if (reloaded?.endpoint) return { http: reloaded.endpoint };
+  if (reloaded?.profile.signal === undefined) return { fileWatch: {} };
+
+  const { renewsWorkers, ...signal } = reloaded.profile.signal;
+  return {
+    signal: { ...signal, container: reloaded.container },
+    ...(renewsWorkers && { verify: { workers: 'Renewed' } }),
+  };
+}
+
+/** Prefers a program that mounts a source. Behind a reloader that renders the files, none does. */
+function findRefusalGate(
+  programs: readonly KnownProgram[],
+  uses: readonly SourceUse[],
+): RefusalSpec | undefined {
+  const gates = programs.flatMap(({ container, profile: { refusals = [] } }) =>
+    refusals.length === 0 ? [] : { container, phrases: refusals },
+  );
+  const mounting = uses.flatMap(({ directories }) => directories.map(({ container }) => container));
+  return gates.find(({ container }) => mounting.includes(container)) ?? gates[0];
+}
+
+/** The check command of the first program that has one. */
+export function findCheckCommand({ programs }: Deliveries): Checker | undefined {
+  const program = programs.find(({ profile }) => profile.check?.length);
+  if (program === undefined) return undefined;
+  const {
+    container,
+    profile,
+    paths: [config = ''],
+  } = program;
+  return {
+    container,
+    command: profile.check?.map((word) => word.replace('{config}', config)),
+    timeout: '30s',
+  };
+}
+
+/** Every container has a profile that allows a second pod, and none holds state. */
+export function canRunTwice({ programs, harm }: Deliveries, shape: ConfigShape): boolean {
+  const allowing = programs.filter(({ profile }) => profile.canRunTwice);
+  return harm === null && allowing.length > 0 && allowing.length === shape.programs.length;
+}

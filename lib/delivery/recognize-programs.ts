@@ -1,0 +1,108 @@
+/** Finds the profile of each container, and the containers that only reload another one. */
+
+import { posix } from 'node:path';
+import { Profile } from '../../crds/profile.ts';
+import type { ReloadClassSpec } from '../../crds/reload-policy.ts';
+import { Problem } from '../text/problem.ts';
+import { BUILT_IN_PROFILES } from './built-in-profiles.ts';
+import type { ConfigShape, Program, SourceUse } from './config-shape.ts';
+
+/** A container with a profile. `paths` are its config files and directories, the main file first. */
+export type KnownProgram = {
+  readonly container: string;
+  readonly profile: Profile;
+  readonly paths: readonly string[];
+  /** The profile's endpoint for a reload, if the container's flags let us use it. */
+  readonly endpoint: { readonly port: number; readonly path: string } | null;
+};
+
+const RELOADER_NAME = /(?<!p)reload|(?<![a-z])watcher/;
+const RELOADER_ARGUMENT = /(?<!p)reload|inotify|(?<![a-z])watch(ed)?[-_]?(dir|file|path|config)/;
+
+/** The profiles of a class come first, and replace built-in ones of the same name. */
+export function profilesOfClass(
+  spec?: Pick<ReloadClassSpec, 'profiles'> | Problem,
+): readonly Profile[] {
+  const ofClass = spec instanceof Problem ? [] : (spec?.profiles ?? []);
+  const isReplaced = ({ name }: Profile) => ofClass.some((it) => it.name === name);
+  return [...ofClass, ...BUILT_IN_PROFILES.filter((it) => !isReplaced(it))];
+}
+
+export function recognizePrograms(
+  shape: ConfigShape,
+  profiles: readonly Profile[],
+): readonly KnownProgram[] {
+  const named = profiles.find(({ name }) => name === shape.profileAnnotation);
+  return shape.programs.flatMap((program, index) => {
+    const words = splitCommandLine(program);
+    const profile = (index === 0 && named) || findProfile(program.image, words, profiles);
+    if (profile === undefined) return [];
+    return {
+      container: program.container,
+      profile,
+      paths: findPaths(profile, words),
+      endpoint: findEndpoint(profile, words),
+    };
+  });
+}
+
+/** `--a=b` and `--a b` give the same words. */
+function splitCommandLine({ commandLine }: Program): readonly string[] {
+  return commandLine.split(/[\s="']+/);
+}
+
+function findProfile(
+  image: string,
+  [command = '']: readonly string[],
+  profiles: readonly Profile[],
+) {
+  const isImage = (name: string) => image === name || image.endsWith(`-${name}`);
+  return profiles.find(
+    ({ images, commands }) => images?.some(isImage) || commands?.includes(posix.basename(command)),
+  );
+}
+
+function findPaths(
+  { pathFlags = [], paths = [] }: Profile,
+  words: readonly string[],
+): readonly string[] {
+  const flags = new Set(pathFlags.map((flag) => flag.toLowerCase()));
+  const given = words.filter(
+    (word, i) => word.startsWith('/') && flags.has(words[i - 1]?.toLowerCase() ?? ''),
+  );
+  return given.length > 0 ? given : paths;
+}
+
+function findEndpoint({ http }: Profile, words: readonly string[]): KnownProgram['endpoint'] {
+  if (http === undefined) return null;
+  const { port, path, ifFlags = [], unlessFlags = [] } = http;
+  const isGiven = (flag: string) => words.includes(flag);
+  return ifFlags.every(isGiven) && !unlessFlags.some(isGiven) ? { port, path } : null;
+}
+
+/** Whether the program has the source in a directory at, above or below one of its paths. */
+export function readsAsConfig(program: KnownProgram, { directories }: SourceUse): boolean {
+  const own = directories.filter(({ container }) => container === program.container);
+  return own.some(({ path }) =>
+    program.paths.some((it) => isWithin(it, path) || isWithin(path, it)),
+  );
+}
+
+function isWithin(path: string, directory: string): boolean {
+  return posix.join(path, '/').startsWith(posix.join(directory, '/'));
+}
+
+/** A reloader is a second container that mounts the source, and says that it watches or reloads. */
+export function hasReloader({ programs }: ConfigShape, { directories }: SourceUse): boolean {
+  if (programs.length < 2) return false;
+  const mounting = programs.filter((it) =>
+    directories.some(({ container }) => container === it.container),
+  );
+  if (mounting.some(({ container, image }) => RELOADER_NAME.test(`${container} ${image}`)))
+    return true;
+
+  // Arguments say less than a name, so they count only if another container reads the source, too.
+  return (
+    mounting.length > 1 && mounting.some(({ commandLine }) => RELOADER_ARGUMENT.test(commandLine))
+  );
+}

@@ -1,0 +1,35 @@
+/** Sorts ConfigMaps and Secrets by what they are for. It needs only their type and metadata. */
+
+import { KEPT_LABEL } from '../sources/revisions.ts';
+import { isRenewed, type SourceData } from '../sources/source-kinds.ts';
+
+/** `ignored`: a credential, a lock, one of our copies, or an object that the pods' controller writes. */
+export type Category = 'config' | 'certificate' | 'renewed' | 'ignored';
+
+const TRUST_BUNDLE_LABEL = 'trust.cert-manager.io/bundle';
+
+const LEADER_LOCK_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
+
+const TLS_SECRET_TYPE = 'kubernetes.io/tls';
+
+/** Secrets of these types are not config. */
+const CREDENTIAL_TYPES = new Set([
+  'kubernetes.io/service-account-token',
+  'kubernetes.io/dockercfg',
+  'kubernetes.io/dockerconfigjson',
+  'bootstrap.kubernetes.io/token',
+  'helm.sh/release.v1',
+]);
+
+export function categorize({ type = '', metadata }: SourceData): Category {
+  const { labels = {}, annotations = {} } = metadata;
+  if (
+    CREDENTIAL_TYPES.has(type) ||
+    KEPT_LABEL in labels ||
+    TRUST_BUNDLE_LABEL in labels ||
+    LEADER_LOCK_ANNOTATION in annotations
+  )
+    return 'ignored';
+  if (isRenewed(metadata)) return 'renewed';
+  return type === TLS_SECRET_TYPE ? 'certificate' : 'config';
+}

@@ -1,0 +1,89 @@
+/**
+ * The gate `refusal` is for an app that refuses a bad file and runs on with the old one. Its probes
+ * stay green, but its next start would fail. Only its log tells.
+ */
+
+import { text } from 'node:stream/consumers';
+import type { RefusalSpec } from '../../../crds/gates/refusal.ts';
+import { pathOf, PODS } from '../../kube/client.ts';
+import { isKube } from '../../kube/errors.ts';
+import { Problem } from '../../text/problem.ts';
+import { notJudged } from '../errors/comparison.ts';
+import type { PodName } from '../errors/errors-gate.ts';
+import { type Gate, type GateContext, type GateRunner, type Outcome, reachable } from '../gate.ts';
+
+const NAME = 'refusal';
+
+/** All pods get the same files, so a few logs are enough. */
+const MAX_PODS = 3;
+const MAX_LOG_BYTES = 1024 * 1024;
+const TIMEOUT_MS = 5_000;
+
+export const refusal: GateRunner<RefusalSpec> = {
+  plan: () => ({ kind: 'answers', name: NAME, failures: 1 }),
+  measure: refusalGate,
+};
+
+export function refusalGate(
+  spec: RefusalSpec,
+  { kube, podOf }: Pick<GateContext, 'kube' | 'podOf'>,
+  now: () => number = Date.now,
+): Gate {
+  /** By pod uid: the time up to which its log has no refusal. */
+  const readUntil = new Map<string, number>();
+
+  return {
+    name: NAME,
+    spec,
+    // Apps and reloaders wait a second or two for further changes before they read the files.
+    firstMs: 3_000,
+    everyMs: 5_000,
+    measure: async ({ policy, measure }, signal): Promise<Outcome> => {
+      const { namespace } = policy.metadata;
+      const waveOpenedAt =
+        Date.parse(policy.status?.waves?.at(-1)?.openedAt ?? '') || measure.since;
+
+      for (const { uid, name } of reachable(measure, podOf).slice(0, MAX_PODS)) {
+        const startedAt = now();
+        const log = await readLog(
+          { namespace, name },
+          startedAt - (readUntil.get(uid) ?? waveOpenedAt),
+          signal,
+        );
+        if (log instanceof Problem) return notJudged(log.message);
+
+        const phrase = spec.phrases.find((it) => log.includes(it));
+        if (phrase !== undefined) {
+          // The line itself is not quoted, because it may contain a Secret.
+          const message = `${name} refused the config: its log says "${phrase}". See kubectl logs -n ${namespace} ${name} -c ${spec.container}`;
+          return { kind: 'answers', asked: [uid], wrong: [{ pod: name, message }] };
+        }
+        readUntil.set(uid, startedAt);
+      }
+      return { kind: 'answers', asked: measure.canary, wrong: [] };
+    },
+  };
+
+  async function readLog(
+    pod: PodName,
+    lastMs: number,
+    signal: AbortSignal,
+  ): Promise<string | Problem> {
+    // `sinceSeconds` is relative, so the node's clock may differ from ours.
+    const sinceSeconds = Math.max(1, Math.ceil(lastMs / 1000));
+    const query = {
+      watch: undefined,
+      container: spec.container,
+      sinceSeconds,
+      limitBytes: MAX_LOG_BYTES,
+    };
+    try {
+      const options = { query, signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]) };
+      return await text(await kube.watch(pathOf(PODS, { ...pod, subresource: 'log' }), options));
+    } catch (error) {
+      if (isKube(error, 'Forbidden'))
+        return new Problem('the operator may not read logs: set the Helm value podLogs');
+      return new Problem(`the log of ${pod.name} could not be read`);
+    }
+  }
+}

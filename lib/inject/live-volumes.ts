@@ -1,0 +1,63 @@
+/**
+ * The label must not make a pod depend on the operator. So its sidecar also sees the live sources,
+ * and follows them while it is cut off: see sidecar/runtime/follow-live.ts.
+ */
+
+import { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { sourcesOf, withoutHash } from '../../crds/source.ts';
+import { LIVE_VOLUME_PREFIX, SIDECAR_CONTAINER } from '../kube/pod-marks.ts';
+import {
+  type Container,
+  isLiveVolume,
+  type PodManifest,
+  referencesIn,
+  type Volume,
+} from '../kube/pod-spec.ts';
+import { pathOfSource } from '../sources/content.ts';
+import { keyOfSource } from '../sources/source-cache.ts';
+import { hasRefusedEdit } from './claim.ts';
+import { findSidecar } from './filled-volumes.ts';
+import { bootstrapVolume } from './sidecar-container.ts';
+
+/** `original` is the pod before the injection, with the names of the objects that it reads. */
+export function withLiveVolumes(
+  pod: PodManifest,
+  original: PodManifest,
+  policy: ReloadPolicy,
+): PodManifest {
+  const { volumes = [], initContainers = [] } = pod.spec;
+  const found = findSidecar(pod, SIDECAR_CONTAINER);
+  if (found.kind !== 'injected' || volumes.some(isLiveVolume)) return pod;
+
+  const filled = new Set(
+    found.filled.flatMap(({ sources }) => sources.map(({ source }) => source)),
+  );
+  const objects = referencesIn(original.spec);
+  const live = sourcesOf(policy.spec.sources)
+    .filter((source) => filled.has(pathOfSource(source)))
+    .map((source, i) => {
+      const object = objects.find((it) => withoutHash(it) === keyOfSource(source));
+      const name = `${LIVE_VOLUME_PREFIX}${i}`;
+      const volume: Volume = bootstrapVolume(name, source, object?.split('/')[1] ?? source.name);
+      return {
+        volume,
+        mount: { name, mountPath: `/fleet/live/${pathOfSource(source)}`, readOnly: true },
+      };
+    });
+
+  const { env = [], volumeMounts = [] } = found.sidecar;
+  const sidecar: Container = {
+    ...found.sidecar,
+    env: [
+      ...env,
+      { name: 'FLEETRELOAD_LIVE', value: hasRefusedEdit(policy) ? 'refused' : 'usable' },
+    ],
+    volumeMounts: [...volumeMounts, ...live.map(({ mount }) => mount)],
+  };
+  const spec = {
+    ...pod.spec,
+    initContainers: initContainers.map((it) => (it === found.sidecar ? sidecar : it)),
+    volumes: [...volumes, ...live.map(({ volume }) => volume)],
+  };
+  return { ...pod, spec };
+}

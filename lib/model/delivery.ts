@@ -1,0 +1,52 @@
+/** A delivery is the way in which an edit of one source reaches the pods of a protected workload. */
+
+export const DELIVERIES = ['Watch', 'Reload', 'Restart', 'NextStart', 'Live'] as const;
+export type Delivery = (typeof DELIVERIES)[number];
+
+/** Why we replace no serving pod of a workload for an edit. */
+export const HARMS = {
+  OnDelete: 'its update strategy is OnDelete',
+  OnlyPodStops: 'its only pod would stop before the next one starts',
+  OnlyPodHoldsState: 'its only pod holds state',
+  NextStartAsked: 'its annotation asks for NextStart',
+  InvalidAnnotation: 'one of its annotations is not valid',
+} as const;
+export type Harm = keyof typeof HARMS;
+
+/** Why a source has its delivery. "It" is the workload. */
+export const DELIVERY_REASONS = {
+  ...HARMS,
+  Annotated: 'its annotation says so',
+  ReloaderContainer: 'a reloader container mounts the source',
+  ProgramWatches: 'the program watches these files',
+  ReloaderAnnotation: 'it asks Reloader for a restart',
+  Certificate: 'the kubelet keeps certificates and renewed files up to date',
+  Replaceable: 'its pods can be replaced without harm',
+  ReadAtStart: 'the next pod reads the source, and edits of other sources must not wait for that',
+  NotConfig: 'the source is a credential, a lock, or belongs to a controller',
+  Unseen: 'the operator may not read Secrets',
+  Missing: 'the Secret does not exist',
+  SidecarHostPid: 'the sidecar cannot be added to a pod with hostPID',
+  SidecarWindows: 'the sidecar does not run on Windows',
+  SidecarDns: 'the sidecar cannot find the operator with this dnsPolicy',
+  SidecarProjection: 'the sidecar cannot fill a projected volume that has other content, too',
+  SidecarReadOnce:
+    'the source is also read by subPath or as a variable, which the sidecar cannot update',
+} as const;
+export type DeliveryReason = keyof typeof DELIVERY_REASONS;
+
+export type SourceDelivery = {
+  /** Such as `ConfigMap/web`. */
+  readonly source: string;
+  readonly delivery: Delivery;
+  readonly reason: DeliveryReason;
+};
+
+export function needsSidecar({ delivery }: Pick<SourceDelivery, 'delivery'>): boolean {
+  return delivery === 'Watch' || delivery === 'Reload';
+}
+
+/** A code from a newer operator stands for itself. */
+export function sayDeliveryReason(reason: string): string {
+  return DELIVERY_REASONS[reason as DeliveryReason] ?? reason;
+}

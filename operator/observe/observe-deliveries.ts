@@ -1,0 +1,114 @@
+/** Collects the input for lib/delivery/choose-deliveries.ts, and adapts pods from an earlier delivery. */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { sourcesOf, withoutHash } from '../../crds/source.ts';
+import {
+  chooseDeliveries,
+  type Deliveries,
+  type SourceState,
+} from '../../lib/delivery/choose-deliveries.ts';
+import { canRunTwice } from '../../lib/delivery/delivery-fields.ts';
+import { profilesOfClass } from '../../lib/delivery/recognize-programs.ts';
+import { isGenerated } from '../../lib/inject/claim.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { matches } from '../../lib/kube/selector.ts';
+import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
+import type { Template, Workload } from '../../lib/kube/workloads.ts';
+import { keyOfSource } from '../../lib/sources/source-cache.ts';
+import type { Discovery } from './discover.ts';
+import type { ObserveContext } from './observe-context.ts';
+import { isAlive } from './selected-pods.ts';
+
+export type DeliveryContext = Pick<ObserveContext, 'workloadOf' | 'shapeOf' | 'classOf'> & {
+  readonly discovery: Pick<Discovery, 'stateOf'>;
+  /** The labels of each node. An operator that is limited to some namespaces sees no nodes. */
+  readonly nodes: Pick<ObserveContext['nodes'], 'list'>;
+};
+
+export type ObservedDeliveries = Deliveries & { readonly canRunTwice: boolean };
+
+type Subject = {
+  readonly namespace: string;
+  readonly owner: WorkloadId;
+  readonly className: string;
+  /** The workload's generated policy, if it has one already. */
+  readonly policy: ReloadPolicy | undefined;
+};
+
+/** Null for a policy that a person wrote, because its handle says how edits arrive. */
+export async function deliveriesOfPolicy(
+  policy: ReloadPolicy,
+  context: DeliveryContext,
+): Promise<ObservedDeliveries | null> {
+  const {
+    targets: { workload },
+    mode,
+    className = '',
+  } = policy.spec;
+  if (!isGenerated(policy) || workload === undefined || mode === 'Observe') return null;
+  const owner = workloadId(workload.kind, workload.name);
+  return await observeDeliveries(
+    { namespace: policy.metadata.namespace, owner, className, policy },
+    context,
+  );
+}
+
+/** Null if the workload is gone. */
+export async function observeDeliveries(
+  { namespace, owner, className, policy }: Subject,
+  context: DeliveryContext,
+): Promise<ObservedDeliveries | null> {
+  const workload = context.workloadOf(namespace, owner);
+  const shape = context.shapeOf(namespace, owner);
+  if (workload === undefined || shape === undefined) return null;
+
+  const followed = sourcesOf(policy?.spec.sources ?? []).map(keyOfSource);
+  const categories = new Map<string, SourceState>();
+  for (const { source } of shape.uses) {
+    const state = await context.discovery.stateOf(source, workload);
+    // A source keeps its delivery while it is deleted and created again.
+    const isAwaited = state === 'missing' && followed.includes(withoutHash(source));
+    if (!isAwaited) categories.set(source, state);
+  }
+
+  const profiles = profilesOfClass(context.classOf(className));
+  const wanted = expectedPods(workload, policy, context);
+  const deliveries = chooseDeliveries({
+    workload: { ...workload, wanted },
+    shape,
+    profiles,
+    categories,
+  });
+  return { ...deliveries, canRunTwice: canRunTwice(deliveries, shape) };
+}
+
+function expectedPods(
+  { wanted, nodes: selectors = [] }: Workload,
+  policy: ReloadPolicy | undefined,
+  { nodes }: DeliveryContext,
+): number {
+  if (wanted > 0) return wanted;
+
+  // A DaemonSet creates its first pods before its status says how many it wants.
+  const fitting = nodes.list().filter((labels) => selectors.some((it) => matches(it, labels)));
+  if (fitting.length > 0) return fitting.length;
+
+  // An only pod that is stopped for maintenance comes back, and keeps its delivery.
+  const harm = policy?.status?.memory?.harm;
+  return harm === 'OnlyPodStops' || harm === 'OnlyPodHoldsState' ? 1 : 0;
+}
+
+/** The pod has a pin and no sidecar, so it gets an edit only by being replaced. */
+export function isOnlyPinned(pod: Pod): boolean {
+  return pod.slot !== undefined && !pod.managed && isAlive(pod);
+}
+
+/**
+ * After a change from Watch to Restart, running pods still have the sidecar. They count as pods
+ * without a pin: they run stable, and the next edit replaces them.
+ */
+export function withoutIdleSidecar(pod: Pod, template: Template | undefined): Pod {
+  if (template?.places === undefined) return pod;
+  const { slot: _, ...unpinned } = pod;
+  return { ...unpinned, refersTo: Object.keys(template.places) };
+}

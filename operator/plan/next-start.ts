@@ -1,0 +1,42 @@
+/**
+ * Where a restart would do harm, only a person or Kubernetes starts a new pod. That person expects
+ * the pod to have the last edit, as it would without us. So each new pod starts on the candidate,
+ * whatever the wave. With the delivery NextStart, that is the only way in which an edit arrives.
+ */
+
+import type { TargetPod } from '../../lib/model/pod.ts';
+import type { Reason } from '../../lib/model/reasons.ts';
+import { firstNames } from '../../lib/model/words.ts';
+import { currentRestart } from './causes.ts';
+import { hasStopped, isCrashing, reloadsInPlace, runsCandidate } from './pods/state.ts';
+import type { ActiveSnapshot, Facts, Snapshot } from './snapshot.ts';
+
+/** Edits reach only new pods. */
+export function isNextStart({ harm, driver, isLeaving }: Facts): boolean {
+  return harm !== undefined && driver.replacesPods && !isLeaving;
+}
+
+/** Says that `waiting` get the revision only when a person deletes them. Null if that is not so. */
+export function sayNextStart(
+  snapshot: ActiveSnapshot,
+  waiting: readonly TargetPod[],
+): Reason | null {
+  const { rollout, candidate } = snapshot;
+  if (!isNextStart(snapshot) || currentRestart(rollout) !== null || waiting.length === 0)
+    return null;
+  const needsPerson = (pod: TargetPod) => pod.pin?.blocked != null && !runsCandidate(pod, snapshot);
+  if (!waiting.every(needsPerson)) return null;
+  return {
+    reason: 'AwaitingNextStart',
+    revision: candidate,
+    names: firstNames(waiting.map(({ name }) => name)),
+  };
+}
+
+/** With OnDelete, a pod may need a person before it is Ready, as a sealed Vault does. */
+export function awaitsPerson(snapshot: Snapshot, pod: TargetPod): boolean {
+  const hasCrashed = isCrashing(pod) || pod.endedAt.length > 0;
+  if (snapshot.harm !== 'OnDelete' || hasCrashed) return false;
+  if (!reloadsInPlace(pod)) return !hasStopped(pod);
+  return (pod.unreadySince ?? 0) <= (pod.running?.at ?? 0);
+}

@@ -1,0 +1,3 @@
+name: gunicorn
+commands: [gunicorn]
+canRunTwice: true

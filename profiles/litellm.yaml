@@ -1,0 +1,4 @@
+name: litellm
+images: [litellm]
+commands: [litellm]
+canRunTwice: true

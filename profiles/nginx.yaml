@@ -1,0 +1,9 @@
+name: nginx
+images: [nginx, nginx-unprivileged]
+commands: [nginx]
+pathFlags: [-c]
+paths: [/etc/nginx/nginx.conf, /etc/nginx]
+signal: { signal: SIGHUP, process: nginx, renewsWorkers: true }
+refusals: ["[emerg]"]
+check: [nginx, -t, -c, "{config}"]
+canRunTwice: true

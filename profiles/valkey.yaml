@@ -1,0 +1,4 @@
+name: valkey
+images: [valkey]
+commands: [valkey-server]
+holdsState: true

@@ -1,0 +1,4 @@
+name: vault
+images: [vault]
+commands: [vault]
+holdsState: true

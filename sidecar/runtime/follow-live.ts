@@ -1,0 +1,52 @@
+/**
+ * A sidecar of a generated policy may be cut off: by a NetworkPolicy, by an uninstall, or because
+ * the label was removed. It then copies each new edit of the live sources, as the kubelet would.
+ * An edit that was there while the operator answered is never copied: it may have been refused.
+ */
+
+import fs from 'node:fs';
+import path from 'node:path';
+import { nullIfFails } from '../files/folder.ts';
+import type { Folders } from '../files/volume-folders.ts';
+
+/** Longer than a change of the leader takes. */
+export const CUT_OFF_MS = 90_000;
+
+export type LiveFollowerOptions = {
+  readonly isConnected: () => boolean;
+  /** Changes whenever the kubelet updates a live source. */
+  readonly readVersion: () => string;
+  /** Puts the live files in place. Returns false if that has to be tried again. */
+  readonly copy: () => boolean;
+  /** A monotonic clock, in ms. */
+  readonly now: () => number;
+};
+
+/** Returns the function to call every few seconds. */
+export function createLiveFollower({
+  isConnected,
+  readVersion,
+  copy,
+  now,
+}: LiveFollowerOptions): () => void {
+  let connectedAt = now();
+  let handled = readVersion();
+
+  return () => {
+    const version = readVersion();
+    if (isConnected()) {
+      connectedAt = now();
+      handled = version;
+    }
+    const isDue = version !== handled && now() >= connectedAt + CUT_OFF_MS;
+    if (isDue && copy()) handled = version;
+  };
+}
+
+/** The kubelet points the link `..data` of a volume at a new folder for each update. */
+export function readLiveVersion(root: string, folders: Folders): string {
+  const sources = [...folders.values()].flatMap((volume) => volume.sources);
+  return sources
+    .map(({ source }) => nullIfFails(() => fs.readlinkSync(path.join(root, source, '..data'))))
+    .join();
+}

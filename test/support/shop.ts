@@ -1,0 +1,147 @@
+/** A namespace for stories about the label. */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { isReady, type Pod, SOME_CPU } from './containers.ts';
+import { makeAnew } from './fleet.ts';
+import { kubectl } from './kubectl.ts';
+import type { Stage } from './story.ts';
+import { until } from './until.ts';
+
+export const API = 'fleetreload.dev/v1alpha1';
+
+export const QUICK = {
+  waves: [
+    { upTo: 1, bake: '1s' },
+    { upTo: '100%', bake: '1s' },
+  ],
+};
+
+export const configOf = (name: string, version: string) => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name },
+  data: { version },
+});
+
+export const READINESS = { tcpSocket: { port: 8080 }, periodSeconds: 1 };
+
+/** The app ends at once on the version `bad`. */
+export const containerOf = (name: string) => ({
+  name: 'app',
+  image: 'localhost/busybox:1',
+  command: ['sh', '-c', '[ "$version" != bad ] && exec httpd -f -p 8080'],
+  readinessProbe: READINESS,
+  envFrom: [{ configMapRef: { name } }],
+  resources: SOME_CPU,
+  securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+});
+
+export const POD_SECURITY = {
+  runAsNonRoot: true,
+  runAsUser: 65532,
+  seccompProfile: { type: 'RuntimeDefault' },
+};
+
+/** All workloads have the same labels, so only their kind and name tell their pods apart. */
+export function workloadOf(
+  name: string,
+  { kind = 'Deployment', replicas = 2, annotations = {}, more = {} } = {},
+) {
+  const labels = { app: 'shop' };
+  const spec = {
+    terminationGracePeriodSeconds: 0,
+    securityContext: POD_SECURITY,
+    containers: [containerOf(name)],
+  };
+  return {
+    apiVersion: 'apps/v1',
+    kind,
+    metadata: { name, annotations },
+    spec: {
+      replicas,
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec },
+      ...more,
+    },
+  };
+}
+
+/** A namespace with a class of its own, which has the namespace's name. */
+export async function createShop({ namespace, cluster, t }: Stage, classSpec: object = QUICK) {
+  await makeAnew(namespace);
+  const run = (...args: readonly string[]) => kubectl([...args, '-n', namespace]);
+  const apply = (...items: readonly object[]) =>
+    kubectl(
+      ['apply', '-n', namespace, '-f', '-'],
+      JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
+    );
+  const setClass = (spec: object) =>
+    apply({ apiVersion: API, kind: 'ReloadClass', metadata: { name: namespace }, spec });
+  await setClass(classSpec);
+  t.after(() => kubectl(['delete', 'reloadclass', namespace, '--ignore-not-found']));
+  await run('annotate', 'namespace', namespace, `fleetreload.dev/class=${namespace}`);
+  const seen = new Map<string, Pod>();
+  const allPods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`, (pod) =>
+    seen.set(pod.metadata.uid, pod),
+  );
+  const policies = await cluster.follow<ReloadPolicy>(
+    `/apis/${API}/namespaces/${namespace}/reloadpolicies`,
+  );
+  const pods = () =>
+    allPods.list().filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const status = (policy = 'deployment-web') =>
+    policies.get(`${namespace}/${policy}`)?.status ?? {};
+  const names = () =>
+    policies
+      .list()
+      .map(({ metadata }) => metadata.name)
+      .toSorted()
+      .join();
+  const wait = (what: string, holds: () => boolean | Promise<boolean>) =>
+    until(what, holds, 180_000);
+  return {
+    run,
+    apply,
+    setClass,
+    seen,
+    pods,
+    status,
+    wait,
+    protect: (value = '=true') =>
+      run('label', 'namespace', namespace, `fleetreload.dev/protect${value}`),
+    hasPolicies: (expected: string) =>
+      wait(`the policies are ${expected || 'gone'}`, () => names() === expected),
+    isWhole: (count: number) =>
+      wait(`${count} pods are Ready`, () => pods().length === count && pods().every(isReady)),
+    /** The value that each pod started with. */
+    versions: async () =>
+      (
+        await Promise.all(
+          pods().map(({ metadata }) =>
+            kubectl([
+              'exec',
+              '-n',
+              namespace,
+              metadata.name,
+              '--',
+              'sh',
+              '-c',
+              'echo $version',
+            ]).catch(() => '?'),
+          ),
+        )
+      )
+        .map((it) => it.trim())
+        .join(),
+  };
+}
+
+export function isPinned({ metadata }: Pod): boolean {
+  return metadata.annotations?.['fleetreload.dev/revision'] !== undefined;
+}
+
+export function protectionOf({
+  conditions,
+}: NonNullable<ReloadPolicy['status']>): string | undefined {
+  return conditions?.find(({ type }) => type === 'Protected')?.reason;
+}
