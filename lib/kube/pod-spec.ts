@@ -287,6 +287,6 @@ export function usesNodeDns({ hostNetwork = false, dnsPolicy = 'ClusterFirst' }:
 }
 
 /** Such a volume is the sidecar's fallback, and does not count as a use of its source. */
-export function isLiveVolume({ name }: Volume): boolean {
+export function isLiveVolume({ name = '' }: Partial<Volume>): boolean {
   return name.startsWith(LIVE_VOLUME_PREFIX);
 }

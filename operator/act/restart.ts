@@ -39,10 +39,9 @@ function isAboutToChange(
   situation: Observed['situation'],
   { candidate, reasons }: Plan['progress'],
 ): boolean {
-  const isEditComing = reasons.some(
-    ({ reason }) => reason === 'JustBegun' || reason === 'PreflightRunning',
-  );
-  if (situation.harm !== undefined && isEditComing) return true;
+  const isBriefWait = ({ reason }: (typeof reasons)[number]) =>
+    reason === 'JustBegun' || reason === 'PreflightRunning';
+  if (situation.harm !== undefined && reasons.some(isBriefWait)) return true;
   return candidate !== null && isCatchingUp(situation);
 }
 

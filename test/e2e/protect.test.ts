@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { SOME_CPU } from '../support/containers.ts';
 import { importImage, kubectl, onCluster } from '../support/kubectl.ts';
 import { plugin } from '../support/plugin.ts';

@@ -100,6 +100,12 @@ for (const [story, pods, seconds, rule] of [
   test(`"${story}" with [${pods}] for ${seconds} s breaks ${rule || 'no rule'}`, () =>
     assert.equal(brokenAfter(seconds, aSample(story, pods)), rule));
 
+test('Protected beside a pod that reads its ConfigMap directly breaks status', () =>
+  assert.equal(
+    brokenAfter(11, aSample('replicas=1 claim=1 :', 'v0/v0* |', { policy: HEALTHY })),
+    'status',
+  ));
+
 test('short breaches of a rule do not add up', () => {
   const [bad, good] = [aSample(': scale=0', 'v0/v0 |'), aSample(': scale=0', '|')];
   const samples = [bad, bad, good, bad, bad].map((it, index) => ({ ...it, at: index * 10 }));
@@ -110,7 +116,6 @@ for (const [story, rule] of [
   ['replicas=1 : edit', 'status'],
   ['replicas=1 : operator=0 edit', ''],
   ['replicas=1 : operator=0 edit operator=2', 'status'],
-  ['replicas=1 claim=1 :', 'status'],
 ] as const)
   test(`Ready and Protected on the first config after "${story}" breaks ${rule || 'no rule'}`, () =>
     assert.equal(brokenAfter(11, aSample(story, 'v0/v0 |', { policy: HEALTHY })), rule));
