@@ -14,7 +14,7 @@
 
 import type { Bound, TargetPod, Template } from '../../../lib/model/situation.ts';
 import { mustRunAlone } from '../pods/serving.ts';
-import { byOwner } from '../pods/state.ts';
+import { byOwner, hasStopped } from '../pods/state.ts';
 import { allowedInRelease, countOldCanaries } from '../releases/reach.ts';
 import { isInProvedLastWave } from '../rollout.ts';
 import type { Release, View } from '../snapshot.ts';
@@ -59,10 +59,18 @@ function capOtherSets(release: Release, pods: readonly TargetPod[], reach: numbe
   const isRefused = stage !== 'open' && triedWith !== null;
   const capped: Sized[] = [];
   let neededReady = owner.wanted - owner.unavailable - countAvailable(pods, from);
+  // While a release moves, the controller may remove the stable pods above their floor at any time.
+  const atRisk = stage === 'open' ? Math.max(0, countAvailable(pods, from) - floorOf(release)) : 0;
   for (const set of owner.templates.filter((it) => it !== from)) {
     const isNewest = set === template;
     const available = countAvailable(pods, set);
-    const cap = Math.max(isNewest ? reach : 0, Math.min(available, neededReady));
+    const isReplaced = !isNewest && triedWith === null;
+    // If pods are lacking, those that are starting are the quickest way to get more.
+    const starting = isReplaced ? countStarting(pods, set) : 0;
+    const cap = Math.max(
+      isNewest ? reach : Math.min(available, neededReady + atRisk),
+      Math.min(available + starting, neededReady, sizeOf(set)),
+    );
     neededReady -= Math.min(cap, available);
     const bound: Bound = { role: isNewest && !isRefused ? 'candidate' : 'refused', pods: cap };
     capped.push({
@@ -125,4 +133,14 @@ function countAvailable(pods: readonly TargetPod[], set: Template): number {
 
 export function sizeOf({ size = 0 }: Template): number {
   return size;
+}
+
+function countStarting(pods: readonly TargetPod[], set: Template): number {
+  const own = pods.filter(({ template }) => template === set.name);
+  return own.filter((pod) => !pod.ready && pod.pin?.trouble === null && !hasStopped(pod)).length;
+}
+
+/** The size below which the webhook does not let the stable set fall. */
+function floorOf({ owner, from: { bound } }: Release): number {
+  return owner.wanted - (bound?.role === 'stable' ? bound.pods : 0);
 }
