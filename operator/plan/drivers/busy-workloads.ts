@@ -28,7 +28,9 @@ export function withoutBusyWorkloads(
   const released = view.pods.filter(({ uid }) => forReleases.some((it) => it.uid === uid));
   const releasing = new Set(released.map(({ owner }) => owner));
   const rolling = new Set(rollingOwners(view).map(({ name }) => name));
-  const isNeededByController = (pod: TargetPod) => rolling.has(pod.owner ?? '') && isServing(pod);
+  // A workload that has just changed may be about to roll.
+  const isRolling = ({ owner = '' }: TargetPod) => view.isChanging || rolling.has(owner);
+  const isNeededByController = (pod: TargetPod) => isRolling(pod) && isServing(pod);
   return due.filter((pod) => !releasing.has(pod.owner) && !isNeededByController(pod));
 }
 
