@@ -88,6 +88,7 @@ export type Owner = {
   /** Why the workload's releases cannot go in waves. `Unbounded`: another policy holds them to waves, or none does. */
   readonly ownPace?: 'Recreate' | 'Driven' | 'Unbounded' | undefined;
   readonly isPaused?: boolean | undefined;
+  readonly createdAt?: Millis;
   /** Its author allows two pods side by side, even if it wants only one. */
   readonly canRunTwice?: boolean | undefined;
   /** The operator knows the workload only from its pods, so `wanted` is 0 whatever it wants. */

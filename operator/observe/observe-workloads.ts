@@ -143,6 +143,7 @@ export function observeOwners(
       keepsPods,
       ownPace,
       isPaused,
+      createdAt,
     } = workload ?? {};
     const templates =
       workload === undefined || keepsPods
@@ -163,6 +164,7 @@ export function observeOwners(
       firstOrdinal,
       isPaused,
       ...(workload === undefined && { isUnseen: true }),
+      ...(createdAt !== undefined && { createdAt }),
       ...(workload?.canRunTwice && { canRunTwice: true }),
       missing: Math.max(0, wanted - (active.length - detached.length)),
       detached: detached.map(({ uid }) => uid),

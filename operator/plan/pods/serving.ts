@@ -4,12 +4,22 @@
  * pods that were failing, so that the rollout is not blamed for them.
  */
 
+import type { Millis } from '../../../lib/model/policy.ts';
 import type { NoWaves, Owner, TargetPod } from '../../../lib/model/situation.ts';
 import { isActive } from '../rollout.ts';
 import type { ActiveView, Facts, View } from '../snapshot.ts';
-import { hasStopped, isFailing, isPinnedTo, isServing, startedPods } from './state.ts';
+import {
+  hasStopped,
+  isFailing,
+  isPinnedTo,
+  isServing,
+  isYetToServe,
+  startedPods,
+  wasEverReady,
+} from './state.ts';
 
 const MAX_UNHEALTHY = 16;
+const INSTALL_MS: Millis = 60_000;
 
 /** No pod runs, and none is wanted. The next pods should start on the present config. */
 export function isScaledToZero({ situation }: View): boolean {
@@ -27,6 +37,7 @@ export function whyNothingToProtect(
   const { candidate, stable } = facts;
   // A release without waves has no way back, which must not affect a neighbour that has pods.
   if (facts.pods.length === 0 && isEmptyDeployment(owner)) return 'NoPods';
+  if (isStillInstalling(facts, owner, pods)) return 'NeverReady';
   // Our own canary is no evidence that stable fails. The detached pod that it replaces counts
   // instead.
   const isCanary = (pod: TargetPod) => isPinnedTo(pod, candidate) && !isPinnedTo(pod, stable);
@@ -36,6 +47,17 @@ export function whyNothingToProtect(
   const failingDetached = owner.detached.length - owner.detachedReady;
   const failing = others.filter((pod) => isFailing(pod, facts)).length + failingDetached;
   return failing > (others.length + owner.detached.length) / 2 ? 'Unhealthy' : null;
+}
+
+/** The workload was created a moment ago, and none of its pods has served yet. */
+function isStillInstalling(
+  { now }: Facts,
+  { createdAt, detached }: Owner,
+  pods: readonly TargetPod[],
+): boolean {
+  const isNew = createdAt !== undefined && now < createdAt + INSTALL_MS;
+  const hasNotServed = (pod: TargetPod) => !wasEverReady(pod) && isYetToServe(pod);
+  return isNew && pods.length > 1 && detached.length === 0 && pods.every(hasNotServed);
 }
 
 /** No ReplicaSet wants a pod, as at zero replicas, or just after a scale from zero. */
