@@ -83,7 +83,7 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
   if (wasReadyWhenBakeBegan) return failedAnswer('MemberNotReady', `${notReady} any more`);
   // The policy's timeout is for a reload. A start may take much longer, unless the app crashes.
   const isStarting =
-    snapshot.isGenerated && running.proof === 'Booted' && pod.startedAt.length <= 2;
+    running.proof === 'Booted' && snapshot.workloads.length > 0 && pod.startedAt.length <= 2;
   return failAfterTimeout(
     snapshot,
     appliedAt + (isStarting ? START_MS : 0),
