@@ -15,7 +15,14 @@ import type {
 } from '../../../lib/model/situation.ts';
 import { limitReplacements } from '../pods/limits.ts';
 import { pickNext } from '../pods/order.ts';
-import { byOwner, hasFailed, hasStopped, isServing, wasJustCreatedInWave } from '../pods/state.ts';
+import {
+  byOwner,
+  hasFailed,
+  hasStopped,
+  isFailing,
+  isServing,
+  wasJustCreatedInWave,
+} from '../pods/state.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import { awaitsEditUntil } from '../releases/pairing.ts';
 import { allowedInRelease, countOldCanaries, releasedPods } from '../releases/reach.ts';
@@ -52,7 +59,13 @@ function nextInRelease(
     return fitsWave ? behind.filter(hasNewTemplate) : [];
   }
   const released = releasedPods(view, release);
-  const taken = released.length + owner.missing + countOldCanaries(view, release);
+  // A StatefulSet creates no pod behind a failing one, so its missing pods must not take that slot.
+  const awaited = owner.kind === 'StatefulSet' ? findAwaitedPod(view, owner) : undefined;
+  const isBlocked =
+    awaited !== undefined &&
+    behind.some(({ uid }) => uid === awaited.uid) &&
+    isFailing(awaited, view);
+  const taken = released.length + (isBlocked ? 0 : owner.missing) + countOldCanaries(view, release);
   return pickNext(view, released, behind, allowed - taken);
 }
 
