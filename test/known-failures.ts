@@ -20,11 +20,6 @@ export const APPS: readonly KnownFailure[] = [];
 /** Stories of `make twin`. */
 export const TWIN: readonly KnownFailure[] = [
   {
-    name: 'fix-for-all-pods',
-    breaks: ['capacity'],
-    fault: 'All pods crash, and get the fix one by one. The twin reads it at each restart.',
-  },
-  {
     name: 'daemon-set-without-leader',
     breaks: ['twice'],
     fault: 'Without a leader, a held DaemonSet keeps its pods on nodes that it should leave.',

@@ -16,7 +16,16 @@ import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { Budget, Owner, Replacement, TargetPod } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { maxUnavailablePods, replacementBudget } from './replacement-budget.ts';
-import { byOwner, hasFailed, isOnSuperseded, isServing, isYetToServe } from './state.ts';
+import {
+  byOwner,
+  hasFailed,
+  isCrashing,
+  isOnSuperseded,
+  isServing,
+  isYetToServe,
+  runsCandidate,
+  runsStable,
+} from './state.ts';
 
 export function limitReplacements(
   snapshot: Snapshot,
@@ -88,6 +97,11 @@ function nextUnhealthy(
   const isStarting = (pod: TargetPod) =>
     !isServing(pod) && !due.includes(pod) && !cannotRecover(snapshot, pod);
   if (owner.kind !== 'StatefulSet') {
+    // Once a pod serves on the candidate, pods that crash without it have nothing to lose.
+    const isCandidateServing = pods.some((pod) => runsCandidate(pod, snapshot) && pod.ready);
+    const areAllCrashing = unhealthy.every((pod) => runsStable(pod, snapshot) && isCrashing(pod));
+    if (isCandidateServing && areAllCrashing) return unhealthy;
+
     const atOnce = Math.max(1, maxUnavailablePods(snapshot, owner));
     const starting = owner.missing + pods.filter(isStarting).length;
     return unhealthy.slice(0, Math.max(0, atOnce - starting));
