@@ -6,7 +6,7 @@
 import type { EarlierTarget, Millis, Situation, Template } from '../../../lib/model/situation.ts';
 import type { Facts, Release, Snapshot } from '../snapshot.ts';
 
-const PAIR_MS: Millis = 2_000;
+export const PAIR_MS: Millis = 2_000;
 
 /**
  * The API server reports times in whole seconds. This is also the poll interval while a controller

@@ -10,16 +10,17 @@
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
-import type { ReleaseRecord, StartCause } from '../../../lib/model/situation.ts';
+import type { ReleaseRecord, StartCause, Template } from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
 import { currentRestart } from '../causes.ts';
 import { findUndoTarget } from '../earlier-targets.ts';
 import { isNextStart } from '../next-start.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
+import { PAIR_MS } from '../releases/pairing.ts';
 import { recordsOfRollout } from '../releases/release-records.ts';
 import { isRenewal } from '../renewals.ts';
 import type { State } from '../rollout.ts';
-import { hasCandidate, liveRevision, type View } from '../snapshot.ts';
+import { type ActiveView, hasCandidate, liveRevision, type View } from '../snapshot.ts';
 import { adoptLiveEdit, adoptUnheldRelease, findFirstStable } from './adopt.ts';
 import { followRestarts } from './restarts.ts';
 import { failCandidate } from './roll-back.ts';
@@ -50,7 +51,7 @@ function cancelUndoneRelease(view: View): State | null {
   const undone = recordsOfRollout(view).find((it) => !it.isPassed && isBackOnOldTemplate(it));
   // The template of a revert may come after its content. It then completes the revert.
   const isRevertOfSources = rollout.noWaves === 'GoingBack' && liveRevision(source) === candidate;
-  if (undone === undefined || isRevertOfSources) return null;
+  if (undone === undefined || isRevertOfSources || cameWithCandidate(view, undone)) return null;
   const message = sayStart(rollbackByWorkload(undone.owner, undone.from));
   return failCandidate(view, state, { reason: 'ReleaseUndone', message });
 }
@@ -74,6 +75,21 @@ function followRolloutUndo(view: View): State | null {
     startedBy: rollbackByWorkload(returned.owner.name, returned.template.name),
     undone: isLeftBehind ? live : null,
   });
+}
+
+/** One commit brought the edit and the old template. The rollout has only met the template before it. */
+function cameWithCandidate(view: ActiveView, { owner, template }: ReleaseRecord): boolean {
+  const { workloads, rollout, source, candidate, stable } = view;
+  const templates = workloads.find(({ name }) => name === owner)?.templates ?? [];
+  const cameAtStart = (it: Template | undefined) =>
+    it !== undefined && Math.abs(it.since - (rollout.startedAt ?? 0)) < PAIR_MS;
+
+  const isEdit = liveRevision(source) === candidate && candidate !== stable;
+  return (
+    isEdit &&
+    cameAtStart(templates[0]) &&
+    !cameAtStart(templates.find(({ name }) => name === template))
+  );
 }
 
 /** The cause for `kubectl rollout undo`. The cause `Undo` is for `kubectl reload undo`. */
