@@ -62,7 +62,9 @@ async function createFleet(
   fleet.hasRestartOn = fleet.onlyReloads = given.has('reloads');
   if (given.has('secret')) fleet.secret = 'first';
   fleet.isGenerated = given.has('label');
-  fleet.app.startsInMs = 2_000;
+  if (given.has('fits'))
+    fleet.policy = { ...fleet.policy, releaseBudgetMs: Number(given.get('fits')) * 1000 };
+  fleet.app.startsInMs = Number(given.get('start') ?? 2) * 1000;
   fleet.reconcile();
   await fleet.runs(10);
   return fleet;

@@ -37,7 +37,9 @@ function remainingStartsMs({ policy, rollout }: Snapshot, owner: Owner, bakeStar
   const reach = policy.waves.map(({ upTo }) => countReached(upTo, owner.wanted));
   const rounds = reach.map((pods, i) => Math.ceil((pods - (reach[i - 1] ?? 0)) / podsAtOnce));
 
-  const waveMs = Math.max(0, bakeStart - (rollout.waves.at(-1)?.openedAt ?? bakeStart));
-  const roundMs = waveMs / Math.max(1, rounds[rollout.wave] ?? 1);
+  // A wave that adds no pod continues the bake of the wave before it.
+  const measured = rounds.findLastIndex((count, wave) => count > 0 && wave <= rollout.wave);
+  const waveMs = Math.max(0, bakeStart - (rollout.waves[measured]?.openedAt ?? bakeStart));
+  const roundMs = waveMs / Math.max(1, rounds[measured] ?? 1);
   return roundMs * rounds.slice(rollout.wave + 1).reduce((sum, count) => sum + count, 0);
 }
