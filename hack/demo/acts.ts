@@ -227,7 +227,7 @@ function commonPromises(facts: Facts, version: string): Promises {
 }
 
 /**
- * The demo's last act, which runs beside the others: a `helm upgrade` with a mistake, of a chart with the usual checksum annotation.
+ * The demo's first act, with the label alone: a `helm upgrade` with a mistake, of a chart with the usual checksum annotation.
  * Returns the policy's message and the promises when the upgrade has been rolled back.
  */
 export async function releaseBadly(
@@ -248,8 +248,15 @@ export async function releaseBadly(
     () => false,
     () => true,
   );
-  await until(async () => (await readPolicyStatus('checkout', 'shop')).outcome ?? null, 90);
-  const { outcome, message = '', quarantined = [] } = await readPolicyStatus('checkout', 'shop');
+  await until(
+    async () => (await readPolicyStatus('deployment-checkout', 'shop')).outcome ?? null,
+    90,
+  );
+  const {
+    outcome,
+    message = '',
+    quarantined = [],
+  } = await readPolicyStatus('deployment-checkout', 'shop');
   const reached = [...seenPods].filter((line) => line.endsWith(` ${quarantined[0]?.revision}`));
   const answers = await Promise.all(
     (await podUrls('checkout')).map((url) => fetchOnce(url).catch(() => '')),

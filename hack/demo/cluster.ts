@@ -64,8 +64,8 @@ export async function install(): Promise<void> {
     `${EXAMPLE}/1-namespace.yaml`,
     `${EXAMPLE}/2-config.yaml`,
     `${EXAMPLE}/3-policy.yaml`,
-    'hack/demo/checkout-policy.yaml',
   );
+  await kubectl('label', '--overwrite', 'namespace', 'shop', 'fleetreload.dev/protect=true');
   // Wait for the CA first. If an optional ConfigMap is missing when a pod starts, the kubelet retries only after a minute or more.
   await kubectl('wait', '--for=create', 'configmap/fleetreload-ca', '-n', 'shop', '--timeout=60s');
   live('ten nginx pods with the sidecar, five plain pods, and a chart of four pods');

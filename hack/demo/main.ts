@@ -22,19 +22,27 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   const observer = createObserver(signal);
   if (!(await until(() => observer.status().phase, 20)))
     throw new Error("the policy's status cannot be watched");
-  say(styleText('bold', 'Fleet Reload: ten nginx pods, six edits of the ConfigMap that they read'));
+  say(styleText('bold', 'Fleet Reload: a bad change stops at one pod'));
   say(
     `   Ready after ${seconds(Date.now() - startedAt)}. ${REQUESTS_A_SECOND} requests a second; +t counts from the PATCH's answer.`,
   );
   const reportPlainPods = await editPlainPods(signal);
 
-  const badRelease = releaseBadly(signal);
-  // An error is reported where the result is awaited.
-  badRelease.catch(() => {});
-  const broken: string[] = [];
+  title(
+    1,
+    'With the label alone: a bad release of a chart',
+    'kubectl label namespace shop fleetreload.dev/protect=true; helm upgrade --wait',
+  );
+  live('one of four pods gets the release');
+  const { message, promises } = await releaseBadly(signal);
+  line('message', message);
+  const broken = [...reportPromises(promises)];
+
+  say();
+  say(styleText('bold', 'With a written policy: ten nginx pods reload for six edits'));
   const firstPodTimesMs: number[] = [];
   for (const [index, act] of ACTS.entries()) {
-    title(index + 1, act.title, `kubectl apply -f ${act.edit}`);
+    title(index + 2, act.title, `kubectl apply -f ${act.edit}`);
     const facts = await perform(act, observer, requests);
     reportAct(act, facts);
     broken.push(...reportPromises(act.promises(facts)));
@@ -42,11 +50,6 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
     if (facts.reload?.status?.outcome === 'Succeeded' && first !== null)
       firstPodTimesMs.push(first);
   }
-
-  title(ACTS.length + 1, 'Meanwhile, a bad release of another app', 'helm upgrade --wait');
-  const { message, promises } = await badRelease;
-  line('message', message);
-  broken.push(...reportPromises(promises));
 
   say();
   await reportPlainPods();

@@ -11,7 +11,7 @@ spec:
   replicas: 5
   selector: { matchLabels: { app: plain } }
   template:
-    metadata: { labels: { app: plain } }
+    metadata: { labels: { app: plain, fleetreload.dev/inject: "false" } }
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 1
