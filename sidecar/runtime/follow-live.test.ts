@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createLiveFollower, CUT_OFF_MS } from './follow-live.ts';
+
+/** Each step is one poll. Returns the versions that were copied. */
+function follow(
+  ...steps: readonly { at: number; version: string; isConnected?: true }[]
+): readonly string[] {
+  let step: (typeof steps)[number] = { at: 0, version: 'a' };
+  const copied: string[] = [];
+  const poll = createLiveFollower({
+    isConnected: () => step.isConnected === true,
+    readVersion: () => step.version,
+    copy: () => copied.push(step.version) > 0,
+    now: () => step.at,
+  });
+  for (step of steps) poll();
+  return copied;
+}
+
+test('a sidecar that is cut off copies an edit once', () => {
+  assert.deepEqual(follow({ at: CUT_OFF_MS, version: 'b' }, { at: 2 * CUT_OFF_MS, version: 'b' }), [
+    'b',
+  ]);
+});
+
+test('an edit waits through a change of the leader', () => {
+  assert.deepEqual(follow({ at: CUT_OFF_MS - 1, version: 'b' }), []);
+});
+
+test('an edit that the operator has seen is never copied', () => {
+  assert.deepEqual(
+    follow({ at: 1, version: 'b', isConnected: true }, { at: 9 * CUT_OFF_MS, version: 'b' }),
+    [],
+  );
+});
