@@ -163,7 +163,7 @@ export const ADVICE_ON_PODS: Readonly<
   Delivered:
     'The pods have the new files. If the app does not reread them, restart it when that is safe.',
   PinLeftOver:
-    'The workload was scaled to one pod or changed its strategy, and now reads its sources live. Pods from before are still pinned, and get no edits. Delete them when a restart is safe.',
+    'The delivery has changed to Live. Pods from before still have a pin or the sidecar, and get no edits. Delete them when a restart is safe.',
   NoPods: 'The selector matches no pod. Correct `spec.targets`, unless the app is scaled to zero.',
   Protected: 'Every pod is pinned or has the sidecar, and the operator sees the sources.',
 };

@@ -7,4 +7,4 @@ packages
 cd "$ROOT"
 cluster_fresh programs
 node --test --test-timeout=600000 test/programs/main.ts
-node --test --test-timeout=900000 test/programs/profiles.ts
+node --test --test-timeout=900000 test/programs/profiles.test.ts

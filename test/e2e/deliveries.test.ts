@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { suite } from 'node:test';
-import { importImage } from '../support/kubectl.ts';
+import { importImage, kubectl } from '../support/kubectl.ts';
 import { plugin } from '../support/plugin.ts';
 import {
   configOf,
@@ -57,7 +57,9 @@ async function openShop(
 
   const names = () => shop.pods().map(({ metadata }) => metadata.name);
   const readFile = (pod: string) =>
-    shop.run('exec', pod, '-c', 'app', '--', 'cat', '/files/version').catch(() => '?');
+    kubectl(['exec', '-n', stage.namespace, pod, '-c', 'app', '--', 'cat', '/files/version']).catch(
+      () => '?',
+    );
   const files = async () => (await Promise.all(names().map(readFile))).toSorted().join();
   return {
     ...shop,
@@ -74,7 +76,7 @@ async function openShop(
   };
 }
 
-suite('deliveries', { concurrency: 3 }, () => {
+suite('deliveries', { concurrency: 4 }, () => {
   story(
     'one workload has a watched file and a variable, and only the variable replaces pods',
     async (stage) => {

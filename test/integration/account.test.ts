@@ -189,13 +189,29 @@ test("the operator generates policies in a protected namespace, and writes no pe
   await kubectl(['label', 'namespace', SHOP, 'fleetreload.dev/protect=true']);
   assert.match(
     await refusalOf(() => generate({ preflight: { command: { command: ['true'] } } })),
-    /only with a workload and a class/,
+    /only with a workload, a class and its deliveries/,
   );
   await generate();
   await patch('deployment-web', { className: 'slow', leave: true });
+  const sources = [{ configMap: { name: 'web' } }];
+  const http = { port: 80, path: '/' };
+  await patch('deployment-web', {
+    sources,
+    handle: { http },
+    gates: { refusal: { container: 'app', phrases: ['no'] } },
+  });
+  const auth = { type: 'Bearer', secret: { name: 'db' } };
+  assert.match(
+    await refusalOf(() => patch('deployment-web', { handle: { http: { ...http, auth } } })),
+    /needs no login/,
+  );
+  assert.match(
+    await refusalOf(() => patch('deployment-web', { gates: { job: { template: { spec: {} } } } })),
+    /writes only refusal/,
+  );
   assert.match(
     await refusalOf(() => patch('deployment-web', { paused: true })),
-    /changes className, leave and mode only/,
+    /changes className, leave, mode and the deliveries only/,
   );
   assert.ok(await operator.remove(`${policies}/deployment-web`));
   await create(admin, 'mine', {});
