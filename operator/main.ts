@@ -100,6 +100,8 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     review: tokenReview(kube),
     podOf: (address) => {
       const pod = watches.podAt(address);
+      // No policy would send this sidecar an edit. Without a connection, it follows the live sources.
+      if (pod?.hasLiveVolumes && watches.policiesOf(pod).length === 0) return undefined;
       // `managed` is set only for a pod with a single sidecar. For the link, a pod with several sidecars is managed too.
       return pod === undefined || pod.managed || pod.sidecars === undefined
         ? pod

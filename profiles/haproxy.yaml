@@ -4,6 +4,5 @@ commands: [haproxy]
 pathFlags: [-f]
 paths: [/usr/local/etc/haproxy/haproxy.cfg]
 signal: { signal: SIGUSR2, process: haproxy, renewsWorkers: true }
-refusals: [Fatal errors found in configuration]
 check: [haproxy, -c, -f, "{config}"]
 canRunTwice: true

@@ -4,6 +4,5 @@ commands: [nginx]
 pathFlags: [-c]
 paths: [/etc/nginx/nginx.conf, /etc/nginx]
 signal: { signal: SIGHUP, process: nginx, renewsWorkers: true }
-refusals: ["[emerg]"]
 check: [nginx, -t, -c, "{config}"]
 canRunTwice: true

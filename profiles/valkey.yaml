@@ -1,4 +1,4 @@
 name: valkey
-images: [valkey]
-commands: [valkey-server]
+images: [valkey, redis]
+commands: [valkey-server, redis-server]
 holdsState: true

@@ -86,6 +86,11 @@ function chooseForSource(use: SourceUse, facts: Facts): Choice {
   if (category === 'ignored') return { delivery: 'Live', reason: 'NotConfig' };
   if (category === 'unseen') return { delivery: 'Live', reason: 'Unseen' };
 
+  // A pin would hide the Secret for good, if it turns out to be a certificate.
+  const isOptionalMount = use.isOptional && !use.isVariable && !use.hasSubPath;
+  if (isOptionalMount && isMissingSecret(use, facts))
+    return { delivery: 'Live', reason: 'Missing' };
+
   const choice = chooseRow(use, facts);
   const obstacle = needsSidecar(choice) ? findObstacle(use, facts) : null;
   // Never Restart: this app would not have been restarted without us.
@@ -139,12 +144,15 @@ function harmOfReplacing(
   return holdsState ? 'OnlyPodHoldsState' : null;
 }
 
+/** A missing Secret is often a certificate that has yet to be issued. */
+function isMissingSecret({ source }: SourceUse, { categories }: Facts): boolean {
+  return source.startsWith('Secret/') && categories.get(source) === 'missing';
+}
+
 /** Why the sidecar cannot deliver the source, or null. */
-function findObstacle(use: SourceUse, { shape, categories, harm }: Facts): DeliveryReason | null {
-  // A missing Secret is often a certificate that has yet to be issued.
-  const isMissingSecret =
-    categories.get(use.source) === 'missing' && use.source.startsWith('Secret/');
-  if (isMissingSecret) return 'Missing';
+function findObstacle(use: SourceUse, facts: Facts): DeliveryReason | null {
+  const { shape, harm } = facts;
+  if (isMissingSecret(use, facts)) return 'Missing';
   if (use.sharesVolume) return 'SidecarProjection';
   const needsHarmfulRestart = use.isVariable && harm !== null;
   return use.hasSubPath || needsHarmfulRestart ? 'SidecarReadOnce' : shape.sidecarObstacle;

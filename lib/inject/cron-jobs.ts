@@ -10,7 +10,7 @@ import type { PodManifest } from '../kube/pod-spec.ts';
 import { findSource } from '../sources/content.ts';
 import { pinnedName, type SourceRef } from '../sources/revisions.ts';
 import { hasReason, hasRefusedEdit, takesNoPods } from './claim.ts';
-import { withoutRenewed, withRenamedSources } from './pin.ts';
+import { withRenamedSources } from './pin.ts';
 
 const WEEK_MINUTES = 7 * 24 * 60;
 
@@ -49,5 +49,8 @@ function findStableSources(policy: ReloadPolicy): readonly SourceRef[] {
   const { revisions = [], stableRevision } = policy.status ?? {};
   const partial = sourcesOf(policy.spec.sources).filter(({ keys }) => keys !== null);
   const sources = revisions.find(({ name }) => name === stableRevision)?.sources ?? [];
-  return withoutRenewed(policy, sources).filter((it) => findSource(partial, it) === undefined);
+  // A Secret stays live: somebody may have rotated it since the refusal.
+  return sources
+    .filter(({ kind }) => kind === 'ConfigMap')
+    .filter((it) => findSource(partial, it) === undefined);
 }

@@ -20,7 +20,14 @@ import {
   TEMPLATE_HASH,
   UNPINNABLE_ANNOTATION,
 } from './pod-marks.ts';
-import { optionalIn, readOnceIn, referencesIn, variablesIn, type PodSpec } from './pod-spec.ts';
+import {
+  isLiveVolume,
+  optionalIn,
+  type PodSpec,
+  readOnceIn,
+  referencesIn,
+  variablesIn,
+} from './pod-spec.ts';
 import {
   byName,
   type Container,
@@ -85,6 +92,8 @@ export type Pod = {
   readonly isEvicted?: true;
   /** The pod runs to completion, as a Job's pod does. */
   readonly isJob?: true;
+  /** Its sidecar follows the live sources while it has no connection. */
+  readonly hasLiveVolumes?: true;
   /** The pod was detached from its ReplicaSet, so that its successor starts while it still serves. */
   readonly isDetached?: true;
   /** The pod is detached and has no controller: its ReplicaSet has let go, and its Deployment does not own it yet. */
@@ -222,6 +231,7 @@ function configOf(
     ...(variables.length > 0 && { variables }),
     ...readAnnotations(annotations, before),
     ...(isJob(spec) && { isJob: true }),
+    ...(spec?.volumes?.some(isLiveVolume) && { hasLiveVolumes: true }),
   };
 }
 

@@ -298,7 +298,10 @@ function findHold(
 
 /** An only pod has no canary before it, so the check command of its profile runs first. */
 function findGuessedCheck({ deliveries, owners }: Workloads): Checker | undefined {
-  return deliveries !== null && owners[0]?.wanted === 1 ? findCheckCommand(deliveries) : undefined;
+  if (deliveries === null || owners[0]?.wanted !== 1) return undefined;
+  // NextStart touches no pod, and a pod that is deleted during the check would miss the edit.
+  const isNextStart = deliveries.sources.some(({ delivery }) => delivery === 'NextStart');
+  return isNextStart ? undefined : findCheckCommand(deliveries);
 }
 
 /** `isReplacing`: the policy has `restartOn`, and this rollout replaces its pods. */

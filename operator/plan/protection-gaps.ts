@@ -152,7 +152,8 @@ function sideNotes({
   hasSources,
 }: Sight): readonly string[] {
   const notes: string[] = [];
-  const live = hasSources ? deliveries.find(isUnprotected) : undefined;
+  const certificate = deliveries.find(({ reason }) => reason === 'Certificate');
+  const live = (hasSources && deliveries.find(isUnprotected)) || certificate;
   if (live) notes.push(`${live.source} is read live, because ${DELIVERY_REASONS[live.reason]}`);
   if (jobs > 0) {
     const podsTake = jobs === 1 ? '1 pod of a Job takes' : `${jobs} pods of Jobs take`;

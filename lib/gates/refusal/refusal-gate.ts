@@ -52,7 +52,7 @@ export function refusalGate(
         );
         if (log instanceof Problem) return notJudged(log.message);
 
-        const phrase = spec.phrases.find((it) => log.includes(it));
+        const phrase = findPhrase(log, spec.phrases);
         if (phrase !== undefined) {
           // The line itself is not quoted, because it may contain a Secret.
           const message = `${name} refused the config: its log says "${phrase}". See kubectl logs -n ${namespace} ${name} -c ${spec.container}`;
@@ -86,4 +86,10 @@ export function refusalGate(
       return new Problem(`the log of ${pod.name} could not be read`);
     }
   }
+}
+
+/** Lines of an access log do not count, because any client can write a phrase into them. */
+export function findPhrase(log: string, phrases: readonly string[]): string | undefined {
+  const ownLines = log.split('\n').filter((line) => !line.includes('HTTP/'));
+  return phrases.find((phrase) => ownLines.some((line) => line.includes(phrase)));
 }

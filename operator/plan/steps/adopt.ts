@@ -125,6 +125,10 @@ function doNewestPodsReadLive(view: View): boolean {
   const newest = situation.workloads[0]?.templates[0]?.name;
   const pods = situation.pods.filter(({ template }) => newest === undefined || template === newest);
 
+  // A canary that fails, or that has only missed the webhook, must not pass its release.
+  const isUndecided = ({ ready, managed, readsLive }: TargetPod) =>
+    !ready || (managed && readsLive);
+  if (view.candidate !== null && pods.some(isUndecided)) return false;
   return pods.length > 0 && pods.every((pod) => followsLiveSources(view, pod));
 }
 

@@ -74,7 +74,12 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
       // This runs for all policies of the namespace on each edit. So sources in the spec are compared in place, without a new list.
       const matchesSpecSource = ({ configMap, secret }: ReloadPolicy['spec']['sources'][number]) =>
         isObjectOrItsOriginal((kind === 'Secret' ? secret : configMap)?.name);
-      return matching(namespace, (policy) =>
+      // A source that is Live gets another delivery if it is created.
+      const isAwaited = ({ status }: ReloadPolicy) =>
+        status?.deliveries?.some(
+          ({ source, reason }) => reason === 'Missing' && source === `${kind}/${objectName}`,
+        ) ?? false;
+      const isFollowed = (policy: ReloadPolicy) =>
         policy.spec.sources.length > 0
           ? policy.spec.sources.some(matchesSpecSource)
           : sourcesOfPolicy(policy).some(
@@ -83,8 +88,8 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
                 [source.name, objectFor(policy.status?.memory?.names, source)].some(
                   isObjectOrItsOriginal,
                 ),
-            ),
-      );
+            );
+      return matching(namespace, (policy) => isFollowed(policy) || isAwaited(policy));
     },
   };
 }
