@@ -38,13 +38,13 @@ export function nextRenewalAt(snapshot: Snapshot): Millis | null {
   if (renewedAt === null || !driver.replacesPods) return null;
   // The sources may have gone back, so the rollout of an edit must not go on meanwhile.
   const endsOtherRollout = isActive(rollout) && !currentCause(rollout).renews;
-  if (isJoining(snapshot) || endsOtherRollout) return null;
+  if (joinsRunningRenewal(snapshot) || endsOtherRollout) return null;
   if (holdsUntriedEdit(snapshot) || cannotWait(snapshot)) return null;
   return renewedAt + policy.trigger.renewalIntervalMs;
 }
 
 /** A renewal that begins now is a part of the one that is rolling out. */
-export function isJoining({ state, rollout, now }: Snapshot): boolean {
+export function joinsRunningRenewal({ state, rollout, now }: Snapshot): boolean {
   return currentCause(rollout).renews && now < (state.renewedAt ?? 0) + JOIN_MS;
 }
 
@@ -66,7 +66,7 @@ export function isEditHidden({ source }: Facts): boolean {
 }
 
 /** Whether the template rolls out with the revision. Only a renewal leaves templates out. */
-export function goesWith(
+export function rollsOutWith(
   { source }: Facts,
   revision: Revision,
   { stage, triedWith, isSameSpec }: Release,

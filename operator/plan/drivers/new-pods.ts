@@ -7,7 +7,7 @@ import { isLastWave } from '../../../lib/model/progress.ts';
 import type { DepartedPod, Restarts } from '../../../lib/model/situation.ts';
 import { currentRestart } from '../causes.ts';
 import { hasSlot } from '../pods/order.ts';
-import { departsWithCandidate, runsStable, wasEverReady } from '../pods/state.ts';
+import { departsWithCandidate, isInWaves, runsStable, wasEverReady } from '../pods/state.ts';
 import { waveSize } from '../pods/waves.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import { allowedInRelease, releasedPods } from '../releases/reach.ts';
@@ -69,9 +69,11 @@ function mustHaveCandidate({ rollout }: View, release: Release): boolean {
 export function slotsLeft(view: View): number {
   const { pods, rollout, trial } = view;
   if (!isActive(rollout) || currentHold(view) !== null || isUncuredPodGoingBack(view)) return 0;
-  const pickedByWaves = pods.filter(({ role }) => role === undefined);
+  const pickedByWaves = pods.filter(isInWaves);
   const holders = pickedByWaves.filter((pod) => hasSlot(view, pod));
-  const size = waveSize(view) - (trial?.stableWanted ?? 0) - countDetachedCanaries(view);
+  // A trial needs some new pods on stable, to compare them with the candidate.
+  const reservedForTrial = trial?.stableWanted ?? 0;
+  const size = waveSize(view) - reservedForTrial - countDetachedCanaries(view);
   // Until the first pod is Ready there is only that one, however large the wave is.
   const mayFillWave = rollout.noWaves !== null || holders.some(wasEverReady);
   const allowed = mayFillWave ? size : Math.min(1, size);
@@ -85,7 +87,8 @@ function isUncuredPodGoingBack(view: View): boolean {
   const { pods, rollout } = view;
   if (currentRestart(rollout) !== null) return false;
   const isBack = (name: string) => pods.some((pod) => pod.name === name && runsStable(pod, view));
-  // The successor of a Deployment's pod has another name. It has come when all pods are Ready.
+  // The successor of a Deployment's pod has another name. We cannot tell it from other new
+  // pods, so the slots stay closed until all pods are Ready.
   const areAllReady = pods.every(({ ready }) => ready);
   return !rollout.uncured.every(isBack) && !areAllReady;
 }

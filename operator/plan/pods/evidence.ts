@@ -15,6 +15,7 @@ import {
   graceEndsAt,
   hasStopped,
   isCrashing,
+  isInWaves,
   isServing,
   isSince,
   reloadsInPlace,
@@ -89,7 +90,7 @@ function differsOnlyInContent(
   { candidate, stable }: Snapshot,
   failed: readonly TargetPod[],
 ): boolean {
-  return candidate !== stable && failed.every(({ role }) => role === undefined);
+  return candidate !== stable && failed.every(isInWaves);
 }
 
 function goesInWaves({ rollout, releases }: Snapshot): boolean {

@@ -14,6 +14,7 @@ import {
   isBroken,
   isCrashing,
   isFailing,
+  isInWaves,
   isOn,
   isOnSuperseded,
   isUnreported,
@@ -93,7 +94,7 @@ function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
  */
 export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): readonly TargetPod[] {
   const { rollout } = snapshot;
-  const inWaves = order.filter(({ role }) => role === undefined);
+  const inWaves = order.filter(isInWaves);
   const slotHolders = inWaves.filter((pod) => hasSlot(snapshot, pod));
   const takesAll = isBroken(snapshot) || (rollout.noWaves !== null && snapshot.driver.replacesPods);
   // Nothing catches up with a restart later, so its last wave skips no pod.

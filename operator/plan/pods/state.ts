@@ -279,3 +279,8 @@ export function cutOffAt(
   if (!clock.isGenerated || !ready || link.kind !== 'unreported') return null;
   return Math.max(reportsDue(clock), bornAt + REPORT_MS);
 }
+
+/** The waves pick this pod. Pods with a role are moved by a release, or stay: see roles.ts. */
+export function isInWaves({ role }: TargetPod): boolean {
+  return role === undefined;
+}

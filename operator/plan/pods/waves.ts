@@ -7,7 +7,7 @@ import type { Millis, TargetPod, Wave } from '../../../lib/model/situation.ts';
 import { isActive } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { countReached } from './shares.ts';
-import { startedPods } from './state.ts';
+import { isInWaves, startedPods } from './state.ts';
 
 export const ALL_AT_ONCE: Wave = { upTo: '100%', bakeMs: 0, approval: false, spread: null };
 
@@ -21,7 +21,7 @@ export function waveSize({ pods, rollout }: Snapshot): number {
 
 /** The waves pick only pods without a role: see roles.ts. */
 function countPodsInWaves(pods: readonly TargetPod[]): number {
-  return startedPods(pods).filter(({ role }) => role === undefined).length;
+  return startedPods(pods).filter(isInWaves).length;
 }
 
 /**

@@ -3,7 +3,7 @@
  * briefly for the other, so that they roll out as one target.
  */
 
-import type { EarlierTarget, Millis, Situation, Template } from '../../../lib/model/situation.ts';
+import type { Millis, Situation, Template } from '../../../lib/model/situation.ts';
 import type { Facts, Release, Snapshot } from '../snapshot.ts';
 
 export const PAIR_MS: Millis = 2_000;
@@ -13,6 +13,9 @@ export const PAIR_MS: Millis = 2_000;
  * has not observed a change.
  */
 const SECOND_MS: Millis = 1_000;
+
+/** An edit and a template came together if their times differ by less. One of the two is rounded. */
+const TOGETHER_MS: Millis = PAIR_MS + SECOND_MS;
 
 /** The longest wait for a controller to observe a change of its workload. */
 const CONTROLLER_TIMEOUT_MS: Millis = 30_000;
@@ -31,7 +34,7 @@ export function awaitsEditUntil({ owner, template }: Pick<Release, 'owner' | 'te
 export function awaitsTemplateUntil(snapshot: Snapshot): Millis | null {
   const { edited, releases, now, isChanging } = snapshot;
   if (edited === null) return null;
-  const cameWithEdit = ({ since }: Template) => edited.first < since + PAIR_MS + SECOND_MS;
+  const cameWithEdit = ({ since }: Template) => edited.first < since + TOGETHER_MS;
   const hasTemplateCome = releases.some(
     ({ stage, template }) => stage !== 'passed' && cameWithEdit(template),
   );
@@ -59,10 +62,14 @@ function pairingEndsAt(snapshot: Snapshot, edited: NonNullable<Situation['edited
 
 /** Content and templates have changed together before, or a template is changing now. */
 function hasHadPair({ releases, stable, state: { earlier } }: Snapshot): boolean {
-  const successorOf = (index: number) => earlier[index - 1]?.revision ?? stable;
-  const wasEndedByPair = ({ templates, revision }: EarlierTarget, index: number) =>
-    templates !== null && revision !== successorOf(index);
-  return releases.length > 0 || earlier.some(wasEndedByPair);
+  if (releases.length > 0) return true;
+
+  // The history has the latest target first, and stable came after that one.
+  const successors = [stable, ...earlier.map(({ revision }) => revision)];
+  return earlier.some(({ templates, revision }, i) => {
+    const wasEndedByRelease = templates !== null;
+    return wasEndedByRelease && revision !== successors[i];
+  });
 }
 
 export function isJustEdited({ edited, now }: Facts): boolean {
@@ -70,7 +77,7 @@ export function isJustEdited({ edited, now }: Facts): boolean {
 }
 
 export function cameWithLastEdit({ edited }: Facts, { since }: Template): boolean {
-  return edited !== null && Math.abs(since - edited.last) < PAIR_MS + SECOND_MS;
+  return edited !== null && Math.abs(since - edited.last) < TOGETHER_MS;
 }
 
 /** The times at which a release stops waiting for its other half. */

@@ -13,7 +13,7 @@ import { wasUnhealthyBefore } from '../pods/evidence.ts';
 import { findOtherCause } from '../pods/other-cause.ts';
 import { isServing, startedPods, UNREADY_MS } from '../pods/state.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
-import { goesWith, isRenewal } from '../renewals.ts';
+import { rollsOutWith, isRenewal } from '../renewals.ts';
 import { lastFailure, type State } from '../rollout.ts';
 import { hasExpiredCertificate, liveRevision, type Snapshot, type View } from '../snapshot.ts';
 import { isSameTarget, targetOf } from '../targets.ts';
@@ -72,7 +72,7 @@ export function hasOtherTemplate(snapshot: Snapshot, failure: Quarantined): bool
   if (untried.length === 0) return false;
   // A refused password may be valid by now, so any new template asks for it again.
   if (isRenewal(snapshot))
-    return untried.some((it) => it.triedWith === null && goesWith(snapshot, revision, it));
+    return untried.some((it) => it.triedWith === null && rollsOutWith(snapshot, revision, it));
   // The content of a release that was undone has not failed.
   return reason === 'ReleaseUndone' || !isSameTarget(failure, targetOf(snapshot, revision));
 }

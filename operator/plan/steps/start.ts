@@ -9,7 +9,7 @@ import { causeOf } from '../causes.ts';
 import { isRevert, wasStable } from '../earlier-targets.ts';
 import { findUnhealthy, hasNeverServed, isScaledToZero } from '../pods/serving.ts';
 import { followServingSpecs, openReleases } from '../releases/release-records.ts';
-import { goesWith, isJoining, isRenewal } from '../renewals.ts';
+import { rollsOutWith, joinsRunningRenewal, isRenewal } from '../renewals.ts';
 import type { ActiveRollout, State } from '../rollout.ts';
 import type { Release, View } from '../snapshot.ts';
 import { candidacyIn } from '../stored-state.ts';
@@ -57,10 +57,11 @@ export function startRollout(view: View, state: State, start: Start): State {
   const { revision } = start;
   const { takesTemplates, renews } = causeOf(start);
   const unfinished = view.releases.filter(({ stage }) => stage !== 'passed');
-  const taken = takesTemplates ? unfinished.filter((it) => goesWith(view, revision, it)) : [];
+  const taken = takesTemplates ? unfinished.filter((it) => rollsOutWith(view, revision, it)) : [];
   const heldBack = unfinished.filter((it) => !taken.includes(it));
   const rollout = createRollout(view, start, heldBack);
-  // A restart has the content of stable. If a template failed with that, it stays refused.
+  // The revision leaves the quarantine for this try. But its entry may stand for a template that failed
+  // with it. If this rollout does not take that template, the entry has to stay.
   const isTriedAgain = (it: Quarantined) => takesTemplates && it.revision === revision;
   const pending = createView(view.situation, {
     ...state,
@@ -68,7 +69,8 @@ export function startRollout(view: View, state: State, start: Start): State {
     rollout,
     quarantined: state.quarantined.filter((it) => !isTriedAgain(it)),
     releases: openReleases(state.releases, rollout, taken),
-    renewedAt: renews && !isJoining(view) ? view.now : state.renewedAt,
+    // `trigger.renewalInterval` counts from the first of several renewals that roll out together.
+    renewedAt: renews && !joinsRunningRenewal(view) ? view.now : state.renewedAt,
     request: null,
   });
   const approval = approvalNeeded(pending);
@@ -94,6 +96,7 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
     heard: [],
     uncured: [],
     unhealthy: findUnhealthy(view),
+    // Without replicas a rollout passes at once, unless its content has failed before.
     isAtZero: isScaledToZero(view) && !causeOf(start).isLastTry,
   };
 }

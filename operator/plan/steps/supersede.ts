@@ -10,7 +10,7 @@ import { wasStable } from '../earlier-targets.ts';
 import { startedPods, unreportedPods } from '../pods/state.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { MAX_RELEASES, openReleases } from '../releases/release-records.ts';
-import { goesWith } from '../renewals.ts';
+import { rollsOutWith } from '../renewals.ts';
 import { type State, withoutBake } from '../rollout.ts';
 import type { ActiveView, Release } from '../snapshot.ts';
 import { targetOf } from '../targets.ts';
@@ -94,7 +94,7 @@ function addTemplates(view: ActiveView): State | null {
   const fitsInStatus = ({ owner }: Release) =>
     state.releases.length < MAX_RELEASES || state.releases.some((it) => it.owner === owner.name);
   const added = waitingReleases(view).filter(
-    (it) => fitsInStatus(it) && goesWith(view, candidate, it),
+    (it) => fitsInStatus(it) && rollsOutWith(view, candidate, it),
   );
   if (added.length === 0 || unreportedPods(view).length > 0) return null;
   if (isNearlyDone(view)) return succeed(view);
