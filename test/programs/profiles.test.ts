@@ -149,7 +149,9 @@ type Manifest = {
 
 function readExample({ program, asks, setup = ['', ''] }: Trial) {
   const objects = globSync(`examples/programs/${program}/*.yaml`)
-    .flatMap((file) => [...parseAllDocuments(readFileSync(file, 'utf8').replace(...setup))])
+    .flatMap((file) => [
+      ...parseAllDocuments(readFileSync(file, 'utf8').replace(...setup), { version: '1.1' }),
+    ])
     .map((document) => document.toJS() as Manifest);
   const config = objects.find(({ kind }) => kind === 'ConfigMap');
   const found = objects.find(({ kind }) => kind === 'Deployment' || kind === 'StatefulSet');
