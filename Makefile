@@ -72,7 +72,7 @@ bench: ## sizes, counts, times and memory that docs/operations/limits.md promise
 attack: ## what tenants, apps and strangers try against the operator, on a real Kubernetes; ONLY=windows picks one
 	@hack/make/attack.sh
 
-matrix: ## does a bad change stop at one pod, however it arrives? 55 cells on a real Kubernetes; ONLY="kustomize crashes" picks some
+matrix: ## does a bad change stop at one pod, however it arrives? 60 cells on a real Kubernetes; ONLY="kustomize crashes" picks some
 	@hack/make/matrix.sh
 
 gitops: ## good commits, bad commits and reverts through a real Argo CD and a real Flux; needs Go; ONLY=commits picks one file

@@ -1,7 +1,10 @@
-/** LimitRanges and PodDisruptionBudgets: the limits that a namespace sets for its pods. */
+/** LimitRanges, PodDisruptionBudgets and autoscalers: the limits that a namespace sets for its pods. */
 
+import { cut } from '../text/cut.ts';
 import type { KubeObject } from './client.ts';
+import { MAX_NAME_LENGTH } from './pod-marks.ts';
 import { conditionsIn, matches, type Selector } from './selector.ts';
+import { workloadId } from './workload-id.ts';
 
 /** What a LimitRange demands of a container's CPU in thousandths, or of its memory in MiB. `ratio`: the limit is at most so many times the request. */
 export type Bounds = {
@@ -120,4 +123,19 @@ export function covers(
   labels: Readonly<Record<string, string>>,
 ): boolean {
   return selector !== null && matches(selector, labels);
+}
+
+type RawAutoscaler = KubeObject & {
+  readonly spec?: {
+    readonly maxReplicas?: number;
+    readonly scaleTargetRef?: { readonly kind: string; readonly name: string };
+  };
+};
+
+/** `scales` is the key of the workload that the autoscaler may give several pods, or null. */
+export function stripAutoscaler({
+  spec: { maxReplicas = 1, scaleTargetRef: target } = {},
+}: RawAutoscaler) {
+  const key = target && maxReplicas > 1 ? workloadId(target.kind, target.name).key : null;
+  return { scales: key && cut(key, 2 * MAX_NAME_LENGTH) };
 }

@@ -21,14 +21,7 @@ const WORDS = process.env['ONLY']?.split(' ').filter(Boolean) ?? [];
 
 export const CELLS = CHANGES.flatMap((change) =>
   WAYS.flatMap((way) => WORKLOADS.map((workload): Cell => ({ way, workload, change }))),
-)
-  .filter(isPromised)
-  .filter((cell) => WORDS.every((word) => Object.values<string>(cell).includes(word)));
-
-/** The gate `errors` compares pods with each other, so it cannot judge an only pod. */
-function isPromised({ workload, change }: Cell): boolean {
-  return workload !== 'single' || change !== 'errors';
-}
+).filter((cell) => WORDS.every((word) => Object.values<string>(cell).includes(word)));
 
 export function replicasOf({ workload }: Cell): number {
   return workload === 'single' ? 1 : 4;

@@ -51,7 +51,12 @@ export function manifestsOf(cell: Cell, value: string) {
       kind: workload === 'statefulset' ? 'StatefulSet' : 'Deployment',
       metadata: {
         name: 'web',
-        annotations: workload === 'hot' ? { 'fleetreload.dev/delivery': 'Watch' } : {},
+        annotations: {
+          ...(workload === 'hot' && { 'fleetreload.dev/delivery': 'Watch' }),
+          // The gate `errors` needs a second pod to compare with.
+          ...(workload === 'single' &&
+            cell.change === 'errors' && { 'fleetreload.dev/can-run-twice': 'true' }),
+        },
       },
       spec: {
         replicas: replicasOf(cell),

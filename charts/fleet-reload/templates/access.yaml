@@ -46,6 +46,10 @@
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [list, watch]
+  # An autoscaler shows that a workload of one replica can run twice.
+  - apiGroups: [autoscaling]
+    resources: [horizontalpodautoscalers]
+    verbs: [list, watch]
   # What a container of the namespace must ask for: the sidecars of new pods do.
   - apiGroups: [""]
     resources: [limitranges]

@@ -10,6 +10,7 @@ import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situati
 import { isGoingBack } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { countBroken, maxUnavailablePods } from './replacement-budget.ts';
+import { findSpare } from './spare.ts';
 import { byOwner } from './state.ts';
 
 /** The detached pods that go or return now, oldest first. */
@@ -29,9 +30,9 @@ export function endDetachedPods(
 
 /** Both counts start at the oldest pod, so the deleted pods are among those in the way. */
 function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]) {
-  const spare = countSpare(snapshot, owner, pods);
-  const replacedCount = Math.max(0, spare);
-  const inTheWayCount = Math.max(0, countInTheWay(snapshot, owner, pods, spare));
+  const surplus = countSurplus(snapshot, owner, pods);
+  const replacedCount = findSpare(snapshot, owner) === undefined ? Math.max(0, surplus) : 0;
+  const inTheWayCount = Math.max(0, countInTheWay(snapshot, owner, pods, surplus));
   const stranded = hasNoRoom(owner, pods) ? owner.detached.slice(replacedCount) : [];
   const reattached = stranded.filter((uid) => needsNoSuccessor(snapshot, owner, uid));
   return {
@@ -70,7 +71,7 @@ function needsNoSuccessor(
 }
 
 /** How many more pods serve than the workload wants. Negative if it lacks some. */
-function countSpare(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
+function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
   const { candidate, stable } = snapshot;
   const { wanted, detached } = owner;
   const unready = pods.filter(({ ready }) => !ready);
@@ -87,12 +88,12 @@ function countInTheWay(
   snapshot: Snapshot,
   owner: Owner,
   pods: readonly TargetPod[],
-  spare: number,
+  surplus: number,
 ): number {
   const { detached, surge } = owner;
   if (keepsOnlyPod(snapshot, owner)) return 0;
   const room = hasNoRoom(owner, pods) ? 0 : surge;
-  return Math.min(detached.length - room, spare + maxUnavailablePods(snapshot, owner));
+  return Math.min(detached.length - room, surplus + maxUnavailablePods(snapshot, owner));
 }
 
 /**

@@ -16,6 +16,7 @@ import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { Budget, Owner, Replacement, TargetPod } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { maxUnavailablePods, replacementBudget } from './replacement-budget.ts';
+import { findSpare } from './spare.ts';
 import {
   byOwner,
   hasFailed,
@@ -74,11 +75,10 @@ function replaceServing(
 /**
  * A release ignores PodDisruptionBudgets, as a controller does. Its rollback has the same right.
  */
-function wayToReplace(
-  { state, candidate }: Snapshot,
-  owner: Owner,
-  pod: TargetPod,
-): Replacement['way'] {
+function wayToReplace(snapshot: Snapshot, owner: Owner, pod: TargetPod): Replacement['way'] {
+  const { state, candidate } = snapshot;
+  // The spare serves until the successor is Ready.
+  if (findSpare(snapshot, owner) !== undefined) return 'delete';
   if (owner.surge > 0) return 'detach';
   const isOfFailedRelease = state.releases.some(
     ({ template, isPassed }) => template === pod.template && !isPassed,

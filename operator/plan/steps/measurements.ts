@@ -2,7 +2,9 @@
  * Looks up what the gates have measured in this bake, and the two groups of pods that they compare.
  */
 
+import type { Uid } from '../../../lib/model/policy.ts';
 import type { Measurement, Millis, TargetPod } from '../../../lib/model/situation.ts';
+import { listSpares } from '../pods/spare.ts';
 import { isOn, runsCandidate, runsStable, startedPods } from '../pods/state.ts';
 import { bakingSince } from '../rollout.ts';
 import type { Snapshot, View } from '../snapshot.ts';
@@ -37,15 +39,19 @@ export function canaryPods(view: View): readonly TargetPod[] {
   return reached.filter((pod) => runsCandidate(pod, view) && pod.pin?.firstReadyAt !== null);
 }
 
-/** Pods that run stable. */
-export function controlPods(snapshot: Snapshot): readonly TargetPod[] {
+/** The uids of the pods that run stable. */
+export function controlPods(snapshot: Snapshot): readonly Uid[] {
   const { pods, stable } = snapshot;
-  return stable === null
-    ? []
-    : startedPods(pods).filter((pod) => runsStable(pod, snapshot) && pod.asked === null);
+  if (stable === null) return [];
+  const onStable = startedPods(pods).filter(
+    (pod) => runsStable(pod, snapshot) && pod.asked === null,
+  );
+  return [...onStable.map(({ uid }) => uid), ...listSpares(snapshot)];
 }
 
 /** Every started pod has the candidate, or is being asked for it. */
-export function isOnAllPods({ pods, candidate }: Snapshot): boolean {
+export function isOnAllPods(snapshot: Snapshot): boolean {
+  const { pods, candidate } = snapshot;
+  if (listSpares(snapshot).length > 0) return false;
   return candidate !== null && startedPods(pods).every((pod) => isOn(pod, candidate));
 }

@@ -33,9 +33,7 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
     since: rollout.since,
     candidate,
     canary: canaryPods(view).map(({ uid }) => uid),
-    control: controlPods(view)
-      .map(({ uid }) => uid)
-      .filter((uid) => !leavingUids.has(uid)),
+    control: controlPods(view).filter((uid) => !leavingUids.has(uid)),
     ...planSecondTry(view),
     ...gatesToStopMeasuring(view),
   };

@@ -8,6 +8,7 @@ import {
   covers,
   type DisruptionBudget,
   type LimitRange,
+  stripAutoscaler,
   stripBudget,
   stripLimitRange,
 } from '../../../lib/kube/namespace-limits.ts';
@@ -231,6 +232,15 @@ export function watchObjects({
     ),
   });
 
+  const autoscalers = reflectors.watch({
+    ...inScopes({ apiVersion: 'autoscaling/v2', plural: 'horizontalpodautoscalers' }),
+    ifRefused: 'do without',
+    strip: stripAutoscaler,
+    onChange: touching<ReturnType<typeof stripAutoscaler>>(({ key }) =>
+      concerned.matching(namespaceOf(key), isInRollout),
+    ),
+  });
+
   const watchWorkloads = ({ kind, plural }: (typeof WORKLOADS)[number]) =>
     reflectors.watch<RawWorkload, WatchedWorkload>({
       ...inScopes({ apiVersion: 'apps/v1', plural }),
@@ -331,6 +341,7 @@ export function watchObjects({
     stores,
     podsByUid,
     namespaces,
+    autoscalers,
     workloads,
     templates,
     versions,

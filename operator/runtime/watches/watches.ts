@@ -17,6 +17,7 @@ export function createWatches(options: WatchOptions) {
   const {
     stores,
     podsByUid,
+    autoscalers,
     namespaces,
     workloads,
     templates,
@@ -64,6 +65,11 @@ export function createWatches(options: WatchOptions) {
         workloads.get(kind)?.get(`${namespace}/${name}-primary`)?.ownPace === 'Driven'
       )
         return { ...workload, ownPace: 'Driven' };
+      // An autoscaler shows that an only pod can run twice.
+      const mayHaveSpare =
+        workload?.wanted === 1 && workload.surge > 0 && !workload.hasWritableClaim;
+      if (mayHaveSpare && autoscalers.list(namespace).some(({ scales }) => scales === key))
+        return { ...workload, canRunTwice: true };
       if (workload?.digest === undefined || workload.isPaused) return workload;
       // With Recreate, the controller makes the new ReplicaSet only after the old pods are gone.
       const hasSet = templatesOf(namespace).some(

@@ -1,0 +1,27 @@
+/**
+ * A workload of one replica that can run twice keeps its old pod through the bakes of an edit. This
+ * "spare" is a detached pod. Gates compare the canary with it, and it serves during a rollback.
+ */
+
+import type { TargetPod } from '../../../lib/model/pod.ts';
+import type { Uid } from '../../../lib/model/policy.ts';
+import type { Owner } from '../../../lib/model/situation.ts';
+import type { Snapshot } from '../snapshot.ts';
+
+/** Undefined if the workload has no spare, or if another pod serves on stable by now. */
+export function findSpare(snapshot: Snapshot, owner: Owner): Uid | undefined {
+  const { departed, stable, pods, releases } = snapshot;
+  const { name, wanted, canRunTwice, detached } = owner;
+  if (wanted !== 1 || !canRunTwice || detached.length !== 1) return undefined;
+  // A release keeps its spare in the old ReplicaSet.
+  if (releases.some((it) => it.owner.name === name)) return undefined;
+
+  const servesStable = (pod: TargetPod) =>
+    pod.owner === name && pod.ready && pod.running?.revision === stable;
+  if (pods.some(servesStable)) return undefined;
+  return departed.find(({ uid, on }) => uid === detached[0] && on.includes(stable ?? ''))?.uid;
+}
+
+export function listSpares(snapshot: Snapshot): readonly Uid[] {
+  return snapshot.owners.flatMap((owner) => findSpare(snapshot, owner) ?? []);
+}
