@@ -35,8 +35,13 @@ export function limitReplacements(
 ): readonly Replacement[] {
   const dueOf = byOwner(due.filter(({ pin }) => pin?.blocked == null));
   const podsOf = byOwner(snapshot.pods);
+  const releasesOf = Map.groupBy(snapshot.releases, ({ owner }) => owner.name);
   return snapshot.owners.flatMap((owner) => {
-    const workload = { ...snapshot, pods: podsOf(owner) };
+    const workload = {
+      ...snapshot,
+      pods: podsOf(owner),
+      releases: releasesOf.get(owner.name) ?? [],
+    };
     return [
       ...deleteUnready(workload, owner, dueOf(owner), isEarly),
       ...replaceServing(workload, owner, dueOf(owner).filter(isServing)),
@@ -44,7 +49,7 @@ export function limitReplacements(
   });
 }
 
-/** From here on, the snapshot has only the pods of `owner`. */
+/** From here on, the snapshot has only the pods and the release of `owner`. */
 function deleteUnready(
   snapshot: Snapshot,
   owner: Owner,
