@@ -90,10 +90,12 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   // A superseded set and the stable set never lose their pods at the same time.
   'three-releases': { story: 'replicas=1 minReady=3 bake=15 : rename+image 5 release+image' },
   // We evict no pod while the controller is beginning its own rolling update.
-  'restart-while-leaving': { story: 'kind=DaemonSet reads=env : edit unlabel 1 restart' },
+  'restart-while-leaving': {
+    story: 'kind=DaemonSet reads=env : edit unlabel 1 restart 5 label rest apply',
+  },
   // The fix reaches the failed canary of a StatefulSet that waits to grow.
   'fix-while-growing': {
-    story: 'kind=StatefulSet replicas=2 bad=crash : bad-rename+image 12 edit scale=3',
+    story: 'kind=StatefulSet replicas=2 bad=crash : bad-rename+image 12 edit scale=3 8 image',
   },
   'day-with-sidecar': {
     story: 'replicas=2 policy=sidecar : bad-edit rest edit rest release+image',

@@ -175,6 +175,10 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [list, watch]
+  # An autoscaler shows that a workload of one replica can run twice.
+  - apiGroups: [autoscaling]
+    resources: [horizontalpodautoscalers]
+    verbs: [list, watch]
   # What a container of the namespace must ask for: the sidecars of new pods do.
   - apiGroups: [""]
     resources: [limitranges]
@@ -1106,7 +1110,7 @@ spec:
       message: the operator deletes only Reloads that have ended
 ---
 # Source: fleet-reload/templates/account.yaml
-# Policies: the operator writes only those that it generates for a protected namespace. They run no Job, and send no request, of their own.
+# Policies: the operator writes only those that it generates for a protected namespace. They run no Job, mount no login, and send no request out of a pod.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1132,18 +1136,32 @@ spec:
   variables:
     - name: policy
       expression: "oldObject == null ? object : oldObject"
+    - name: gates
+      expression: "has(object.spec.gates) ? dyn(object.spec.gates) : dyn({})"
+    - name: oldGates
+      expression: "oldObject != null && has(oldObject.spec.gates) ? dyn(oldObject.spec.gates) : dyn({})"
   validations:
     - expression: variables.policy.metadata.?labels[?'fleetreload.dev/generated'].orValue('') == variables.policy.metadata.name
       message: the operator writes only policies with its mark, fleetreload.dev/generated
     - expression: >-
         request.operation != 'CREATE' || (namespaceObject.metadata.?labels[?'fleetreload.dev/protect'].orValue('') == 'true'
-        && has(object.spec.targets.workload) && size(object.spec.sources) == 0
-        && !has(object.spec.handle) && !has(object.spec.gates) && !has(object.spec.preflight))
-      message: the operator generates policies only in protected namespaces, and only with a workload and a class
+        && has(object.spec.targets.workload) && !has(object.spec.preflight))
+      message: the operator generates policies only in protected namespaces, and only with a workload, a class and its deliveries
     - expression: >-
-        request.operation != 'UPDATE' || [dyn(object.spec), dyn(oldObject.spec)].all(spec, spec.all(key, key in ['className', 'leave', 'mode']
+        request.operation != 'UPDATE' || [dyn(object.spec), dyn(oldObject.spec)].all(spec, spec.all(key,
+        key in ['className', 'leave', 'mode', 'sources', 'handle', 'gates']
         || (key in dyn(object.spec) && key in dyn(oldObject.spec) && dyn(object.spec)[key] == dyn(oldObject.spec)[key])))
-      message: of a generated policy, the operator changes className, leave and mode only
+      message: of a generated policy, the operator changes className, leave, mode and the deliveries only
+    - expression: >-
+        request.operation == 'DELETE' || [variables.gates, variables.oldGates].all(gates, gates.all(key, key == 'refusal'
+        || (key in variables.gates && key in variables.oldGates && variables.gates[key] == variables.oldGates[key])))
+      message: of the gates, the operator writes only refusal
+    - expression: >-
+        request.operation == 'DELETE' || !has(object.spec.handle)
+        || (oldObject != null && has(oldObject.spec.handle) && object.spec.handle == oldObject.spec.handle)
+        || (!has(object.spec.handle.model) && !object.spec.handle.?verify.?http.hasValue()
+        && (!has(object.spec.handle.http) || dyn(object.spec.handle.http).all(key, key in ['port', 'path', 'method', 'scheme'])))
+      message: the operator writes only a handle that needs no login, no body and no model
 ---
 # Source: fleet-reload/templates/account.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2024,7 +2042,7 @@ metadata:
     helm.sh/hook: post-install,post-upgrade,post-rollback
     helm.sh/hook-delete-policy: hook-failed
     argocd.argoproj.io/sync-options: Delete=false
-spec: {}
+spec: {"releaseBudget":"4m30s"}
 ---
 # Source: fleet-reload/templates/tests/rollout.yaml
 apiVersion: fleetreload.dev/v1alpha1
