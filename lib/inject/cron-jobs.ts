@@ -3,7 +3,7 @@
  * read it live, because they may be the migration that the edit needs.
  */
 
-import { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { controllerIn, INJECT_LABEL } from '../kube/pod-marks.ts';
 import type { PodManifest } from '../kube/pod-spec.ts';

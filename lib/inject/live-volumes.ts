@@ -3,7 +3,7 @@
  * and follows them while it is cut off: see sidecar/runtime/follow-live.ts.
  */
 
-import { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf, withoutHash } from '../../crds/source.ts';
 import { LIVE_VOLUME_PREFIX, SIDECAR_CONTAINER } from '../kube/pod-marks.ts';
 import {

@@ -231,7 +231,7 @@ function configOf(
     ...(variables.length > 0 && { variables }),
     ...readAnnotations(annotations, before),
     ...(isJob(spec) && { isJob: true }),
-    ...(spec?.volumes?.some(isLiveVolume) && { hasLiveVolumes: true }),
+    ...(hasLiveVolumes(spec) && { hasLiveVolumes: true }),
   };
 }
 
@@ -372,4 +372,8 @@ function ownerByController(
   if (controller?.apiVersion === undefined) return { owner: null, templateHash: null };
   const { apiVersion, kind, name } = controller;
   return { owner: null, templateHash: null, controller: { apiVersion, kind, name } };
+}
+
+function hasLiveVolumes({ volumes = [] }: Partial<PodSpec> = {}): boolean {
+  return volumes.some(isLiveVolume);
 }

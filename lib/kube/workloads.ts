@@ -360,14 +360,11 @@ function describePods(
   template: PodTemplate | undefined,
   before: Template | undefined,
 ): Pick<Template, 'labels' | 'spec' | 'places' | 'restartedAt' | 'images' | 'inlineConfig'> {
-  const { initContainers = [], containers = [] } = template?.spec ?? {};
-  const all = [...initContainers, ...containers];
   const restartedAt = template?.metadata?.annotations?.['kubectl.kubernetes.io/restartedAt'];
   return {
     labels: before?.labels ?? boundLabels(template?.metadata?.labels),
     spec: before?.spec ?? digestSpec(template?.spec ?? {}),
-    images: before?.images ?? digestSpec(all.map(({ image }) => image)),
-    inlineConfig: before?.inlineConfig ?? digestSpec(all.map(inlineConfigOf)),
+    ...digestContainers(before, template?.spec),
     places: before?.places ?? placesIn(template?.spec ?? {}),
     ...(restartedAt !== undefined && { restartedAt: cut(restartedAt, 40) }),
   };
@@ -432,6 +429,17 @@ function digestTemplate({ metadata, spec }: PodTemplate = {}): string {
 function withSortedKeys(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+function digestContainers(
+  before: Template | undefined,
+  { initContainers = [], containers = [] }: Referring = {},
+) {
+  const all = [...initContainers, ...containers];
+  return {
+    images: before?.images ?? digestSpec(all.map(({ image }) => image)),
+    inlineConfig: before?.inlineConfig ?? digestSpec(all.map(inlineConfigOf)),
+  };
 }
 
 /** A variable whose value is a digest only asks for a restart, as Reloader's variables do. */

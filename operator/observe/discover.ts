@@ -73,6 +73,9 @@ export function createDiscovery(
       // A workload that is scaled to zero keeps its sources.
       if (pods.length === 0)
         for (const { kind, name } of previousSources) refs.add(`${kind}/${name}`);
+      const isFollowed = (ref: string, { category }: Categorized) =>
+        isDelivered.get(ref) ?? isConfig(category, readAtStartup.has(ref), policy);
+
       const sources: Source[] = [];
       for await (const ref of inBatches([...refs].toSorted())) {
         const [kind, name] = ref.split('/') as [Source['kind'], string];
@@ -84,10 +87,7 @@ export function createDiscovery(
         if (found !== null && workloadUids.has(found.controller ?? '')) continue;
         // A missing object is a source if it was one before, or if it is optional and may be created later.
         const isAwaited = last !== undefined || isOptional;
-        const isSource =
-          found === null
-            ? isAwaited
-            : (isDelivered.get(ref) ?? isConfig(found.category, readAtStartup.has(ref), policy));
+        const isSource = found === null ? isAwaited : isFollowed(ref, found);
         if (isSource)
           sources.push({
             kind,

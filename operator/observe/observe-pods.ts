@@ -149,9 +149,8 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
       workloads: hasConflict ? [] : workloads.owners,
       ...(isReplacingNext && { isReplacingNext }),
       ...(isLeaving && { isLeaving }),
-      ...(isGenerated(policy) && { isGenerated: true }),
+      ...describeLabel(input),
       ...(isObserving && { isObserving }),
-      ...(input.harm && { harm: input.harm }),
     } satisfies Partial<Situation>,
   };
 }
@@ -170,6 +169,13 @@ function mustLeaveNow(
     (progress !== null && isQuarantined(progress, reading.revision.name));
   const isRefused = isHeldByPreflight || awaitsDecision || isLiveUnusable;
   return isGenerated(policy) && !context.isLabelled(policy.metadata.namespace) && !isRefused;
+}
+
+function describeLabel(input: PodInput): Pick<Situation, 'isGenerated' | 'harm'> {
+  return {
+    ...(input.isGenerated && { isGenerated: true }),
+    ...(input.harm && { harm: input.harm }),
+  };
 }
 
 /** Collects what the conversion of every pod needs. */
