@@ -136,9 +136,10 @@ export type AnsweredPod = { readonly pod: TargetPod; readonly answer: PodAnswer 
 export type Trial = {
   /**
    * `keep`: the new pod on the candidate is healthy. `refuse`: that pod is unhealthy, and the pod
-   * on stable is healthy. `wait`: there is no result yet.
+   * on stable is healthy. `undecided`: all pods are back on stable, and fail there too. `wait`:
+   * there is no result yet.
    */
-  readonly verdict: 'keep' | 'refuse' | 'wait';
+  readonly verdict: 'keep' | 'refuse' | 'undecided' | 'wait';
   /** Pods that the trial puts on stable, or has put there. */
   readonly onStable: ReadonlySet<Uid>;
   /** How many new pods have to start on stable before others may start on the candidate. */

@@ -194,7 +194,7 @@ async function perform(
     case 'undo': {
       // `undo good 1`: kubectl reload undo, to the revision with that config.
       const revision = [...fleet.contents.values()].find(({ text }) => text === rest)?.name ?? '';
-      const said = { by: 'alice', reason: null, reload: 'undo' };
+      const said = { by: 'alice', reason: 'it is wrong', reload: 'undo' };
       fleet.requests = [{ ...said, kind: 'goTo', revision, rollout: null, missing: null }];
       return;
     }

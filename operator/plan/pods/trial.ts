@@ -4,12 +4,13 @@
  * 1. Replace one failed pod by a pod on stable.
  * 2. Replace another failed pod by a new pod on the candidate.
  * 3. If that pod gets Ready, keep the candidate. If it fails while stable is healthy, refuse it.
+ * 4. If all pods have gone back and fail on stable too, the trial ends undecided.
  * Only the start time is stored: pods that are younger than the trial are its replacements.
  */
 
 import type { Millis, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import type { AnsweredPod, Snapshot, Trial } from '../snapshot.ts';
-import { isSince, runsCandidate, runsStable, startedPods, timeoutMs } from './state.ts';
+import { isFailing, isSince, runsCandidate, runsStable, startedPods, timeoutMs } from './state.ts';
 
 const NO_STEP = { onStable: new Set<Uid>(), stableWanted: 0, restart: [] };
 
@@ -25,6 +26,11 @@ export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]):
   // The pod on stable now moves to the candidate, and serves as the restarted pod.
   const haveRecovered = isAnyReady && !isAnyMissing && unhealthy.length + restarted.length === 0;
   if (haveRecovered) return { ...NO_STEP, verdict: 'wait' };
+
+  if (pods.haveAllFailedOnStable && !isAnyMissing)
+    return { ...nextStep(pods, onStable.length), verdict: 'undecided' };
+  // The workload has shrunk to one pod, which would go back and forth for ever.
+  if (hasFailedAgain && snapshot.pods.length === 1) return { ...NO_STEP, verdict: 'refuse' };
 
   // Without a pod on stable, any Ready pod shows that there is no general outage.
   const isStableHealthy = onStable.length === 0 ? isAnyReady : onStable.some(({ ready }) => ready);
@@ -51,6 +57,8 @@ function sortOutPods(snapshot: Snapshot, answers: readonly AnsweredPod[], since:
     /** The pods that the trial may replace. While no pod serves, that includes its own. */
     unhealthy: isAnyReady ? failed.filter((pod) => !isNew(pod)) : failed,
     hasFailedAgain: failed.some(isNew),
+    haveAllFailedOnStable:
+      pods.length > 0 && pods.every((pod) => runsStable(pod, snapshot) && isFailing(pod, snapshot)),
     isAnyReady,
     isAnyMissing: snapshot.owners.some(({ missing }) => missing > 0),
   };

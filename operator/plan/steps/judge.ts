@@ -12,7 +12,7 @@ import type {
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { baking, earliest, sayVerdict, sentence } from '../../../lib/model/words.ts';
-import { currentRestart } from '../causes.ts';
+import { causeOf, currentRestart } from '../causes.ts';
 import { type Evidence, failureOfAnswers, weighFailures } from '../pods/evidence.ts';
 import { countMissing } from '../pods/missing.ts';
 import { allowedFailures } from '../pods/shares.ts';
@@ -50,6 +50,7 @@ export function judgeWave(view: ActiveView, isPromoted: boolean): WaveVerdict {
   const evicted = findEvicted(view);
   if (evicted !== null) return { kind: 'fail', failure: evicted };
   if (hasTooManyFailures(view)) return judgeFailures(view);
+  if (view.trial?.verdict === 'undecided') return endUndecidedTrial(view);
   const unreleased = countUnreleased(view);
   const isWaveEmpty = answers.length === 0 && unreleased === 0;
   if (isWaveEmpty) {
@@ -148,6 +149,14 @@ function judgeFailures(view: ActiveView): WaveVerdict {
     revision: candidate,
     text: failure.message,
   });
+}
+
+function endUndecidedTrial({ rollout, candidate }: ActiveView): Evidence {
+  const message = `pods failed on ${candidate}, and all fail on stable too`;
+  return {
+    kind: causeOf(rollout).isLastTry ? 'fail' : 'undecided',
+    failure: { reason: 'MemberNotReady', message },
+  };
 }
 
 /**
