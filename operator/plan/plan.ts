@@ -26,7 +26,7 @@ import { acknowledgeAction } from './steps/actions.ts';
 import { reconsiderFailure, renewalRetryAt } from './steps/another-try.ts';
 import { awaitReturn } from './steps/await-return.ts';
 import { reportIdle } from './steps/between-rollouts.ts';
-import { followTarget } from './steps/follow-target.ts';
+import { followTarget, interruptsRollbackAt } from './steps/follow-target.ts';
 import { currentStop } from './steps/holds.ts';
 import { judgeGates } from './steps/measured-gates.ts';
 import { planMeasurement } from './steps/plan-measurement.ts';
@@ -143,6 +143,7 @@ function timersOfSteps(view: View, gates: Plan['gates']): readonly (Millis | nul
     nextRecoveryDeadline(view),
     findOnRefusedContent(view)?.nextTestAt ?? null,
     renewalRetryAt(view),
+    interruptsRollbackAt(view),
     cureProvedAt(view, gates),
   ];
 }

@@ -10,18 +10,26 @@
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
-import type { ReleaseRecord, StartCause, Template } from '../../../lib/model/situation.ts';
+import type { Millis, ReleaseRecord, StartCause, Template } from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
 import { currentRestart } from '../causes.ts';
 import { findUndoTarget } from '../earlier-targets.ts';
 import { isNextStart } from '../next-start.ts';
+import { isFailing, runsStable } from '../pods/state.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { PAIR_MS } from '../releases/pairing.ts';
 import { recordsOfRollout } from '../releases/release-records.ts';
 import { isRenewal } from '../renewals.ts';
 import type { State } from '../rollout.ts';
-import { type ActiveView, hasCandidate, liveRevision, type View } from '../snapshot.ts';
+import {
+  type ActiveView,
+  hasCandidate,
+  liveRevision,
+  pendingEdit,
+  type View,
+} from '../snapshot.ts';
 import { adoptLiveEdit, adoptUnheldRelease, findFirstStable } from './adopt.ts';
+import { holdBeforeStart } from './holds.ts';
 import { followRestarts } from './restarts.ts';
 import { failCandidate } from './roll-back.ts';
 import { startIfAllowed, startRollout } from './start.ts';
@@ -112,9 +120,22 @@ function followSources(view: View): State | null {
   // Nor does a renewal wait for new pods: they may be unable to start on the old password.
   const hasUntriedRenewal =
     isRenewal(view) && view.driver.replacesPods && !isQuarantined(view, revision);
-  const mayInterruptRollback = hasUntriedTemplate || hasUntriedRenewal || isNextStart(view);
+  const mayInterruptRollback =
+    hasUntriedTemplate || hasUntriedRenewal || isNextStart(view) || mayCureStable(view);
   if (rollout.kind === 'Returning' && !mayInterruptRollback) return null;
   if (stable === null) return findFirstStable(view, revision);
   const isUpToDate = revision === stable && waiting.length === 0;
   return isUpToDate ? null : startIfAllowed(view, revision);
+}
+
+/** A pod that fails on stable can block a rollback for ever. The waiting edit may be its fix. */
+function mayCureStable(view: View): boolean {
+  if (!view.driver.replacesPods || pendingEdit(view) === null) return false;
+  return view.pods.some((pod) => runsStable(pod, view) && isFailing(pod, view));
+}
+
+/** When the hold of such an edit ends by itself, or null. */
+export function interruptsRollbackAt(view: View): Millis | null {
+  if (view.rollout.kind !== 'Returning' || !mayCureStable(view)) return null;
+  return holdBeforeStart(view)?.until ?? null;
 }
