@@ -67,6 +67,7 @@ export function isEmptyDeployment({ kind, templates, detached }: Owner): boolean
 
 /** The app fails on its very first config, and no pod has ever been Ready. */
 export function hasNeverServed(view: View): boolean {
+  if (view.workloads.some(({ detachedReady }) => detachedReady > 0)) return false;
   const pods = startedPods(view.situation.pods);
   const wasNeverReady = (pod: TargetPod) => pod.pin?.firstReadyAt === null && !hasStopped(pod);
   const failsOnStable = (pod: TargetPod) => isFailing(pod, view) && mayRunStable(pod, view);
