@@ -147,9 +147,12 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     // New ones: who has it keeps it when the fleet shrinks.
     const fresh = pods.filter(({ uid }) => !seen.has(uid));
     for (const { uid } of fresh) seen.add(uid);
+    // The last wave reaches all pods, so a detached one may still serve beside its successor.
+    const inWave = pods.filter((pod) => !pod.terminating && !(pod.isDetached && upTo === '100%'));
     if (candidate !== stable && fresh.some((pod) => fleet.revisionOf(pod) === candidate))
       promise(
-        fleet.countOn(candidate) <= (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
+        inWave.filter((pod) => fleet.revisionOf(pod) === candidate).length <=
+          (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
         'no pod gets the candidate beyond the open wave (I1)',
       );
     if (workload.wanted === 0) unguarded.add(progress.stable);
@@ -188,18 +191,22 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
 
   /** When the operator took a Ready pod away, each time. A detached pod still serves. */
   const taken: number[] = [];
+  const countRelieved = trackDetached(fleet);
   fleet.checkPlan = (situation, { progress }, podsBefore) => {
     const lie = findLie(fleet, situation, progress, podsBefore);
     promise(lie === null, 'the status is true (I13)', lie ?? '');
     const lost =
       podsBefore.filter(({ readySince, terminating }) => readySince !== undefined && !terminating)
         .length - fleet.serving.length;
+    const relieved = countRelieved();
     if (lost === 0) return;
     taken.push(
       ...Array<number>(lost).fill(
         Math.floor((fleet.now + fleet.cluster.serverAheadMs) / 1000) * 1000,
       ),
     );
+    // A rollback ends a detached pod when its successor serves, even beside broken pods.
+    if (progress.candidate === null && lost === relieved) return;
     const away = countWithoutSuccessor(taken, fleet);
     const { wanted, owner } = fleet.workload;
     const max =
@@ -314,6 +321,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   fleet.tell('> rest');
   let gateResult = actions ? acting.pick(['pass', 'fail', 'no answer'] as const) : 'pass';
   actions?.calmDown(gateResult);
+  const isUndoOpen = fleet.requests.some(({ kind }) => kind === 'goTo');
   if (fleet.secret !== null) fleet.secret = 'last';
   Object.assign(fleet.cluster, {
     webhook: 'answers',
@@ -365,6 +373,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   ];
   // With `onFailure: Pause`, the person aborts after such a failure.
   if (fairReasons.length > 0 && fleet.policy.onFailure === 'Pause') fairReasons.push('Aborted');
+  if (isUndoOpen) fairReasons.push('Undone');
   const refusals = findRefusalsOfLastSecret(fleet);
   promise(
     haveAllLastSecret(fleet) || refusals.some((reason) => fairReasons.includes(reason)),
@@ -458,4 +467,24 @@ function countWithoutSuccessor(taken: readonly number[], { serving }: Fleet): nu
     if (isReplaced) successors.shift();
     return !isReplaced;
   }).length;
+}
+
+/** Returns a function for after each reconcile. It counts the detached pods that have just ended, each with a Ready successor of its own. */
+function trackDetached(fleet: Fleet): () => number {
+  /** By detached pod: the pods that cannot be its successor. */
+  const excluded = new Map<string, Set<string>>();
+  return () => {
+    let relieved = 0;
+    for (const { uid, terminating } of fleet.pods.filter(({ isDetached }) => isDetached)) {
+      const others = excluded.get(uid);
+      if (!terminating && !others) excluded.set(uid, new Set(fleet.pods.map((pod) => pod.uid)));
+      if (!terminating || !others) continue;
+      excluded.delete(uid);
+      const successor = fleet.serving.find((pod) => !others.has(pod.uid));
+      if (successor === undefined) continue;
+      for (const uids of excluded.values()) uids.add(successor.uid);
+      relieved++;
+    }
+    return relieved;
+  };
 }
