@@ -3,6 +3,7 @@
  * which reload app.conf at once. Then only a change of listen.conf replaces pods.
  */
 
+import assert from 'node:assert/strict';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { observeOwners, templateOfPod } from '../../operator/observe/observe-workloads.ts';
 import { budgetsOver, isTargetPod, sidecarPod } from '../../operator/observe/selected-pods.ts';
@@ -194,6 +195,10 @@ function act(
   { progress, restarts, forSidecars, sets }: Plan,
 ): readonly Assignment[] {
   if (restarts !== null) offerPlaces(fleet, { ...situation, progress }, restarts);
+  assert.ok(
+    sets.every(({ size }) => size >= 0),
+    'the API server refuses negative replicas',
+  );
   for (const { template, bound, size } of sets)
     writeSet(fleet, template, size, bound === null ? {} : { bound });
   for (const { uid, way } of restarts?.replace ?? [])

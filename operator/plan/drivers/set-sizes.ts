@@ -68,6 +68,7 @@ function capOtherSets(release: Release, pods: readonly TargetPod[], reach: numbe
     // If pods are lacking, those that are starting are the quickest way to get more.
     const starting = isReplaced ? countStarting(pods, set) : 0;
     const cap = Math.max(
+      0,
       isNewest ? reach : Math.min(available, neededReady + atRisk),
       Math.min(available + starting, neededReady, sizeOf(set)),
     );
