@@ -11,14 +11,26 @@ import { doAllStartOnCandidate } from '../steps/holds.ts';
 import { type Admission, admitNobody, admitPods } from './admit-pods.ts';
 import { createAssignment, needsSending } from './attempts.ts';
 import type { ReloadBudget } from './reload-budget.ts';
-import { isCalledBack } from './state.ts';
+import { isCalledBack, isFailing, isOnSuperseded, runsStable } from './state.ts';
 
 export function assignRevisions(view: View): readonly Assignment[] {
   const { pods, candidate, reached } = view;
   const admission = candidate === null ? admitNobody(view) : admitPods(view, candidate, reached);
+  const spared = findSpared(view).map(({ uid }) => uid);
+  const waiting = admission.waiting.union(new Set(spared));
   return pods
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .flatMap((pod) => assignPod(view, pod, admission) ?? []);
+    .flatMap((pod) => assignPod(view, pod, { ...admission, waiting }) ?? []);
+}
+
+/** While all pods on stable crash, a pod that serves on a superseded edit does not reload stable. */
+function findSpared(view: View): readonly TargetPod[] {
+  if (view.candidate === null || view.driver.replacesPods) return [];
+  const superseded = view.pods.filter((pod) => pod.ready && isOnSuperseded(pod, view));
+  if (superseded.length === 0) return [];
+  const onStable = view.pods.filter((pod) => runsStable(pod, view));
+  const isStableBroken = onStable.length > 0 && onStable.every((pod) => isFailing(pod, view));
+  return isStableBroken ? superseded.filter((pod) => !isCalledBack(pod, view)) : [];
 }
 
 function assignPod(view: View, pod: TargetPod, admission: Admission): Assignment | null {
