@@ -7,6 +7,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import type { Fleet } from '../fleet/index.ts';
 import { isPromoted, isStableBroken } from './broken-stable.ts';
 import type { AssertPromise } from './fleet-report.ts';
+import { templateOfPod } from '../../operator/observe/observe-workloads.ts';
 import { countReached } from '../../operator/plan/pods/shares.ts';
 
 export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
@@ -50,7 +51,8 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
       const count = withText.filter(
         (it) => !leavesCanaries || it.templateHash === pod.templateHash,
       ).length;
-      if (text === candidate)
+      // The last wave reaches all pods, including those of a surge.
+      if (text === candidate && progress?.waves.at(-1)?.upTo !== '100%')
         promise(count <= reach, 'no pod gets the candidate beyond the open wave (I1)', text);
       const refusing = hadText ? count : withText.length;
       // A promotion ignores a failure. Only a pod that is replaced still waits for the first one (I15).
@@ -94,7 +96,11 @@ export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => v
   return () => {
     const { serving, workload, progress } = fleet;
     const lost = before.filter(({ uid }) => !serving.some((pod) => pod.uid === uid));
-    before = serving;
+    // A pod may get Ready after its ReplicaSet was scaled to zero. It was not taken while Ready.
+    const isUnwanted = (pod: Pod) =>
+      !pod.isDetached &&
+      fleet.templates.some(({ name, size }) => name === templateOfPod(pod) && size === 0);
+    before = serving.filter((pod) => before.some(({ uid }) => uid === pod.uid) || !isUnwanted(pod));
     // A promotion skips the bake, so the next pod may reload before the first one has crashed.
     const crashed = fleet.pods.filter((pod) => !pod.terminating && pod.trouble !== undefined);
     const excused =
