@@ -28,20 +28,23 @@ export function endDetachedPods(
   };
 }
 
-/** Both counts start at the oldest pod, so the deleted pods are among those in the way. */
+/** Each pod takes the first way that applies. The oldest pods go first. */
 function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]) {
   const surplus = countSurplus(snapshot, owner, pods);
-  const replacedCount = findSpare(snapshot, owner) === undefined ? Math.max(0, surplus) : 0;
-  const inTheWayCount = Math.max(0, countInTheWay(snapshot, owner, pods, surplus));
-  const stranded = hasNoRoom(owner, pods) ? owner.detached.slice(replacedCount) : [];
-  const reattached = stranded.filter((uid) => needsNoSuccessor(snapshot, owner, uid));
-  return {
-    deleted: owner.detached.slice(0, replacedCount),
-    evicted: owner.detached
-      .slice(replacedCount, inTheWayCount)
-      .filter((uid) => !reattached.includes(uid)),
-    reattached,
-  };
+  const replacedCount = findSpare(snapshot, owner) === undefined ? surplus : 0;
+  const inTheWayCount = countInTheWay(snapshot, owner, pods, surplus);
+  const isFull = hasNoRoom(owner, pods);
+
+  const {
+    deleted = [],
+    reattached = [],
+    evicted = [],
+  } = Object.groupBy(owner.detached, (uid, position) => {
+    if (position < replacedCount) return 'deleted';
+    if (isFull && needsNoSuccessor(snapshot, owner, uid)) return 'reattached';
+    return position < inTheWayCount ? 'evicted' : 'kept';
+  });
+  return { deleted, reattached, evicted };
 }
 
 /** A quota refuses new pods, or no node takes them. */
@@ -75,7 +78,8 @@ function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod
   const { candidate, stable } = snapshot;
   const { wanted, detached } = owner;
   const unready = pods.filter(({ ready }) => !ready);
-  // A detached pod with withdrawn content does not stand in for a pod that is broken anyway.
+  // The oldest detached pod goes next. If its content was withdrawn, it must not stay on behalf of
+  // pods that are broken anyway. So those count as if they served.
   const isWithdrawn =
     candidate === null &&
     snapshot.departed.some(({ uid, on }) => uid === detached[0] && !on.includes(stable ?? ''));
@@ -93,7 +97,9 @@ function countInTheWay(
   const { detached, surge } = owner;
   if (keepsOnlyPod(snapshot, owner)) return 0;
   const room = hasNoRoom(owner, pods) ? 0 : surge;
-  return Math.min(detached.length - room, surplus + maxUnavailablePods(snapshot, owner));
+  const tooMany = detached.length - room;
+  const dispensable = surplus + maxUnavailablePods(snapshot, owner);
+  return Math.min(tooMany, dispensable);
 }
 
 /**

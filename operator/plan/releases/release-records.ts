@@ -17,8 +17,8 @@ import { hasTwoTemplates } from './find-releases.ts';
 export const MAX_RELEASES = 50;
 
 /**
- * Records templates that need no rollout, and forgets releases that are over. Null if nothing
- * changes.
+ * Records templates that need no rollout, and forgets releases that are over. Such a template
+ * becomes a part of the stable target, and the one before it enters the history. Null for no change.
  */
 export function recordPassed(snapshot: Snapshot): State | null {
   const { state, releases, source } = snapshot;
@@ -73,6 +73,7 @@ export function openReleases(
   releases: readonly Release[],
 ): readonly ReleaseRecord[] {
   const opened = releases.map((it) => toRecord(it, candidate.revision, number));
+  // Passed records make room here. `recordPassed` writes those again that are still needed.
   const others = records.filter(
     ({ owner, isPassed }) => !isPassed && !opened.some((it) => it.owner === owner),
   );

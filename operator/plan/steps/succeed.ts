@@ -1,5 +1,6 @@
 /** Active → Idle: the candidate becomes stable. */
 
+import type { Quarantined } from '../../../lib/model/progress.ts';
 import type { Source } from '../../../lib/model/situation.ts';
 import { formatDuration } from '../../../lib/model/words.ts';
 import { causeOf } from '../causes.ts';
@@ -16,15 +17,19 @@ export function succeed(view: ActiveView): State {
   const { state, rollout, candidate, stable, now } = view;
   const isSameContent = candidate === stable;
   const since = isSameContent ? (state.stable?.since ?? null) : now;
-  // The record has the sources' revision, because any other would count as a new edit for its
-  // template.
-  const passed = { revision: rollout.undone ?? candidate, isPassed: true };
+  // A passed template is recorded with the revision that the sources have, or that would look like a
+  // new edit for it. After an undo, the sources still have what was undone.
+  const inSources = rollout.undone ?? candidate;
+  const passed = { revision: inSources, isPassed: true };
+  // Stable's content is in quarantine only if a template has failed with it. With other content as
+  // stable, that entry would wrongly forbid going back.
+  const isObsolete = ({ revision }: Quarantined) => revision === stable && !isSameContent;
+
   return quarantineUndone(view, {
     ...state,
     stable: { ...rollout.candidate, since },
     earlier: historyAfterSuccess(view),
-    // The old stable content was in quarantine only together with a template that failed.
-    quarantined: state.quarantined.filter(({ revision }) => revision !== stable || isSameContent),
+    quarantined: state.quarantined.filter((entry) => !isObsolete(entry)),
     rollout: endAs(rollout, { kind: 'Idle', outcome: 'Succeeded' }),
     releases: state.releases.map((it) =>
       it.rollout === rollout.number ? { ...it, ...passed } : it,
