@@ -28,7 +28,7 @@ import {
   renderTree,
   formatDuration,
 } from '../show/screen.ts';
-import { done, type Outcome, toProblem } from '../terminal/outcome.ts';
+import { done, Misuse, type Outcome, toProblem } from '../terminal/outcome.ts';
 import {
   clusterCommand,
   type ContextsCall,
@@ -113,8 +113,15 @@ export const status = filesOrClusterCommand<
   },
   ({ options: { filename, output } }) => {
     if (filename === undefined) return null;
-    const rows = previewProtection(parseObjects(readFiles(filename)).map(({ value }) => value));
-    return showProtection(rows, output, ' in these files', ['NAMESPACE', 'POLICY', 'PROTECTED']);
+    const manifests = parseObjects(readFiles(filename)).flatMap(({ value }) => value ?? []);
+    if (manifests.length === 0) throw new Misuse('these files contain no manifest');
+    const rows = previewProtection(manifests);
+    const hasOneNamespace = new Set(rows.map(({ namespace }) => namespace)).size <= 1;
+    return showProtection(rows, output, ' in these files', [
+      ...(hasOneNamespace ? ['NAMESPACE'] : []),
+      'POLICY',
+      'PROTECTED',
+    ]);
   },
   async ({ cluster, options: { allNamespaces: everywhere = false, output } }) => {
     const rows = await readProtection(cluster, everywhere);
@@ -147,7 +154,7 @@ function showProtection(
       policies.join(),
       `${protectedPods}/${pods}`,
       judgedBy.join(', ') || 'nothing',
-      gap ? `${gap.message}: ${gap.command}` : '',
+      [gap?.message, gap?.command].filter(Boolean).join(': '),
     ],
   );
   const sources = rows.flatMap(({ namespace, workload, deliveries }) =>

@@ -3,6 +3,7 @@
  * workload that reads config. `kubectl reload status` prints the rows, and `doctor` sums them up.
  */
 
+import { z } from 'zod';
 import { gatesIn } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
@@ -29,7 +30,7 @@ import {
 } from '../../lib/policy/protection.ts';
 import { isPin, pinPrefixOf, withoutDigest } from '../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
-import { isObject } from '../../lib/text/json.ts';
+import { describeIssues, isObject } from '../../lib/text/json.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { findOperatorNamespace, getNamespace } from '../cluster/operators.ts';
@@ -43,6 +44,7 @@ import {
   readSurroundings,
   type Surroundings,
 } from '../preview/label.ts';
+import { Misuse } from '../terminal/outcome.ts';
 import { type Finding, runCheck } from './checks.ts';
 
 /** `gap` says what is missing, and the command that adds it. A gap with `isChosen` is somebody's decision, and no fault. */
@@ -154,17 +156,51 @@ export function previewProtection(manifests: readonly unknown[]): readonly Prote
 
   return objects.flatMap((object) => {
     const kind = WORKLOADS.find((it) => it.kind === object.kind)?.kind;
-    const found = kind && readWorkload(kind, object as RawWorkload);
-    if (!found?.workload.readsConfig) return [];
+    if (kind === undefined) return [];
+    checkWorkload(object);
+    const found = readWorkload(kind, object as RawWorkload);
+    if (!found.workload.readsConfig) return [];
 
     const policies = policiesOf(found.workload).filter((it) =>
       sameNamespace(it, object.metadata.namespace),
     );
     const preview = policies.length === 0 ? found.previewIn(surroundings) : undefined;
     const row = describeWorkload({ ...found, namespaceLabels: null, policies, pods: [], preview });
-    const hasOwnGap = row.gap?.isChosen || preview?.deliveries.mistake;
-    return hasOwnGap ? row : { ...row, gap: null };
+    return { ...row, gap: findGapInManifest(row, preview) };
   });
+}
+
+const Annotated = z.object({ annotations: z.record(z.string(), z.string().nullable()).nullish() });
+const Named = z.object({ name: z.string() });
+const WorkloadManifest = z.object({
+  metadata: Annotated.extend(Named.shape),
+  spec: z.object({
+    template: z.object({
+      metadata: Annotated.nullish(),
+      spec: z.object({ containers: z.array(Named), volumes: z.array(Named).nullish() }),
+    }),
+  }),
+});
+
+/** Throws `Misuse` for a manifest that the API server would refuse, too. */
+function checkWorkload(object: AnyObject): void {
+  const { error } = WorkloadManifest.safeParse(object);
+  if (error)
+    throw new Misuse(
+      `${object.kind} ${object.metadata.name} is not valid: ${describeIssues(error)}`,
+    );
+}
+
+function findGapInManifest(
+  { gap, deliveries }: ProtectionRow,
+  preview: LabelPreview | undefined,
+): ProtectionRow['gap'] {
+  if (gap?.isChosen) return { ...gap, command: '' };
+  const live = deliveries.filter(({ delivery }) => delivery === 'Live').map(({ source }) => source);
+  const message =
+    preview?.deliveries.mistake ??
+    (live.length > 0 ? `nothing stops a bad edit of ${live.join(', ')}` : null);
+  return message === null ? null : { message, command: '' };
 }
 
 function readWorkload(kind: WorkloadRef['kind'], raw: RawWorkload) {

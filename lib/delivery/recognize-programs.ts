@@ -1,7 +1,7 @@
 /** Finds the profile of each container, and the containers that only reload another one. */
 
 import { posix } from 'node:path';
-import { Profile } from '../../crds/profile.ts';
+import type { Profile } from '../../crds/profile.ts';
 import type { ReloadClassSpec } from '../../crds/reload-policy.ts';
 import { Problem } from '../text/problem.ts';
 import { BUILT_IN_PROFILES } from './built-in-profiles.ts';
