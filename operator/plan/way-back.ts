@@ -33,6 +33,7 @@ export function hasWayBack(snapshot: Snapshot): boolean {
   if (hasExpiredCertificate(snapshot, snapshot.stable)) return false;
   if (isOldSpecLost(snapshot) && servesOnlyOnNewSpec(snapshot)) return false;
   const open = releases.filter(({ stage }) => stage === 'open');
+  if (open.some((release) => wouldLookFinished(snapshot, release))) return false;
   return goesBack(rollout.noWaves) && open.every(canReleaseGoBack);
 }
 
@@ -55,6 +56,14 @@ export function isOldSpecLost({
   );
   const isUndone = digestSpecs(workloads) === stable.specs;
   return changesBoth && !hasOldTemplate && !isUndone;
+}
+
+/**
+ * The only pod of a StatefulSet or DaemonSet would become Ready on the new template, with the old
+ * config. Helm would then report success for a release that has failed. The label must not do that.
+ */
+function wouldLookFinished({ isGenerated }: Snapshot, { driver, owner }: Release): boolean {
+  return isGenerated === true && !driver.keepsOldTemplate && owner.wanted === 1;
 }
 
 /** Trying the old content would risk all the pods that still serve. */
