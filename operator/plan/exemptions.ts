@@ -137,7 +137,7 @@ function findRefusedPod(
 
 function findCrashingPod(
   { pods }: StartingWorkload,
-  { isPinning, progress, now }: ExemptionInput,
+  { isPinning, progress, source, now }: ExemptionInput,
 ): Symptom | null {
   // A pinned pod reads the same bytes as any other, so its crash says nothing about the pin.
   if (isPinning) return null;
@@ -145,6 +145,8 @@ function findCrashingPod(
   if (managed.some((pod) => hasStarted(pod, now))) return null;
   // A bad revision may be the reason why a pod does not start.
   if (loadState(progress).rollout.kind !== 'Idle') return null;
+  // The pod may still be in its back-off from that edit, and one without the sidecar would read it.
+  if (source.kind === 'present' && isQuarantined(progress, source.revision)) return null;
   const failed = managed.find(hasFailedToStart);
   if (failed === undefined) return null;
   return { cause: 'NotStarted', message: `the pod did not start: ${failed.trouble}` };
