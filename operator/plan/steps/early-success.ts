@@ -25,18 +25,25 @@ export function isNearlyDone(view: ActiveView): boolean {
 }
 
 /**
- * The next template came while a workload's only pod was baking on the candidate. That can happen
- * because no old pod is kept beside it, so a pipeline sees the Deployment as complete.
+ * The next template came while all pods were baking on the candidate. No old pod is kept beside an
+ * only pod, or after an earlier wave has passed, so a pipeline sees the workload as complete.
  */
-export function isOnlyPodOvertaken(view: ActiveView): boolean {
-  const { situation, candidate } = view;
+export function isCompleteAndOvertaken(view: ActiveView): boolean {
+  const { situation, candidate, rollout } = view;
+  const isProved = isInProvedLastWave(rollout);
   const hasMovedOn = waitingReleases(view).some(
-    ({ owner, from }) => mustRunAlone(owner) && from.size === 0,
+    ({ owner, from }) => (isProved || mustRunAlone(owner)) && from.size === 0,
   );
+  if (!hasMovedOn) return false;
+
   const templates = recordsOfRollout(view).map(({ template }) => template);
   const servesCandidate = (pod: TargetPod) =>
     pod.ready && templates.includes(pod.template ?? '') && isPinnedTo(pod, candidate);
-  return hasMovedOn && situation.pods.every(servesCandidate) && isBakingWell(view);
+  // The gates may not have measured this bake yet, but they have passed an earlier one.
+  return (
+    situation.pods.every(servesCandidate) &&
+    isBakingWell(view, isProved ? ['pass', 'wait'] : ['pass'])
+  );
 }
 
 /** With `releases: None`, the controller has not waited for the waves. */
@@ -49,7 +56,11 @@ export function isRolledOutByKubernetes(view: ActiveView): boolean {
   return wasLeftToKubernetes && isOnAllReadyPods && isBakingWell(view);
 }
 
-function isBakingWell(view: ActiveView): boolean {
+function isBakingWell(view: ActiveView, accepted: readonly string[] = ['pass']): boolean {
   const { kind, failed } = view.rollout;
-  return kind === 'Baking' && failed === null && judgeGates(view).every((it) => it.kind === 'pass');
+  return (
+    kind === 'Baking' &&
+    failed === null &&
+    judgeGates(view).every((it) => accepted.includes(it.kind))
+  );
 }

@@ -17,7 +17,7 @@ import { targetOf } from '../targets.ts';
 import { createView } from '../view.ts';
 import { adoptCandidate } from './adopt.ts';
 import { hasOtherTemplate } from './another-try.ts';
-import { isNearlyDone, isOnlyPodOvertaken, isRolledOutByKubernetes } from './early-success.ts';
+import { isNearlyDone, isCompleteAndOvertaken, isRolledOutByKubernetes } from './early-success.ts';
 import { holdBeforeStart } from './holds.ts';
 import { finishesFirst } from './next-revision.ts';
 import { addToQuarantine } from './quarantine.ts';
@@ -28,7 +28,7 @@ import { succeed } from './succeed.ts';
 /** `live` is the sources' revision. */
 export function followDuringRollout(view: ActiveView, live: Revision): State | null {
   const { state, rollout, stable, candidate, pods } = view;
-  if (isOnlyPodOvertaken(view)) return succeed(view);
+  if (isCompleteAndOvertaken(view)) return succeed(view);
   if (hasLostItsTemplate(view))
     return callBack(state, { reason: 'GoingBack', revision: stable ?? '' });
   // The rollout is an undo, and the sources still have what it undoes.
