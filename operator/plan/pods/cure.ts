@@ -7,7 +7,15 @@ import type { GateVerdict, Millis, TargetPod } from '../../../lib/model/situatio
 import { causeOf } from '../causes.ts';
 import { bakingSince } from '../rollout.ts';
 import type { View } from '../snapshot.ts';
-import { hasStopped, isCrashing, isServing, runsStable, startedPods, UNREADY_MS } from './state.ts';
+import {
+  hasStopped,
+  isCrashing,
+  isServing,
+  runsStable,
+  startedPods,
+  UNREADY_MS,
+  isYetToServe,
+} from './state.ts';
 
 /** After an outage of a shared dependency, the canary may just be the first pod to recover. */
 const CURE_MS: Millis = 10_000;
@@ -35,7 +43,11 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
     (last, { pod }) => Math.max(last, pod.pin?.readyAt ?? 0),
     bakeStartedAt,
   );
-  return allReadySince + CURE_MS;
+  // If every pod on stable has crashed from its start, waiting protects none of them.
+  const hasStableServed = view.pods.some(
+    (pod) => runsStable(pod, view) && !(isCrashing(pod) && isYetToServe(pod)),
+  );
+  return allReadySince + (hasStableServed ? CURE_MS : 0);
 }
 
 /** More than half of the pods on stable keep failing. */
