@@ -20,6 +20,11 @@ export const APPS: readonly KnownFailure[] = [];
 /** Stories of `make twin`. */
 export const TWIN: readonly KnownFailure[] = [
   {
+    name: 'restart-while-leaving',
+    breaks: ['capacity'],
+    fault: 'We evict a pod in the instant in which a DaemonSet without the label begins to roll.',
+  },
+  {
     name: 'daemon-set-without-leader',
     breaks: ['twice'],
     fault: 'Without a leader, a held DaemonSet keeps its pods on nodes that it should leave.',

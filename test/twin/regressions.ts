@@ -92,6 +92,7 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   // We evict no pod while the controller is beginning its own rolling update.
   'restart-while-leaving': {
     story: 'kind=DaemonSet reads=env : edit unlabel 1 restart 5 label rest apply',
+    copies: 6,
   },
   // The fix reaches the failed canary of a StatefulSet that waits to grow.
   'fix-while-growing': {
