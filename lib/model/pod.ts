@@ -50,6 +50,8 @@ export type TargetPod = {
 
 /** A pod that is no target any more, and still matters. `serving`: it is detached or terminating, and Ready. `evicted`: the kubelet ended it for its own limits. */
 export type DepartedPod = Pick<TargetPod, 'uid' | 'name' | 'bornAt' | 'template'> & {
+  /** It has neither a pin nor a sidecar, so `on` is only a guess. */
+  readonly isUnpinned?: true;
   readonly state: 'serving' | 'evicted';
   /** The known revisions that it may run. */
   readonly on: readonly Revision[];

@@ -192,6 +192,7 @@ export function departedPods(
         template: templateOfPod(pod),
         state: isEvicted ? 'evicted' : 'serving',
         on,
+        ...(slot === undefined && !pod.managed && { isUnpinned: true as const }),
       },
     ];
   });

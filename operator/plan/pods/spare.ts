@@ -19,7 +19,10 @@ export function findSpare(snapshot: Snapshot, owner: Owner): Uid | undefined {
   const servesStable = (pod: TargetPod) =>
     pod.owner === name && pod.ready && pod.running?.revision === stable;
   if (pods.some(servesStable)) return undefined;
-  return departed.find(({ uid, on }) => uid === detached[0] && on.includes(stable ?? ''))?.uid;
+
+  // A pod without a pin may have read the edit, too.
+  const old = departed.find(({ uid }) => uid === detached[0]);
+  return old?.on.includes(stable ?? '') && !old.isUnpinned ? old.uid : undefined;
 }
 
 export function listSpares(snapshot: Snapshot): readonly Uid[] {
