@@ -51,7 +51,10 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
 function recordOutcome(view: View, stable: Revision, answers: readonly PodAnswer[]): State {
   const { state, rollout } = view;
   const reasons = sayLastFailure(state) ?? whyGoingBack(state, stable);
-  const failures = answers.flatMap((it) => (it.kind === 'failed' ? it.failure.message : []));
+  const failures = [
+    ...answers.flatMap((it) => (it.kind === 'failed' ? it.failure.message : [])),
+    ...sayStranded(view),
+  ];
   if (failures.length === 0) {
     const outcome = isAborted(rollout) ? 'Aborted' : 'RolledBack';
     return { ...state, rollout: endAs(rollout, { kind: 'Idle', outcome }), reasons };
@@ -118,4 +121,16 @@ function whyGoingBack(state: State, stable: Revision): readonly Reason[] {
 function sayLastFailure(state: State): readonly Reason[] | null {
   const last = lastFailure(state);
   return last === undefined ? null : [recallFailure(state, last)];
+}
+
+/** Only a person can take a refused change of `env` or `args` out of a StatefulSet or DaemonSet. */
+function sayStranded(view: View): readonly string[] {
+  if (lastFailure(view)?.revision !== view.stable) return [];
+  const refused = view.releases
+    .filter(({ stage, driver }) => stage === 'waiting' && !driver.keepsOldTemplate)
+    .filter(({ template, from }) => template.inlineConfig !== from.inlineConfig)
+    .map(({ template }) => template.name);
+  return view.pods
+    .filter(({ template = '' }) => refused.includes(template))
+    .map(({ name }) => `${name} keeps the refused env or args`);
 }
