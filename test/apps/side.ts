@@ -110,7 +110,8 @@ export async function installSide(
       const areAllReady = pods().length >= row.replicas && pods().every(isReady);
       return areAllReady && (await doAllRun(client, pods(), version));
     },
-    status: () => readStatus(policies.list()[0]),
+    // A chart's other workloads, such as a broker, have policies too.
+    status: () => readStatus(policies.list().find((it) => it.metadata.name.endsWith('-app'))),
   };
 }
 
