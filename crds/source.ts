@@ -149,3 +149,10 @@ function uniqueNameRule(kind: 'configMap' | 'secret'): Rule<readonly SourceEntry
     holds: (entries) => isUnique(entries.flatMap((entry) => entry[kind]?.name ?? [])),
   };
 }
+
+/** The entry of `spec.sources` for a source such as `ConfigMap/web`, without defaults. */
+export function toSourceSpec(source: string, isOptional = false): object {
+  const [kind, name] = source.split('/');
+  const entry = { name, ...(isOptional && { optional: true }) };
+  return kind === 'Secret' ? { secret: entry } : { configMap: entry };
+}

@@ -3,7 +3,7 @@
 
 import { stringify } from 'yaml';
 import { API_VERSION } from '../../crds/kind.ts';
-import { SOURCES_MAX } from '../../crds/source.ts';
+import { SOURCES_MAX, toSourceSpec } from '../../crds/source.ts';
 import { referencesIn } from '../../lib/kube/pod-spec.ts';
 import { type Outcome, refused } from '../terminal/outcome.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -98,7 +98,7 @@ function buildPolicy(setup: ToolSetup, name: string): object {
     spec: {
       ...(restartsForAllReferences(setup)
         ? {}
-        : { sources: setup.sources.map(toSourceSpec), handle: setup.handle }),
+        : { sources: setup.sources.map((it) => toSourceSpec(it)), handle: setup.handle }),
       targets: { selector: workload.spec?.selector },
       ...(minInterval !== undefined && { trigger: { minInterval } }),
     },
@@ -111,11 +111,6 @@ function restartsForAllReferences({ workload, sources, handle }: ToolSetup): boo
     'restart' in handle &&
     referencesIn(workload.spec?.template?.spec ?? {}).every((source) => sources.includes(source))
   );
-}
-
-export function toSourceSpec(source: string): object {
-  const [kind, name] = source.split('/');
-  return kind === 'Secret' ? { secret: { name } } : { configMap: { name } };
 }
 
 /** The policy gets the workload's name. The kind is added if two workloads have the same name. */

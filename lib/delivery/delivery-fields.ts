@@ -2,7 +2,7 @@
 
 import type { RefusalSpec } from '../../crds/gates/refusal.ts';
 import type { Checker } from '../../crds/preflight.ts';
-import { withoutHash } from '../../crds/source.ts';
+import { toSourceSpec, withoutHash } from '../../crds/source.ts';
 import type { Delivery } from '../model/delivery.ts';
 import type { Deliveries } from './choose-deliveries.ts';
 import type { ConfigShape, SourceUse } from './config-shape.ts';
@@ -34,16 +34,12 @@ export function toPolicyFields(
   const restartOn = { variables: true, ...(restarted.length > 0 && { sources: restarted }) };
   const refusal = findRefusalGate(deliveries.programs, inSidecar);
   return {
-    sources: usesWith('Watch', 'Reload', 'Restart').map(toSourceEntry),
+    sources: usesWith('Watch', 'Reload', 'Restart').map((it) =>
+      toSourceSpec(withoutHash(it.source), it.isOptional),
+    ),
     handle: { ...toHandle(deliveries.reloaded), ...(replacesPods && { restartOn }) },
     ...(refusal && { gates: { refusal } }),
   };
-}
-
-function toSourceEntry({ source, isOptional }: SourceUse): object {
-  const [kind, name] = withoutHash(source).split('/');
-  const entry = { name, ...(isOptional && { optional: true }) };
-  return kind === 'Secret' ? { secret: entry } : { configMap: entry };
 }
 
 function toHandle(reloaded: KnownProgram | null): object {
