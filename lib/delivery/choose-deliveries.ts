@@ -167,7 +167,7 @@ function withoutMixedWaits(sources: readonly SourceDelivery[]): readonly SourceD
   );
 }
 
-/** The owner's own request decides over what the workload's shape suggests. */
+/** An annotation that asks for Restart or NextStart overrides the workload's shape. */
 function remainingHarm(harm: Harm | null, sources: readonly SourceDelivery[]): Harm | null {
   if (hasDelivery(sources, 'Restart')) return null;
   return harm ?? (hasDelivery(sources, 'NextStart') ? 'NextStartAsked' : null);

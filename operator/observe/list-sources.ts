@@ -114,7 +114,7 @@ async function withDiscoveredSources(
       Object.keys(places).map((it) => sourceFor(names, it)),
     ),
   );
-  // Other webhooks add sources to pods. Those wait for no next start, because the app may reread them.
+  // Other webhooks add sources to pods. With NextStart these stay live, because the app may reread them.
   const takesOthers = deliveries?.harm == null;
   const sources = discovered
     .filter((source) => isDelivered.get(keyOfSource(source)) ?? takesOthers)

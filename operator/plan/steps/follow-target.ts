@@ -85,7 +85,7 @@ function followRolloutUndo(view: View): State | null {
   });
 }
 
-/** One commit brought the edit and the old template. The rollout has only met the template before it. */
+/** The old template came back in the same commit as the edit. That is a release, and not an undo. */
 function cameWithCandidate(view: ActiveView, { owner, template }: ReleaseRecord): boolean {
   const { workloads, rollout, source, candidate, stable } = view;
   const templates = workloads.find(({ name }) => name === owner)?.templates ?? [];

@@ -192,7 +192,7 @@ function findUnpinnableSuccessor(pods: readonly TargetPod[], since: Millis): Tar
 /** Whether a pod that starts now gets the candidate, whatever the wave: see next-start.ts. */
 export function doAllStartOnCandidate(snapshot: Snapshot): boolean {
   const { harm, rollout, releases, workloads, pods } = snapshot;
-  // An only pod that is starting would get the candidate a moment later, if it starts on stable at all.
+  // An only pod is the canary anyway. It may be unable to start on stable.
   const isOnlyPodStarting =
     workloads[0]?.wanted === 1 && pods.length === 1 && pods[0]?.phase === 'booting';
   const isOpen = isActive(rollout) && rollout.kind !== 'Pending';
