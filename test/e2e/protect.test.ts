@@ -104,7 +104,10 @@ story(
     assert.ok(shop.pods().every(isPinned));
     assert.equal(shop.seen.size, 22, 'each pod was replaced once');
     await shop.wait('the metric shows no gap', async () => (await metric()) === '');
-    assert.equal((await table()).match(/ (\d)\/\1 +readiness, errors in logs +-$/gm)?.length, 10);
+    const rows = await table();
+    assert.equal(rows.match(/ 2\/2 +readiness, errors in logs +-$/gm)?.length, 1);
+    // An only pod has no other pod to compare its errors with.
+    assert.equal(rows.match(/ 1\/1 +readiness +-$/gm)?.length, 9);
 
     await shop.apply(configOf('web', 'bad'));
     await shop.wait('the edit is rolled back', () => shop.status().outcome === 'RolledBack');
