@@ -320,8 +320,12 @@ story(
     );
     await runs('1');
     await shop.run('delete', 'pod', 'web-0');
-
     await runs('2');
+    // A pod that joins during a rollout starts on stable, and is replaced for the edit.
+    await shop.wait(
+      'the edit passes',
+      () => shop.status('statefulset-web').outcome === 'Succeeded',
+    );
 
     await shop.run('scale', 'statefulset/web', '--replicas=2');
     await runs('2,2');
