@@ -21,7 +21,7 @@ demo-fleet: ## one Git repository, three real clusters, Flux and Argo CD: a bad 
 outages: ## eight large outages that config caused, each played on twenty pods in memory: which ones would have been stopped
 	@hack/make/npm.sh node test/outages/main.ts
 
-judge: ## how often the gate `errors` is right, on recordings of nginx, HAProxy, Envoy, Node.js and Spring Boot; RECORDS=name makes new ones
+judge: ## how often the gate `errors` is right, on recordings of nginx, CoreDNS, Celery and other real programs; RECORDS=name makes new ones
 	@hack/make/npm.sh node test/judge/main.ts $(RECORDS)
 
 test: ## unit tests, then a story for each promise on a real Kubernetes (KEEP=1 keeps it)

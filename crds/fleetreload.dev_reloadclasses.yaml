@@ -811,7 +811,7 @@ spec:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('10s') && duration(self) <= duration('24h')
                               message: timeout must be a duration such as 30s or 1h30m, from 10s to 24h
                     errors:
-                      description: Compares the error rates of pods on the candidate and on stable, from their counters and logs. It is on without this field.
+                      description: Compares the errors, latency and work of pods on the candidate with stable or with before, from their counters and logs. It is on without this field.
                       type: object
                       properties:
                         mode:
@@ -1117,6 +1117,27 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 256
+                      counters:
+                        description: Where the gate errors finds its counters.
+                        type: object
+                        properties:
+                          port:
+                            description: The port of its metrics page, if the pod names none.
+                            type: integer
+                            minimum: 1
+                            maximum: 65535
+                          path:
+                            description: The path of that page, if it is not /metrics.
+                            type: string
+                            maxLength: 256
+                          requests:
+                            description: The counter of all requests or jobs, such as jobs_total. Usual names need no entry.
+                            type: string
+                            maxLength: 200
+                          errors:
+                            description: The counter of those that failed, such as jobs_total{result="failed"}. It needs requests.
+                            type: string
+                            maxLength: 200
                       holdsState:
                         description: A restart loses data or sessions, so an only pod is not replaced for an edit.
                         type: boolean

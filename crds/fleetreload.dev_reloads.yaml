@@ -321,9 +321,13 @@ spec:
                         type: string
                         format: date-time
                       passedAt:
-                        description: When its gates had held through the bake. Absent while they have not.
+                        description: When its bake ended without a failure.
                         type: string
                         format: date-time
+                      gates:
+                        description: What the gates saw in its bake, or why they did not judge it.
+                        type: string
+                        maxLength: 180
                       approvedBy:
                         description: Who let it open, cut to 128 characters. Absent where nobody had to.
                         type: string

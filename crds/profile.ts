@@ -24,6 +24,25 @@ const SignalReload = z.object({
     .describe('The process replaces its workers if it accepts the config, which proves a reload.'),
 });
 
+const Counters = z.object({
+  port: port().optional().describe('The port of its metrics page, if the pod names none.'),
+  path: z.string().max(256).optional().describe('The path of that page, if it is not /metrics.'),
+  requests: z
+    .string()
+    .max(200)
+    .optional()
+    .describe(
+      'The counter of all requests or jobs, such as jobs_total. Usual names need no entry.',
+    ),
+  errors: z
+    .string()
+    .max(200)
+    .optional()
+    .describe(
+      'The counter of those that failed, such as jobs_total{result="failed"}. It needs requests.',
+    ),
+});
+
 export type Profile = z.output<typeof Profile>;
 export const Profile = z.object({
   name: z
@@ -60,6 +79,7 @@ export const Profile = z.object({
   check: texts(16)
     .optional()
     .describe('A command that checks the config. {config} stands for the main file.'),
+  counters: Counters.optional().describe('Where the gate errors finds its counters.'),
   holdsState: z
     .boolean()
     .optional()

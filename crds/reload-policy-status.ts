@@ -119,9 +119,9 @@ const Reason = z.object({
 const Gate = z.object({
   name: z.string().max(63).describe('The name of the gate; that of the job is job.'),
   verdict: z
-    .enum(['Pass', 'Wait', 'Fail', 'Unknown', 'Pause'])
+    .enum(['Pass', 'NotJudged', 'Wait', 'Fail', 'Unknown', 'Pause'])
     .describe(
-      'The result. Wait: not known yet. Unknown: it could not be measured. Pause: it cannot be measured until a person fixes something.',
+      'The result. NotJudged: it had no data, or is a dry run, and does not hold the wave. Wait: not known yet. Unknown: it could not be measured. Pause: it cannot be measured until a person fixes something.',
     ),
   message: messageField(LISTED_MESSAGE_MAX).describe('What was measured.'),
   rates: z

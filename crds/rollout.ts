@@ -141,9 +141,12 @@ const WaveRecord = z.object({
     ),
   pods: z.int().min(0).describe('How many pods it reached, counting the waves before it.'),
   openedAt: time.describe('When the wave opened.'),
-  passedAt: time
+  passedAt: time.optional().describe('When its bake ended without a failure.'),
+  gates: z
+    .string()
+    .max(180)
     .optional()
-    .describe('When its gates had held through the bake. Absent while they have not.'),
+    .describe('What the gates saw in its bake, or why they did not judge it.'),
   approvedBy: z
     .string()
     .max(APPROVED_BY_MAX)

@@ -7,3 +7,4 @@ paths: [/etc/coredns/Corefile]
 watches: true
 signal: { signal: SIGUSR1, process: coredns }
 refusals: [Restart failed, Corefile parse failed]
+counters: { port: 9153 }

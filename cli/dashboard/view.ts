@@ -34,7 +34,7 @@ export type WaveView = {
   /** How many pods the wave reaches, such as `1` or `50%`. */
   readonly upTo: string;
   /**
-   * passed: its gates passed. open: it is running. promoted: the rollout went on, or succeeded, before this wave passed. ended: the
+   * passed: its bake ended without a failure. open: it is running. promoted: the rollout went on, or succeeded, before this wave passed. ended: the
    * rollout failed or was ended before this wave passed. next: it has not opened yet.
    */
   readonly state: 'passed' | 'open' | 'promoted' | 'ended' | 'next';
@@ -43,6 +43,8 @@ export type WaveView = {
   readonly approvedBy: string | null;
   readonly openedAt: string | null;
   readonly passedAt: string | null;
+  /** What the gates saw in its bake. */
+  readonly gates?: string;
   readonly bake: { readonly startedAt: string | null; readonly ms: number };
 };
 
@@ -202,7 +204,7 @@ function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
   const remainingWaves =
     rememberedIn(status).noWaves === null ? plannedWaves.slice(waves.length) : [];
   return [...waves, ...remainingWaves].map(({ upTo }, i): WaveView => {
-    const { pods = null, openedAt = null, passedAt = null, approvedBy } = waves[i] ?? {};
+    const { pods = null, openedAt = null, passedAt = null, approvedBy, gates } = waves[i] ?? {};
     const isNewest = i === waves.length - 1;
     const isPromoted = !isNewest || status.outcome === 'Succeeded';
     const stateOfWave = (): WaveView['state'] => {
@@ -219,6 +221,7 @@ function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
       approvedBy: approvedBy === undefined ? null : oneLine(approvedBy),
       openedAt,
       passedAt,
+      ...(gates !== undefined && { gates: oneLine(gates) }),
       bake: {
         startedAt: isNewest && candidateRevision ? bakeStartedAt : null,
         ms: plannedWaves[i]?.bakeMs ?? 0,

@@ -33,7 +33,7 @@ test('manifests alone tell how each source arrives, what judges it, and what is 
     row?.deliveries.map(({ delivery }) => delivery),
     ['Watch', 'Live'],
   );
-  assert.deepEqual(row.judgedBy, ['crashes', 'refusal gate']);
+  assert.deepEqual(row.judgedBy, ['crashes', 'gross errors in logs', 'refusal gate']);
   assert.match(row.gap?.message ?? '', /Secret\/tls/);
 });
 

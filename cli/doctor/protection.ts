@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { gatesIn } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
-import { sourcesIn } from '../../lib/gates/errors/errors-gate.ts';
+import { sourcesIn } from '../../lib/gates/errors/pods/pod-sources.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import {
@@ -280,14 +280,15 @@ function judgesOf(
   { template, wanted }: WorkloadState,
 ): readonly string[] {
   const { mode = 'Enforce', counter, pattern } = gates.errors ?? {};
-  // An only pod has no other pod to be compared with.
-  const comparesErrors = mode === 'Enforce' && wanted !== 1;
+  const comparesErrors = mode === 'Enforce';
+  // An only pod may have nothing but its own past to be compared with.
+  const errors = wanted === 1 ? 'gross errors' : 'errors';
   const hasCounters = pattern === undefined && sourcesIn(template, counter).page !== null;
   return [
     template.spec.containers.some((container) => 'readinessProbe' in container)
       ? 'readiness'
       : 'crashes',
-    ...(comparesErrors ? [`errors in ${hasCounters ? 'metrics' : 'logs'}`] : []),
+    ...(comparesErrors ? [`${errors} in ${hasCounters ? 'metrics' : 'logs'}`] : []),
     ...(handle.verify ? ['verify'] : []),
     ...new Set(
       gatesIn(gates, (_kind, _entry, kind) => (kind === 'errors' ? [] : `${kind} gate`)).flat(),

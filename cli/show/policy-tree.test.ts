@@ -65,7 +65,7 @@ web  Progressing
 └─ web-7  [█████░░░░░░░░░░░░░░░] 1 of 4 on the candidate
    │  the sources changed (edited by
    │  kubectl-client-side-apply)
-   ├─ ✓ wave 1  up to 1  1 in all, passed after 4s
+   ├─ ✓ wave 1  up to 1  1 in all, done after 4s
    │  └─ ✓ web-a  9c01d2e4b6a83f2a  Confirmed
    ├─ ● wave 2  up to 50%  2 in all, open, approved by alice
    │  └─ ✗ web-b  3f2a9c01d2e4b6a8  refused

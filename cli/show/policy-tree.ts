@@ -76,7 +76,11 @@ function rolloutBranch(
   const openedWaves = waves.map((wave, i): Branch => {
     const isOpen = i === waves.length - 1;
     const podsOfWave = pods.filter(({ name }) => waveIndexes.get(name) === i);
-    return { line: waveLine(i + 1, wave, isOpen), branches: podBranches(podsOfWave, status) };
+    return {
+      line: waveLine(i + 1, wave, isOpen),
+      message: wave.gates,
+      branches: podBranches(podsOfWave, status),
+    };
   });
   const remainingWaves = (
     rememberedIn(status).noWaves === null ? spec.waves.slice(waves.length) : []
@@ -152,7 +156,7 @@ function waveLine(
 ): readonly Piece[] {
   const stateUnlessPassed = isOpen ? 'open' : 'promoted';
   const state = passedAt
-    ? `passed after ${formatDuration(Date.parse(passedAt) - Date.parse(openedAt))}`
+    ? `done after ${formatDuration(Date.parse(passedAt) - Date.parse(openedAt))}`
     : stateUnlessPassed;
   const approved = approvedBy ? `, approved by ${oneLine(approvedBy)}` : '';
   return [

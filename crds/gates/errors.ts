@@ -59,7 +59,7 @@ const ErrorsGate = z.object({
 export const errors = {
   ...oneOf(ErrorsGate, {
     describe:
-      'Compares the error rates of pods on the candidate and on stable, from their counters and logs. It is on without this field.',
+      'Compares the errors, latency and work of pods on the candidate with stable or with before, from their counters and logs. It is on without this field.',
     docs: 'on by default. It [compares the errors](../concepts/errors.md) of pods with the edit and pods without it, from their own counters and logs.',
   }),
   byDefault: ErrorsGate.parse({}),

@@ -1,7 +1,8 @@
 /** What one round of the gate `errors` costs the operator and the API server, for 10 pods. */
 
-import { MAX_LOG_BYTES, parseLog } from '../../lib/gates/errors/errors-gate.ts';
-import { countLog, countPage } from '../../lib/gates/errors/signals.ts';
+import { MAX_LOG_BYTES, parseLog } from '../../lib/gates/errors/pods/log-lines.ts';
+import { sampleLog } from '../../lib/gates/errors/samples/sample-log.ts';
+import { samplePage } from '../../lib/gates/errors/samples/sample-page.ts';
 import { type Findings, median } from './findings.ts';
 
 const PODS = 10;
@@ -21,8 +22,9 @@ export function errorsBench(): Findings {
     ];
     const cpuMs = Array.from({ length: 3 * PODS }, () => {
       const before = process.threadCpuUsage();
-      for (let i = 0; i < containers; i += 1) countLog(parseLog(log, Infinity)?.lines ?? [], 10);
-      countPage(page);
+      for (let i = 0; i < containers; i += 1)
+        sampleLog(parseLog(log, Infinity, 10)?.lines ?? [], 10);
+      samplePage(page);
       return process.threadCpuUsage(before).user / 1000;
     });
     return [

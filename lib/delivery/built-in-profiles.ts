@@ -6,7 +6,7 @@ import type { Profile } from '../../crds/profile.ts';
 export const BUILT_IN_PROFILES: readonly Profile[] = [
   {"name":"alertmanager","images":["alertmanager"],"commands":["alertmanager"],"pathFlags":["--config.file"],"paths":["/etc/alertmanager/alertmanager.yml"],"http":{"port":9093,"path":"/-/reload","unlessFlags":["--web.listen-address","--web.config.file","--web.route-prefix","--web.external-url"]},"signal":{"signal":"SIGHUP","process":"alertmanager"},"refusals":["Loading configuration file failed"],"holdsState":true},
   {"name":"configmap-reload","images":["configmap-reload"],"pathFlags":["--volume-dir","-volume-dir"],"watches":true},
-  {"name":"coredns","images":["coredns"],"commands":["coredns"],"pathFlags":["-conf"],"paths":["/etc/coredns/Corefile"],"watches":true,"signal":{"signal":"SIGUSR1","process":"coredns"},"refusals":["Restart failed","Corefile parse failed"]},
+  {"name":"coredns","images":["coredns"],"commands":["coredns"],"pathFlags":["-conf"],"paths":["/etc/coredns/Corefile"],"watches":true,"signal":{"signal":"SIGUSR1","process":"coredns"},"refusals":["Restart failed","Corefile parse failed"],"counters":{"port":9153}},
   {"name":"envoy","images":["envoy"],"commands":["envoy"],"refusals":["Filesystem config update rejected","Filesystem config update failure"]},
   {"name":"gunicorn","commands":["gunicorn"],"canRunTwice":true},
   {"name":"haproxy","images":["haproxy"],"commands":["haproxy"],"pathFlags":["-f"],"paths":["/usr/local/etc/haproxy/haproxy.cfg"],"signal":{"signal":"SIGUSR2","process":"haproxy","renewsWorkers":true},"check":["haproxy","-c","-f","{config}"],"canRunTwice":true},

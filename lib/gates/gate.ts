@@ -5,7 +5,14 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { GateQuestion } from '../protocol/protocol.ts';
-import type { Gate as Planned, Measure, Measurement, Millis } from '../model/situation.ts';
+import type { Profile } from '../../crds/profile.ts';
+import type {
+  Comparison,
+  Gate as Planned,
+  Measure,
+  Measurement,
+  Millis,
+} from '../model/situation.ts';
 import type { Kube } from '../kube/client.ts';
 import type { Pod } from '../kube/pods.ts';
 import type { Ask, InTurn } from '../http/ask.ts';
@@ -52,6 +59,8 @@ export type GateContext = {
   readonly inTurn: InTurn;
   /** Makes that pod's sidecar send a request to its app. Resolves to what is wrong with the answer, or null. */
   readonly askPod: AskPod;
+  /** The counters that a profile names for the program of this pod. */
+  readonly countersOf?: (policy: ReloadPolicy, uid: string) => Profile['counters'];
 };
 
 type AskPod = (uid: string, question: Omit<GateQuestion, 'type' | 'id'>) => Promise<string | null>;
@@ -85,4 +94,9 @@ export function unknown(message: string): Outcome {
 /** An unknown outcome whose cause only a person can fix, such as a missing Secret. */
 export function mistake(message: string): Outcome {
   return { kind: 'unknown', message, mistake: true };
+}
+
+/** The gate had too little data for a verdict. */
+export function notJudged(why: string): Comparison {
+  return { kind: 'compared', state: 'not judged', message: `not judged: ${why}` };
 }

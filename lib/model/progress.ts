@@ -144,6 +144,8 @@ export type WaveRecord = {
   readonly passedAt: Millis | null;
   readonly pods: number;
   readonly approvedBy: string | null;
+  /** What the gates saw in its bake. It is stored as text, because it records the past. */
+  readonly gates?: string;
 };
 
 /** An action that the planner has read, and its result. */

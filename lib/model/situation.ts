@@ -179,6 +179,8 @@ export type Plan = {
   readonly wakeAt: Millis | null;
   /** What to measure now. Null: measuring ends. */
   readonly measure: Measure | null;
+  /** Null between rollouts: nothing is read or kept. */
+  readonly baseline: BaselinePlan | null;
   /** The state of the measured gates in this bake, for display. */
   readonly gates: readonly GateVerdict[];
   /** The answer to a request. It is written once the progress is recorded. */
@@ -297,6 +299,19 @@ export type Measure = {
   readonly warm?: readonly Uid[];
   /** The gates that are not measured for now, by name. Their last measurements still count. */
   readonly resting?: readonly string[];
+  /** A failure would be final. */
+  readonly isLastTry?: true;
+  /** A change that is worse than before would not be rolled back. */
+  readonly isReportOnly?: true;
+  /** This is no bake: `canary` has the pods that went back. The question is whether that cured them. */
+  readonly isAfterRollback?: true;
+};
+
+/** The gate `errors` keeps what it has read of `stable`. Once in a rollout, it reads the recent past of `pods`. */
+export type BaselinePlan = {
+  readonly stable: Revision;
+  readonly rollout: number;
+  readonly pods: readonly Uid[];
 };
 
 /** The measurements of one bake. They do not count for another bake. */
@@ -339,6 +354,8 @@ export type Comparison = {
   readonly kind: 'compared';
   /** Most work fails on stable, and succeeds on the canary. */
   readonly failsOnlyOnStable?: true;
+  /** The fault shows against a baseline, because no pod is left on stable. */
+  readonly isAgainstBefore?: true;
   readonly state: 'certain' | 'suspect' | 'rising' | 'alike' | 'not judged';
   readonly message: string;
   /** The error rates of the last intervals, oldest first. */
@@ -356,6 +373,9 @@ export type GateVerdict = {
   readonly message: string;
   readonly rates?: Comparison['rates'];
   readonly failsOnlyOnStable?: true;
+  readonly isAgainstBefore?: true;
+  /** For `pass`: the gate lets the wave go on, but has not found it good. */
+  readonly isUnjudged?: true;
   /** For `wait`: the time when the gate passes without another measurement. */
   readonly until?: Millis;
 };

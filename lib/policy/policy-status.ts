@@ -92,9 +92,9 @@ export function buildStatus(
     observedSources: [...facts.observed],
     ...(deliveries.length > 0 && { deliveries: [...deliveries] }),
     ...(gates.length > 0 && {
-      gates: gates.map(({ gate, kind, message, rates }) => ({
+      gates: gates.map(({ gate, kind, message, rates, isUnjudged }) => ({
         name: gate,
-        verdict: VERDICTS[kind],
+        verdict: isUnjudged ? ('NotJudged' as const) : VERDICTS[kind],
         message: cut(message, LISTED_MESSAGE_MAX),
         ...(rates && { rates }),
       })),
@@ -242,12 +242,13 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
     wave: (status.wave ?? 1) - 1,
     startedAt: parseTime(status.startedAt),
     bakeStartedAt: parseTime(status.bakeStartedAt),
-    waves: (status.waves ?? []).map(({ upTo, pods, openedAt, passedAt, approvedBy }) => ({
+    waves: (status.waves ?? []).map(({ upTo, pods, openedAt, passedAt, approvedBy, gates }) => ({
       upTo: shareOf(upTo),
       pods,
       openedAt: Date.parse(openedAt),
       passedAt: parseTime(passedAt),
       approvedBy: approvedBy ?? null,
+      ...(gates !== undefined && { gates }),
     })),
     quarantined: (status.quarantined ?? []).map(
       ({ at, reason, rollout = 0, isFinal, ...entry }) => ({
@@ -322,12 +323,13 @@ function cutTexts<T>(value: T): T {
 
 export function wavesOf({ waves }: Progress): NonNullable<ReloadPolicyStatus['waves']> {
   // Repeated edits of a policy can open more waves than the CRD allows.
-  return waves.slice(-WAVES_MAX).map(({ upTo, pods, openedAt, passedAt, approvedBy }) => ({
+  return waves.slice(-WAVES_MAX).map(({ upTo, pods, openedAt, passedAt, approvedBy, gates }) => ({
     upTo: String(upTo),
     pods,
     openedAt: timeOf(openedAt),
     ...(passedAt !== null && { passedAt: timeOf(passedAt) }),
     ...(approvedBy !== null && { approvedBy: cut(approvedBy, APPROVED_BY_MAX) }),
+    ...(gates !== undefined && { gates }),
   }));
 }
 

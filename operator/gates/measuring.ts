@@ -20,8 +20,10 @@ import { mapGates } from '../../lib/gates/table.ts';
 import { setImmediate } from 'node:timers/promises';
 import { createLimiter } from '../../lib/limits/limiters.ts';
 import { keyOf } from '../../lib/kube/cache.ts';
+import { type ErrorsEntry, errorsGate } from '../../lib/gates/errors/errors-gate.ts';
+import { createBaselineKeeper } from './baseline-keeper.ts';
 
-type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod'> &
+type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod' | 'countersOf'> &
   Omit<MeasuringOptions, 'gatesOf'>;
 
 /** The most measurements in flight. Each may keep 4 MB. There is no total: a measurement of silent pods holds its slot for a minute. */
@@ -32,7 +34,7 @@ const REQUESTS = { perNamespace: 32, total: 128 };
 const MAX_OBJECT_SIZE = 2 << 20;
 
 /** Runs the measurements of gates for one leadership. Only plan/ judges them. The next leader measures from the start. */
-export function createGates(options: GatesOptions): Gates {
+export function createGates(options: GatesOptions) {
   const ask = createAsk(options.clock, isAllowedAddress, REQUESTS.total);
   const [measurements, requests] = [createLimiter(MEASUREMENTS), createLimiter(REQUESTS)];
   const cpu = createLimiter({ perNamespace: 1, total: 1 });
@@ -55,19 +57,32 @@ export function createGates(options: GatesOptions): Gates {
         return await gate.measure(bake, signal);
       }),
   });
-  return keepMeasuring({
+  const keeper = createBaselineKeeper(contextOf, options);
+  const measuring = keepMeasuring({
     ...options,
-    gatesOf: (spec, namespace) =>
-      mapGates(spec, (kind, entry) =>
-        withLimit(kind.measure(entry, contextOf(namespace)), namespace),
-      ),
+    gatesOf: (spec, namespace, uid) =>
+      mapGates(spec, (kind, entry, name) => {
+        const baselines = name === 'errors' ? keeper.get(uid) : undefined;
+        const gate = baselines
+          ? errorsGate(entry as ErrorsEntry, options.podOf, baselines)
+          : kind.measure(entry, contextOf(namespace));
+        return withLimit(gate, namespace);
+      }),
   });
+  return {
+    ...measuring,
+    keepBaseline: keeper.keep,
+    forget: (uid: string): void => {
+      measuring.forget(uid);
+      keeper.forget(uid);
+    },
+  };
 }
 
-export type Gates = ReturnType<typeof keepMeasuring>;
+export type Gates = ReturnType<typeof createGates>;
 
 type MeasuringOptions = {
-  readonly gatesOf: (spec: GatesSpec, namespace: string) => readonly Gate[];
+  readonly gatesOf: (spec: GatesSpec, namespace: string, uid: string) => readonly Gate[];
   /** Called when the policy `namespace/name` has a new measurement, and needs a reconcile. */
   readonly onNews: (key: string) => void;
   readonly clock: Clock;
@@ -100,7 +115,7 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
       const spec = JSON.stringify(policy.spec.gates);
       if (spec === measuring.spec) return;
       measuring.spec = spec;
-      syncGates(measuring, gatesOf(policy.spec.gates, policy.metadata.namespace));
+      syncGates(measuring, gatesOf(policy.spec.gates, policy.metadata.namespace, uid));
     },
     /** The measurements so far. Null if nothing is measured for the policy, or if its gates were edited since. */
     measured: ({ metadata, spec }: ReloadPolicy): Measured | null => {

@@ -56,7 +56,7 @@ export type ObserveContext = {
   readonly discovery: Discovery;
   /** Whether the Namespace has the inject label or the protect label. Then its pods need no such label of their own. */
   readonly isLabelled: (namespace: string) => boolean;
-  readonly gates: Pick<Gates, 'keep' | 'measured'>;
+  readonly gates: Pick<Gates, 'keep' | 'keepBaseline' | 'measured'>;
   readonly webhookPods: { readonly areDown: () => boolean };
   /** The preflight checks, which test an edit before any pod gets it. */
   readonly checks: Pick<Checks, 'verdictOn'>;

@@ -1,5 +1,6 @@
 /** Collects the input for lib/delivery/choose-deliveries.ts, and adapts pods from an earlier delivery. */
 
+import type { Profile } from '../../crds/profile.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf, withoutHash } from '../../crds/source.ts';
 import {
@@ -8,7 +9,7 @@ import {
   type SourceState,
 } from '../../lib/delivery/choose-deliveries.ts';
 import { canRunTwice } from '../../lib/delivery/delivery-fields.ts';
-import { profilesOfClass } from '../../lib/delivery/recognize-programs.ts';
+import { profilesOfClass, recognizePrograms } from '../../lib/delivery/recognize-programs.ts';
 import { isGenerated } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { matches } from '../../lib/kube/selector.ts';
@@ -111,4 +112,16 @@ export function withoutIdleSidecar(pod: Pod, template: Template | undefined): Po
   if (template?.places === undefined) return pod;
   const { slot: _, ...unpinned } = pod;
   return { ...unpinned, refersTo: Object.keys(template.places) };
+}
+
+/** The counters that a profile names for a program of the workload. */
+export function findCounters(
+  { metadata, spec }: ReloadPolicy,
+  owner: WorkloadId | null | undefined,
+  context: Pick<DeliveryContext, 'shapeOf' | 'classOf'>,
+): Profile['counters'] {
+  const shape = owner && context.shapeOf(metadata.namespace, owner);
+  if (!shape) return undefined;
+  const programs = recognizePrograms(shape, profilesOfClass(context.classOf(spec.className ?? '')));
+  return programs.find(({ profile }) => profile.counters)?.profile.counters;
 }

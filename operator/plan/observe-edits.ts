@@ -39,6 +39,7 @@ export function observeEdits(situation: PlanInput, before: Progress): Plan {
     exempted: NO_EXEMPTIONS,
     answer: request === undefined ? null : { reload: request.reload, refused },
     measure: null,
+    baseline: null,
     gates: [],
     wakeAt,
   };

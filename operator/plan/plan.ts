@@ -35,6 +35,7 @@ import { completeLeave } from './steps/restarts.ts';
 import { rollForward } from './steps/wave.ts';
 import { loadState, storeState } from './stored-state.ts';
 import { createView } from './view.ts';
+import { planBaseline } from './steps/before-and-after.ts';
 
 const DRIVERS = { reload: reloadDriver, replace: replaceDriver, scale: scaleDriver };
 
@@ -76,6 +77,7 @@ export function plan(situation: Situation): Plan {
     assignments,
     ...moves,
     measure: planMeasurement(view, assignments),
+    baseline: planBaseline(view),
     gates,
     isRenewalStopped: isRenewal(view) && currentStop(view, CAUSES.Renewal) !== null,
     wakeAt: earliest([wakeAt, ...timers.filter((time) => time !== null && time > view.now)]),

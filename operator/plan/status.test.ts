@@ -232,7 +232,7 @@ test('a success names what was checked, and what a person skipped', async () => 
     );
   fleet.text = 'good 2';
   assert.ok(await succeeds(1));
-  assert.match(fleet.message, /passed: 4 pods stayed Ready for \d+s$/);
+  assert.match(fleet.message, /is stable: 4 pods stayed Ready for \d+s$/);
   fleet.text = 'good 3';
   assert.ok(await fleet.runs(60, () => fleet.progress?.rollout === 2));
   fleet.say({ promote: { by: 'alice', reason: null, wave: null } });

@@ -4,7 +4,7 @@
  * only the new one serves, or from most rollouts without waves.
  */
 
-import type { NoWaves, TargetPod } from '../../lib/model/situation.ts';
+import type { Failure, NoWaves, TargetPod } from '../../lib/model/situation.ts';
 import { currentRestart } from './causes.ts';
 import { isServing } from './pods/state.ts';
 import { isActive } from './rollout.ts';
@@ -35,6 +35,27 @@ export function hasWayBack(snapshot: Snapshot): boolean {
   const open = releases.filter(({ stage }) => stage === 'open');
   if (open.some((release) => wouldLookFinished(snapshot, release))) return false;
   return goesBack(rollout.noWaves) && open.every(canReleaseGoBack);
+}
+
+/** After this failure, the pods stay on the candidate, and the rollout waits for them to recover. */
+export function keepsItsPods(snapshot: Snapshot, failure: Failure | null): boolean {
+  return failure?.reason === 'WorseThanBefore' ? isReportOnly(snapshot) : !hasWayBack(snapshot);
+}
+
+/**
+ * A comparison with before is weak evidence. It does not justify stopping an only pod that is Ready, or starting an
+ * old image, whose data may have been migrated. The failure is then only reported.
+ */
+export function isReportOnly(snapshot: Snapshot): boolean {
+  const { driver, releases, workloads, harm } = snapshot;
+  if (!hasWayBack(snapshot)) return true;
+  const open = releases.filter(({ stage }) => stage === 'open');
+  const replacesPods = driver.replacesPods || open.length > 0;
+  const stopsOnlyPod =
+    workloads.some(({ wanted, surge }) => wanted === 1 && surge === 0) ||
+    open.some(({ owner }) => owner.wanted === 1 && owner.unavailable > 0);
+  const startsOldImage = open.some(({ template, from }) => template.images !== from.images);
+  return replacesPods && (harm !== undefined || stopsOnlyPod || startsOldImage);
 }
 
 /**

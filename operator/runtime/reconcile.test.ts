@@ -504,7 +504,7 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     limitRanges: { list: () => [] },
     templatesOf: () => [],
     slots: { offer() {}, hold() {} },
-    gates: { keep() {}, measured: () => null },
+    gates: { keep() {}, async keepBaseline() {}, measured: () => null },
     webhookPods: { areDown: () => false },
     checks: { verdictOn: () => ({ kind: 'passed' }) },
     link: { report: () => undefined, assign() {}, withdraw() {} },

@@ -58,6 +58,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   const hasLeft = hasPolicyLeft(planned);
 
   await keepFailedLog(observed, planned.progress, context);
+  await context.gates.keepBaseline(observed.policy, planned.baseline);
 
   // This process may have been frozen since the reconcile began, and another replica may lead by now.
   if (!context.lead.isLeading()) return null;

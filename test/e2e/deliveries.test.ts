@@ -86,7 +86,7 @@ suite('deliveries', { concurrency: 4 }, () => {
       );
       await shop.apply(configOf('files', '2'));
       await shop.haveFiles('2,2');
-      await shop.says(/passed/);
+      await shop.says(/is stable: /);
       assert.equal(shop.seen.size, 2);
 
       await shop.apply(configOf('web', '2'));
@@ -101,7 +101,7 @@ suite('deliveries', { concurrency: 4 }, () => {
     const edit = async (version: number, podsInAll: number) => {
       await shop.apply(configOf('files', `${version}`));
       await shop.haveFiles(`${version},${version}`);
-      await shop.says(/passed/);
+      await shop.says(/is stable: /);
       assert.deepEqual([shop.seen.size, shop.status().rollout], [podsInAll, version - 1]);
     };
     const change = async (delivery: string) => {
@@ -144,7 +144,7 @@ suite('deliveries', { concurrency: 4 }, () => {
       await shop.apply(configOf('web', '2'));
       await shop.deleteFirst();
       await shop.runs('2');
-      await shop.says(/passed/);
+      await shop.says(/is stable: /);
 
       await shop.apply(configOf('web', 'bad'));
       await shop.says(/kubectl delete pod/);
@@ -266,7 +266,7 @@ suite('deliveries', { concurrency: 4 }, () => {
         );
       await pause(true);
       await shop.apply(configOf('web', 'bad'));
-      await shop.says(/passed/, 'deployment-lenient');
+      await shop.says(/is stable: /, 'deployment-lenient');
       await pause(false);
       await shop.says(/deployment-lenient has accepted an edit/);
       await shop.says(/deployment-web has refused an edit/, 'deployment-lenient');

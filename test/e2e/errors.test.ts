@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { before } from 'node:test';
+import { before, suite } from 'node:test';
 import { parse } from 'yaml';
-import { appConfig } from '../support/app-fleet.ts';
+import { appConfig, appFleet } from '../support/app-fleet.ts';
 import type { Fleet } from '../support/fleet.ts';
 import { gated, GATED_FLEET } from '../support/gated-fleet.ts';
-import { importImage } from '../support/kubectl.ts';
+import { importImage, kubectl } from '../support/kubectl.ts';
 import { prometheus } from '../support/prometheus.ts';
 import { ask } from '../support/starting-fleet.ts';
 import { storiesOf } from '../support/story.ts';
@@ -25,17 +25,17 @@ const waves = (bake: string) => ({
 });
 
 /** Sends each pod 20 requests a second, until it is disposed. */
-function sendOrders(fleet: Fleet): Disposable {
+function sendOrders(fleet: Fleet, path = () => '/orders'): Disposable {
   return setInterval(
-    () => fleet.pods().forEach(({ status }) => void ask(`http://${status?.podIP}:8080/orders`)),
+    () => fleet.pods().forEach(({ status }) => void ask(`http://${status?.podIP}:8080${path()}`)),
     50,
   );
 }
 
-/** An edit that fails half of the requests. Returns the message of its rollback. */
-async function refusal(fleet: Fleet): Promise<string> {
+/** Makes a bad edit, and returns the message of its rollback. */
+async function refusal(fleet: Fleet, fault: object = { failing: 0.5 }): Promise<string> {
   const before = fleet.statuses().length;
-  await fleet.edit(appConfig('v2', { failing: 0.5 }));
+  await fleet.edit(appConfig('v2', fault));
   await until(
     'the edit is refused',
     () => fleet.status().phase === 'Degraded' && fleet.status().outcome === 'RolledBack',
@@ -88,3 +88,84 @@ story(
     );
   },
 );
+
+const fleetOf = (replicas: number, bakes: string) =>
+  storiesOf(
+    appFleet({ replicas, waves: bakes, maxUnavailable: 2, reloadMs: 0, source: 'ConfigMap' }),
+  );
+const onlyPodStory = fleetOf(1, '[{ upTo: 100%, bake: 40s }]');
+const twoWaveStory = fleetOf(2, '[{ upTo: 1, bake: 30s }, { upTo: 100%, bake: 30s }]');
+
+function hasServed({ namespace }: Fleet): Promise<unknown> {
+  const readLog = () => kubectl(['logs', '-n', namespace, 'deployment/web', '-c', 'app']);
+  return until('the log has requests', async () => (await readLog()).split('/orders').length > 100);
+}
+
+function says(fleet: Fleet, words: RegExp): Promise<unknown> {
+  return until(`the status says ${words}`, () => words.test(fleet.status().message ?? ''), 300_000);
+}
+
+suite('signals and baselines', { concurrency: true }, () => {
+  twoWaveStory('a canary that answers 400 goes back after two intervals', async (fleet) => {
+    using _ = sendOrders(fleet);
+    assert.match(
+      await refusal(fleet, { status: 400 }),
+      /answered 400 to \d+ of \d+ requests \(100 %\)/,
+    );
+    const ofFirstTry = fleet.statuses().filter(({ rollout }) => rollout === 1);
+    assert.ok(
+      ofFirstTry.every(({ gates }) => gates?.[0]?.rates === undefined),
+      'no third interval',
+    );
+  });
+
+  twoWaveStory('a canary that answers slowly is refused', async (fleet) => {
+    using _ = sendOrders(fleet);
+    assert.match(await refusal(fleet, { delayMs: 900 }), /answered slowly to/);
+  });
+
+  twoWaveStory('a good edit says what each wave saw', async (fleet) => {
+    using _ = sendOrders(fleet);
+    await fleet.edit(appConfig('v2'));
+    await says(
+      fleet,
+      /wave 1, .* requests; errors and latency like stable.*wave 2, .* like before/,
+    );
+  });
+
+  twoWaveStory('an idle canary is reported, and an idle workload goes back', async (fleet) => {
+    const counter = { errors: 'errors_total', requests: 'requests_total', port: 8080 };
+    await gated(fleet, { errors: { counter } });
+    const orderFromStable = async (ip = '') => {
+      if ((await GATED_FLEET.serves(ip)) === 'v1') await ask(`http://${ip}:8080/orders`);
+    };
+    using _ = setInterval(
+      () => fleet.pods().forEach(({ status }) => void orderFromStable(status?.podIP)),
+      200,
+    );
+    await fleet.edit(appConfig('v2'));
+    await says(
+      fleet,
+      /^gate errors: 2 pods did almost no work: 0, against [\d,]+ before the change/,
+    );
+    assert.match(fleet.status().waves?.[0]?.gates ?? '', /not judged: web-\S+ did almost no work/);
+    await until('the pods are back', () => fleet.status().outcome === 'RolledBack');
+  });
+
+  onlyPodStory('an only pod that is far worse than before goes back', async (fleet) => {
+    using _ = sendOrders(fleet);
+    await hasServed(fleet);
+    assert.match(await refusal(fleet, { failing: 1 }), /\(100 %\); before the change it was 0 %/);
+  });
+
+  onlyPodStory('an outage that begins with an edit is not blamed on it', async (fleet) => {
+    let path = '/orders';
+    using _ = sendOrders(fleet, () => path);
+    await hasServed(fleet);
+    await fleet.edit(appConfig('v2'));
+    await until('the bake has begun', () => fleet.status().bakeStartedAt !== undefined);
+    path = '/orders?outage';
+    await says(fleet, /the rollback did not help/);
+    await says(fleet, /is stable: .* requests, [\d,]+ failed/);
+  });
+});

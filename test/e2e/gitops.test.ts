@@ -119,7 +119,7 @@ withTwoPods(
     await looks(
       await policyOf(fleet),
       { argoCd: 'Healthy', kstatus: 'Current' },
-      /passed: 2 pods stayed Ready/,
+      /is stable: 2 pods stayed Ready/,
     );
     const reload = await reloadOf(fleet, rollout);
     await looks(reload, { argoCd: 'Healthy' }, /./);

@@ -106,8 +106,7 @@ story(
     await shop.wait('the metric shows no gap', async () => (await metric()) === '');
     const rows = await table();
     assert.equal(rows.match(/ 2\/2 +readiness, errors in logs +-$/gm)?.length, 1);
-    // An only pod has no other pod to compare its errors with.
-    assert.equal(rows.match(/ 1\/1 +readiness +-$/gm)?.length, 9);
+    assert.equal(rows.match(/ 1\/1 +readiness, gross errors in logs +-$/gm)?.length, 9);
 
     await shop.apply(configOf('web', 'bad'));
     await shop.wait('the edit is rolled back', () => shop.status().outcome === 'RolledBack');

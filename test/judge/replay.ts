@@ -1,155 +1,120 @@
-/** Replays first waves on a recording, with the gate's own counting and test. Two simpler rules judge the same waves, for comparison. */
+/**
+ * Replays one rollout with the default waves. The real gate judges each bake. This file stands in for
+ * the planner, and follows operator/plan/steps/comparing-gates.ts and before-and-after.ts.
+ */
 
-import {
-  addCounts,
-  type Comparison,
-  type Count,
-  judgeComparisons,
-  NO_COUNT,
-} from '../../lib/gates/errors/comparison.ts';
-import { addRound, increase, INTERVAL_SECONDS } from '../../lib/gates/errors/errors-gate.ts';
-import { type Counted, countLog, countPage } from '../../lib/gates/errors/signals.ts';
-import { HEALTHY, OUTAGE, type Recording, ROUNDS } from './record.ts';
+import { createBaselines } from '../../lib/gates/errors/baselines.ts';
+import { errorsGate } from '../../lib/gates/errors/errors-gate.ts';
+import { INTERVAL_SECONDS } from '../../lib/gates/errors/pods/pod-reader.ts';
+import type { GateContext } from '../../lib/gates/gate.ts';
+import { aBake } from '../../lib/gates/testing/a-bake.ts';
+import type { Comparison, Measure } from '../../lib/model/situation.ts';
+import type { RecordedFleet } from './recorded-fleet.ts';
 
-/** What one pod showed in each interval of a bake. */
-type Pod = (interval: number) => readonly Counted[];
-type Wave = { readonly canary: Pod; readonly stable: readonly Pod[]; readonly fresh?: Pod };
-export type Random = () => number;
-
-/** `canary`: a pod of the recording. `coldFor`: new pods fail 30 % for up to so many intervals. `traffic`: the share of requests that is kept. */
-export type Case = {
-  readonly canary?: string;
-  readonly coldFor?: number;
-  readonly hasOutage?: boolean;
-  readonly traffic?: number;
+export type Result = {
+  isRefused: boolean;
+  /** The seconds of the first bake that failed, or null. */
+  wentBackAfter: number | null;
+  /** A verdict said that the pods did no work. */
+  isIdleReported: boolean;
 };
 
-/** How each rule ends the rollout. `suspected`: the gate took the first canary back. `release`: it refused a rollout that has no second try. */
-export type Result = Readonly<
-  Record<'suspected' | 'refused' | 'release' | 'fixedLimit' | 'mannWhitney', boolean>
->;
+const BAKE_SECONDS = { first: 120, last: 30, recheck: 70 };
+const SUSPECT_SECONDS = 90;
+const SPEC = { name: 'errors', mode: 'Enforce' } as const;
+const BAKE = aBake();
+const { signal } = new AbortController();
+const podOf = (name: string) => ({ name, ip: null, readySince: 1 });
 
-/** A bake of 2 minutes, without its warm-up. */
-const INTERVALS = 10;
-/** After how many intervals a bake ends in these states. */
-const LIMITS = { rising: 22, suspect: 31 };
-
-export function countRecording(
-  recording: Recording,
-  readsPages: boolean,
-): Readonly<Record<string, readonly (readonly Counted[])[]>> {
-  const count = (rounds: Recording[string]) => {
-    const totals = rounds.map(({ page }) => (page !== null && readsPages ? countPage(page) : null));
-    return rounds.slice(1).map(({ log }, i) => {
-      const [before, after] = [totals[i], totals[i + 1]];
-      return [
-        ...countLog(log.split('\n'), INTERVAL_SECONDS),
-        ...(before && after ? increase(before, after) : []),
-      ];
-    });
-  };
-  return Object.fromEntries(
-    Object.entries(recording).map(([name, rounds]) => [name, count(rounds)]),
+/** A release has no second try for a suspect canary. */
+export async function replay(fleet: RecordedFleet, isRelease: boolean): Promise<Result> {
+  const baselines = createBaselines(
+    SPEC,
+    { podOf } as unknown as GateContext,
+    fleet.nowMs,
+    fleet.reader,
   );
-}
+  const result: Result = { isRefused: false, wentBackAfter: null, isIdleReported: false };
 
-/** One rollout, at a random time of the recording. A suspect goes back, and a second canary is compared with it, too. */
-export function replay(
-  counts: ReturnType<typeof countRecording>,
-  given: Case,
-  random: Random,
-): Result {
-  const { coldFor = 0, hasOutage = false, traffic = 1 } = given;
-  const calm = Array.from({ length: ROUNDS }, (_, i) => i).filter((i) => !OUTAGE.includes(i));
-  const start = hasOutage
-    ? (OUTAGE[0] ?? 0) - Math.floor(random() * INTERVALS)
-    : Math.floor(random() * calm.length);
-  const roundOf = (interval: number) =>
-    hasOutage ? (start + interval) % ROUNDS : (calm[(start + interval) % calm.length] ?? 0);
-  const pod =
-    (name: string, from = 0): Pod =>
-    (interval) =>
-      (counts[name]?.[roundOf(from + interval)] ?? []).map((count) => thin(count, traffic, random));
-  const cold = Math.ceil(random() * coldFor);
-  /** The recording has one cold pod. Two new pods take its errors from different times. */
-  const started = (name: string, from: number, age: number): Pod => {
-    return (interval) =>
-      (interval + age < cold ? pod('cold', from + 7 * age) : pod(name, from))(interval);
-  };
-  const [first = '', second = '', ...others] = HEALTHY.map((name) => [random(), name] as const)
-    .toSorted(([a], [b]) => a - b)
-    .map(([, name]) => name);
-  const canary = given.canary ?? first;
-  const wave = { canary: started(canary, 0, 0), stable: others.map((name) => pod(name)) };
-  const suspected = isSuspect(wave);
-  // A pod that is worse by nature stays so on stable. A bad edit goes to the second canary.
-  const [again, wentBack] =
-    canary === 'worse' || canary === first ? [second, canary] : [canary, first];
-  const older = others.map((name) => pod(name, INTERVALS));
-  const refused =
-    suspected &&
-    isSuspect({
-      canary: started(again, INTERVALS, 0),
-      stable: older,
-      fresh: started(wentBack, INTERVALS, 1),
+  const failure = await rollOut('0', { rollout: 1 });
+  if (failure === null) return result;
+  fleet.replace(fleet.uids(true), false);
+  const isTriedAgain = failure.isAgainstBefore ? await isUncured() : !isRelease;
+  fleet.wait(failure.isAgainstBefore ? BAKE_SECONDS.first / INTERVAL_SECONDS : 1);
+  const second = fleet.uids(false)[1] ?? '0';
+  result.isRefused =
+    !isTriedAgain || (await rollOut(second, { rollout: 2, isLastTry: true })) !== null;
+  return result;
+
+  async function rollOut(canary: string, measure: Partial<Measure>): Promise<Comparison | null> {
+    const hasOthers = fleet.uids(false).length > 1;
+    if (!hasOthers) return await bakeAllPods(BAKE_SECONDS.first, measure);
+    const { isLastTry } = measure;
+    fleet.replace([canary], true);
+    const inFirstWave = await bake(BAKE_SECONDS.first, {
+      ...measure,
+      fresh: isLastTry ? ['0'] : [],
     });
-  return { suspected, refused, release: isSuspect(wave, true), ...judgeSimply(wave) };
-}
-
-function isSuspect({ canary, stable, fresh }: Wave, isOnlyTry = false): boolean {
-  const tests = new Map<string, Comparison>();
-  for (let interval = 0; ; interval += 1) {
-    const ofFresh = fresh?.(interval) ?? [];
-    addRound(
-      tests,
-      canary(interval),
-      [...stable.flatMap((pod) => pod(interval)), ...ofFresh],
-      ofFresh,
+    return (
+      inFirstWave ??
+      (await bakeAllPods(BAKE_SECONDS.last, { ...measure, warm: isLastTry ? [canary] : [] }))
     );
-    const { state } = judgeComparisons([...tests.values()], { canary: [], stable: [] });
-    if (state === 'certain' || (state === 'suspect' && !(isOnlyTry && interval < LIMITS.suspect)))
-      return true;
-    if (state !== 'suspect' && interval + 1 >= (state === 'rising' ? LIMITS.rising : INTERVALS))
-      return false;
   }
-}
 
-/** Both rules are read once, at the end of the bake. They get the best signal for 5xx or error lines. */
-function judgeSimply({ canary, stable }: Wave): Pick<Result, 'fixedLimit' | 'mannWhitney'> {
-  const best = (counts: readonly Counted[]): Count => {
-    const usable = counts.filter(
-      ({ signal, requests }) => !signal.isRejections && (requests > 0 || signal.per === 'seconds'),
-    );
-    return usable.toSorted((a, b) => a.signal.rank - b.signal.rank)[0] ?? NO_COUNT;
-  };
-  const series = (pod: Pod) => Array.from({ length: INTERVALS }, (_, i) => best(pod(i)));
-  const [ours, theirs] = [series(canary), stable.flatMap(series)];
-  const rate = ({ errors, requests, seconds }: Count) => errors / (requests || seconds || 1);
-  const wins = ours
-    .flatMap((a) => theirs.map((b) => (1 + Math.sign(rate(a) - rate(b))) / 2))
-    .reduce((sum, win) => sum + win);
-  const [n, m] = [ours.length, theirs.length];
-  const ties = [...Map.groupBy([...ours, ...theirs], rate).values()].reduce(
-    (sum, { length }) => sum + length ** 3 - length,
-    0,
-  );
-  const deviation = Math.sqrt(((n * m) / 12) * (n + m + 1 - ties / ((n + m) * (n + m - 1))));
-  const total = ours.reduce(addCounts);
-  // One-sided, at 1 %.
-  return {
-    fixedLimit: total.requests > 0 && rate(total) > 0.01,
-    mannWhitney: wins - (n * m) / 2 > 2.33 * deviation,
-  };
-}
+  async function bakeAllPods(
+    seconds: number,
+    measure: Partial<Measure>,
+  ): Promise<Comparison | null> {
+    await baselines.take(BAKE.policy, fleet.uids(false), signal);
+    fleet.replace(fleet.uids(false), true);
+    return await bake(seconds, measure);
+  }
 
-/** Keeps each request and each error with the chance `share`. */
-function thin(count: Counted, share: number, random: Random): Counted {
-  if (share === 1) return count;
-  const keep = (n: number) => Array.from({ length: n }).filter(() => random() < share).length;
-  const errors = keep(count.errors);
-  return {
-    ...count,
-    errors,
-    requests: count.requests === 0 ? 0 : errors + keep(count.requests - count.errors),
-  };
+  /** Returns the verdict that fails the bake, or null. */
+  async function bake(bakeSeconds: number, measure: Partial<Measure>): Promise<Comparison | null> {
+    const usesSecondTry = !isRelease || measure.isLastTry;
+    for await (const { verdict, seconds } of measureRounds({
+      ...measure,
+      canary: fleet.uids(true),
+      control: fleet.uids(false),
+    })) {
+      const { state, message, isAgainstBefore } = verdict;
+      result.isIdleReported ||= message.includes('almost no work');
+      const suspectSeconds =
+        usesSecondTry && !isAgainstBefore ? 0 : 2 * bakeSeconds + SUSPECT_SECONDS;
+      const limits = {
+        certain: 0,
+        suspect: suspectSeconds,
+        rising: 2 * bakeSeconds,
+        alike: bakeSeconds,
+        'not judged': bakeSeconds,
+      };
+      if (seconds + INTERVAL_SECONDS <= limits[state]) continue;
+      if (state !== 'certain' && state !== 'suspect') break;
+      result.wentBackAfter ??= seconds;
+      return verdict;
+    }
+    return null;
+  }
+
+  async function isUncured(): Promise<boolean> {
+    for await (const { verdict, seconds } of measureRounds({
+      canary: fleet.uids(false),
+      control: [],
+      isAfterRollback: true,
+    })) {
+      if (seconds > BAKE_SECONDS.recheck) break;
+      if (verdict.state === 'certain') return true;
+    }
+    return false;
+  }
+
+  async function* measureRounds(measure: Partial<Measure>) {
+    const gate = errorsGate(SPEC, podOf, baselines);
+    const thisBake = { ...BAKE, measure: { ...BAKE.measure, ...measure } };
+    for (let seconds = gate.firstMs / 1000; ; seconds += INTERVAL_SECONDS) {
+      yield { verdict: (await gate.measure(thisBake, signal)) as Comparison, seconds };
+      fleet.wait(1);
+    }
+  }
 }

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { codeOf } from '../../lib/model/reasons.ts';
 import { aPolicy, createRestartingFleet, type Fleet } from '../fleet/index.ts';
-import { policyOf, requestOf } from './settings.ts';
+import { policyOf, requestOf, measurementOf } from './settings.ts';
 
 // These stories run with the workload's controller. After `> run`, each indented line is a state that lasted: the phase, its main reason,
 // and the pods as `count × template + config`. A pod in brackets is not Ready. `UPDATE=1 make unit` rewrites them.
@@ -109,6 +109,18 @@ async function perform(
       const failed = { kind: 'job', at: fleet.now, state: 'failed', words: 'no orders' } as const;
       fleet.policy = { ...fleet.policy, gates: [{ kind: 'job', name: 'smoke' }] };
       fleet.measured = { rollout, wave, since, measurements: new Map([['smoke', [failed]]]) };
+      return;
+    }
+    case 'worse': {
+      // The gate `errors` finds the pods far worse than before, in the present bake or after a rollback.
+      fleet.policy = {
+        ...fleet.policy,
+        gates: [{ kind: 'errors', name: 'errors', dryRun: false }],
+      };
+      fleet.reconcile();
+      const { rollout, wave, since } = fleet.last?.measure ?? assert.fail('nothing is measured');
+      const found = measurementOf(rest === 'no more' ? 'alike' : 'worse', ['all fail'], fleet.now);
+      fleet.measured = { rollout, wave, since, measurements: new Map([['errors', [found]]]) };
       return;
     }
     case 'scale':

@@ -128,6 +128,14 @@ export function measurementOf(kind: string, words: readonly string[], at: number
     case 'rising':
     case 'alike':
       return { kind: 'compared', at, state: kind, message: words.join(' ') };
+    case 'worse':
+      return {
+        kind: 'compared',
+        at,
+        state: 'certain',
+        isAgainstBefore: true,
+        message: words.join(' '),
+      };
     case 'unjudged':
       return { kind: 'compared', at, state: 'not judged', message: 'not judged' };
     case 'unknown':

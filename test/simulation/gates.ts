@@ -21,7 +21,7 @@ const COMPARE_MS = 18_000;
 
 /** The real rounds, over measurements that the story ends. */
 export function gatesOf(context: Context, self: () => Operator): Gates {
-  return keepMeasuring({
+  const measuring = keepMeasuring({
     gatesOf: (spec) => all(spec, self),
     onNews: () => {
       self().isTouched = true;
@@ -29,6 +29,7 @@ export function gatesOf(context: Context, self: () => Operator): Gates {
     clock: { now: context.wall, after: context.time.after, every: context.time.after },
     log: logOf(context, self),
   });
+  return { ...measuring, keepBaseline: async () => undefined };
 }
 
 /** From the operator's own table: the planner waits for each of its gates, also a default one. */

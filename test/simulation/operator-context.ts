@@ -83,6 +83,7 @@ export function contextOf(
     checks: { verdictOn: () => ({ kind: 'passed' }) },
     gates: {
       keep: gates.keep,
+      keepBaseline: gates.keepBaseline,
       measured: (uid) => {
         const measured = gates.measured(uid);
         self().observed = { ...self().observed, measured };

@@ -16,6 +16,9 @@ type Config = {
   readonly errors?: number;
   /** The share of requests for /orders that fail. */
   readonly failing?: number;
+  /** The status of the other requests for /orders, and the time that each takes. */
+  readonly status?: number;
+  readonly delayMs?: number;
 };
 
 let config = read();
@@ -42,12 +45,15 @@ const server = createServer((request, response) => {
       );
     case 'GET /health/config':
       return answer(200, JSON.stringify({ config: config.health ?? 'ok' }));
+    case 'GET /orders?outage':
     case 'GET /orders': {
-      const status = Math.random() < (config.failing ?? 0) ? 500 : 200;
+      const { failing = 0, delayMs = 0 } = config;
+      const fails = request.url?.endsWith('outage') || Math.random() < failing;
+      const status = fails ? 500 : (config.status ?? 200);
       totals.requests_total += 1;
       if (status === 500) totals.errors_total += 1;
-      console.log(`GET /orders ${status}`);
-      return answer(status, '');
+      console.log(`GET /orders ${status} ${delayMs} ms`);
+      return void setTimeout(answer, delayMs, status, '');
     }
     case 'GET /metrics': {
       const series = Object.entries({ ...totals, app_errors: config.errors ?? 0 });

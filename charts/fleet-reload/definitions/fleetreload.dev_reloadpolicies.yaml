@@ -1844,7 +1844,7 @@ spec:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('10s') && duration(self) <= duration('24h')
                               message: timeout must be a duration such as 30s or 1h30m, from 10s to 24h
                     errors:
-                      description: Compares the error rates of pods on the candidate and on stable, from their counters and logs. It is on without this field.
+                      description: Compares the errors, latency and work of pods on the candidate with stable or with before, from their counters and logs. It is on without this field.
                       type: object
                       properties:
                         mode:
@@ -2244,9 +2244,13 @@ spec:
                         type: string
                         format: date-time
                       passedAt:
-                        description: When its gates had held through the bake. Absent while they have not.
+                        description: When its bake ended without a failure.
                         type: string
                         format: date-time
+                      gates:
+                        description: What the gates saw in its bake, or why they did not judge it.
+                        type: string
+                        maxLength: 180
                       approvedBy:
                         description: Who let it open, cut to 128 characters. Absent where nobody had to.
                         type: string
@@ -2274,10 +2278,11 @@ spec:
                         type: string
                         maxLength: 63
                       verdict:
-                        description: "The result. Wait: not known yet. Unknown: it could not be measured. Pause: it cannot be measured until a person fixes something."
+                        description: "The result. NotJudged: it had no data, or is a dry run, and does not hold the wave. Wait: not known yet. Unknown: it could not be measured. Pause: it cannot be measured until a person fixes something."
                         type: string
                         enum:
                           - Pass
+                          - NotJudged
                           - Wait
                           - Fail
                           - Unknown

@@ -35,6 +35,7 @@ function waveItem(wave, { number, policy, onCandidate, now }) {
       {},
       isSkipped ? 'not opened' : saysState(wave, now),
       approvedBy && ` · approved by ${approvedBy}`,
+      wave.gates && ` · ${wave.gates}`,
     ),
     state === 'open' && bars(wave, onCandidate, now),
     isAwaited &&
@@ -51,7 +52,7 @@ function saysReach({ upTo, pods }) {
 function saysState({ state, openedAt, passedAt, needsApproval, bake }, now) {
   switch (state) {
     case 'passed':
-      return `passed after ${span(Date.parse(passedAt) - Date.parse(openedAt))}`;
+      return `done after ${span(Date.parse(passedAt) - Date.parse(openedAt))}`;
     case 'open':
       return `open for ${span(now - Date.parse(openedAt))}`;
     case 'promoted':
@@ -99,6 +100,7 @@ function bar(kind, says, share) {
 
 const VERDICTS = {
   Pass: ['✓', 'good'],
+  NotJudged: ['–', 'muted'],
   Fail: ['✗', 'bad'],
   Wait: ['●', 'busy'],
   Unknown: ['?', 'warn'],
@@ -115,7 +117,12 @@ function gateItem({ name, verdict, message, line, rates }) {
     {},
     mark(...(VERDICTS[verdict] ?? ['○', 'muted'])),
     h('b', {}, name),
-    h('span.state', {}, verdict && verdict !== 'Pass' && `${verdict}: `, message),
+    h(
+      'span.state',
+      {},
+      verdict && !['Pass', 'NotJudged'].includes(verdict) && `${verdict}: `,
+      message,
+    ),
     line?.points.length > 1 && chart(name, line),
     rates?.canary.length > 1 && ratesChart(name, rates),
   );

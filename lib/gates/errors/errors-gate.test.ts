@@ -2,13 +2,16 @@ import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
+import type { Profile } from '../../../crds/profile.ts';
 import { createAsk } from '../../http/ask.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { turnedClock } from '../../process/testing/turned-clock.ts';
 import type { GateContext } from '../gate.ts';
 import { mapGates } from '../table.ts';
 import { aBake, aServer } from '../testing/a-bake.ts';
-import { errorsGate, parseLog } from './errors-gate.ts';
+import { createBaselines } from './baselines.ts';
+import { errorsGate } from './errors-gate.ts';
+import { parseLog, parseStart } from './pods/log-lines.ts';
 import { workloadId } from '../../kube/workload-id.ts';
 
 type Given = {
@@ -17,6 +20,10 @@ type Given = {
   readonly control?: readonly string[];
   readonly secondTry?: { readonly fresh?: readonly string[]; readonly warm?: readonly string[] };
   readonly port?: number;
+  readonly profile?: Profile['counters'];
+  /** The pods of the baseline, and those after a rollback. */
+  readonly before?: readonly string[];
+  readonly returned?: readonly string[];
   readonly containers?: (pod: string) => readonly string[];
   readonly log?: (pod: string, container: string) => string;
 };
@@ -64,15 +71,26 @@ async function measure(rounds: number, given: Given) {
   });
   const bake = aBake({ gates: { errors }, measure: { canary, control, ...given.secondTry } });
   const spec = { ...(bake.policy.spec.gates.errors ?? assert.fail()), name: 'errors' };
-  const gate = errorsGate(spec, {
+  const baselines = createBaselines(spec, {
     kube,
     podOf,
     ask: createAsk(turnedClock(), () => true),
     inTurn: (work) => work(),
+    countersOf: () => given.profile,
   });
-  for (let round = 1; round < rounds; round += 1)
-    await gate.measure(bake, new AbortController().signal);
-  const outcome = await gate.measure(bake, new AbortController().signal);
+  const { signal } = new AbortController();
+  await baselines.take(bake.policy, given.before ?? [], signal);
+  const run = async (measure: typeof bake.measure) => {
+    const gate = errorsGate(spec, podOf, baselines);
+    // One round begins the first interval, and one is the warm-up.
+    for (let round = 0; round < rounds; round += 1)
+      await gate.measure({ ...bake, measure }, signal);
+    return await gate.measure({ ...bake, measure }, signal);
+  };
+  const ofBake = await run(bake.measure);
+  const outcome = given.returned
+    ? await run({ ...bake.measure, canary: given.returned, isAfterRollback: true })
+    : ofBake;
   assert.equal(outcome.kind, 'compared');
   return { ...outcome, logsRead };
 }
@@ -115,7 +133,7 @@ test('a canary that logs errors is suspect, and the verdict has no word of its l
   assert.equal(state, 'suspect');
   assert.equal(
     message,
-    'web-7 had 80 errors (120 per pod and minute); 2 pods on stable had 0 (0), by log lines at error level',
+    'web-7 had 80 errors (120 per pod and minute); 2 pods on stable had 0, by log lines at error level',
   );
 });
 
@@ -125,10 +143,7 @@ test('a pod that reloaded is not blamed for the errors in its counters from befo
     counters((pod) => (pod === 'web-7' ? 5000 : 0)),
   );
   const { message } = await measure(5, { port });
-  assert.equal(
-    message,
-    'web-7 failed 0 of 400 requests (0 %); 2 pods on stable failed 0 of 800, by http_requests_total',
-  );
+  assert.equal(message, '400 requests; errors like stable, by http_requests_total');
 });
 
 test('a counter that was reset loses one interval', async (t) => {
@@ -180,7 +195,10 @@ test('without the right to read logs nothing is judged, and the API server is no
 
 test('a pod is compared only with Ready pods of its own workload', async () => {
   const alone = await measure(5, { control: ['web-unready', 'worker-1'], log: failsOn('web-7') });
-  assert.deepEqual([alone.message, alone.logsRead], ['not judged: no Ready pod is on stable', []]);
+  assert.deepEqual(
+    [alone.message, alone.logsRead],
+    ['not judged: no Ready pod is on stable, and there is no baseline', []],
+  );
   const both = await measure(5, {
     canary: ['web-7', 'worker-7'],
     control: ['web-1', 'worker-1'],
@@ -197,7 +215,7 @@ test("a container that only the new template has, a mesh's proxy and our sidecar
     ...(pod === 'web-7' ? ['agent'] : []),
   ];
   const log = (pod: string, container: string) =>
-    container === 'app' ? '' : failsOn('web-7')(pod);
+    container === 'app' ? 'INFO fine\n' : failsOn('web-7')(pod);
   assert.equal((await measure(5, { containers, log })).state, 'alike');
 });
 
@@ -222,12 +240,12 @@ test('in a second try, errors that a new pod on stable has too are a warm-up, an
 test('at most ten pods are read, whatever the size of the fleet', async () => {
   const pods = (side: string) => Array.from({ length: 900 }, (_, i) => `app${i % 2}-${side}${i}`);
   assert.equal(
-    (await measure(2, { canary: pods('new'), control: pods('old') })).logsRead.length,
+    (await measure(1, { canary: pods('new'), control: pods('old') })).logsRead.length,
     8,
   );
   assert.equal(
     (
-      await measure(2, {
+      await measure(1, {
         canary: pods('new').filter((it) => it.startsWith('app0')),
         control: pods('old'),
       })
@@ -239,11 +257,40 @@ test('at most ten pods are read, whatever the size of the fleet', async () => {
 test('a log that reached its limit stands for the time between its whole lines', () => {
   const log =
     '2026-12-26T10:00:00.000000001Z a\n2026-12-26T10:00:00.500000001Z b c\n2026-12-26T10:00:09Z cut';
-  assert.deepEqual(parseLog(log, log.length), { lines: ['a', 'b c'], seconds: 0.5 });
-  assert.equal(parseLog(log, log.length + 1)?.seconds, 10);
+  assert.deepEqual(parseLog(log, log.length, 10), { lines: ['a', 'b c'], seconds: 0.5 });
+  assert.equal(parseLog(log, log.length + 1, 10)?.seconds, 10);
   assert.equal(
-    parseLog(`2026-12-26T10:00:00Z ${'\0'.repeat(999)}`, 1000),
+    parseLog(`2026-12-26T10:00:00Z ${'\0'.repeat(999)}`, 1000, 10),
     null,
     'one endless line is no sample',
   );
+});
+
+test("a pod's start is the first minute after it was Ready, unless its log was rotated", () => {
+  const log = '2026-12-26T10:00:00Z a\n2026-12-26T10:00:30Z b\n2026-12-26T10:05:00Z c\n';
+  const startAt = (time: string) => parseStart(log, 1000, Date.parse(`2026-12-26T${time}Z`));
+  assert.deepEqual(startAt('10:00:10'), { lines: ['b'], seconds: 60 });
+  assert.equal(startAt('09:00:00'), null);
+});
+
+test('an only pod is compared with its predecessor, and again after the rollback', async () => {
+  const only = { control: [], before: ['web-1'], log: failsOn('web-7') };
+  const { state, isAgainstBefore, message } = await measure(2, only);
+  assert.deepEqual([state, isAgainstBefore], ['certain', true]);
+  assert.match(message, /^web-7 had 40 errors .*; before the change it was 0 per pod/);
+
+  const returned = ['web-8'];
+  assert.equal((await measure(2, { ...only, returned })).state, 'not judged');
+  const inOutage = (pod: string) => failsOn('web-7')(pod) + failsOn('web-8')(pod);
+  assert.equal((await measure(2, { ...only, returned, log: inOutage })).state, 'certain');
+});
+
+test('a profile names the counters of its program', async (t) => {
+  const { port } = await aServer(
+    t,
+    counters((pod, read) => (pod === 'web-7' ? 90 * read : 0), 'jobs_total'),
+  );
+  const profile = { requests: 'jobs_total', errors: 'jobs_total{code="500"}' };
+  assert.equal((await measure(2, { port })).state, 'not judged');
+  assert.equal((await measure(2, { port, profile })).state, 'certain');
 });

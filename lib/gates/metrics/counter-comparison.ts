@@ -1,14 +1,12 @@
 /** Compares counters that Prometheus has scraped. They rise in steps, and each pod is scraped at another moment. */
 
-import {
-  addInterval,
-  type Comparison,
-  type Count,
-  judgeComparisons,
-  notJudged,
-  type Sides,
-} from '../errors/comparison.ts';
-import type { Outcome } from '../gate.ts';
+import { addRound, AFTER_WARM_UP } from '../errors/comparison.ts';
+import { sampleCounts } from '../errors/samples/sample-page.ts';
+import { judgeComparison } from '../errors/judge-comparison.ts';
+import { notJudged, type Outcome } from '../gate.ts';
+
+/** The names of the pods. */
+type Sides = { readonly canary: readonly string[]; readonly stable: readonly string[] };
 
 /** The default scrape interval of Prometheus. Few people set a longer one. */
 export const MAX_SCRAPE_MS = 60_000;
@@ -18,13 +16,12 @@ type Round = { readonly sides: Sides; readonly at: number; readonly totals: read
 
 /** Returns a function that takes the rounds of one bake in their order, and answers the verdict so far. */
 export function createCounterComparison(per: 'requests' | 'seconds'): (round: Round) => Outcome {
-  const signal = { name: 'prometheus.errors', rank: 0, per };
   // One side may have two scrapes in an interval, and the other side one. Requests show that. Without them, the mean of two intervals evens it out.
   const span = per === 'requests' ? 1 : 2;
   /** The last `span` rounds that ended an interval, oldest first. */
   let counted: readonly Round[] = [];
   let lastErrorAt = Number.NEGATIVE_INFINITY;
-  let test: Comparison | undefined;
+  let comparison = AFTER_WARM_UP;
   return (round) => {
     const { sides, at } = round;
     const [first, last] = [counted[0], counted.at(-1)];
@@ -45,23 +42,18 @@ export function createCounterComparison(per: 'requests' | 'seconds'): (round: Ro
     else if (isScraped) {
       const means = risesSince(first, round).map((rise) => rise / span);
       const seconds = (at - first.at) / 1000 / span;
-      const count = (i: number, pods: number): Count => ({
-        errors: means[i] ?? 0,
-        requests: means[i + 2] ?? 0,
-        seconds: seconds * pods,
-      });
+      const sample = (i: number, pods: readonly string[]) =>
+        sampleCounts('prometheus.errors', means[i] ?? 0, means[i + 2], seconds * pods.length);
       if (counted.length === span)
-        test = addInterval(
-          test,
-          signal,
-          count(0, sides.canary.length),
-          count(1, sides.stable.length),
-        );
+        comparison = addRound(comparison, {
+          canary: sample(0, sides.canary),
+          stable: sample(1, sides.stable),
+        });
       counted = [...counted, round].slice(-span);
     }
-    return test === undefined
+    return comparison === AFTER_WARM_UP
       ? notJudged('no pods were compared yet')
-      : judgeComparisons([test], sides);
+      : judgeComparison(comparison, sides);
   };
 }
 

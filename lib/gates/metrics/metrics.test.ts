@@ -155,7 +155,7 @@ test('two queries are compared by their rise, also over a round without a scrape
   const last = outcomes.at(-1);
   assert.equal(
     last?.kind === 'compared' && last.message,
-    '2 pods with the edit failed 150 of 300 requests (50 %); 1 pod on stable failed 1 of 300, by prometheus.errors',
+    '2 pods failed 150 of 300 requests (50 %); 1 pod on stable failed 1 of 300, by prometheus.errors',
   );
 });
 

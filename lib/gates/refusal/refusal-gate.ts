@@ -8,9 +8,14 @@ import type { RefusalSpec } from '../../../crds/gates/refusal.ts';
 import { pathOf, PODS } from '../../kube/client.ts';
 import { isKube } from '../../kube/errors.ts';
 import { Problem } from '../../text/problem.ts';
-import { notJudged } from '../errors/comparison.ts';
-import type { PodName } from '../errors/errors-gate.ts';
-import { type Gate, type GateContext, type GateRunner, type Outcome, reachable } from '../gate.ts';
+import {
+  type Gate,
+  type GateContext,
+  type GateRunner,
+  notJudged,
+  type Outcome,
+  reachable,
+} from '../gate.ts';
 
 const NAME = 'refusal';
 
@@ -65,7 +70,7 @@ export function refusalGate(
   };
 
   async function readLog(
-    pod: PodName,
+    pod: { readonly namespace: string; readonly name: string },
     lastMs: number,
     signal: AbortSignal,
   ): Promise<string | Problem> {

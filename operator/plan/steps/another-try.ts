@@ -18,6 +18,7 @@ import { lastFailure, type State } from '../rollout.ts';
 import { hasExpiredCertificate, liveRevision, type Snapshot, type View } from '../snapshot.ts';
 import { isSameTarget, targetOf } from '../targets.ts';
 import { addToQuarantine, cutFailure, reasonOfFailure } from './quarantine.ts';
+import { findUncuredFailure } from './before-and-after.ts';
 
 /** A refused renewal is tried this often while stable does not work. */
 const RENEWAL_RETRY_MS: Millis = 120_000;
@@ -112,7 +113,7 @@ function healthyAt(
  * target is then tried once more when they are healthy. Null for no change.
  */
 export function reconsiderFailure(snapshot: Snapshot): State | null {
-  const otherCause = findOtherCause(snapshot);
+  const otherCause = findOtherCause(snapshot) ?? findUncuredFailure(snapshot);
   const last = lastFailure(snapshot);
   if (otherCause === null || last === undefined) return null;
   const failure = cutFailure({ ...otherCause, reason: 'Undecided' });

@@ -6,7 +6,8 @@
  * | certain         | fail                                                                 |
  * | suspect         | fail; if this is the only try, first wait for two bakes and 90 s     |
  * | rising          | wait for up to two bakes, and then pass                              |
- * | other, or none  | pass                                                                 |
+ * | alike           | pass                                                                 |
+ * | not judged      | go on, and say so; a metrics gate follows its `noData`               |
  *
  * A suspect canary may only be warming up. So where possible it is rolled back, and the edit gets a
  * "second try" next to that pod, which is then warming up too.
@@ -48,7 +49,8 @@ export function judgeComparison(
   const hasNothingToCompare = isOnAllPods(view);
   if (verdict.kind !== 'pass' || !isInherited || hasNothingToCompare) return verdict;
 
-  const waiting = { ...verdict, kind: 'wait', message: 'a new leader is measuring again' } as const;
+  const { isUnjudged: _, ...seen } = verdict;
+  const waiting = { ...seen, kind: 'wait', message: 'a new leader is measuring again' } as const;
   const until = leaderSince + openBakeMs(view);
   if (now < until) return { ...waiting, until };
   return measurements.length === 0 ? waiting : verdict;
@@ -56,44 +58,62 @@ export function judgeComparison(
 
 function weighComparison(
   view: View,
-  { name: gate, kind }: Gate,
+  gate: Gate,
   measurements: readonly Measurement[],
 ): GateVerdict {
-  const { now } = view;
   const last = lastComparison(measurements);
   if (last === undefined) {
     const why = measurements.findLast((it) => it.kind === 'unknown')?.message;
-    return { gate, kind: 'pass', message: `not judged: ${why ?? 'no pods were compared yet'}` };
+    return unjudged(gate, `not judged: ${why ?? 'no pods were compared yet'}`);
   }
-  const { state, message, rates, failsOnlyOnStable } = last;
-  const isScraped = kind === 'values';
-  const dataFrom = watchedSince(view) + (isScraped ? SCRAPE_LAG_MS : 0);
-  const awaitsScrapes = isScraped && state === 'not judged' && now < dataFrom;
-  if (awaitsScrapes) return { gate, kind: 'wait', message, until: dataFrom };
+  const { kind: _kind, at: _at, state, ...details } = last;
+  if (state === 'not judged') return judgeWithoutData(view, gate, last.message);
 
-  const extraMs = timeForEvidenceMs(view, state, isScraped);
-  const details = {
-    message,
-    ...(rates && { rates }),
-    ...(failsOnlyOnStable && { failsOnlyOnStable }),
-  };
-  if (extraMs !== null && now < dataFrom + extraMs)
-    return { gate, kind: 'wait', ...details, until: dataFrom + extraMs };
+  const isScraped = gate.kind === 'values';
+  const extraMs = timeForEvidenceMs(view, last, isScraped);
+  const until = watchedSince(view) + (isScraped ? SCRAPE_LAG_MS : 0) + (extraMs ?? 0);
+  if (extraMs !== null && view.now < until)
+    return { gate: gate.name, kind: 'wait', ...details, until };
   const hasFailed = state === 'suspect' || state === 'certain';
-  return { gate, kind: hasFailed ? 'fail' : 'pass', ...details };
+  return { gate: gate.name, kind: hasFailed ? 'fail' : 'pass', ...details };
+}
+
+/** A default gate must work for any app. But the author of a metrics gate expects it to judge. */
+function judgeWithoutData(view: View, gate: Gate, message: string): GateVerdict {
+  if (gate.kind !== 'values') return unjudged(gate, message);
+  const until = watchedSince(view) + SCRAPE_LAG_MS;
+  if (view.now < until) return { gate: gate.name, kind: 'wait', message, until };
+  switch (gate.noData) {
+    case 'Pass':
+      return unjudged(gate, message);
+    case 'Fail':
+      return { gate: gate.name, kind: 'fail', message };
+    case 'Pause':
+      return {
+        gate: gate.name,
+        kind: 'pause',
+        message: `${message}: check its queries and the traffic, or promote`,
+      };
+  }
+}
+
+/** The gate lets the wave go on, although it has not found it good. */
+export function unjudged({ name }: Gate, message: string): GateVerdict {
+  return { gate: name, kind: 'pass', message, isUnjudged: true };
 }
 
 /** How long the gate may gather evidence in this state. Null if the state decides at once. */
 function timeForEvidenceMs(
   view: View,
-  state: Comparison['state'],
+  { state, isAgainstBefore }: Comparison,
   isScraped: boolean,
 ): Millis | null {
   if (state === 'rising') return 2 * openBakeMs(view);
   if (state !== 'suspect') return null;
-  // Only the gate `errors` can tell a warm-up apart in a second try. Otherwise time has to tell.
+  // A second try tells a warm-up apart only if it reads a pod on stable. Otherwise time has to tell.
+  const readsStablePods = !isScraped && !isAgainstBefore;
   const usesSecondTry = causeOf(view.rollout).comparesFreshPods || hasSecondTry(view);
-  return usesSecondTry && !isScraped ? null : longestComparisonMs(view);
+  return usesSecondTry && readsStablePods ? null : longestComparisonMs(view);
 }
 
 export function longestComparisonMs(view: View): Millis {
@@ -103,7 +123,8 @@ export function longestComparisonMs(view: View): Millis {
 export function reasonOfFailedGates(
   view: View,
   failed: readonly GateVerdict[],
-): 'Suspected' | 'GateFailed' {
+): 'WorseThanBefore' | 'Suspected' | 'GateFailed' {
+  if (failed.every(({ isAgainstBefore }) => isAgainstBefore)) return 'WorseThanBefore';
   const isSuspicion = failed.every(({ gate }) =>
     view.policy.gates.some(({ kind, name }) => name === gate && kind === 'errors'),
   );

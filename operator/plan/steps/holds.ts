@@ -18,7 +18,7 @@ import { unpinnedSince } from '../pods/unpinned.ts';
 import { isRenewal } from '../renewals.ts';
 import { isActive } from '../rollout.ts';
 import { type ActiveSnapshot, hasCandidate, type Snapshot } from '../snapshot.ts';
-import { hasWayBack } from '../way-back.ts';
+import { keepsItsPods } from '../way-back.ts';
 import { type Hold, timed, untimed } from './hold.ts';
 import { finishesFirst, hasWorkloadMovedOn, newerRevision } from './next-revision.ts';
 import {
@@ -120,7 +120,7 @@ function holdByFailure(snapshot: Snapshot): Hold | null {
   const { state, rollout } = snapshot;
   if (!isActive(rollout) || rollout.failed === null) return null;
   const failure = recallFailure(state, { ...rollout.candidate, ...rollout.failed });
-  const reason = hasWayBack(snapshot) ? 'AwaitingDecision' : 'NoWayBack';
+  const reason = keepsItsPods(snapshot, rollout.failed) ? 'NoWayBack' : 'AwaitingDecision';
   return untimed(...(currentStop(snapshot)?.reasons ?? []), failure, { reason });
 }
 

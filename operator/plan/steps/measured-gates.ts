@@ -13,17 +13,21 @@ import type {
   Situation,
   TargetPod,
 } from '../../../lib/model/situation.ts';
-import { sentence } from '../../../lib/model/words.ts';
+import { sentence, sayVerdict } from '../../../lib/model/words.ts';
 import { allowedFailures } from '../pods/shares.ts';
 import type { View } from '../snapshot.ts';
-import { judgeComparison } from './comparing-gates.ts';
+import { judgeComparison, unjudged } from './comparing-gates.ts';
 import {
   canaryPods,
   controlPods,
   hasNoValues,
   isOnAllPods,
   measurementsOf,
+  MIN_JUDGED_BAKE_MS,
 } from './measurements.ts';
+import { cut } from '../../../lib/text/cut.ts';
+import { openBakeMs } from '../pods/waves.ts';
+import { LISTED_MESSAGE_MAX } from './quarantine.ts';
 
 /** In a larger wave, a sample of this many pods is enough. */
 const SAMPLE_SIZE = 256;
@@ -34,23 +38,24 @@ export function judgeGates(view: View): readonly GateVerdict[] {
     const verdict = judgeGate(view, gate, measurementsOf(view, gate.name));
     // A dry run is shown, and never waited for.
     if (isDryRun(gate) && verdict.kind !== 'pass')
-      return { ...verdict, kind: 'pass', message: `dry run: ${verdict.message}` };
+      return { ...verdict, kind: 'pass', message: `dry run: ${verdict.message}`, isUnjudged: true };
     return verdict;
   });
 }
 
-/** The names of the gates that had data to judge in this bake. Others may pass without any. */
-export function gatesThatJudged(view: View): readonly string[] {
-  const judging = view.policy.gates.filter((gate) => !isDryRun(gate) && hadData(view, gate));
-  return judging.map(({ name }) => name);
-}
-
-function hadData(view: View, gate: Gate): boolean {
-  const last = measurementsOf(view, gate.name).at(-1);
-  if (last === undefined || last.kind === 'unknown' || hasNoValues(last)) return false;
-  if (last.kind === 'compared' && last.state === 'not judged') return false;
-  const compares = gate.kind === 'errors' || (gate.kind === 'values' && gate.comparesControl);
-  return !compares || controlPods(view).length > 0;
+/** What the gates saw in this bake. Undefined if the wave had no bake of its own. */
+export function sayGates(view: View): string | undefined {
+  const { policy, rollout } = view;
+  const wasMeasured = policy.gates.some(({ name }) => measurementsOf(view, name).length > 0);
+  if (policy.gates.length === 0 || (!wasMeasured && rollout.wave > 0)) return undefined;
+  const isTooShort = ({ gate, isUnjudged }: GateVerdict) =>
+    isUnjudged &&
+    openBakeMs(view) < MIN_JUDGED_BAKE_MS &&
+    policy.gates.some(({ kind, name }) => kind === 'errors' && name === gate);
+  const verdicts = judgeGates(view).map((it) =>
+    isTooShort(it) ? { ...it, message: 'not judged: the bake is too short' } : it,
+  );
+  return cut(verdicts.map(sayVerdict).join('; '), LISTED_MESSAGE_MAX);
 }
 
 function isDryRun(gate: Gate): boolean {
@@ -66,7 +71,7 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
   if (gate.kind === 'errors') return judgeComparison(view, gate, measurements);
   if (gate.kind === 'values' && gate.comparesControl && controlPods(view).length === 0)
     return isOnAllPods(view)
-      ? verdict('pass', 'no pod is left to compare with')
+      ? unjudged(gate, 'not judged: no pod is left to compare with')
       : verdict('unknown', 'no pod is known to run stable');
   const last = measurements.at(-1);
   if (last === undefined)
@@ -79,9 +84,11 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
     .filter(({ kind }) => kind !== 'unknown')
     .map((measurement) => faultIn(gate, measurement, view));
   const fault = faults.at(-1) ?? null;
+  if (fault === null && hasNoValues(last))
+    return unjudged(gate, 'not judged: its query has no data');
   if (fault === null) {
     const missing = whyIncomplete(last, canaryPods(view));
-    return missing === null ? verdict('pass', 'holds') : verdict('wait', missing);
+    return missing === null ? verdict('pass', 'passed') : verdict('wait', missing);
   }
   if (gate.kind === 'values' && gate.noData === 'Pause' && hasNoValues(last))
     return verdict('pause', `${fault}: fix the gate, promote or abort`);

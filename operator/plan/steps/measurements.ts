@@ -9,6 +9,9 @@ import { isOn, runsCandidate, runsStable, startedPods } from '../pods/state.ts';
 import { bakingSince } from '../rollout.ts';
 import type { Snapshot, View } from '../snapshot.ts';
 
+/** The gate `errors` has no result in a shorter bake. */
+export const MIN_JUDGED_BAKE_MS: Millis = 25_000;
+
 export function measurementsOf({ measured, rollout }: View, gate: string): readonly Measurement[] {
   const isOfThisBake =
     measured?.rollout === rollout.number &&

@@ -12,6 +12,8 @@ import {
   measurementsOf,
   watchedSince,
 } from './measurements.ts';
+import { planRecheck } from './before-and-after.ts';
+import { isReportOnly } from '../way-back.ts';
 
 /**
  * Plans the measurement of the open wave, from the start of its bake until the wave closes. Null if
@@ -19,7 +21,8 @@ import {
  */
 export function planMeasurement(view: View, assignments: readonly Assignment[]): Measure | null {
   const { rollout, stable, policy } = view;
-  if (rollout.kind !== 'Baking' || policy.gates.length === 0) return null;
+  if (policy.gates.length === 0) return null;
+  if (rollout.kind !== 'Baking') return planRecheck(view);
   const candidate = rollout.candidate.revision;
   // Pods that this reconcile asks for the candidate run stable only for a moment longer.
   // In a rollout of a template alone, both have the same revision, and no pod is leaving.
@@ -34,6 +37,8 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
     candidate,
     canary: canaryPods(view).map(({ uid }) => uid),
     control: controlPods(view).filter((uid) => !leavingUids.has(uid)),
+    ...(causeOf(rollout).isLastTry && { isLastTry: true }),
+    ...(isReportOnly(view) && { isReportOnly: true }),
     ...planSecondTry(view),
     ...gatesToStopMeasuring(view),
   };

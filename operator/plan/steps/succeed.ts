@@ -1,6 +1,6 @@
 /** Active → Idle: the candidate becomes stable. */
 
-import type { Quarantined } from '../../../lib/model/progress.ts';
+import type { Quarantined, WaveRecord } from '../../../lib/model/progress.ts';
 import type { Source } from '../../../lib/model/situation.ts';
 import { formatDuration } from '../../../lib/model/words.ts';
 import { causeOf } from '../causes.ts';
@@ -10,7 +10,6 @@ import { bakingSince, endAs, type State } from '../rollout.ts';
 import type { ActiveView } from '../snapshot.ts';
 import { NO_WAVES } from '../way-back.ts';
 import { findPromoter } from './actions.ts';
-import { gatesThatJudged } from './measured-gates.ts';
 import { quarantineUndone } from './roll-back.ts';
 
 export function succeed(view: ActiveView): State {
@@ -56,7 +55,7 @@ function hasNewSecret(source: Source): boolean {
   );
 }
 
-/** Names what the last wave has checked, and no more. */
+/** Names what was checked, and no more. */
 function sayChecked(view: ActiveView): string {
   const { rollout, answers, now } = view;
   const count = answers.filter(({ answer }) => answer.kind === 'applied').length;
@@ -73,7 +72,14 @@ function sayChecked(view: ActiveView): string {
 
   const elapsedSeconds = Math.floor((now - (bakingSince(rollout) ?? now)) / 1000);
   const baked = formatDuration(Math.min(openBakeMs(view), elapsedSeconds * 1000));
-  const names = gatesThatJudged(view);
-  const gates = names.length === 0 ? '' : `; these gates held: ${names.join(', ')}`;
-  return `${pods} stayed Ready for ${baked}${gates}`;
+  return [`${pods} stayed Ready for ${baked}`, ...sayGatesOfWaves(rollout.waves)].join('; ');
+}
+
+/** The first wave has the longest bake, and the last wave has all pods. */
+function sayGatesOfWaves(waves: readonly WaveRecord[]): readonly string[] {
+  const seen = waves.flatMap(({ gates }, i) => (gates === undefined ? [] : { gates, wave: i + 1 }));
+  const [first, last] = [seen[0], seen.at(-1)];
+  if (first === undefined || last === undefined) return [];
+  if (first.gates === last.gates) return [first.gates];
+  return [first, last].map(({ gates, wave }) => `in wave ${wave}, ${gates}`);
 }

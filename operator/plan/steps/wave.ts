@@ -19,12 +19,12 @@ import { passesAtZero } from '../pods/serving.ts';
 import { type ActiveRollout, enter, isActive, withoutBake } from '../rollout.ts';
 import type { ActiveView, StepResult } from '../snapshot.ts';
 import { withRollout } from '../view.ts';
-import { hasWayBack } from '../way-back.ts';
+import { hasWayBack, keepsItsPods } from '../way-back.ts';
 import { findPromoter } from './actions.ts';
 import type { Wait } from './await-pods.ts';
 import { currentHold, queuedRevision } from './holds.ts';
 import { judgeWave } from './judge.ts';
-import { judgeGates } from './measured-gates.ts';
+import { judgeGates, sayGates } from './measured-gates.ts';
 import { approvalNeeded, openWave } from './open-wave.ts';
 import { cutFailure, reasonOfFailure } from './quarantine.ts';
 import { failCandidate } from './roll-back.ts';
@@ -63,7 +63,9 @@ function moveWave(recorded: ActiveView): StepResult {
   // No wave is open yet, so there is nothing to judge before the first one.
   if (recorded.rollout.kind === 'Pending') return moveOn(recorded, 'skipped');
   // Without a way back, the last failure is dropped here, and recorded again if it still lasts.
-  const view = hasWayBack(recorded) ? recorded : withFailure(recorded, null);
+  const view = keepsItsPods(recorded, recorded.rollout.failed)
+    ? withFailure(recorded, null)
+    : recorded;
   const { rollout } = view;
   if (rollout.isAtZero) return moveOn(view, 'skipped');
 
@@ -151,7 +153,7 @@ function endTrial(view: ActiveView): ActiveView {
 /** Rolls the candidate back, or leaves that decision to a person, as `onFailure` says. */
 function fail(view: ActiveView, failure: Failure): StepResult {
   const { policy, state, rollout, now } = view;
-  if (!hasWayBack(view)) return awaitRecovery(view, cutFailure(failure));
+  if (keepsItsPods(view, failure)) return awaitRecovery(view, cutFailure(failure));
   if (policy.onFailure === 'Rollback')
     return { state: failCandidate(view, state, failure), wakeAt: now };
   // The first failure stays recorded. Later failures change nothing while the rollout waits.
@@ -159,10 +161,14 @@ function fail(view: ActiveView, failure: Failure): StepResult {
 }
 
 /** There is no way back, so the rollout waits until the pods recover. */
-function awaitRecovery(view: ActiveView, failure: Failure): StepResult {
-  const { rollout, candidate, now } = view;
+function awaitRecovery(view: ActiveView, latest: Failure): StepResult {
+  const { rollout, candidate, now, situation } = view;
+  const isOfGate = latest.reason === 'GateFailed' || latest.reason === 'WorseThanBefore';
+  // A gate's counts change in each round. The first message stays, so that there is only one Event.
+  const first = situation.progress?.failed;
+  const failure = isOfGate && first?.reason === latest.reason ? first : latest;
   // Pods that recover have to bake again. But a gate is measured only during a bake.
-  const waiting = failure.reason === 'GateFailed' ? view : withRollout(view, withoutBake(rollout));
+  const waiting = isOfGate ? view : withRollout(view, withoutBake(rollout));
   const pollAt = now + RECOVERY_POLL_MS;
   if (rollout.noWaves !== 'GoingBack') return wait(withFailure(waiting, failure), [], pollAt);
   // A recorded failure is a hold, and nothing of ours holds the way back to what was stable.
@@ -192,8 +198,7 @@ function moveOn(view: ActiveView, how: 'passed' | 'skipped'): StepResult {
     const by = findPromoter(rollout);
     return wait(view, by === null ? [] : [{ reason: 'PromotionHeld', by }]);
   }
-  const closed =
-    how === 'passed' ? withRollout(view, updateOpenWave(rollout, { passedAt: now })) : view;
+  const closed = how === 'passed' ? recordPass(view) : view;
   if (isLastWave(rollout)) return { state: succeed(closed), wakeAt: now };
   const approval = approvalNeeded(view);
   return approval === null ? { state: openWave(closed), wakeAt: now } : wait(view, approval);
@@ -216,6 +221,12 @@ function wait(
     state: { ...view.state, rollout: { ...view.rollout, pace }, reasons },
     wakeAt: earliest([hold?.until ?? null, until, next?.until ?? null]),
   };
+}
+
+function recordPass(view: ActiveView): ActiveView {
+  const gates = sayGates(view);
+  const record = { passedAt: view.now, ...(gates !== undefined && { gates }) };
+  return withRollout(view, updateOpenWave(view.rollout, record));
 }
 
 function isHeldBy(reasons: readonly Reason[]): boolean {

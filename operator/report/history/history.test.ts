@@ -497,7 +497,7 @@ test('the record of a renewal says why pods were replaced, and its end has nothi
     [spec.revision, spec.from, spec.because],
     ['r1', 'r1', 'a machine renewed a source'],
   );
-  assert.equal(status?.message, 'r1 passed: 2 pods stayed Ready for 30s');
+  assert.equal(status?.message, 'r1 is stable: 2 pods stayed Ready for 30s');
 });
 
 test("a rollout that begins before its policy is applied gets the policy's new change; the next edit's change does not rename it", async () => {

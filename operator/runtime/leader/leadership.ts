@@ -34,6 +34,7 @@ import type { Watches } from '../watches/watches.ts';
 import { createEpoch } from '../../link/epochs.ts';
 import { createChangedPods, createLoop } from './loop.ts';
 import { createWebhookPods } from './own-pods.ts';
+import { findCounters } from '../../observe/observe-deliveries.ts';
 
 export type LeadershipOptions = Pick<
   Context,
@@ -70,6 +71,7 @@ export function createLeadership(options: LeadershipOptions) {
     kube,
     podOf: watches.podOf,
     askPod: link.ask,
+    countersOf: (policy, uid) => findCounters(policy, watches.podOf(uid)?.owner, watches),
     onNews: enqueue,
     clock: machineClock,
     log,

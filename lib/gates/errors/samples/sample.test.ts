@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Counted, countLog, countOwnCounter, countPage } from './signals.ts';
+import { sampleLog } from './sample-log.ts';
+import { sampleOwnCounters, samplePage } from './sample-page.ts';
+import { countAnswers, type Sample } from './sample.ts';
 
-/** `1/2`: one error in two requests. */
-const brief = (counts: readonly Counted[]) =>
-  counts.map(({ errors, requests }) => `${errors}/${requests}`);
+const answersIn = ({ tallies }: Sample) => Object.fromEntries(tallies[0]?.answers ?? []);
 
 for (const [format, line] of Object.entries({
   'nginx and Apache':
@@ -43,7 +43,7 @@ for (const [format, line] of Object.entries({
     const lines = ['200', '302', '404', '502', '500'].map((status) =>
       line.replace('STATUS', status),
     );
-    assert.deepEqual(brief(countLog(lines, 10)).slice(0, 2), ['2/5', '1/5']);
+    assert.deepEqual(answersIn(sampleLog(lines, 10)), { good: 2, 404: 1, '5xx': 2 });
   });
 
 for (const [format, line, error, other] of [
@@ -82,7 +82,8 @@ for (const [format, line, error, other] of [
 ] as const)
   test(`the error lines of ${format} are counted`, () => {
     const lines = [error, other, error].map((level) => line.replace('LEVEL', level));
-    assert.deepEqual(brief(countLog(lines, 10)), ['0/0', '0/0', '2/0']);
+    const sample = sampleLog(lines, 10);
+    assert.deepEqual([answersIn(sample), sample.lines.errors], [{}, 2]);
   });
 
 const PYTHON =
@@ -101,14 +102,15 @@ for (const [what, log, errors] of [
   ['words about errors', 'retried after an error\n0 errors\n', 0],
 ] as const)
   test(`${what} counts ${errors}`, () =>
-    assert.equal(countLog(log.repeat(3).split('\n'), 10).at(-1)?.errors, 3 * errors));
+    assert.equal(sampleLog(log.repeat(3).split('\n'), 10).lines.errors, 3 * errors));
 
 test("a debug line with another server's answer is no request", () => {
   const lines = [
     '{"level":"debug","msg":"the cache answered","status":404}',
     'DEBUG:urllib3:http://db "GET /a HTTP/1.1" 503 0',
   ];
-  assert.deepEqual(brief(countLog(lines, 10)), ['0/0', '0/0', '0/0']);
+  const sample = sampleLog(lines, 10);
+  assert.deepEqual([answersIn(sample), sample.lines.errors], [{}, 0]);
 });
 
 test('probes and scrapes are no requests', () => {
@@ -123,10 +125,10 @@ test('probes and scrapes are no requests', () => {
     ),
   );
   assert.equal(
-    countLog(
+    sampleLog(
       [...lines, '"GET /healthy-food HTTP/1.1" 200'].map((it) => `- ${it}`),
       10,
-    )[0]?.requests,
+    ).tallies.map(countAnswers)[0],
     1,
   );
 });
@@ -136,64 +138,94 @@ for (const [series, good, bad, expected] of [
     'http_server_request_duration_seconds_count{http_route="/a/{id}",http_response_status_code="S"}',
     '200',
     '500',
-    ['3/10', '0/10'],
+    { good: 7, '5xx': 3 },
   ],
   [
     'http_server_requests_seconds_count{outcome="X",status="S",uri="/orders",}',
     '404',
     '503',
-    ['3/10', '7/10'],
+    { 404: 7, '5xx': 3 },
   ],
-  ['shop_http_requests_total{code="S"}', '200', '502', ['3/10', '0/10']],
-  ['grpc_server_handled_total{grpc_code="S"}', 'NotFound', 'Unavailable', ['3/10', '0/10']],
-  ['haproxy_frontend_http_responses_total{proxy="web",code="S"}', '4xx', '5xx', ['3/10']],
+  ['shop_http_requests_total{code="S"}', '200', '502', { good: 7, '5xx': 3 }],
+  [
+    'grpc_server_handled_total{grpc_code="S"}',
+    'NotFound',
+    'Unavailable',
+    { NotFound: 7, '5xx': 3 },
+  ],
+  [
+    'grpc_server_handled_total{code="S"}',
+    'OK',
+    'PERMISSION_DENIED',
+    { good: 7, PermissionDenied: 3 },
+  ],
+  [
+    'coredns_dns_responses_total{plugin="",rcode="S"}',
+    'REFUSED',
+    'SERVFAIL',
+    { REFUSED: 7, '5xx': 3 },
+  ],
+  [
+    'haproxy_frontend_http_responses_total{proxy="web",code="S"}',
+    '4xx',
+    '5xx',
+    { '4xx': 7, '5xx': 3 },
+  ],
   [
     'envoy_http_downstream_rq_xx{envoy_response_code_class="S",envoy_http_conn_manager_prefix="web"}',
     '2',
     '5',
-    ['3/10'],
+    { good: 7, '5xx': 3 },
   ],
   [
     'envoy_http_downstream_rq_xx{envoy_response_code_class="S",envoy_http_conn_manager_prefix="admin"}',
     '2',
     '5',
-    [],
+    {},
   ],
   [
     'istio_requests_total{reporter="destination",response_code="S",grpc_response_status=""}',
     '200',
     '503',
-    ['3/10', '0/10'],
+    { good: 7, '5xx': 3 },
   ],
   [
     'istio_requests_total{reporter="destination",response_code="200",grpc_response_status="S"}',
     '5',
     '14',
-    ['3/10', '0/10'],
+    { good: 7, '5xx': 3 },
   ],
-  ['istio_requests_total{reporter="destination",response_code="S"}', '0', '404', ['0/10', '3/10']],
+  [
+    'istio_requests_total{reporter="destination",response_code="S"}',
+    '0',
+    '404',
+    { good: 7, 404: 3 },
+  ],
   [
     'response_total{direction="inbound",status_code="200",classification="S"}',
     'success',
     'failure',
-    ['3/10', '0/10'],
+    { good: 7, '5xx': 3 },
   ],
-  ['istio_requests_total{reporter="source",response_code="S"}', '200', '503', []],
-  ['response_total{direction="inbound",status_code="S"}', '200', '503', ['3/10', '0/10']],
-  ['db_client_http_requests_total{code="S"}', '200', '503', []],
-  ['http_server_requests_seconds_count{status="S",uri="/actuator/health"}', '200', '503', []],
+  ['istio_requests_total{reporter="source",response_code="S"}', '200', '503', {}],
+  ['response_total{direction="inbound",status_code="S"}', '200', '503', { good: 7, '5xx': 3 }],
+  ['db_client_http_requests_total{code="S"}', '200', '503', {}],
+  ['http_server_requests_seconds_count{status="S",uri="/actuator/health"}', '200', '503', {}],
 ] as const)
-  test(`${series} counts ${expected[0] ?? 'nothing'}`, () => {
+  test(`${series} counts ${JSON.stringify(expected)}`, () => {
     const page = `# TYPE it counter\n${series.replace('"S"', `"${good}"`)} 7.0 1700000000\n${series.replace('"S"', `"${bad}"`)} 3 # {id="1"} 9\n`;
-    assert.deepEqual(brief(countPage(page)), expected);
+    assert.deepEqual(answersIn(samplePage(page)), expected);
   });
 
 test("the app's own counter is the sum of the series that have its labels", () => {
   const page =
     'jobs_total{queue="a",result="failed"} 2\njobs_total{result="failed"} 1\njobs_total{last_result="failed"} 4\njobs 9\n';
-  assert.deepEqual(brief(countOwnCounter(page, 'jobs_total{result="failed"}', 'jobs_total')), [
-    '3/7',
-  ]);
+  assert.deepEqual(
+    answersIn(
+      sampleOwnCounters(page, { errors: 'jobs_total{result="failed"}', requests: 'jobs_total' }),
+    ),
+    { '5xx': 3, good: 4 },
+  );
 });
 
 test('no text of a tenant takes long to count', () => {
@@ -213,8 +245,42 @@ test('no text of a tenant takes long to count', () => {
     '} ',
   ]) {
     const line = piece.repeat(4096 / piece.length);
-    countLog([...Array.from({ length: 64 }, () => line), line.repeat(256)], 10);
-    countPage(`http_requests_total{${line}\n`.repeat(512));
+    sampleLog([...Array.from({ length: 64 }, () => line), line.repeat(256)], 10);
+    samplePage(`http_requests_total{${line}\n`.repeat(512));
   }
   assert.ok(process.cpuUsage(before).user < 2e6, `${process.cpuUsage(before).user} µs`);
+});
+
+for (const [format, line] of Object.entries({
+  HAProxy:
+    '10.0.0.1:4312 [26/Dec/2026:10:00:00.123] web db/a 0/0/1/2499/2500 200 217 - - ---- 1/1/0/0/0 0/0 "GET /a HTTP/1.1"',
+  Envoy: '[2026-12-26T10:00:00.123Z] "GET /a HTTP/2" 200 - 0 91 2500 2499 "-" "curl/8"',
+  'ingress-nginx':
+    '10.0.0.1 - - [26/Dec/2026] "GET /a HTTP/1.1" 200 5 "-" "curl/8" 80 2.500 [shop-web-80]',
+  nginx: '10.0.0.1 - - [26/Dec/2026] "GET /a HTTP/1.1" 200 5 "-" "curl/8" rt=2.500',
+  Caddy: '{"level":"info","duration":2.5,"size":5,"status":200}',
+  Traefik:
+    '10.0.0.1 - - [26/Dec/2026] "GET /a HTTP/1.1" 200 5 "-" "-" 7 "shop@file" "http://db" 2500ms',
+  "Traefik's JSON": '{"DownstreamStatus":200,"Duration":2500000000}',
+  'pino-http': '{"level":30,"res":{"statusCode":200},"responseTime":2500}',
+  logfmt: 'level=INFO path=/a status=200 duration=2.5s',
+  Rails: 'Completed 200 OK in 2500ms (Views: 0.4ms)',
+  CoreDNS: '[INFO] 10.0.0.1:4312 - 7 "A IN a. udp 41 false 512" NOERROR qr,rd,ra 68 2.500s',
+}))
+  test(`the time of an answer is read from the log of ${format}`, () => {
+    const durations = sampleLog([line], 10).tallies[0]?.durations;
+    assert.deepEqual([durations?.get(2), durations?.get(3)], [0, 1]);
+  });
+
+test('a histogram is summed over its routes, in seconds, and without probes', () => {
+  const buckets = (route: string) =>
+    `http_server_duration_bucket{route="${route}",le="250"} 1\nhttp_server_duration_bucket{route="${route}",le="+Inf"} 3\n`;
+  const [tally] = samplePage(['/a', '/b', '/healthz'].map(buckets).join('')).tallies;
+  assert.deepEqual(
+    [...(tally?.durations ?? [])],
+    [
+      [0.25, 2],
+      [Infinity, 6],
+    ],
+  );
 });

@@ -1,0 +1,227 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { addRound, AFTER_WARM_UP, NEW_COMPARISON } from './comparison.ts';
+import { sampleLog } from './samples/sample-log.ts';
+import { sampleCounts } from './samples/sample-page.ts';
+import { type Sample, sumSamples } from './samples/sample.ts';
+import { type Circumstances, judgeComparison } from './judge-comparison.ts';
+
+const SIDES = { canary: ['web-7'], stable: ['web-1', 'web-2', 'web-3', 'web-4'] };
+
+/** Errors and requests of one canary, and of four pods on stable, in 10 s. */
+type Interval = readonly [a: number, n: number, b: number, m: number];
+const times = <It = Interval>(count: number, it: NoInfer<It>) =>
+  Array.from({ length: count }, () => it);
+
+type Source = (errors: number, requests: number, seconds: number) => Sample;
+const logOf =
+  (bad: string, good = 'GET /a 200 3 ms'): Source =>
+  (errors, requests, seconds) =>
+    sampleLog([...times<string>(errors, bad), ...times<string>(requests - errors, good)], seconds);
+
+const COUNTER: Source = (...counts) => sampleCounts('http_requests_total', ...counts);
+const ACCESS = logOf('GET /a 502 3 ms');
+const REJECTIONS = logOf('GET /a 404 3 ms');
+const SLOW = logOf('GET /a 200 9000 ms');
+const LINES = logOf('ERROR no backend', 'INFO done');
+const LINES_AND_ANSWERS: Source = (errors, requests, seconds) =>
+  sumSamples([LINES(errors, 0, seconds), COUNTER(0, requests, seconds)]);
+
+function judge(
+  source: Source,
+  intervals: readonly Interval[],
+  given: Partial<Circumstances> = {},
+  from = AFTER_WARM_UP,
+) {
+  const rounds = intervals.map(([a, n, b, m]) => ({
+    canary: source(a, n, 10),
+    stable: source(b, m, 40),
+  }));
+  return judgeComparison(rounds.reduce(addRound, from), { ...SIDES, ...given });
+}
+
+for (const [why, signal, intervals, state] of [
+  ['four intervals with many more errors', COUNTER, times(4, [50, 160, 1, 640]), 'suspect'],
+  ['eight such intervals', COUNTER, times(8, [50, 160, 1, 640]), 'certain'],
+  [
+    'a long warm-up that has ended',
+    COUNTER,
+    [...times(7, [50, 160, 1, 640]), ...times(3, [0, 160, 0, 640])],
+    'alike',
+  ],
+  ['three such intervals may be a burst', COUNTER, times(3, [160, 160, 0, 640]), 'rising'],
+  [
+    'a burst that has ended',
+    COUNTER,
+    [...times(3, [160, 160, 0, 640]), ...times(3, [0, 160, 0, 640])],
+    'alike',
+  ],
+  ['one stray error does not lengthen a bake', COUNTER, [[1, 20, 0, 80]], 'alike'],
+  ['no errors at all', COUNTER, times(12, [0, 160, 0, 640]), 'alike'],
+  ['twice the errors are tolerated', COUNTER, times(50, [20, 100, 40, 400]), 'alike'],
+  ['five times the errors are not', COUNTER, times(5, [50, 100, 40, 400]), 'suspect'],
+  ['more errors from more traffic', COUNTER, times(12, [100, 1000, 10, 100]), 'alike'],
+  ['less than one percentage point more', COUNTER, times(12, [50, 10_000, 0, 40_000]), 'alike'],
+  ['an outage of all pods', COUNTER, times(12, [100, 100, 400, 400]), 'alike'],
+  [
+    'errors of the canary after such an outage',
+    COUNTER,
+    [...times(3, [100, 100, 400, 400]), ...times(7, [50, 100, 0, 400])],
+    'suspect',
+  ],
+  ['stable gets no requests', COUNTER, times(12, [100, 100, 0, 0]), 'not judged'],
+  ['a canary that logs only its failures', ACCESS, times(12, [5, 5, 20, 4000]), 'alike'],
+  ['a canary that logs more failures', ACCESS, times(5, [50, 50, 20, 4000]), 'suspect'],
+  ['a few more answers 404', REJECTIONS, times(12, [5, 100, 0, 400]), 'alike'],
+  ['a route that is gone', REJECTIONS, times(4, [20, 100, 4, 400]), 'suspect'],
+  ['error lines that only the canary writes', LINES, times(4, [5, 0, 0, 0]), 'suspect'],
+  ['error lines that all pods write', LINES, times(12, [5, 0, 20, 0]), 'alike'],
+  ['every answer is 400', logOf('GET /a 400'), times(4, [40, 40, 0, 160]), 'suspect'],
+  ['every answer is 429', logOf('GET /a 429'), times(4, [40, 40, 0, 160]), 'suspect'],
+  ['a scanner that stays on the canary', REJECTIONS, times(12, [100, 140, 3, 160]), 'alike'],
+  ['clients that retry a lost route at once', REJECTIONS, times(4, [400, 400, 3, 160]), 'suspect'],
+  ['every answer takes 9 s', SLOW, times(4, [40, 40, 0, 160]), 'suspect'],
+  ['9 s are usual on stable', SLOW, times(12, [40, 40, 20, 160]), 'alike'],
+  [
+    'answers that are slower, but still quick',
+    logOf('GET /a 200 400 ms'),
+    times(12, [40, 40, 0, 160]),
+    'alike',
+  ],
+  [
+    'a cache that is filling',
+    SLOW,
+    [...times(5, [40, 40, 0, 160]), ...times(3, [15, 40, 0, 160])],
+    'alike',
+  ],
+  [
+    'an error line beside each good answer',
+    LINES_AND_ANSWERS,
+    times(4, [40, 40, 0, 160]),
+    'suspect',
+  ],
+  [
+    'a few new error lines while the requests succeed',
+    LINES_AND_ANSWERS,
+    times(6, [9, 50, 0, 200]),
+    'alike',
+  ],
+  [
+    'error lines beside requests that may be probes',
+    LINES_AND_ANSWERS,
+    times(6, [5, 2, 0, 8]),
+    'suspect',
+  ],
+  ['a silent log', LINES, times(12, [0, 0, 0, 0]), 'not judged'],
+] as const)
+  test(`${state}: ${why}`, () => assert.equal(judge(signal, intervals).state, state));
+
+const ALL_FAIL = times(2, [20, 20, 0, 80]);
+const CLEAN = { start: ACCESS(0, 100, 60) };
+const BEFORE = { stable: 'before' } as const;
+
+for (const [why, source, intervals, given, state] of [
+  ['stable had a clean start', ACCESS, ALL_FAIL, CLEAN, 'certain'],
+  [
+    'stable has never failed, by its counters',
+    COUNTER,
+    ALL_FAIL,
+    { start: COUNTER(0, 900, 0) },
+    'certain',
+  ],
+  ['every job fails', LINES, times(2, [10, 20, 0, 80]), { start: LINES(0, 9, 60) }, 'certain'],
+  ['stable failed at its start, too', ACCESS, ALL_FAIL, { start: ACCESS(40, 100, 60) }, 'rising'],
+  ['the start of stable is unknown', COUNTER, ALL_FAIL, { start: COUNTER(70, 9000, 0) }, 'suspect'],
+  ['the start is unknown, in the last try', ACCESS, ALL_FAIL, { isLastTry: true }, 'rising'],
+  ['one interval is not enough', ACCESS, times(1, [20, 20, 0, 80]), CLEAN, 'rising'],
+  [
+    'the errors are fading',
+    ACCESS,
+    [
+      [20, 20, 0, 80],
+      [8, 20, 0, 80],
+    ],
+    CLEAN,
+    'rising',
+  ],
+  ['the errors began later', ACCESS, [[0, 20, 0, 80], ...ALL_FAIL], CLEAN, 'rising'],
+  ['the canary logs only its failures', ACCESS, times(2, [10, 10, 40, 4000]), CLEAN, 'alike'],
+  ['slow answers may be a warm-up', SLOW, ALL_FAIL, CLEAN, 'rising'],
+  ['all fail, unlike before', ACCESS, ALL_FAIL, BEFORE, 'certain'],
+  ['a third fail, unlike before', ACCESS, times(12, [30, 90, 0, 360]), BEFORE, 'alike'],
+  [
+    'all failed, and have recovered',
+    ACCESS,
+    [...times(12, [20, 20, 0, 80]), ...times(3, [0, 20, 0, 80])],
+    BEFORE,
+    'alike',
+  ],
+  [
+    'the whole workload is idle',
+    COUNTER,
+    times(9, [0, 0, 0, 160]),
+    { ...BEFORE, mustWork: true },
+    'certain',
+  ],
+  [
+    'only its log is idle',
+    ACCESS,
+    times(9, [0, 0, 0, 160]),
+    { ...BEFORE, mustWork: true },
+    'not judged',
+  ],
+] as const)
+  test(`${state} from the start of the bake: ${why}`, () =>
+    assert.equal(judge(source, intervals, given, NEW_COMPARISON).state, state));
+
+test('the verdict has the numbers that a person can check, and the rates of each interval', () => {
+  assert.deepEqual(judge(COUNTER, [...times(3, [53, 160, 0, 645]), [53, 160, 1, 645]]), {
+    kind: 'compared',
+    state: 'suspect',
+    message:
+      'web-7 failed 212 of 640 requests (33 %); 4 pods on stable failed 1 of 2,580, by http_requests_total',
+    rates: { unit: '%', canary: [33, 33, 33, 33], stable: [0, 0, 0, 0.16] },
+  });
+});
+
+for (const [source, intervals, message] of [
+  [
+    ACCESS,
+    times(4, [0, 160, 0, 640]),
+    '640 requests; errors and latency like stable, by the access log',
+  ],
+  [
+    COUNTER,
+    times(4, [160, 160, 640, 640]),
+    '640 requests, 640 failed; errors like stable, by http_requests_total',
+  ],
+  [COUNTER, times(1, [3, 3, 0, 12]), 'not judged: only 3 requests to compare'],
+  [
+    COUNTER,
+    times(9, [0, 0, 0, 160]),
+    'not judged: web-7 did almost no work: 0, against 360 on stable, by http_requests_total',
+  ],
+  [
+    SLOW,
+    times(4, [10, 40, 0, 160]),
+    'tolerated: web-7 answered slowly to 40 of 160 requests (25 %); 4 pods on stable answered slowly to 0 of 640, by the access log',
+  ],
+  [
+    LINES,
+    times(6, [9, 0, 0, 0]),
+    'web-7 had 54 errors (54 per pod and minute); 4 pods on stable had 0, by log lines at error level',
+  ],
+] as const)
+  test(`the verdict says: ${message}`, () =>
+    assert.equal(judge(source, intervals).message, message));
+
+for (const [source, interval, isCure, why] of [
+  [COUNTER, [0, 20, 70, 80], true, 'most requests fail only on stable'],
+  [COUNTER, [0, 20, 20, 80], false, 'most requests succeed on stable'],
+  [LINES, [0, 8, 120, 120], true, 'stable logs errors where the canary logs work'],
+  [LINES, [0, 0, 120, 120], false, 'the canary is idle'],
+  [LINES, [0, 8, 120, 1320], false, 'stable is only noisy'],
+  [LINES, [30, 930, 120, 120], false, 'the canary only logs more'],
+] as const)
+  test(`the canary is ${isCure ? 'the' : 'no'} cure if ${why}`, () =>
+    assert.equal(judge(source, [interval]).failsOnlyOnStable === true, isCure));

@@ -1,0 +1,66 @@
+/** Chooses the few pods that the gate `errors` reads. */
+
+import type { Measure } from '../../../model/situation.ts';
+import type { PodOf } from '../../gate.ts';
+
+const MAX_PODS_OF_SIDE = 5;
+
+export type ChosenPod = {
+  readonly uid: string;
+  readonly name: string;
+  readonly ip: string | null;
+  readonly readySince: number;
+};
+
+/** `isWhole`: `pods` has all Ready pods of this workload on this side. */
+export type Group = {
+  readonly owner: string;
+  readonly pods: readonly ChosenPod[];
+  readonly isWhole: boolean;
+};
+
+/** `stable` is empty if the canary is compared with a baseline. */
+export type Workload = { readonly canary: Group; readonly stable: readonly ChosenPod[] };
+
+/** Only Ready pods of one workload are compared: they run the same app, and get the same traffic. */
+export function chooseWorkloads(
+  { canary, control, fresh = [], warm = [] }: Measure,
+  podOf: PodOf,
+  hasBaseline: (owner: string) => boolean,
+): readonly Workload[] {
+  const onStable = readyByOwner([...new Set([...fresh, ...control])], podOf);
+  const isComparable = (owner: string) => onStable.has(owner) || hasBaseline(owner);
+  const groups = chooseGroups(warm.length > 0 ? warm : canary, podOf, isComparable);
+  const max = Math.floor(MAX_PODS_OF_SIDE / groups.length);
+  return groups.map((group) => ({
+    canary: group,
+    stable: onStable.get(group.owner)?.slice(0, max) ?? [],
+  }));
+}
+
+/** At most five Ready pods in all, grouped by their workload. */
+export function chooseGroups(
+  uids: readonly string[],
+  podOf: PodOf,
+  isWanted: (owner: string) => boolean = () => true,
+): readonly Group[] {
+  const all = [...readyByOwner(uids, podOf)]
+    .filter(([owner]) => isWanted(owner))
+    .slice(0, MAX_PODS_OF_SIDE);
+  const max = Math.floor(MAX_PODS_OF_SIDE / all.length);
+  return all.map(([owner, pods]) => ({
+    owner,
+    pods: pods.slice(0, max),
+    isWhole: pods.length <= max,
+  }));
+}
+
+function readyByOwner(uids: readonly string[], podOf: PodOf): Map<string, readonly ChosenPod[]> {
+  const pods = uids.flatMap((uid) => {
+    const pod = podOf(uid);
+    if (pod?.readySince === undefined) return [];
+    const { name, ip, readySince } = pod;
+    return { uid, name, ip, readySince, owner: pod.owner?.key ?? pod.controller?.name ?? '' };
+  });
+  return Map.groupBy(pods, ({ owner }) => owner);
+}

@@ -1,0 +1,212 @@
+/** Reads the metrics pages and logs of pods, and returns only numbers. A failed read gives no data. */
+
+import { text } from 'node:stream/consumers';
+import { RE2JS } from 're2js';
+import type { ErrorsSpec } from '../../../../crds/gates/errors.ts';
+import type { Profile } from '../../../../crds/profile.ts';
+import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
+import { findByName, pathIn, pathOf, PODS } from '../../../kube/client.ts';
+import { isKube } from '../../../kube/errors.ts';
+import type { PodManifest } from '../../../kube/pod-spec.ts';
+import { originAt } from '../../../kube/transport.ts';
+import type { GateContext } from '../../gate.ts';
+import { sampleLog } from '../samples/sample-log.ts';
+import { sampleCounts, sampleOwnCounters, samplePage } from '../samples/sample-page.ts';
+import { increase, NO_SAMPLE, type Sample, sumSamples } from '../samples/sample.ts';
+import type { ChosenPod } from './choose-pods.ts';
+import { type LogLines, MAX_LOG_BYTES, MAX_LOG_LINES, parseLog, parseStart } from './log-lines.ts';
+import { type PodSources, sourcesIn } from './pod-sources.ts';
+
+export const INTERVAL_SECONDS = 10;
+const BASELINE_SECONDS = 60;
+/** Counts that are older than this do not show how much work a pod has now. */
+export const STALE_SECONDS = 600;
+const MAX_PAGE_BYTES = 2 * 1024 * 1024;
+const TIMEOUT_MS = 3_000;
+/** A port that a NetworkPolicy closes costs a timeout in each round. */
+const MAX_PAGE_FAILURES = 2;
+/** RE2's time is the size of the pattern times the length of the text. This many steps take about 0.1 s. */
+const MAX_PATTERN_STEPS = 2_000_000;
+
+export type ReaderContext = Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'countersOf'>;
+export type PodReader = ReturnType<typeof createPodReader>;
+
+/** Which containers are read, and when to give up. */
+export type Scope = { readonly containers: readonly string[]; readonly signal: AbortSignal };
+
+type KnownPod = PodSources & {
+  readonly namespace: string;
+  readonly counters: Profile['counters'];
+  /** The totals of its last pages, oldest first. A failed read empties the list. */
+  pages: readonly { readonly at: number; readonly totals: Sample }[];
+  pageFailures: number;
+};
+
+export function createPodReader(
+  { counter, pattern }: ErrorsSpec,
+  { kube, ask, inTurn, countersOf }: ReaderContext,
+  now: () => number,
+) {
+  const known = new Map<string, KnownPod>();
+  const readsPages = counter !== undefined || pattern === undefined;
+  const readsLogs = pattern !== undefined || counter === undefined;
+  let isLogForbidden = false;
+  let compiled: RE2JS | undefined;
+
+  return {
+    isLogForbidden: () => isLogForbidden,
+
+    /** Looks new pods up, and forgets all others. The operator's cache has no annotations or ports. */
+    select: async (policy: ReloadPolicy, pods: readonly ChosenPod[]): Promise<void> => {
+      const { namespace } = policy.metadata;
+      for (const uid of known.keys()) if (!pods.some((pod) => pod.uid === uid)) known.delete(uid);
+      for (const { uid, name } of pods.filter((pod) => !known.has(pod.uid))) {
+        const manifest = await findByName<PodManifest>(kube, pathIn(PODS, namespace), name);
+        if (manifest === undefined) continue;
+        const counters = countersOf?.(policy, uid);
+        known.set(uid, {
+          ...sourcesIn(manifest, counter, counters),
+          namespace,
+          counters,
+          pages: [],
+          pageFailures: 0,
+        });
+      }
+    },
+
+    /** A new template may have other containers. Only those that all pods have are compared. */
+    commonContainers: (pods: readonly ChosenPod[]): readonly string[] =>
+      pods
+        .map(({ uid }) => known.get(uid)?.containers ?? [])
+        .reduce((common, names) => common.filter((name) => names.includes(name))),
+
+    /** Begins a pod's first interval, so that nothing from before the bake is counted. */
+    beginInterval: async (pod: ChosenPod, scope: Scope): Promise<Sample> => {
+      const state = known.get(pod.uid);
+      if (state !== undefined) state.pageFailures = 0;
+      await readPages(pod, scope);
+      return NO_SAMPLE;
+    },
+
+    readInterval: async (pod: ChosenPod, scope: Scope): Promise<Sample> => {
+      const [pages, logs] = await Promise.all([
+        readPages(pod, scope),
+        readLogEnds(pod, scope, INTERVAL_SECONDS),
+      ]);
+      const [before, after] = [pages.at(-2), pages.at(-1)];
+      if (before === undefined || after === undefined) return logs;
+      return sumSamples([increase(before.totals, after.totals, INTERVAL_SECONDS), logs]);
+    },
+
+    /** The last minute. Counters that were not read before give their totals since the pod's start. */
+    readRecentPast: async (pod: ChosenPod, scope: Scope): Promise<Sample> => {
+      const [pages, logs] = await Promise.all([
+        readPages(pod, scope),
+        readLogEnds(pod, scope, BASELINE_SECONDS),
+      ]);
+      const [first, last] = [pages[0], pages.at(-1)];
+      if (first === undefined || last === undefined) return logs;
+      const seconds = (last.at - first.at) / 1000;
+      const isRecent = seconds >= INTERVAL_SECONDS && seconds < STALE_SECONDS;
+      return sumSamples([
+        isRecent ? increase(first.totals, last.totals, seconds) : last.totals,
+        logs,
+      ]);
+    },
+
+    /** What the youngest pod showed at its start. Its log is the least likely to be rotated. */
+    readStart: async (pods: readonly ChosenPod[], scope: Scope): Promise<Sample> => {
+      const pod = pods.reduce((a, b) => (b.readySince > a.readySince ? b : a));
+      const logs = await readLogs(pod, scope, {}, (log, limit) =>
+        parseStart(log, limit, pod.readySince),
+      );
+      const totals = known.get(pod.uid)?.pages.at(-1)?.totals ?? NO_SAMPLE;
+      return sumSamples(logs.includes(NO_SAMPLE) ? [totals] : [totals, ...logs]);
+    },
+  };
+
+  /** Reads the page once more. As in a kubelet's probe, a certificate is not checked. */
+  async function readPages({ uid, ip }: ChosenPod, { signal }: Scope): Promise<KnownPod['pages']> {
+    const pod = known.get(uid);
+    if (!readsPages || ip === null || !pod?.page || pod.pageFailures >= MAX_PAGE_FAILURES)
+      return [];
+    const { scheme, port, path } = pod.page;
+    const limits = { timeoutMs: TIMEOUT_MS, maxBytes: MAX_PAGE_BYTES };
+    const origin = originAt(scheme, ip, port);
+    const answer = await ask(
+      { origin, path, method: 'GET', tls: { rejectUnauthorized: false }, ...limits },
+      signal,
+    );
+    if (answer.kind !== 'answer' || answer.status !== 200) {
+      pod.pageFailures += 1;
+      pod.pages = [];
+      return [];
+    }
+    const totals = await inTurn(async () => countPage(answer.body, pod));
+    pod.pageFailures = 0;
+    pod.pages = [...pod.pages.slice(-BASELINE_SECONDS / INTERVAL_SECONDS), { at: now(), totals }];
+    return pod.pages;
+  }
+
+  function countPage(page: string, { counters }: KnownPod): Sample {
+    if (counter !== undefined) return sampleOwnCounters(page, counter);
+    if (counters?.requests === undefined) return samplePage(page);
+    return sumSamples([sampleOwnCounters(page, counters), samplePage(page)]);
+  }
+
+  /** `sinceSeconds` is relative, so the node's clock may differ from ours. */
+  async function readLogEnds(pod: ChosenPod, scope: Scope, sinceSeconds: number): Promise<Sample> {
+    const range = { sinceSeconds, tailLines: MAX_LOG_LINES };
+    return sumSamples(
+      await readLogs(pod, scope, range, (log, limit) => parseLog(log, limit, sinceSeconds)),
+    );
+  }
+
+  /** One sample for each container. */
+  async function readLogs(
+    pod: ChosenPod,
+    { containers, signal }: Scope,
+    range: object,
+    parse: (log: string, limitBytes: number) => LogLines | null,
+  ): Promise<readonly Sample[]> {
+    if (!readsLogs || isLogForbidden) return [];
+    if (pattern !== undefined) compiled ??= RE2JS.compile(pattern);
+    const limitBytes = Math.min(
+      MAX_LOG_BYTES,
+      Math.ceil(MAX_PATTERN_STEPS / (compiled?.programSize() ?? 1)),
+    );
+    const samples = containers.map(async (container) => {
+      const log = await fetchLog(pod, { ...range, container, limitBytes }, signal);
+      return log === null ? NO_SAMPLE : await inTurn(async () => countLog(parse(log, limitBytes)));
+    });
+    return await Promise.all(samples);
+  }
+
+  async function fetchLog(
+    { uid, name }: ChosenPod,
+    query: object,
+    signal: AbortSignal,
+  ): Promise<string | null> {
+    const namespace = known.get(uid)?.namespace;
+    if (namespace === undefined) return null;
+    const options = {
+      query: { ...query, watch: undefined, timestamps: true },
+      signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
+    };
+    try {
+      return await text(
+        await kube.watch(pathOf(PODS, { namespace, name, subresource: 'log' }), options),
+      );
+    } catch (error) {
+      if (isKube(error, 'Forbidden')) isLogForbidden = true;
+      return null;
+    }
+  }
+
+  function countLog(log: LogLines | null): Sample {
+    if (log === null) return NO_SAMPLE;
+    if (compiled === undefined) return sampleLog(log.lines, log.seconds);
+    const matches = log.lines.filter((line) => compiled?.matcher(line).find()).length;
+    return sampleCounts('gates.errors.pattern', matches, undefined, log.seconds);
+  }
+}

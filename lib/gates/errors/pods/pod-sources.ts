@@ -1,0 +1,48 @@
+/** Finds the logs and the metrics page of a pod. */
+
+import { isSidecar } from '../../../kube/pod-marks.ts';
+import type { PodManifest } from '../../../kube/pod-spec.ts';
+
+const MAX_CONTAINERS = 3;
+const MESH_CONTAINERS = ['istio-proxy', 'linkerd-proxy'];
+const METRICS_PORT = /(^|-)metrics$|^prometheus$|^linkerd-admin$/;
+
+/** Where a pod's signals are. `page` is null if the pod names no metrics page. */
+export type PodSources = {
+  readonly containers: readonly string[];
+  readonly page: MetricsPage | null;
+};
+export type MetricsPage = { readonly scheme: string; readonly port: number; readonly path: string };
+
+type PageHint =
+  | { readonly port?: number | undefined; readonly path?: string | undefined }
+  | undefined;
+
+/** The policy's `counter` overrides what the pod says about its page. A profile only fills gaps. */
+export function sourcesIn(
+  manifest: PodManifest,
+  counter: PageHint,
+  profile?: PageHint,
+): PodSources {
+  const annotation = (key: string) => manifest.metadata?.annotations?.[`prometheus.io/${key}`];
+  const all = manifest.spec.containers.filter(({ name }) => !isSidecar(name));
+  const apps = all.filter(({ name }) => !MESH_CONTAINERS.includes(name));
+  const ports = [...apps, ...all].flatMap((it) => it.ports ?? []);
+  const namedPort =
+    ports.find(({ name = '' }) => METRICS_PORT.test(name)) ??
+    (annotation('scrape') === 'true' ? ports[0] : undefined);
+  const port =
+    counter?.port ??
+    (annotation('scrape') === 'false'
+      ? 0
+      : Number(annotation('port') ?? namedPort?.containerPort ?? profile?.port));
+  const path = counter?.path ?? annotation('path') ?? profile?.path ?? '/metrics';
+  const isValid =
+    Number.isInteger(port) && port > 0 && port < 65_536 && /^\/[!-~]{0,255}$/.test(path);
+  return {
+    containers: apps.slice(0, MAX_CONTAINERS).map(({ name }) => name),
+    page: isValid
+      ? { scheme: annotation('scheme') === 'https' ? 'https' : 'http', port, path }
+      : null,
+  };
+}

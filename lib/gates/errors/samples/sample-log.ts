@@ -1,0 +1,134 @@
+/**
+ * Counts the answers and errors in a piece of a log. A new log format is one line in a table.
+ * Tenants write the input, so each expression must take linear time.
+ */
+
+import { addTo, type Lines, type Sample, type Tally } from './sample.ts';
+import { groupStatus, PROBE } from './statuses.ts';
+
+/** Formats of access logs. The group is the answer's status. The first row that matches counts. */
+const STATUS_IN_LINE: readonly RegExp[] = [
+  / HTTP\/[\d.]{1,3}\\?"(?: from \S{1,60} -)? (\d{3})\b/, // nginx, Apache, Envoy, Traefik, gunicorn, uvicorn, Django, morgan, chi
+  /\d\/-?\d{1,9}\/-?\d{1,9}\/-?\d{1,9}\/\+?\d{1,9} (\d{3}) /, // HAProxy
+  /"(?:[\w.]{0,20}[._])?(?:status|status_?code|response_?code|DownstreamStatus)": ?"?([1-5]\d\d)\b/i, // JSON: Caddy, Traefik, pino-http
+  /\b(?:status|status_?code|http_status|response_code)[=:] ?"?([1-5]\d\d)\b/i, // logfmt, lograge
+  /grpc[._]code"?[=:] ?"?(\w{2,20})/, // go-grpc-middleware
+  /(?:Completed|Sent|responded|\(HTTP\/[\d.]{1,3}) ([1-5]\d\d)\b/, // Rails, Phoenix, Serilog, uWSGI
+  /Request finished HTTP\/\S{1,3} \w{1,7} \S{1,500} (?:\S{1,80} ){0,2}?- ([1-5]\d\d) /, // ASP.NET Core
+  /\| {1,3}([1-5]\d\d) {1,3}\| {1,20}[\d.]{1,12}[nµm]?s/, // Gin, Fiber
+  /\b(?:GET|HEAD|POST|PUT|PATCH|DELETE) \/\S{0,500} (?:HTTP\/[\d.]{1,3} )?([1-5]\d\d)\b/, // morgan, Koa, Next.js
+  /" (NOERROR|FORMERR|SERVFAIL|NXDOMAIN|NOTIMP|REFUSED) qr\b/, // CoreDNS
+];
+
+/** Where an access log has the time of an answer, and its unit. A second group overrides the unit. */
+const DURATION_IN_LINE: readonly (readonly [format: RegExp, unit: string])[] = [
+  [/\d\/-?\d{1,9}\/-?\d{1,9}\/-?\d{1,9}\/\+?(\d{1,9}) \d{3} /, 'ms'], // HAProxy
+  [/" \d{3} [A-Z,-]{1,20} \d{1,12} \d{1,12} (\d{1,9}) /, 'ms'], // Envoy
+  [/" \d{1,9} (\d{1,6}\.\d{3}) \[/, 's'], // ingress-nginx
+  [/\b(?:request_time|rt)"?[=:] ?"?([\d.]{1,12})/, 's'], // nginx
+  [/"duration":([\d.]{1,20}),"size"/, 's'], // Caddy
+  [/"Duration":(\d{1,15})/, 'ns'], // Traefik as JSON
+  [/\b(?:responseTime|(?:duration|latency|elapsed|time)_?[mM]s)"?[=:] ?"?([\d.]{1,20})/, 'ms'], // pino-http, gRPC
+  [/(?: |(?:duration|latency|elapsed|took)"?[=:]"?)(\d[\d.]{0,20}) ?([nµm]?s)(?:ecs)?\b/, 's'], // Traefik, Rails, Gin, CoreDNS
+];
+const SECONDS_IN: Readonly<Record<string, number>> = { ns: 1e-9, µs: 1e-6, ms: 1e-3, s: 1 };
+const DURATION_BOUNDS = [0.1, 0.25, 0.5, 0.75, 1, 1.5, 2, 3, 5, 10, 15, 30, 60, 180, Infinity];
+
+/** Formats of log levels. The group is the level. The first row that matches counts, so `INFO retry after ERROR` is no error. */
+const LEVEL_IN_LINE: readonly RegExp[] = [
+  /"(?:level|lvl|severity|severity_?text|level_?name|log[._]?level|@l|@level)": ?"?([a-z]+|[1-6]0\b)/i, // zap, slog, pino, bunyan, Logstash
+  /(?:^| )(?:level|lvl|severity)="?([a-z]+)/i, // logfmt: logrus, slog, go-kit
+  /^([IWEF])(?:\d{4} \d\d:|, \[\d)/, // klog, Ruby
+  /^(?:[\d:.,+/TZ -]{8,35} )?(?:\[[^\]]{1,40}\] )?(trce|dbug|debug|info|warn|fail|error|crit): /, // .NET, winston
+  // nginx, Apache, Envoy, zap, structlog
+  /^.{0,80}?[[\t](?:\w{1,20}:)?(debug|info|notice|warn|warning|error|crit|critical|alert|emerg|fatal|panic) {0,8}[\]\t]/i,
+  // Python, Logback, Log4j, Serilog, zerolog, PostgreSQL
+  /^.{0,120}?\b(TRACE|DEBUG|DBG|INFO|INF|LOG|NOTICE|WARN|WARNING|WRN|ERROR|ERRO|ERR|SEVERE|CRITICAL|FATAL|FTL|PANIC)\b/,
+];
+const ERROR_LEVEL =
+  /^(e|f|[56]0|err|erro|error|eror|fail|severe|crit|critical|alert|emerg|emergency|fatal|ftl|d?panic)$/i;
+const WARNING_LEVEL = /^(w|40|wrn|warn|warning)$/i;
+/** An edit often switches these levels on. Their lines quote other servers' answers, and errors that the app has handled. */
+const DEBUG_LEVEL = /^([12]0|dbg|dbug|debug|trce|trace|verbose)$/i;
+/** The first line of a stack trace that was printed without a logger. */
+const TRACE_START =
+  /^(?:Traceback \(most recent|Exception in thread |panic: |[\w.$]{0,120}(?:Error|Exception)(?::| \[|$))/;
+
+const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[0-9;]{0,32}m`, 'g');
+const MAX_LINE_LENGTH = 4096;
+
+export const ACCESS_LOG = 'the access log';
+
+type Entry = { readonly line: string; readonly level: string };
+
+/** Counts the lines that one container wrote in `seconds`. */
+export function sampleLog(rawLines: readonly string[], seconds: number): Sample {
+  const entries = rawLines.map((raw) => {
+    const line = raw.slice(0, MAX_LINE_LENGTH).replaceAll(COLOUR, '');
+    return { line, level: firstMatch(LEVEL_IN_LINE, line) ?? '' };
+  });
+  return { tallies: [tallyAnswers(entries, seconds)], lines: countLevels(entries, seconds) };
+}
+
+function tallyAnswers(entries: readonly Entry[], seconds: number): Tally {
+  const answers = new Map<string, number>();
+  const times: number[] = [];
+  for (const { line, level } of entries) {
+    const status = DEBUG_LEVEL.test(level) ? undefined : firstMatch(STATUS_IN_LINE, line);
+    if (status === undefined || PROBE.test(line)) continue;
+    addTo(answers, groupStatus(status), 1);
+    const time = findSeconds(line);
+    if (time !== undefined) times.push(time);
+  }
+  const bounds = times.length === 0 ? [] : DURATION_BOUNDS;
+  const durations = new Map(
+    bounds.map((bound) => [bound, times.filter((time) => time <= bound).length]),
+  );
+  return {
+    source: ACCESS_LOG,
+    rank: Number.MAX_SAFE_INTEGER,
+    isLog: true,
+    seconds,
+    answers,
+    durations,
+  };
+}
+
+function findSeconds(line: string): number | undefined {
+  for (const [format, usualUnit] of DURATION_IN_LINE) {
+    const [, value, unit = usualUnit] = format.exec(line) ?? [];
+    if (value !== undefined) return Number(value) * (SECONDS_IN[unit] ?? 1);
+  }
+  return undefined;
+}
+
+/** A stack trace is one error. */
+function countLevels(entries: readonly Entry[], seconds: number): Lines {
+  let errors = 0;
+  let calm = 0;
+  /** The next line that looks like the start of a trace belongs to an entry that was counted, or to one that is no error. */
+  let isTraceExpected = false;
+  for (const { line, level } of entries) {
+    if (/^(\s|$|Caused by: )/.test(line)) continue;
+    if (TRACE_START.test(line)) {
+      if (!isTraceExpected) errors += 1;
+      // Python names the exception once more, below the trace.
+      isTraceExpected = line.startsWith('Traceback');
+      continue;
+    }
+    if (ERROR_LEVEL.test(level)) errors += 1;
+    else if (level !== '' && !PROBE.test(line)) calm += 1;
+    isTraceExpected = [ERROR_LEVEL, WARNING_LEVEL, DEBUG_LEVEL].some((levels) =>
+      levels.test(level),
+    );
+  }
+  return { errors, calm, seconds };
+}
+
+function firstMatch(formats: readonly RegExp[], line: string): string | undefined {
+  for (const format of formats) {
+    const found = format.exec(line)?.[1];
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}

@@ -1,0 +1,106 @@
+/** What some pods showed in some time, as numbers. A sample holds no text of a log. */
+
+import { GOOD } from './statuses.ts';
+
+export type Sample = { readonly tallies: readonly Tally[]; readonly lines: Lines };
+
+/** The answers that one source has counted. A source is a counter, a histogram or the access log. */
+export type Tally = {
+  readonly source: string;
+  /** A lower rank is a better source. */
+  readonly rank: number;
+  /** An edit may change which requests are logged, so their number is not trusted alone. */
+  readonly isLog: boolean;
+  /** The sum over the pods. It is 0 for the totals of a counter, whose time is unknown. */
+  readonly seconds: number;
+  /** The number of answers for each status, as statuses.ts groups them. */
+  readonly answers: ReadonlyMap<string, number>;
+  /** For each bound in seconds, the answers that took at most that long. The last bound is Infinity. */
+  readonly durations: ReadonlyMap<number, number>;
+};
+
+/** Errors that belong to no request. `calm` counts the log entries of other levels. */
+export type Lines = {
+  /** The user's own pattern or counter. Absent for log lines at error level. */
+  readonly source?: string | undefined;
+  readonly errors: number;
+  readonly calm: number;
+  readonly seconds: number;
+};
+
+export const NO_TALLY: Tally = {
+  source: '',
+  rank: 0,
+  isLog: false,
+  seconds: 0,
+  answers: new Map(),
+  durations: new Map(),
+};
+export const NO_SAMPLE: Sample = { tallies: [], lines: { errors: 0, calm: 0, seconds: 0 } };
+
+export function countAnswers({ answers }: Tally): number {
+  let sum = 0;
+  for (const count of answers.values()) sum += count;
+  return sum;
+}
+
+export function countTimed({ durations }: Tally): number {
+  return durations.get(Infinity) ?? 0;
+}
+
+export function findTally({ tallies }: Sample, source: string): Tally {
+  return tallies.find((it) => it.source === source) ?? NO_TALLY;
+}
+
+export function addTo<Key>(counts: Map<Key, number>, key: Key, count: number): void {
+  counts.set(key, (counts.get(key) ?? 0) + count);
+}
+
+export function sumSamples(samples: readonly Sample[]): Sample {
+  const bySource = Map.groupBy(
+    samples.flatMap(({ tallies }) => tallies),
+    ({ source }) => source,
+  );
+  return {
+    tallies: [...bySource.values()].map((same) => same.reduce((a, b) => combine(a, b, 1))),
+    lines: samples.map(({ lines }) => lines).reduce(addLines, NO_SAMPLE.lines),
+  };
+}
+
+/** How much a pod's counters rose in `seconds`. A counter that fell was reset, and is left out. */
+export function increase(before: Sample, after: Sample, seconds: number): Sample {
+  const tallies = after.tallies
+    .map((tally) => ({ ...combine(tally, findTally(before, tally.source), -1), seconds }))
+    .filter((rise) => !hasFallen(rise));
+  const errors = after.lines.errors - before.lines.errors;
+  const hasErrorCounter = after.lines.source !== undefined && errors >= 0;
+  return {
+    tallies,
+    lines: hasErrorCounter ? { ...after.lines, errors, seconds } : NO_SAMPLE.lines,
+  };
+}
+
+/** Good answers alone may fall: an app's own counter can have several errors for one request. */
+function hasFallen(rise: Tally): boolean {
+  const failures = [...rise.answers].flatMap(([status, count]) => (status === GOOD ? [] : count));
+  return Math.min(countAnswers(rise), ...failures, ...rise.durations.values()) < 0;
+}
+
+function combine(a: Tally, b: Tally, sign: 1 | -1): Tally {
+  const answers = new Map(a.answers);
+  const durations = new Map(a.durations);
+  for (const [status, count] of b.answers) addTo(answers, status, sign * count);
+  for (const [bound, count] of b.durations) addTo(durations, bound, sign * count);
+  // One unknown time makes the sum unknown.
+  const seconds = a.seconds === 0 || b.seconds === 0 ? 0 : a.seconds + b.seconds;
+  return { ...a, answers, durations, seconds };
+}
+
+function addLines(a: Lines, b: Lines): Lines {
+  return {
+    source: a.source ?? b.source,
+    errors: a.errors + b.errors,
+    calm: a.calm + b.calm,
+    seconds: a.seconds + b.seconds,
+  };
+}

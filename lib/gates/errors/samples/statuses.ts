@@ -1,0 +1,40 @@
+/** Groups the statuses of HTTP, gRPC and DNS. Tenants write them, so only known ones keep a name. */
+
+export const GOOD = 'good';
+/** All statuses with which a server admits a fault of its own. */
+export const SERVER_ERROR = '5xx';
+
+const SERVER_ERRORS =
+  /^(5(\d\d|xx)?|unknown|internal|unavailable|dataloss|deadlineexceeded|unimplemented|servfail)$/;
+const REJECTIONS = new Map(
+  [
+    'Canceled',
+    'Cancelled',
+    'InvalidArgument',
+    'NotFound',
+    'AlreadyExists',
+    'PermissionDenied',
+    'ResourceExhausted',
+    'FailedPrecondition',
+    'Aborted',
+    'OutOfRange',
+    'Unauthenticated',
+    'FORMERR',
+    'NXDOMAIN',
+    'NOTIMP',
+    'REFUSED',
+  ].map((name) => [name.toLowerCase(), name]),
+);
+
+/** Returns GOOD, SERVER_ERROR, or a status that blames the client, such as `403` or `REFUSED`. */
+export function groupStatus(status: string): string {
+  // Go writes `InvalidArgument`. Java and Python write `INVALID_ARGUMENT`.
+  const word = status.toLowerCase().replaceAll('_', '');
+  if (SERVER_ERRORS.test(word)) return SERVER_ERROR;
+  if (/^4(\d\d|xx)?$/.test(word)) return word.padEnd(3, 'x');
+  return REJECTIONS.get(word) ?? GOOD;
+}
+
+/** Probes and scrapes are no traffic. They would hide the error lines of an app that serves nothing else. */
+export const PROBE =
+  /kube-probe\/|[ "=]\/(?:-\/|_|api\/(?:v\d\/)?)?(?:actuator|health(?:[zy]|[_-]?check)?|live(?:z|ness)?|read(?:yz?|iness)|ping|up|metrics)(?![\w-])|grpc\.health\./;

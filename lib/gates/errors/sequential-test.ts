@@ -1,0 +1,115 @@
+/**
+ * Tests whether the canary has more errors than stable, for one signal. The test is sequential, so
+ * its result may be read after every interval. It follows Lindon and Malek, "Anytime-Valid Inference
+ * For Multinomial Count Data" (arXiv 2011.03567).
+ */
+
+import { addCounts, type Count, NO_COUNT, rateOf, type Signal } from './signals/signal-kind.ts';
+
+/** `fresh`: the part of `stable` that is as new as the canary. Only a second try has such a pod. */
+export type Counts = { readonly canary: Count; readonly stable: Count; readonly fresh: Count };
+
+export type Test = {
+  readonly signal: Signal;
+  readonly total: Counts;
+  /** For each of `FACTORS`: how much better it explains the errors than `TOLERATED_FACTOR`. */
+  readonly ratios: readonly number[];
+  /** The last intervals, oldest first. */
+  readonly intervals: readonly (Counts & { readonly evidence: number })[];
+};
+
+export type TestState = 'certain' | 'suspect' | 'rising' | 'alike';
+
+const NO_COUNTS: Counts = { canary: NO_COUNT, stable: NO_COUNT, fresh: NO_COUNT };
+
+/** Healthy pods differ. A canary with twice the error rate of stable is still healthy. */
+const TOLERATED_FACTOR = 2;
+/** The hypotheses: the canary fails this many times as often as stable. The evidence is the mean of their likelihood ratios. */
+const FACTORS = [4, 16, 256];
+/** Errors come in bursts, so one interval proves little. A suspicion needs four intervals: 6 × 6 × 6 × 6 > 1,000. */
+const MAX_RATIO_OF_INTERVAL = 6;
+/** Without this floor, one outage of all pods would hide every later error of the canary. */
+const MIN_RATIO = 0.01;
+/** At this evidence the canary is `suspect`. */
+const SUSPECT_EVIDENCE = 1000;
+/** As much evidence as two suspicions. That needs eight intervals, so a warm-up of 80 s does not reach it. */
+const CERTAIN_EVIDENCE = SUSPECT_EVIDENCE ** 2;
+/** One stray error stays below this. */
+const RISING_EVIDENCE = 4;
+/** Evidence that has not grown for this many intervals is not rising. */
+const RISING_INTERVALS = 3;
+/** The errors come from a warm-up, unless the canary's lead over stable is this many times that of a new pod on stable. */
+const FRESH_FACTOR = 10;
+export const MIN_ERRORS = 5;
+export const MIN_REQUESTS = 10;
+const MAX_INTERVALS = 12;
+/** A wave may wait for days, and the ratios must stay finite. */
+const MAX_RATIO = CERTAIN_EVIDENCE ** 2;
+
+export function startTest(signal: Signal): Test {
+  return { signal, total: NO_COUNTS, ratios: FACTORS.map(() => 1), intervals: [] };
+}
+
+export function sumCounts(all: readonly Counts[]): Counts {
+  return all.reduce(
+    (a, b) => ({
+      canary: addCounts(a.canary, b.canary),
+      stable: addCounts(a.stable, b.stable),
+      fresh: addCounts(a.fresh, b.fresh),
+    }),
+    NO_COUNTS,
+  );
+}
+
+/** Both sides of the interval must have data. */
+export function addInterval(test: Test, counts: Counts): Test {
+  const { signal } = test;
+  const { canary, stable } = counts;
+  // A canary that logs only its failures seems to fail every request. Its errors per second show
+  // that nothing has changed.
+  const weight = Math.max(
+    canary[signal.per] / stable[signal.per],
+    canary.isLog ? canary.seconds / stable.seconds : 0,
+  );
+  /** The logarithm of the chance that the errors fall on the two sides as they did, if the canary's rate is `factor` times as high. */
+  const logChance = (factor: number) =>
+    canary.errors * Math.log(factor * weight) -
+    (canary.errors + stable.errors) * Math.log1p(factor * weight);
+  const ratios = FACTORS.map((factor, i) => {
+    const ratio = Math.min(
+      Math.exp(logChance(factor) - logChance(TOLERATED_FACTOR)),
+      MAX_RATIO_OF_INTERVAL,
+    );
+    return Math.min(Math.max((test.ratios[i] ?? 1) * ratio, MIN_RATIO), MAX_RATIO);
+  });
+  const evidence = ratios.reduce((sum, ratio) => sum + ratio) / ratios.length;
+  const intervals = [...test.intervals, { ...counts, evidence }].slice(-MAX_INTERVALS);
+  return { signal, total: sumCounts([test.total, counts]), ratios, intervals };
+}
+
+export function hasEnoughData({ signal, total: { canary, stable } }: Test): boolean {
+  if (signal.per === 'requests') return Math.min(canary.requests, stable.requests) >= MIN_REQUESTS;
+  // A silent log shows nothing. The user's own counter or pattern shows that there is no error.
+  return canary.seconds > 0 && (!canary.isLog || canary.requests > 0);
+}
+
+/** The canary is `alike` unless the evidence against it is growing or certain. */
+export function weighEvidence({ total, intervals }: Test): TestState {
+  const evidence = intervals.at(-1)?.evidence ?? 1;
+  const hasErrors = total.canary.errors >= MIN_ERRORS;
+  if (hasErrors && evidence >= CERTAIN_EVIDENCE) return 'certain';
+  const isGrowing = evidence > (intervals.at(-1 - RISING_INTERVALS)?.evidence ?? 1);
+  if (!isGrowing || evidence < RISING_EVIDENCE) return 'alike';
+  return hasErrors && evidence >= SUSPECT_EVIDENCE ? 'suspect' : 'rising';
+}
+
+export function recentCounts({ intervals }: Test): Counts {
+  return sumCounts(intervals.slice(-RISING_INTERVALS));
+}
+
+/** The canary's rate leads by the signal's margin, and no warm-up explains that. */
+export function hasLead(signal: Signal, { canary, stable, fresh }: Counts): boolean {
+  const excess = (count: Count) => rateOf(signal, count) - rateOf(signal, stable);
+  const isWarmUp = fresh.errors > 0 && FRESH_FACTOR * excess(fresh) > excess(canary);
+  return !isWarmUp && excess(canary) >= signal.minLead;
+}

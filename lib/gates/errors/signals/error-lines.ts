@@ -1,0 +1,58 @@
+/** Log lines at error level, or matches of the user's own pattern. */
+
+import { countAnswers } from '../samples/sample.ts';
+import { GOOD } from '../samples/statuses.ts';
+import {
+  type Count,
+  countIn,
+  MIN_REQUESTS_PER_SECOND,
+  type Side,
+  type Signal,
+} from './signal-kind.ts';
+
+/** For a pod that shows few requests or none, such as a queue worker. */
+export const errorLines: Signal = {
+  verb: 'had',
+  topic: 'errors',
+  per: 'seconds',
+  minLead: 0,
+  isFailure: true,
+  appliesTo: (canary) => !isBusy(canary),
+  count: countLines,
+};
+
+/** For a busy pod. A few new error lines stop nothing while its requests succeed. */
+export const errorsBesideAnswers: Signal = {
+  verb: 'logged an error for',
+  topic: 'errors',
+  per: 'requests',
+  minLead: 0.5,
+  isFailure: false,
+  appliesTo: isBusy,
+  count: (side) => {
+    const { statuses, lines } = side;
+    if (lines.seconds === 0 || statuses.seconds === 0) return countIn(statuses, 0, 0);
+    const requests = countAnswers(statuses);
+    const good = statuses.answers.get(GOOD) ?? 0;
+    // Of a long log, only the end is read.
+    const logged = lines.errors * Math.max(1, statuses.seconds / lines.seconds);
+    // A failed request explains one line, and has its own signal.
+    const unexplained = Math.max(0, Math.min(good, logged - (requests - good)));
+    return { ...countIn(statuses, unexplained, requests), source: countLines(side).source };
+  },
+};
+
+function countLines({ lines: { source, errors, calm, seconds } }: Side): Count {
+  const isLog = source === undefined;
+  return {
+    source: source ?? 'log lines at error level',
+    isLog,
+    seconds,
+    errors,
+    requests: errors + calm,
+  };
+}
+
+function isBusy({ statuses }: Side): boolean {
+  return countAnswers(statuses) / statuses.seconds >= MIN_REQUESTS_PER_SECOND;
+}

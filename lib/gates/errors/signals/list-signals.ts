@@ -1,0 +1,21 @@
+/** All signals. A new signal is one file in this folder, and one line here. */
+
+import { GOOD, SERVER_ERROR } from '../samples/statuses.ts';
+import { errorLines, errorsBesideAnswers } from './error-lines.ts';
+import { rejections, serverErrors } from './failing-status.ts';
+import type { Side, Signal } from './signal-kind.ts';
+import { slowAnswers } from './slow-answers.ts';
+import { stoppedWork } from './stopped-work.ts';
+
+/** Of two signals that say the same against the canary, a verdict names the earlier one. */
+export function listSignals({ statuses }: Side): readonly Signal[] {
+  const rejected = [...statuses.answers.keys()].filter((it) => it !== GOOD && it !== SERVER_ERROR);
+  return [
+    serverErrors,
+    ...rejected.map(rejections),
+    errorLines,
+    errorsBesideAnswers,
+    slowAnswers,
+    stoppedWork,
+  ];
+}

@@ -1,0 +1,42 @@
+/**
+ * Work that stable does, and the canary does not: requests, jobs, or else log entries. The work that
+ * is missing counts as errors. judge-comparison.ts decides whether an idle canary is a fault.
+ */
+
+import { countAnswers } from '../samples/sample.ts';
+import {
+  type Count,
+  countIn,
+  MIN_REQUESTS_PER_SECOND,
+  type Side,
+  type Signal,
+} from './signal-kind.ts';
+
+/** Some counters include probes, so an idle pod does not show exactly zero. */
+const IDLE_SHARE = 0.1;
+
+export const stoppedWork: Signal = {
+  verb: 'missed',
+  topic: 'work',
+  per: 'requests',
+  minLead: 0.9,
+  isFailure: false,
+  appliesTo: (_canary, stable) => usualRate(stable) >= MIN_REQUESTS_PER_SECOND,
+  count: (side, stable) => {
+    const done = countWork(side, stable);
+    const expected = usualRate(stable) * done.seconds;
+    const isIdle = done.requests <= IDLE_SHARE * expected;
+    return countIn(done, isIdle ? expected - done.requests : 0, expected);
+  },
+};
+
+/** For each pod and second. It is 0 if the time is unknown. */
+function usualRate(stable: Side): number {
+  const { requests, seconds } = countWork(stable, stable);
+  return seconds === 0 ? 0 : requests / seconds;
+}
+
+function countWork({ statuses, lines }: Side, stable: Side): Count {
+  if (countAnswers(stable.statuses) > 0) return countIn(statuses, 0, countAnswers(statuses));
+  return countIn({ source: 'log lines', isLog: true, seconds: lines.seconds }, 0, lines.calm);
+}
