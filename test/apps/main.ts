@@ -34,7 +34,7 @@ function showProgress(line: string): void {
   console.error(addTime(`${measuredCells}/${plannedCells}  ${line}`));
 }
 
-function judgeCell(cell: Cell): void {
+function judgeCell(cell: Cell, { hidesItsFault }: Row): void {
   const name = `${cell.row}: ${cell.step}`;
   const { kind, rules } = scoreCell(cell);
   const verdict = compareWithKnown(APPS, name, kind === 'worse' ? rules : []);
@@ -43,6 +43,9 @@ function judgeCell(cell: Cell): void {
   if (isTwinBroken) {
     failures.push(`"${name}" proves nothing: the twin fails on good config. Is the machine busy?`);
   }
+  const isFaultMissed = cell.step === 'green probes' && cell.status.phase !== 'Degraded';
+  if (isFaultMissed && !hidesItsFault)
+    failures.push(`"${name}" was not noticed: ${cell.status.message}`);
   measuredCells++;
   showProgress(`${name}: ${renderScore(cell)}`);
 }
@@ -59,7 +62,7 @@ async function runRow(row: Row): Promise<Cell[]> {
     for await (const cell of playRow({ cluster, upstreams, log }, row, limitInstalls)) {
       cells.push(cell);
       save();
-      judgeCell(cell);
+      judgeCell(cell, row);
     }
   } catch (error) {
     const message = `${row.name} stopped: ${String(error)}. See ${file}.log`;

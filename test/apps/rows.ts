@@ -17,6 +17,8 @@ type Program = {
   readonly hasClaim?: true;
   /** The chart has no checksum, because the program rereads the files that the kubelet updates. */
   readonly watchesFiles?: true;
+  /** The bad change behind green probes shows neither in its log nor in counters of requests. */
+  readonly hidesItsFault?: true;
 };
 
 export type Row = Program & { readonly name: string; readonly replicas: number };
@@ -25,7 +27,12 @@ function withReplicas(counts: readonly number[], program: Program, name = progra
   return counts.map((replicas) => ({ ...program, replicas, name: `${name}-${replicas}` }));
 }
 
-const VALKEY = { chart: 'valkey', images: ['apps-valkey'], createClient: createValkeyClient };
+const VALKEY = {
+  chart: 'valkey',
+  images: ['apps-valkey'],
+  createClient: createValkeyClient,
+  hidesItsFault: true,
+} as const;
 const onPort = (port: number) => (host: string) => createWebClient(host, port);
 
 export const ROWS: readonly Row[] = [
@@ -35,6 +42,7 @@ export const ROWS: readonly Row[] = [
     chart: 'vault',
     images: ['apps-vault'],
     createClient: createVaultClient,
+    hidesItsFault: true,
     hasClaim: true,
   }),
   ...withReplicas([1], {
@@ -66,6 +74,7 @@ export const ROWS: readonly Row[] = [
     chart: 'prometheus',
     images: ['prometheus', 'apps-configmap-reload'],
     createClient: createPrometheusClient,
+    hidesItsFault: true,
     hasClaim: true,
     watchesFiles: true,
   }),
