@@ -7,10 +7,11 @@ import type { ErrorsSpec } from '../../../crds/gates/errors.ts';
 import { isSlowToCompile } from '../../../crds/re2.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { GateContext } from '../gate.ts';
+import type { Finding } from './judge-comparison.ts';
 import { chooseGroups, type Group } from './pods/choose-pods.ts';
 import { createPodReader, type ReaderContext, STALE_SECONDS } from './pods/pod-reader.ts';
 import { countAnswers, type Sample, sumSamples } from './samples/sample.ts';
-import { MIN_REQUESTS_PER_SECOND, type Signal } from './signals/signal-kind.ts';
+import { MIN_REQUESTS_PER_SECOND } from './signals/signal-kind.ts';
 
 export type Baselines = ReturnType<typeof createBaselines>;
 
@@ -21,8 +22,8 @@ type Baseline = {
   readonly containers: readonly string[];
   /** Several pods were read, and each had work. So the workload has no single leader. */
   readonly isWorkShared: boolean;
-  /** The signal that last spoke against the change. A rollback has to cure this one. */
-  blamed?: Signal | undefined;
+  /** What last spoke against the change. A rollback has to cure this fault. */
+  blamed?: Finding | undefined;
 };
 
 const MIN_SHARING_PODS = 3;

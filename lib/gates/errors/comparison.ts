@@ -23,6 +23,7 @@ import {
 } from './sequential-test.ts';
 import type { Side, Signal } from './signals/signal-kind.ts';
 import { listSignals } from './signals/list-signals.ts';
+import { ACCESS_LOG } from './samples/sample-log.ts';
 
 export type Comparison = {
   readonly intervals: number;
@@ -35,7 +36,7 @@ export type Round = { readonly canary: Sample; readonly stable: Sample; readonly
 
 export const NEW_COMPARISON: Comparison = { intervals: 0, tests: [], streaks: [] };
 
-/** For samples that lag behind the pods, so that the first one is not of their start. */
+/** A comparison that counts its first interval, too. */
 export const AFTER_WARM_UP: Comparison = { ...NEW_COMPARISON, intervals: 1 };
 
 /** The first interval is left to the app's warm-up: it can only begin a streak of gross faults. */
@@ -70,9 +71,9 @@ function extendStreaks(streaks: readonly Streak[], sides: Sides): readonly Strea
 function countSides(signal: Signal, { canary, stable, fresh }: Sides): Counts | null {
   if (signal.appliesTo?.(canary, stable) === false) return null;
   const counts = {
-    canary: signal.count(canary, stable),
-    stable: signal.count(stable, stable),
-    fresh: signal.count(fresh, stable),
+    canary: signal.count(canary, stable, canary),
+    stable: signal.count(stable, stable, canary),
+    fresh: signal.count(fresh, stable, canary),
   };
   return counts.canary[signal.per] > 0 && counts.stable[signal.per] > 0 ? counts : null;
 }
@@ -87,12 +88,14 @@ function chooseSources({ canary, stable, fresh = NO_SAMPLE }: Round): Sides {
     const recent = shared.filter((tally) => tally.seconds > 0 && count(tally) >= MIN_REQUESTS);
     const usable = recent.length > 0 ? recent : shared;
     const most = Math.max(...usable.map(count));
-    return usable.find((tally) => count(tally) >= most / 4)?.source ?? '';
+    return usable.find((tally) => count(tally) > most / 4)?.source ?? '';
   };
-  const [statuses, timed] = [chooseBy(countAnswers), chooseBy(countTimed)];
+  const [statuses, timed] = [chooseBy(countAnswers) || ACCESS_LOG, chooseBy(countTimed)];
+  const work = chooseBy((tally) => (tally.isLog || tally.seconds === 0 ? 0 : countAnswers(tally)));
   const sideOf = (sample: Sample) => ({
     statuses: findTally(sample, statuses),
     timed: findTally(sample, timed),
+    work: findTally(sample, work || statuses),
     lines: sample.lines,
   });
   return { canary: sideOf(canary), stable: sideOf(stable), fresh: sideOf(fresh) };

@@ -11,7 +11,13 @@ import { isSlowToCompile } from '../../../crds/re2.ts';
 import type { Measure, Comparison as Verdict } from '../../model/situation.ts';
 import { type Gate, type GateRunner, notJudged, type PodOf } from '../gate.ts';
 import { type Baselines, createBaselines } from './baselines.ts';
-import { addRound, type Comparison, NEW_COMPARISON, type Round } from './comparison.ts';
+import {
+  addRound,
+  type Comparison,
+  NEW_COMPARISON,
+  type Round,
+  AFTER_WARM_UP,
+} from './comparison.ts';
 import { type ChosenPod, chooseWorkloads, type Group, type Workload } from './pods/choose-pods.ts';
 import { INTERVAL_SECONDS, type Scope } from './pods/pod-reader.ts';
 import { NO_SAMPLE, type Sample, sumSamples } from './samples/sample.ts';
@@ -105,7 +111,10 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
       .commonContainers(pods)
       .filter((it) => baseline.containers.includes(it));
     const samples = await read(pods, { containers, signal });
-    const comparison = compare(`before ${owner}`, samples, { stable: baseline.sample });
+    const key = `before ${owner}`;
+    // A warm-up of the pods that went back would explain the fault, so it counts.
+    if (isAfterRollback && !comparisons.has(key)) comparisons.set(key, AFTER_WARM_UP);
+    const comparison = compare(key, samples, { stable: baseline.sample });
     const names = { canary: namesOf(pods), stable: 'before' } as const;
     if (isAfterRollback)
       return baseline.blamed ? judgeReturn(comparison, baseline.blamed, names) : NOTHING_TO_COMPARE;
@@ -114,7 +123,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     // The traffic may simply have ended. Only a rollback can tell, and only if another try may follow.
     const mustWork = !isLastTry && !isReportOnly && baselines.mustWork(group, rollout);
     const circumstances = { ...names, start: baseline.start, isLastTry, mustWork };
-    baseline.blamed = findFault(comparison, circumstances)?.signal;
+    baseline.blamed = findFault(comparison, circumstances);
     return judgeComparison(comparison, circumstances);
   }
 

@@ -27,8 +27,11 @@ export function isGross(signal: Signal, counts: Counts): boolean {
 }
 
 /** A worker logs an entry or two when it takes a job, and one more when the job fails. */
-function failsMostly({ per }: Signal, { errors, requests }: Count): boolean {
-  return errors > requests * (per === 'requests' ? 0.5 : 0.25);
+function failsMostly({ per }: Signal, { errors, requests, seconds }: Count): boolean {
+  if (per === 'requests') return errors > requests / 2;
+  // A program that logs nothing but errors does not show how much of its work succeeds.
+  const minPerSecond = errors === requests ? 1 : 0.3;
+  return errors > requests / 4 && errors >= minPerSecond * seconds;
 }
 
 /** Returns the streak with one more interval, or null if that interval ends it. */
@@ -43,14 +46,13 @@ export function extendStreak(streak: Streak, counts: Counts): Streak | null {
  * Whether a pod on stable had the same fault at its own start. `start` has the first minute of its
  * log, unless that was rotated, and the totals of its counters.
  */
-export function judgeStart(
-  { signal, total }: Streak,
-  start: Sample,
-): 'clean' | 'failed' | 'unknown' {
+export function judgeStart(streak: Streak, start: Sample): 'clean' | 'failed' | 'unknown' {
+  const { total } = streak;
+  const signal = streak.signal.atStart ?? streak.signal;
   const logged = findTally(start, ACCESS_LOG);
   const statuses = countAnswers(logged) > 0 ? logged : findTally(start, total.canary.source);
-  const side = { statuses, timed: NO_TALLY, lines: start.lines };
-  const count = signal.count(side, side);
+  const side = { statuses, timed: NO_TALLY, work: NO_TALLY, lines: start.lines };
+  const count = signal.count(side, side, side);
   const wasRead = signal.per === 'requests' ? statuses !== NO_TALLY : count.seconds > 0;
   if (!wasRead) return 'unknown';
   if (count.errors < MIN_ERRORS) return 'clean';

@@ -40,6 +40,8 @@ const WORST_FIRST = ['certain', 'suspect', 'rising', 'alike', 'not judged'];
 const QUICK = { intervals: 2, errors: 10 };
 /** After a rollback, a queue's consumers or a new leader may need this many intervals to resume. */
 const RESUME_INTERVALS = 5;
+/** A rollback has not helped if this share of the error rate remains. */
+const UNCURED_SHARE = 0.25;
 /** The least evidence for a cure: errors on stable, good results on the canary, and the ratio of the rates. */
 const CURE = { stableErrors: 10, canarySuccesses: 3, factor: 10 };
 
@@ -80,12 +82,19 @@ export function findFault(
 }
 
 /** After a rollback: `certain` if the fault that caused it is still there, so the edit was not its cause. */
-export function judgeReturn(comparison: Comparison, blamed: Signal, names: PodNames): Verdict {
-  const streak = comparison.streaks.find(({ signal }) => signal.verb === blamed.verb);
-  const minIntervals = blamed.topic === 'work' ? RESUME_INTERVALS : 1;
-  if (streak === undefined || streak.intervals < minIntervals)
+export function judgeReturn(comparison: Comparison, blamed: Finding, names: PodNames): Verdict {
+  const test = comparison.tests.find(({ signal }) => signal.verb === blamed.signal.verb);
+  if (test === undefined || !isStillThere(test, blamed))
     return notJudged('the fault was not seen again');
-  return describeFault(comparison, { ...streak, state: 'certain' }, names);
+  return describeFault(comparison, { ...test, state: 'certain' }, names);
+}
+
+function isStillThere({ signal, total, intervals }: Test, blamed: Finding): boolean {
+  if (signal.topic === 'work')
+    return intervals.length >= RESUME_INTERVALS && isGross(signal, total);
+  const isComparable =
+    rateOf(signal, total.canary) >= UNCURED_SHARE * rateOf(signal, blamed.total.canary);
+  return isComparable && total.canary.errors >= MIN_ERRORS;
 }
 
 export function findWorst<It extends Pick<Verdict, 'state'>>(all: readonly It[]): It | undefined {

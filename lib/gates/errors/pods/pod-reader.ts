@@ -12,7 +12,7 @@ import { originAt } from '../../../kube/transport.ts';
 import type { GateContext } from '../../gate.ts';
 import { sampleLog } from '../samples/sample-log.ts';
 import { sampleCounts, sampleOwnCounters, samplePage } from '../samples/sample-page.ts';
-import { increase, NO_SAMPLE, type Sample, sumSamples } from '../samples/sample.ts';
+import { increase, NO_SAMPLE, type Sample, sumSamples, sumContainers } from '../samples/sample.ts';
 import type { ChosenPod } from './choose-pods.ts';
 import { type LogLines, MAX_LOG_BYTES, MAX_LOG_LINES, parseLog, parseStart } from './log-lines.ts';
 import { type PodSources, sourcesIn } from './pod-sources.ts';
@@ -121,7 +121,7 @@ export function createPodReader(
         parseStart(log, limit, pod.readySince),
       );
       const totals = known.get(pod.uid)?.pages.at(-1)?.totals ?? NO_SAMPLE;
-      return sumSamples(logs.includes(NO_SAMPLE) ? [totals] : [totals, ...logs]);
+      return sumSamples(logs.includes(NO_SAMPLE) ? [totals] : [totals, sumContainers(logs)]);
     },
   };
 
@@ -157,7 +157,7 @@ export function createPodReader(
   /** `sinceSeconds` is relative, so the node's clock may differ from ours. */
   async function readLogEnds(pod: ChosenPod, scope: Scope, sinceSeconds: number): Promise<Sample> {
     const range = { sinceSeconds, tailLines: MAX_LOG_LINES };
-    return sumSamples(
+    return sumContainers(
       await readLogs(pod, scope, range, (log, limit) => parseLog(log, limit, sinceSeconds)),
     );
   }

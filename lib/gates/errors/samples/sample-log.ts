@@ -20,6 +20,9 @@ const STATUS_IN_LINE: readonly RegExp[] = [
   /" (NOERROR|FORMERR|SERVFAIL|NXDOMAIN|NOTIMP|REFUSED) qr\b/, // CoreDNS
 ];
 
+/** HAProxy answers 503 where others answer 404. It then logs its frontend in place of a backend. */
+const NO_ROUTE = /\] ([\w.-]{1,60})~? \1\/<NOSRV> -1\/-1\/-1\/-1\/\d{1,9} 503 /;
+
 /** Where an access log has the time of an answer, and its unit. A second group overrides the unit. */
 const DURATION_IN_LINE: readonly (readonly [format: RegExp, unit: string])[] = [
   [/\d\/-?\d{1,9}\/-?\d{1,9}\/-?\d{1,9}\/\+?(\d{1,9}) \d{3} /, 'ms'], // HAProxy
@@ -58,6 +61,8 @@ const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[0-9;]{0,32}m`, 'g');
 const MAX_LINE_LENGTH = 4096;
 
 export const ACCESS_LOG = 'the access log';
+/** After the counters that know each status, and before those that know only classes such as 4xx. */
+export const ACCESS_LOG_RANK = 100;
 
 type Entry = { readonly line: string; readonly level: string };
 
@@ -76,7 +81,7 @@ function tallyAnswers(entries: readonly Entry[], seconds: number): Tally {
   for (const { line, level } of entries) {
     const status = DEBUG_LEVEL.test(level) ? undefined : firstMatch(STATUS_IN_LINE, line);
     if (status === undefined || PROBE.test(line)) continue;
-    addTo(answers, groupStatus(status), 1);
+    addTo(answers, groupStatus(NO_ROUTE.test(line) ? '404' : status), 1);
     const time = findSeconds(line);
     if (time !== undefined) times.push(time);
   }
@@ -86,7 +91,7 @@ function tallyAnswers(entries: readonly Entry[], seconds: number): Tally {
   );
   return {
     source: ACCESS_LOG,
-    rank: Number.MAX_SAFE_INTEGER,
+    rank: ACCESS_LOG_RANK,
     isLog: true,
     seconds,
     answers,

@@ -5,9 +5,15 @@
 
 import { addTo, NO_SAMPLE, NO_TALLY, type Sample, type Tally } from './sample.ts';
 import { GOOD, groupStatus, PROBE, SERVER_ERROR } from './statuses.ts';
+import { ACCESS_LOG_RANK } from './sample-log.ts';
 
 /** `only` selects the requests that the pod received. */
-type Metric = { readonly name: string; readonly series: RegExp; readonly only?: RegExp };
+type Metric = {
+  readonly name: string;
+  readonly series: RegExp;
+  readonly only?: RegExp;
+  readonly hasOnlyClasses?: true;
+};
 
 const ISTIO_INBOUND = /reporter="destination"/;
 const LINKERD_INBOUND = /direction="inbound"/;
@@ -32,6 +38,7 @@ const COUNTERS: readonly Metric[] = [
   {
     name: 'haproxy_frontend_http_responses_total',
     series: /^haproxy_frontend_http_responses_total$/,
+    hasOnlyClasses: true,
   },
   { name: 'coredns_dns_responses_total', series: /^coredns_dns_responses_total$/ },
   {
@@ -43,6 +50,7 @@ const COUNTERS: readonly Metric[] = [
   {
     name: 'envoy_http_downstream_rq_xx',
     series: /^envoy_http_downstream_rq_xx$/,
+    hasOnlyClasses: true,
     only: ENVOY_INBOUND,
   },
 ];
@@ -97,7 +105,8 @@ export function samplePage(page: string): Sample {
     metrics: readonly Metric[],
     read: (all: readonly Series[]) => Partial<Tally>,
   ) =>
-    metrics.flatMap(({ name: source, series, only }, rank) => {
+    metrics.flatMap(({ name: source, series, only, hasOnlyClasses }, index) => {
+      const rank = hasOnlyClasses ? ACCESS_LOG_RANK + index : index;
       const found = byName.flatMap(([name, all]) => (series.test(name) ? all : []));
       const inbound = found.filter(({ labels }) => only?.test(labels) ?? true);
       if (inbound.length === 0) return [];

@@ -67,6 +67,13 @@ export function sumSamples(samples: readonly Sample[]): Sample {
   };
 }
 
+/** The logs of one pod's containers cover the same time, so that time counts once. */
+export function sumContainers(logs: readonly Sample[]): Sample {
+  const { tallies, lines } = sumSamples(logs);
+  const seconds = lines.seconds / Math.max(1, logs.filter((it) => it !== NO_SAMPLE).length);
+  return { tallies: tallies.map((tally) => ({ ...tally, seconds })), lines: { ...lines, seconds } };
+}
+
 /** How much a pod's counters rose in `seconds`. A counter that fell was reset, and is left out. */
 export function increase(before: Sample, after: Sample, seconds: number): Sample {
   const tallies = after.tallies

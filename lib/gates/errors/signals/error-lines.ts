@@ -27,15 +27,20 @@ export const errorsBesideAnswers: Signal = {
   topic: 'errors',
   per: 'requests',
   minLead: 0.5,
-  isFailure: false,
+
+  // Some programs count a failed request as a good one, as older versions of CoreDNS do.
+  isFailure: true,
+  atStart: errorLines,
   appliesTo: isBusy,
-  count: (side) => {
-    const { statuses, lines } = side;
+  count: (side, _stable, canary) => {
+    const { lines } = side;
+    // A baseline's totals do not say how many requests its lines belong to. The canary's rate stands in.
+    const { statuses } = side.statuses.seconds > 0 ? side : canary;
     if (lines.seconds === 0 || statuses.seconds === 0) return countIn(statuses, 0, 0);
     const requests = countAnswers(statuses);
     const good = statuses.answers.get(GOOD) ?? 0;
-    // Of a long log, only the end is read.
-    const logged = lines.errors * Math.max(1, statuses.seconds / lines.seconds);
+    // The log may cover another time than the counter.
+    const logged = lines.errors * (statuses.seconds / lines.seconds);
     // A failed request explains one line, and has its own signal.
     const unexplained = Math.max(0, Math.min(good, logged - (requests - good)));
     return { ...countIn(statuses, unexplained, requests), source: countLines(side).source };

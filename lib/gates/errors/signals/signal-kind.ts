@@ -13,14 +13,21 @@ export type Signal = {
   readonly minLead: number;
   /** Each error is a failed request or job, so a gross fault need not wait for the test. */
   readonly isFailure: boolean;
+  /** The signal that judges a pod's start in place of this one. */
+  readonly atStart?: Signal;
   /** Without this function, the signal counts in every interval. */
   readonly appliesTo?: (canary: Side, stable: Side) => boolean;
   /** Counts one side. `stable` shows what is usual. */
-  readonly count: (side: Side, stable: Side) => Count;
+  readonly count: (side: Side, stable: Side, canary: Side) => Count;
 };
 
-/** What the pods of one side showed, by the best source for statuses and the best for durations. */
-export type Side = { readonly statuses: Tally; readonly timed: Tally; readonly lines: Lines };
+/** What the pods of one side showed, by the best source for statuses, for durations and for work. */
+export type Side = {
+  readonly statuses: Tally;
+  readonly timed: Tally;
+  readonly work: Tally;
+  readonly lines: Lines;
+};
 
 /** `errors` of `requests` were bad, in the sense of one signal. For log lines, `requests` counts all entries. */
 export type Count = Pick<Tally, 'source' | 'isLog' | 'seconds'> & {

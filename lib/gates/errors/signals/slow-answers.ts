@@ -3,8 +3,8 @@
 import { countTimed, type Tally } from '../samples/sample.ts';
 import { countIn, type Signal } from './signal-kind.ts';
 
-/** Slow is three times the 90th percentile of stable, and at least half a second. */
-const SLOW = { percentile: 0.9, factor: 3, minSeconds: 0.5 };
+/** A slow answer takes three times stable's median, over its 90th percentile, and half a second. */
+const SLOW = { timesMedian: 3, quantile: 0.9, minSeconds: 0.5 };
 
 export const slowAnswers: Signal = {
   verb: 'answered slowly to',
@@ -14,7 +14,11 @@ export const slowAnswers: Signal = {
   minLead: 0.5,
   isFailure: false,
   count: ({ timed }, stable) => {
-    const limit = Math.max(SLOW.minSeconds, SLOW.factor * usualSeconds(stable.timed));
+    const limit = Math.max(
+      SLOW.minSeconds,
+      SLOW.timesMedian * quantile(stable.timed, 0.5),
+      quantile(stable.timed, SLOW.quantile),
+    );
     // The bucket that contains the limit counts as quick.
     const bound = lowestBound(timed, (seconds) => seconds >= limit);
     const total = countTimed(timed);
@@ -22,8 +26,8 @@ export const slowAnswers: Signal = {
   },
 };
 
-function usualSeconds(tally: Tally): number {
-  return lowestBound(tally, (_seconds, count) => count >= SLOW.percentile * countTimed(tally));
+function quantile(tally: Tally, share: number): number {
+  return lowestBound(tally, (_seconds, count) => count >= share * countTimed(tally));
 }
 
 function lowestBound(

@@ -36,7 +36,7 @@ function usualRate(stable: Side): number {
   return seconds === 0 ? 0 : requests / seconds;
 }
 
-function countWork({ statuses, lines }: Side, stable: Side): Count {
-  if (countAnswers(stable.statuses) > 0) return countIn(statuses, 0, countAnswers(statuses));
+function countWork({ work, lines }: Side, stable: Side): Count {
+  if (countAnswers(stable.work) > 0) return countIn(work, 0, countAnswers(work));
   return countIn({ source: 'log lines', isLog: true, seconds: lines.seconds }, 0, lines.calm);
 }
