@@ -69,7 +69,7 @@ export type PodOf = (
   uid: string,
 ) =>
   | (Pick<Pod, 'name' | 'ip'> &
-      Partial<Pick<Pod, 'refersTo' | 'owner' | 'controller' | 'readySince'>>)
+      Partial<Pick<Pod, 'refersTo' | 'owner' | 'controller' | 'readySince' | 'firstReadyAt'>>)
   | undefined;
 
 /** A Job or an HTTP gate gets at most this many pods: the first ones in the order of the rollout. */

@@ -166,6 +166,6 @@ suite('signals and baselines', { concurrency: true }, () => {
     await until('the bake has begun', () => fleet.status().bakeStartedAt !== undefined);
     path = '/orders?outage';
     await says(fleet, /the rollback did not help/);
-    await says(fleet, /is stable: .* requests, [\d,]+ failed/);
+    await says(fleet, /is stable: .*not judged: .* failed/);
   });
 });

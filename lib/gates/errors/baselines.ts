@@ -10,8 +10,16 @@ import type { GateContext } from '../gate.ts';
 import type { Finding } from './judge-comparison.ts';
 import { chooseGroups, type Group } from './pods/choose-pods.ts';
 import { createPodReader, type ReaderContext, STALE_SECONDS } from './pods/pod-reader.ts';
-import { countAnswers, type Sample, sumSamples } from './samples/sample.ts';
+import {
+  countAnswers,
+  type Sample,
+  sumSamples,
+  countTimed,
+  NO_TALLY,
+  type Tally,
+} from './samples/sample.ts';
 import { MIN_REQUESTS_PER_SECOND } from './signals/signal-kind.ts';
+import { MIN_REQUESTS } from './sequential-test.ts';
 
 export type Baselines = ReturnType<typeof createBaselines>;
 
@@ -62,11 +70,11 @@ export function createBaselines(
     },
 
     /** Whether the change is the likely cause if these pods are idle. */
-    mustWork: ({ owner, isWhole }: Group, rollout: number): boolean => {
+    mustWork: ({ owner, pods, isWhole }: Group, rollout: number): boolean => {
       const baseline = byOwner.get(owner);
       if (baseline === undefined || workedIn.get(owner) === rollout) return false;
       const isRecent = now() - baseline.at < STALE_SECONDS * 1000;
-      return isRecent && (isWhole || baseline.isWorkShared);
+      return isRecent && pods.length > 1 && (isWhole || baseline.isWorkShared);
     },
   };
 
@@ -77,7 +85,13 @@ export function createBaselines(
     );
     const start = await reader.readStart(pods, { containers, signal });
     const isWorkShared = pods.length >= MIN_SHARING_PODS && samples.every(hasWork);
-    byOwner.set(owner, { at: now(), sample: sumSamples(samples), start, containers, isWorkShared });
+    byOwner.set(owner, {
+      at: now(),
+      sample: withoutThinTallies(sumSamples(samples)),
+      start,
+      containers,
+      isWorkShared,
+    });
   }
 }
 
@@ -85,4 +99,11 @@ function hasWork({ tallies }: Sample): boolean {
   return tallies.some(
     (tally) => tally.seconds > 0 && countAnswers(tally) >= MIN_REQUESTS_PER_SECOND * tally.seconds,
   );
+}
+
+/** A baseline stands in for stable in every interval, so a few requests would soon look like many. */
+function withoutThinTallies({ tallies, lines }: Sample): Sample {
+  const isThin = (tally: Tally) => Math.max(countAnswers(tally), countTimed(tally)) < MIN_REQUESTS;
+  const { answers, durations } = NO_TALLY;
+  return { tallies: tallies.map((it) => (isThin(it) ? { ...it, answers, durations } : it)), lines };
 }

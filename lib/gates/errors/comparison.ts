@@ -20,6 +20,7 @@ import {
   sumCounts,
   type Test,
   MIN_REQUESTS,
+  skipInterval,
 } from './sequential-test.ts';
 import type { Side, Signal } from './signals/signal-kind.ts';
 import { listSignals } from './signals/list-signals.ts';
@@ -51,6 +52,7 @@ export function addRound({ intervals, tests, streaks }: Comparison, round: Round
   return {
     intervals: intervals + 1,
     tests: [...tests, ...untested.map(startTest)].map((test) => {
+      if (!applies(test.signal, sides)) return skipInterval(test);
       const counts = countSides(test.signal, sides);
       return counts === null ? test : addInterval(test, counts);
     }),
@@ -62,14 +64,17 @@ type Sides = Readonly<Record<keyof Round, Side>>;
 
 function extendStreaks(streaks: readonly Streak[], sides: Sides): readonly Streak[] {
   return streaks.flatMap((streak) => {
-    const counts = countSides(streak.signal, sides);
+    const counts = applies(streak.signal, sides) ? countSides(streak.signal, sides) : null;
     return (counts && extendStreak(streak, counts)) ?? [];
   });
 }
 
-/** Null if the signal does not apply, or if one side has no data. */
+function applies({ appliesTo }: Signal, { canary, stable }: Sides): boolean {
+  return appliesTo?.(canary, stable) ?? true;
+}
+
+/** Null if one side has no data. */
 function countSides(signal: Signal, { canary, stable, fresh }: Sides): Counts | null {
-  if (signal.appliesTo?.(canary, stable) === false) return null;
   const counts = {
     canary: signal.count(canary, stable, canary),
     stable: signal.count(stable, stable, canary),
@@ -78,25 +83,30 @@ function countSides(signal: Signal, { canary, stable, fresh }: Sides): Counts | 
   return counts.canary[signal.per] > 0 && counts.stable[signal.per] > 0 ? counts : null;
 }
 
-/** All sides are read by the same sources: the best ones that see most of stable's requests. */
+/** All sides are read by the same sources. */
 function chooseSources({ canary, stable, fresh = NO_SAMPLE }: Round): Sides {
-  const shared = stable.tallies
-    .filter(({ source }) => findTally(canary, source) !== NO_TALLY)
-    .toSorted((a, b) => a.rank - b.rank);
-  const chooseBy = (count: (tally: Tally) => number) => {
-    // A baseline may have a counter's totals since the pod's start. The last minute says more.
-    const recent = shared.filter((tally) => tally.seconds > 0 && count(tally) >= MIN_REQUESTS);
-    const usable = recent.length > 0 ? recent : shared;
-    const most = Math.max(...usable.map(count));
-    return usable.find((tally) => count(tally) > most / 4)?.source ?? '';
-  };
-  const [statuses, timed] = [chooseBy(countAnswers) || ACCESS_LOG, chooseBy(countTimed)];
-  const work = chooseBy((tally) => (tally.isLog || tally.seconds === 0 ? 0 : countAnswers(tally)));
+  const shared = stable.tallies.filter(({ source }) => findTally(canary, source) !== NO_TALLY);
+  const counters = stable.tallies.filter(({ isLog, seconds }) => !isLog && seconds > 0);
+  const statuses = findBestSource(shared, countAnswers) ?? ACCESS_LOG;
+  const timed = findBestSource(shared, countTimed) ?? ACCESS_LOG;
+  const work = findBestSource(counters, countAnswers) ?? statuses;
   const sideOf = (sample: Sample) => ({
     statuses: findTally(sample, statuses),
     timed: findTally(sample, timed),
-    work: findTally(sample, work || statuses),
+    work: findTally(sample, work),
     lines: sample.lines,
   });
   return { canary: sideOf(canary), stable: sideOf(stable), fresh: sideOf(fresh) };
+}
+
+/** A source that sees only a few of the requests, such as those of an admin port, is passed over. */
+function findBestSource(
+  tallies: readonly Tally[],
+  count: (tally: Tally) => number,
+): string | undefined {
+  // A baseline may have a counter's totals since the pod's start. The last minute says more.
+  const recent = tallies.filter((tally) => tally.seconds > 0 && count(tally) >= MIN_REQUESTS);
+  const usable = (recent.length > 0 ? recent : tallies).toSorted((a, b) => a.rank - b.rank);
+  const most = Math.max(...usable.map(count));
+  return usable.find((tally) => count(tally) > most / 4)?.source;
 }

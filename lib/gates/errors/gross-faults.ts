@@ -2,7 +2,7 @@
 
 import { ACCESS_LOG } from './samples/sample-log.ts';
 import { countAnswers, findTally, NO_TALLY, type Sample } from './samples/sample.ts';
-import { type Counts, hasLead, MIN_ERRORS, sumCounts } from './sequential-test.ts';
+import { type Counts, hasLead, MIN_ERRORS, sumCounts, MIN_REQUESTS } from './sequential-test.ts';
 import { type Count, rateOf, type Signal } from './signals/signal-kind.ts';
 
 /** A fault that has been gross in every interval since the bake began. */
@@ -53,8 +53,8 @@ export function judgeStart(streak: Streak, start: Sample): 'clean' | 'failed' | 
   const statuses = countAnswers(logged) > 0 ? logged : findTally(start, total.canary.source);
   const side = { statuses, timed: NO_TALLY, work: NO_TALLY, lines: start.lines };
   const count = signal.count(side, side, side);
-  const wasRead = signal.per === 'requests' ? statuses !== NO_TALLY : count.seconds > 0;
-  if (!wasRead) return 'unknown';
+  const wasSeen = signal.per === 'requests' ? count.requests >= MIN_REQUESTS : count.seconds > 0;
+  if (!wasSeen) return 'unknown';
   if (count.errors < MIN_ERRORS) return 'clean';
   // A counter does not say when its errors happened.
   if (count.seconds === 0) return 'unknown';

@@ -112,6 +112,12 @@ for (const [why, signal, intervals, state] of [
     times(6, [5, 2, 0, 8]),
     'suspect',
   ],
+  [
+    'error lines that end when the pod gets busy',
+    LINES_AND_ANSWERS,
+    [...times(5, [9, 0, 0, 160]), ...times(3, [0, 40, 0, 160])],
+    'alike',
+  ],
   ['a silent log', LINES, times(12, [0, 0, 0, 0]), 'not judged'],
 ] as const)
   test(`${state}: ${why}`, () => assert.equal(judge(signal, intervals).state, state));
@@ -133,6 +139,8 @@ for (const [why, source, intervals, given, state] of [
   ['stable failed at its start, too', ACCESS, ALL_FAIL, { start: ACCESS(40, 100, 60) }, 'rising'],
   ['the start of stable is unknown', COUNTER, ALL_FAIL, { start: COUNTER(70, 9000, 0) }, 'suspect'],
   ['the start is unknown, in the last try', ACCESS, ALL_FAIL, { isLastTry: true }, 'rising'],
+  ['stable had no traffic at its start', ACCESS, ALL_FAIL, { start: ACCESS(0, 0, 60) }, 'suspect'],
+  ['all fail, as they did before', ACCESS, times(3, [20, 20, 80, 80]), BEFORE, 'not judged'],
   ['one interval is not enough', ACCESS, times(1, [20, 20, 0, 80]), CLEAN, 'rising'],
   [
     'the errors are fading',
@@ -195,6 +203,11 @@ for (const [source, intervals, message] of [
     times(4, [160, 160, 640, 640]),
     '640 requests, 640 failed; errors like stable, by http_requests_total',
   ],
+  [
+    REJECTIONS,
+    times(4, [100, 140, 0, 160]),
+    'tolerated: web-7 rejected 400 of 560 requests (71 %); 4 pods on stable rejected 0 of 640, by the access log',
+  ],
   [COUNTER, times(1, [3, 3, 0, 12]), 'not judged: only 3 requests to compare'],
   [
     COUNTER,
@@ -225,3 +238,13 @@ for (const [source, interval, isCure, why] of [
 ] as const)
   test(`the canary is ${isCure ? 'the' : 'no'} cure if ${why}`, () =>
     assert.equal(judge(source, [interval]).failsOnlyOnStable === true, isCure));
+
+test('a counter that exists only after the first job is reported as idle, and refuses nothing', () => {
+  const lazy: Source = (errors, requests, seconds) =>
+    sumSamples([
+      LINES(0, 0, seconds),
+      ...(requests > 0 ? [COUNTER(errors, requests, seconds)] : []),
+    ]);
+  const { message } = judge(lazy, times(9, [0, 0, 0, 160]), { ...BEFORE, mustWork: true });
+  assert.match(message, /^not judged: web-7 did almost no work/);
+});

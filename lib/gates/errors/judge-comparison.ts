@@ -59,6 +59,10 @@ export function judgeComparison(comparison: Comparison, given: Circumstances): V
   const [main] = judging;
   if (main === undefined) return notJudged(sayNoData(comparison));
 
+  const { errors, requests } = recentCounts(main).canary;
+  const isOutage = main.signal.per === 'requests' && errors > requests / 2;
+  if (isOutage && given.stable === 'before') return notJudged(sayFault(main, given));
+
   const isCure = given.stable !== 'before' && failsOnlyOnStable(main);
   return {
     kind: 'compared',

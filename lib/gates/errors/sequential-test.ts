@@ -12,6 +12,8 @@ export type Counts = { readonly canary: Count; readonly stable: Count; readonly 
 export type Test = {
   readonly signal: Signal;
   readonly total: Counts;
+  /** For how many intervals in a row the signal has not applied. */
+  readonly skipped?: number;
   /** For each of `FACTORS`: how much better it explains the errors than `TOLERATED_FACTOR`. */
   readonly ratios: readonly number[];
   /** The last intervals, oldest first. */
@@ -85,6 +87,12 @@ export function addInterval(test: Test, counts: Counts): Test {
   const evidence = ratios.reduce((sum, ratio) => sum + ratio) / ratios.length;
   const intervals = [...test.intervals, { ...counts, evidence }].slice(-MAX_INTERVALS);
   return { signal, total: sumCounts([test.total, counts]), ratios, intervals };
+}
+
+/** The evidence of a signal that no longer applies expires, or a pod that has recovered would stay suspect. */
+export function skipInterval(test: Test): Test {
+  const skipped = (test.skipped ?? 0) + 1;
+  return skipped < RISING_INTERVALS ? { ...test, skipped } : startTest(test.signal);
 }
 
 export function hasEnoughData({ signal, total: { canary, stable } }: Test): boolean {

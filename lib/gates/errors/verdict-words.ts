@@ -28,9 +28,10 @@ export function sayFault(
   const amount = ({ errors, requests }: Count) =>
     signal.per === 'seconds' ? whole(errors) : `${whole(errors)} of ${whole(requests)}`;
   const noun = signal.per === 'seconds' ? 'errors' : 'requests';
+  const past = stable.seconds > 0 ? 'before the change' : 'from its start until the change';
   const others =
     names.stable === 'before'
-      ? `before the change it was ${rate(stable)}`
+      ? `${past} it was ${rate(stable)}`
       : `${counted(names.stable.length, 'pod')} on stable ${signal.verb} ${amount(stable)}`;
   return `${who} ${signal.verb} ${amount(canary)} ${noun} (${rate(canary)}); ${others}, ${by}`;
 }
@@ -72,7 +73,7 @@ export function sayNoData({ intervals, tests }: Comparison): string {
   if (intervals < 2) return 'the pods are warming up';
   const requests = tests[0]?.total.canary.requests ?? 0;
   return requests === 0
-    ? 'no requests or log lines to compare'
+    ? 'too few requests or log lines to compare'
     : `only ${counted(requests, 'request')} to compare`;
 }
 

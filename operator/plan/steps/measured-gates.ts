@@ -63,22 +63,31 @@ function isDryRun(gate: Gate): boolean {
 }
 
 function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[]): GateVerdict {
-  const verdict = (kind: GateVerdict['kind'], message: string): GateVerdict => ({
-    gate: gate.name,
-    kind,
-    message,
-  });
   if (gate.kind === 'errors') return judgeComparison(view, gate, measurements);
   if (gate.kind === 'values' && gate.comparesControl && controlPods(view).length === 0)
     return isOnAllPods(view)
       ? unjudged(gate, 'not judged: no pod is left to compare with')
-      : verdict('unknown', 'no pod is known to run stable');
+      : verdictOf(gate, 'unknown', 'no pod is known to run stable');
   const last = measurements.at(-1);
   if (last === undefined)
-    return verdict('wait', gate.kind === 'job' ? 'its Job is yet to run' : 'yet to be measured');
-  if (last.kind === 'unknown') return verdict(last.mistake ? 'pause' : 'unknown', last.message);
+    return verdictOf(
+      gate,
+      'wait',
+      gate.kind === 'job' ? 'its Job is yet to run' : 'yet to be measured',
+    );
+  if (last.kind === 'unknown')
+    return verdictOf(gate, last.mistake ? 'pause' : 'unknown', last.message);
   if (last.kind === 'compared') return judgeComparison(view, gate, measurements);
 
+  return judgeFaults(view, gate, measurements, last);
+}
+
+function judgeFaults(
+  view: View,
+  gate: Gate,
+  measurements: readonly Measurement[],
+  last: Measurement,
+): GateVerdict {
   // An unknown measurement does not end a row of failures.
   const faults = measurements
     .filter(({ kind }) => kind !== 'unknown')
@@ -88,15 +97,19 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
     return unjudged(gate, 'not judged: its query has no data');
   if (fault === null) {
     const missing = whyIncomplete(last, canaryPods(view));
-    return missing === null ? verdict('pass', 'passed') : verdict('wait', missing);
+    return missing === null ? verdictOf(gate, 'pass', 'passed') : verdictOf(gate, 'wait', missing);
   }
   if (gate.kind === 'values' && gate.noData === 'Pause' && hasNoValues(last))
-    return verdict('pause', `${fault}: fix the gate, promote or abort`);
+    return verdictOf(gate, 'pause', `${fault}: fix the gate, promote or abort`);
   const consecutiveFaults = faults.length - 1 - faults.lastIndexOf(null);
   const faultsToFail = gate.kind === 'job' ? 1 : gate.failures;
   return consecutiveFaults >= faultsToFail
-    ? verdict('fail', fault)
-    : verdict('wait', 'its last measurement did not hold');
+    ? verdictOf(gate, 'fail', fault)
+    : verdictOf(gate, 'wait', 'its last measurement did not hold');
+}
+
+function verdictOf({ name }: Gate, kind: GateVerdict['kind'], message: string): GateVerdict {
+  return { gate: name, kind, message };
 }
 
 /** Why the measurement fails the gate. Null if it passes, or is unknown. */

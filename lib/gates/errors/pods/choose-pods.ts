@@ -9,7 +9,7 @@ export type ChosenPod = {
   readonly uid: string;
   readonly name: string;
   readonly ip: string | null;
-  readonly readySince: number;
+  readonly firstReadyAt: number;
 };
 
 /** `isWhole`: `pods` has all Ready pods of this workload on this side. */
@@ -59,8 +59,8 @@ function readyByOwner(uids: readonly string[], podOf: PodOf): Map<string, readon
   const pods = uids.flatMap((uid) => {
     const pod = podOf(uid);
     if (pod?.readySince === undefined) return [];
-    const { name, ip, readySince } = pod;
-    return { uid, name, ip, readySince, owner: pod.owner?.key ?? pod.controller?.name ?? '' };
+    const { name, ip, firstReadyAt = pod.readySince } = pod;
+    return { uid, name, ip, firstReadyAt, owner: pod.owner?.key ?? pod.controller?.name ?? '' };
   });
   return Map.groupBy(pods, ({ owner }) => owner);
 }

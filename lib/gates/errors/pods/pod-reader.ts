@@ -116,9 +116,9 @@ export function createPodReader(
 
     /** What the youngest pod showed at its start. Its log is the least likely to be rotated. */
     readStart: async (pods: readonly ChosenPod[], scope: Scope): Promise<Sample> => {
-      const pod = pods.reduce((a, b) => (b.readySince > a.readySince ? b : a));
+      const pod = pods.reduce((a, b) => (b.firstReadyAt > a.firstReadyAt ? b : a));
       const logs = await readLogs(pod, scope, {}, (log, limit) =>
-        parseStart(log, limit, pod.readySince),
+        parseStart(log, limit, pod.firstReadyAt),
       );
       const totals = known.get(pod.uid)?.pages.at(-1)?.totals ?? NO_SAMPLE;
       return sumSamples(logs.includes(NO_SAMPLE) ? [totals] : [totals, sumContainers(logs)]);

@@ -89,6 +89,8 @@ const HISTOGRAMS: readonly Metric[] = [
 ];
 const IN_MILLISECONDS = /(_ms|_milliseconds|_rq_time|^http_server_duration)_bucket$/;
 const MAX_BUCKETS = 100;
+/** A real page of the largest size has fewer. */
+const MAX_SERIES = 50_000;
 
 /** The label with the answer: `500`, `5xx`, `5`, or a code of gRPC or DNS. */
 const STATUS_LABEL = /[{,](?:\w{0,20}_)?(?:r?code|status|statusCode|code_class)="(\w{1,20})"/;
@@ -157,8 +159,9 @@ export function sampleOwnCounters(page: string, counters: OwnCounters): Sample {
   if (counters.requests === undefined) return sampleCounts(counters.errors ?? '', errors);
   const requests = sumSelected(series, counters.requests);
   // A counter that is missing may have been renamed, so it is not read as zero.
-  if (requests === undefined) return NO_SAMPLE;
-  return sampleCounts(counters.errors ?? counters.requests, errors, requests);
+  const isDeclared = page.includes(`# TYPE ${counters.requests.split('{')[0]} `);
+  if (requests === undefined && !isDeclared) return NO_SAMPLE;
+  return sampleCounts(counters.errors ?? counters.requests, errors, requests ?? 0);
 }
 
 /** A sample of plain numbers. Without `requests`, the errors are compared per second. */
@@ -186,8 +189,11 @@ function sumSelected(series: readonly Series[], selector = ''): number | undefin
 
 function readSeries(page: string): readonly Series[] {
   // A label's value may have braces, and an exemplar after ` # ` has its own.
-  return [...page.matchAll(/^([\w:]{1,200})(\{.{0,2000}?\})? (\d[\d.eE+]{0,30})(?: |$)/gm)].flatMap(
-    ([, name = '', labels = '', value]) =>
-      Number(value) <= Number.MAX_SAFE_INTEGER ? [{ name, labels, value: Number(value) }] : [],
-  );
+  const lines = page.matchAll(/^([\w:]{1,200})(\{.{0,2000}?\})? (\d[\d.eE+]{0,30})(?: |$)/gm);
+  const series: Series[] = [];
+  for (const [, name = '', labels = '', value] of lines) {
+    if (series.length === MAX_SERIES) return [];
+    series.push({ name, labels, value: Number(value) });
+  }
+  return series.filter(({ value }) => value <= Number.MAX_SAFE_INTEGER);
 }

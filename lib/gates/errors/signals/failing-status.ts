@@ -27,6 +27,18 @@ export function rejections(status: string): Signal {
   };
 }
 
+/** Refuses nothing. It keeps a verdict from saying "like stable" about rejections that were excused. */
+export const allRejections: Signal = {
+  ...serverErrors,
+  verb: 'rejected',
+  minLead: Infinity,
+  count: ({ statuses }) => {
+    const requests = countAnswers(statuses);
+    const others = (statuses.answers.get(GOOD) ?? 0) + (statuses.answers.get(SERVER_ERROR) ?? 0);
+    return countIn(statuses, requests - others, requests);
+  },
+};
+
 function countStatus(status: string): Signal['count'] {
   return ({ statuses }) =>
     countIn(statuses, statuses.answers.get(status) ?? 0, countAnswers(statuses));
@@ -40,6 +52,7 @@ function hasExtraClient(canary: Side, stable: Side): boolean {
   const all = ({ statuses }: Side) => countAnswers(statuses) / statuses.seconds;
   const good = ({ statuses }: Side) => (statuses.answers.get(GOOD) ?? 0) / statuses.seconds;
   const isUsualRateKnown = stable.statuses.seconds > 0;
-  if (!isUsualRateKnown) return good(canary) >= MIN_REQUESTS_PER_SECOND;
+  if (!isUsualRateKnown)
+    return good(canary) >= Math.max(MIN_REQUESTS_PER_SECOND, 0.05 * all(canary));
   return all(canary) > 1.5 * all(stable) && good(canary) > 0.15 * good(stable);
 }

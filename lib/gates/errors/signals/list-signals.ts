@@ -2,7 +2,7 @@
 
 import { GOOD, SERVER_ERROR } from '../samples/statuses.ts';
 import { errorLines, errorsBesideAnswers } from './error-lines.ts';
-import { rejections, serverErrors } from './failing-status.ts';
+import { rejections, serverErrors, allRejections } from './failing-status.ts';
 import type { Side, Signal } from './signal-kind.ts';
 import { slowAnswers } from './slow-answers.ts';
 import { stoppedWork } from './stopped-work.ts';
@@ -13,6 +13,7 @@ export function listSignals({ statuses }: Side): readonly Signal[] {
   return [
     serverErrors,
     ...rejected.map(rejections),
+    allRejections,
     errorLines,
     errorsBesideAnswers,
     slowAnswers,

@@ -3,7 +3,7 @@
  * is missing counts as errors. judge-comparison.ts decides whether an idle canary is a fault.
  */
 
-import { countAnswers } from '../samples/sample.ts';
+import { countAnswers, NO_TALLY } from '../samples/sample.ts';
 import {
   type Count,
   countIn,
@@ -37,6 +37,11 @@ function usualRate(stable: Side): number {
 }
 
 function countWork({ work, lines }: Side, stable: Side): Count {
-  if (countAnswers(stable.work) > 0) return countIn(work, 0, countAnswers(work));
-  return countIn({ source: 'log lines', isLog: true, seconds: lines.seconds }, 0, lines.calm);
+  const untrusted = { isLog: true, seconds: lines.seconds };
+  if (countAnswers(stable.work) === 0)
+    return countIn({ ...untrusted, source: 'log lines' }, 0, lines.calm);
+  // Many counters appear with the first request. But a missing counter may also have been renamed.
+  if (work === NO_TALLY)
+    return countIn({ ...untrusted, source: `${stable.work.source}, which is missing` }, 0, 0);
+  return countIn(work, 0, countAnswers(work));
 }
