@@ -1,4 +1,4 @@
-/** Sends requests to one recorded pod, in the protocol of its program. No client retries or caches. */
+/** Sends requests to one recorded pod, in the protocol of its program. */
 
 import { randomBytes, randomUUID } from 'node:crypto';
 import { createSocket } from 'node:dgram';
@@ -120,7 +120,8 @@ export function get(url: string, headers: http.OutgoingHttpHeaders = {}): Promis
       response.setEncoding('utf8').on('data', (chunk: string) => (body += chunk));
       response.on('close', () => resolve(response.complete ? body : null));
     });
-    request.on('timeout', () => request.destroy());
-    request.on('error', () => resolve(null));
+    request.on('timeout', () => resolve(null));
+    // A server may close an idle connection while a request is on its way.
+    request.on('error', () => resolve(request.reusedSocket ? get(url, headers) : null));
   });
 }

@@ -25,8 +25,8 @@ export const PROGRAMS: Readonly<Record<string, Program>> = {
   nginx: { configure: configureNginx, protocol: 'http', spreadMs: 1500 },
   HAProxy: { configure: configureHaproxy, protocol: 'http', spreadMs: 1500, omits: ['noisy'] },
   Envoy: { configure: configureEnvoy, protocol: 'http', spreadMs: 2000 },
-  'Node.js': { configure: configureNode, protocol: 'http', spreadMs: 4000 },
-  'Spring Boot': { configure: configureSpring, protocol: 'http', spreadMs: 4000 },
+  'Node.js': { configure: configureNode, protocol: 'http', spreadMs: 8000 },
+  'Spring Boot': { configure: configureSpring, protocol: 'http', spreadMs: 8000 },
   CoreDNS: {
     configure: configureCoreDns,
     protocol: 'dns',
@@ -36,9 +36,9 @@ export const PROGRAMS: Readonly<Record<string, Program>> = {
   Celery: {
     configure: configureCelery,
     protocol: 'celery',
-    spreadMs: 4000,
+    spreadMs: 8000,
     omits: ['400', '403', '429', 'scanned'],
   },
-  Django: { configure: configureDjango, protocol: 'http', spreadMs: 3000 },
-  gRPC: { configure: configureGrpc, protocol: 'grpc', spreadMs: 3000 },
+  Django: { configure: configureDjango, protocol: 'http', spreadMs: 5000 },
+  gRPC: { configure: configureGrpc, protocol: 'grpc', spreadMs: 5000 },
 };

@@ -1,6 +1,6 @@
 /**
  * Runs one process of a program for each pod of pods.ts, and records their logs and metrics pages.
- * A round sends the requests of 10 s, waits for all answers, and then reads. So a busy machine adds latency, but loses no requests.
+ * A round sends the requests of 10 s, waits for all answers, and then reads. Record on an idle machine: a busy one adds latency.
  */
 
 import { spawn } from 'node:child_process';

@@ -8,7 +8,6 @@ import { record, type Recording } from './record.ts';
 
 /**
  * Loads the programs whose names match the variable ONLY. Missing programs are recorded first, one after the other.
- * Each program has its own ports, so several processes can record different programs at the same time.
  */
 export async function loadRecordings(setName: string): Promise<Record<string, Recording>> {
   const installed = execFileSync(`${import.meta.dirname}/install.sh`, { encoding: 'utf8' }).trim();
