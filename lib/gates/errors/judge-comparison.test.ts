@@ -118,6 +118,12 @@ for (const [why, signal, intervals, state] of [
     [...times(5, [9, 0, 0, 160]), ...times(3, [0, 40, 0, 160])],
     'alike',
   ],
+  [
+    'a route that is gone, on a canary with twice the traffic',
+    REJECTIONS,
+    times(4, [40, 200, 4, 400]),
+    'suspect',
+  ],
   ['a silent log', LINES, times(12, [0, 0, 0, 0]), 'not judged'],
 ] as const)
   test(`${state}: ${why}`, () => assert.equal(judge(signal, intervals).state, state));

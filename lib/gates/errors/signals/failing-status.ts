@@ -51,6 +51,8 @@ function countStatus(status: string): Signal['count'] {
 function hasExtraClient(canary: Side, stable: Side): boolean {
   const all = ({ statuses }: Side) => countAnswers(statuses) / statuses.seconds;
   const good = ({ statuses }: Side) => (statuses.answers.get(GOOD) ?? 0) / statuses.seconds;
+  const isMostlyGood = all(canary) < 1.5 * good(canary);
+  if (isMostlyGood) return false;
   const isUsualRateKnown = stable.statuses.seconds > 0;
   if (!isUsualRateKnown)
     return good(canary) >= Math.max(MIN_REQUESTS_PER_SECOND, 0.05 * all(canary));
