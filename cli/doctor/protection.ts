@@ -104,7 +104,7 @@ export async function readProtection(
     return all;
   };
   // Without the operator, the cluster does not know this kind.
-  const policies = (await listPolicies(cluster, { everywhere }).catch(nullIf('NotFound'))) ?? [];
+  const policies = (await listPolicies(cluster, { everywhere }).catch(nullIf('UnknownKind'))) ?? [];
   const workloadLists = WORKLOADS.map(({ kind, plural }) =>
     listAll({ apiVersion: 'apps/v1', plural }, (raw: RawWorkload) => readWorkload(kind, raw)),
   );

@@ -90,7 +90,7 @@ export async function readSurroundings(
   namespace: string,
 ): Promise<Surroundings> {
   const list = async (path: string, options: object) =>
-    (await kube.list<SourceData>(path, options).catch(nullIf('Forbidden', 'NotFound')))?.items ??
+    (await kube.list<SourceData>(path, options).catch(nullIf('Forbidden', 'UnknownKind')))?.items ??
     [];
   const listSources = async (kind: 'ConfigMap' | 'Secret', type?: string) => {
     const query = type && { query: { fieldSelector: `type=${type}` } };

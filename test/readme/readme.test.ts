@@ -5,8 +5,10 @@
  */
 
 import assert from 'node:assert/strict';
+import { test } from 'node:test';
 import { kubectl } from '../support/kubectl.ts';
 import { SYSTEM, USUAL_LEASE } from '../support/operator.ts';
+import { plugin } from '../support/plugin.ts';
 import { type Stage, story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 import { createShop } from './shop.ts';
@@ -15,6 +17,17 @@ import { createShop } from './shop.ts';
 const BAKE_MS = 120_000;
 /** The gate can hold a suspect canary for twice the bake and 90 s. */
 const TIMEOUT_MS = 3 * BAKE_MS;
+
+test('before anything is installed, status shows what the label would do', async (t) => {
+  const run = (words: string) => kubectl([...words.split(' '), '-n', 'preview']);
+  await run('create namespace preview');
+  t.after(() => run('delete namespace preview --wait=false'));
+  await run('create configmap web --from-literal=A=1');
+  await run('create deployment web --image=localhost/web --replicas=0');
+  await run('set env deployment/web --from=configmap/web');
+  const { stdout, stderr } = await plugin(['status', '-n', 'preview']);
+  assert.match(stdout + stderr, /ConfigMap\/web +Restart/);
+});
 
 story(
   'with the label alone, a bad helm upgrade stops at one pod, although the leader changes in the bake',
