@@ -28,6 +28,7 @@ import {
 import { cut } from '../../../lib/text/cut.ts';
 import { openBakeMs } from '../pods/waves.ts';
 import { LISTED_MESSAGE_MAX } from './quarantine.ts';
+import { bakingSince } from '../rollout.ts';
 
 /** In a larger wave, a sample of this many pods is enough. */
 const SAMPLE_SIZE = 256;
@@ -45,9 +46,13 @@ export function judgeGates(view: View): readonly GateVerdict[] {
 
 /** What the gates saw in this bake. Undefined if the wave had no bake of its own. */
 export function sayGates(view: View): string | undefined {
-  const { policy, rollout } = view;
+  const { policy, rollout, now } = view;
   const wasMeasured = policy.gates.some(({ name }) => measurementsOf(view, name).length > 0);
-  if (policy.gates.length === 0 || (!wasMeasured && rollout.wave > 0)) return undefined;
+  const openedAt = rollout.waves.at(-1)?.openedAt ?? 0;
+  const continuesBake =
+    (bakingSince(rollout) ?? now) < openedAt && now < openedAt + MIN_JUDGED_BAKE_MS;
+  const addsNothing = rollout.wave > 0 && (!wasMeasured || continuesBake);
+  if (policy.gates.length === 0 || addsNothing) return undefined;
   const isTooShort = ({ gate, isUnjudged }: GateVerdict) =>
     isUnjudged &&
     openBakeMs(view) < MIN_JUDGED_BAKE_MS &&
