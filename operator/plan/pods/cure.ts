@@ -10,7 +10,9 @@ import type { View } from '../snapshot.ts';
 import {
   hasStopped,
   isCrashing,
+  isFailing,
   isServing,
+  reloadsInPlace,
   runsStable,
   startedPods,
   UNREADY_MS,
@@ -38,9 +40,10 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
   const isCanaryHealthy =
     answers.length > 0 && answers.every(({ answer }) => answer.kind === 'applied');
   if (!isCanaryHealthy || gates.some(({ kind }) => kind !== 'pass')) return null;
-  if (!gates.some((gate) => gate.failsOnlyOnStable) && !isStableDown(view)) return null;
+  const failsOnlyOnStable = gates.some((gate) => gate.failsOnlyOnStable);
+  if (!failsOnlyOnStable && !isStableDown(view) && !isStableInCrashLoop(view)) return null;
   const allReadySince = answers.reduce(
-    (last, { pod }) => Math.max(last, pod.pin?.readyAt ?? 0),
+    (last, { pod }) => Math.max(last, pod.pin?.readyAt ?? pod.readySince ?? 0),
     bakeStartedAt,
   );
   // If every pod on stable has crashed from its start, waiting protects none of them.
@@ -59,10 +62,22 @@ export function isStableDown(view: View): boolean {
   return down.length > onStable.length / 2 && !mayBeStandby;
 }
 
+/** The same for pods that reload. An unready one may be a standby, so only a crash loop counts. */
+function isStableInCrashLoop(view: View): boolean {
+  const onStable = startedPods(view.pods).filter((pod) => runsStable(pod, view));
+  const looping = onStable.filter(
+    (pod) => reloadsInPlace(pod) && isFailing(pod, view) && isLongUnready(pod, view.now),
+  );
+  return looping.length > onStable.length / 2;
+}
+
 /** One crash, such as a kill for memory, is no outage. */
 function isLastingFailure(pod: TargetPod, now: Millis): boolean {
   const recentRestarts = pod.startedAt.filter((at) => at > now - CRASH_LOOP.withinMs);
   if (isCrashing(pod) && recentRestarts.length >= CRASH_LOOP.restarts) return true;
-  const isLongUnready = now >= (pod.unreadySince ?? now) + UNREADY_MS;
-  return isLongUnready && (isCrashing(pod) || hasStopped(pod));
+  return isLongUnready(pod, now) && (isCrashing(pod) || hasStopped(pod));
+}
+
+function isLongUnready({ unreadySince }: TargetPod, now: Millis): boolean {
+  return now >= (unreadySince ?? now) + UNREADY_MS;
 }
