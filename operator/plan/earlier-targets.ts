@@ -76,17 +76,21 @@ function isRecent({ state, now }: Facts, { leftAt }: EarlierTarget): boolean {
   return leftAt >= (state.stable?.since ?? 0) || now < leftAt + DAY_MS;
 }
 
-/** The history after the pods have moved on to `revision` and the templates of `releases`. */
+/**
+ * The history after the pods have moved on to `revision`, and have left the old templates of
+ * `releases`. A template that is still waiting was never a part of the target that they have left.
+ */
 export function historyAfterAdvance(
-  facts: Facts,
+  snapshot: Snapshot,
   revision: Revision,
   releases: readonly Release[],
 ): State['earlier'] {
-  const { state, stable, workloads, now } = facts;
+  const { state, stable, workloads, now } = snapshot;
   const isUnchanged = revision === stable && releases.length === 0;
   if (stable === null || isUnchanged) return state.earlier;
+  const heldBack = [...releases, ...snapshot.releases.filter(({ stage }) => stage === 'waiting')];
   const templates = releases.length === 0 ? null : digestNames(workloads, releases);
-  const left = { ...targetOf(facts, stable, releases), templates, leftAt: now };
+  const left = { ...targetOf(snapshot, stable, heldBack), templates, leftAt: now };
   return [left, ...state.earlier].slice(0, MAX_EARLIER);
 }
 

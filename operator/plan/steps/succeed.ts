@@ -6,6 +6,7 @@ import { formatDuration } from '../../../lib/model/words.ts';
 import { causeOf } from '../causes.ts';
 import { historyAfterAdvance, historyAfterReturn } from '../earlier-targets.ts';
 import { openBakeMs } from '../pods/waves.ts';
+import { recordsOfRollout } from '../releases/release-records.ts';
 import { bakingSince, endAs, type State } from '../rollout.ts';
 import type { ActiveView } from '../snapshot.ts';
 import { NO_WAVES } from '../way-back.ts';
@@ -42,11 +43,10 @@ function historyAfterSuccess(view: ActiveView): State['earlier'] {
   // The old password may be dead, so no earlier target is safe without waves.
   if (causeOf(rollout).renews || hasNewSecret(view.source)) return [];
   if (rollout.noWaves === 'GoingBack') return historyAfterReturn(view, candidate);
-  return historyAfterAdvance(
-    view,
-    candidate,
-    releases.filter(({ stage }) => stage === 'open'),
-  );
+  // A workload of this rollout may have its next template already, which is waiting.
+  const owners = recordsOfRollout(view).map(({ owner }) => owner);
+  const moved = releases.filter((it) => it.stage !== 'passed' && owners.includes(it.owner.name));
+  return historyAfterAdvance(view, candidate, moved);
 }
 
 function hasNewSecret(source: Source): boolean {
