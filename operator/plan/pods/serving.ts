@@ -36,7 +36,8 @@ export function whyNothingToProtect(
 ): NoWaves | null {
   const { candidate, stable } = facts;
   // A release without waves has no way back, which must not affect a neighbour that has pods.
-  if (facts.pods.length === 0 && isEmptyDeployment(owner)) return 'NoPods';
+  const isEmpty = facts.pods.length === 0 && isEmptyDeployment(owner);
+  if (isEmpty && !isEmptiedByRollout(facts, owner)) return 'NoPods';
   if (isStillInstalling(facts, owner, pods)) return 'NeverReady';
   // Our own canary is no evidence that stable fails. The detached pod that it replaces counts
   // instead.
@@ -47,6 +48,18 @@ export function whyNothingToProtect(
   const failingDetached = owner.detached.length - owner.detachedReady;
   const failing = others.filter((pod) => isFailing(pod, facts)).length + failingDetached;
   return failing > (others.length + owner.detached.length) / 2 ? 'Unhealthy' : null;
+}
+
+/**
+ * A strategy may let all old pods go before the first new one comes, as with one replica and no
+ * surge. Such a gap in our own rollout is no evidence that stable does not serve.
+ */
+function isEmptiedByRollout({ state, rollout }: Facts, owner: Owner): boolean {
+  const mayLoseAllPods = owner.wanted > 0 && owner.unavailable >= owner.wanted;
+  if (!mayLoseAllPods || rollout.kind === 'Idle') return false;
+  return state.releases.some(
+    (it) => it.owner === owner.name && it.rollout === rollout.number && it.noWaves === null,
+  );
 }
 
 /** The workload was created a moment ago, and none of its pods has served yet. */
