@@ -138,6 +138,10 @@ async function perform(
     case 'budget':
       fleet.cluster.minAvailable = Number(rest);
       return;
+    case 'clocks':
+      // `clocks -30`: the clocks of the nodes and of the API server are 30 s behind the operator's.
+      fleet.cluster.nodesAheadMs = fleet.cluster.serverAheadMs = Number(rest) * 1000;
+      return;
     case 'days':
       fleet.now += Number(rest) * 86_400_000;
       return;

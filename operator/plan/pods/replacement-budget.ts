@@ -66,9 +66,27 @@ export function countBroken(
 ): number {
   const isOnStable = (pod: TargetPod) => pod.running === null || runsStable(pod, snapshot);
   const broken = unready.filter((pod) => isOnStable(pod) && hasFailed(pod, snapshot));
-  const newlyBroken = broken.filter((pod) => !wasUnreadyBefore(snapshot.rollout, pod));
+  // A candidate may be the fix, so the successors from an earlier rollback must not block it.
+  const successors = snapshot.candidate === null ? findAwaitedSuccessors(snapshot, owner) : [];
+  const newlyBroken = broken.filter(
+    (pod) => successors.includes(pod) || !wasUnreadyBefore(snapshot.rollout, pod),
+  );
   const brokenBefore = broken.length - newlyBroken.length;
   return brokenBefore + countTolerated(snapshot, owner, newlyBroken);
+}
+
+/**
+ * The youngest pods are the successors of the detached ones. This order needs only the API server's
+ * clock. If the cluster's clocks are behind ours, a successor seems older than the rollout.
+ */
+function findAwaitedSuccessors({ pods }: Snapshot, owner: Owner): readonly TargetPod[] {
+  const createdCount = owner.detached.length - owner.missing;
+  if (createdCount <= 0) return [];
+  return pods
+    .filter((pod) => pod.owner === owner.name)
+    .toSorted((a, b) => b.bornAt - a.bornAt)
+    .slice(0, createdCount)
+    .filter(isYetToServe);
 }
 
 function wasUnreadyBefore({ startedAt }: Rollout, { unreadySince, bornAt }: TargetPod): boolean {
