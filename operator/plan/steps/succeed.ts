@@ -5,6 +5,7 @@ import type { Source } from '../../../lib/model/situation.ts';
 import { formatDuration } from '../../../lib/model/words.ts';
 import { causeOf } from '../causes.ts';
 import { historyAfterAdvance, historyAfterReturn } from '../earlier-targets.ts';
+import { isPinnedTo } from '../pods/state.ts';
 import { openBakeMs } from '../pods/waves.ts';
 import { recordsOfRollout } from '../releases/release-records.ts';
 import { bakingSince, endAs, type State } from '../rollout.ts';
@@ -58,7 +59,8 @@ function hasNewSecret(source: Source): boolean {
 /** Names what was checked, and no more. */
 function sayChecked(view: ActiveView): string {
   const { rollout, answers, now } = view;
-  const count = answers.filter(({ answer }) => answer.kind === 'applied').length;
+  const applied = answers.filter(({ answer }) => answer.kind === 'applied').length;
+  const count = applied + countOvertaken(view);
   const pods = count === 1 ? '1 pod' : `${count} pods`;
   const promoter = findPromoter(rollout);
   if (rollout.isAtZero) return 'nothing was checked, since there are no replicas';
@@ -73,6 +75,14 @@ function sayChecked(view: ActiveView): string {
   const elapsedSeconds = Math.floor((now - (bakingSince(rollout) ?? now)) / 1000);
   const baked = formatDuration(Math.min(openBakeMs(view), elapsedSeconds * 1000));
   return [`${pods} stayed Ready for ${baked}`, ...sayGatesOfWaves(rollout.waves)].join('; ');
+}
+
+/** Pods that serve the candidate leave the wave when their workload gets its next template. */
+function countOvertaken(view: ActiveView): number {
+  const templates = recordsOfRollout(view).map(({ template }) => template);
+  return view.pods
+    .filter(({ role, template }) => role === 'ignored' && templates.includes(template ?? ''))
+    .filter((pod) => pod.ready && isPinnedTo(pod, view.candidate)).length;
 }
 
 /** The first wave has the longest bake, and the last wave has all pods. */
