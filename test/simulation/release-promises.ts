@@ -89,10 +89,25 @@ function trackPredecessors(fleet: Fleet) {
   };
 }
 
+/** Returns the uids of the pods that have just reloaded from a quarantined revision to stable. */
+function trackRollbacks(fleet: Fleet): () => readonly string[] {
+  let before = new Map<string, string | undefined>();
+  return () => {
+    const { stable, quarantined = [] } = fleet.progress ?? {};
+    const refused = quarantined.map(({ revision }) => revision).filter((it) => it !== stable);
+    const rolledBack = fleet.pods.filter(
+      (pod) => fleet.revisionOf(pod) === stable && refused.includes(before.get(pod.uid) ?? ''),
+    );
+    before = new Map(fleet.pods.map((pod) => [pod.uid, fleet.revisionOf(pod)]));
+    return rolledBack.map(({ uid }) => uid);
+  };
+}
+
 export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => void {
   let before = fleet.serving;
   /** The rollout in which a pod began to crash, while it still does. */
   let crashedIn: number | undefined;
+  const findRolledBack = trackRollbacks(fleet);
   return () => {
     const { serving, workload, progress } = fleet;
     const lost = before.filter(({ uid }) => !serving.some((pod) => pod.uid === uid));
@@ -105,6 +120,9 @@ export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => v
     const crashed = fleet.pods.filter((pod) => !pod.terminating && pod.trouble !== undefined);
     const excused =
       isPromoted(fleet) && crashedIn !== progress?.rollout ? crashed.map(({ uid }) => uid) : [];
+    const rolledBack = findRolledBack();
+    // No budget holds a rollback by reload, even if the app crashes on stable.
+    if (isStableBroken(fleet)) excused.push(...rolledBack);
     if (crashed.length === 0) crashedIn = undefined;
     if (crashed.some(({ uid }) => lost.some((pod) => pod.uid === uid)))
       crashedIn = progress?.rollout;
