@@ -6,6 +6,7 @@
  */
 
 import type { Assignment, Millis, Restarts, TargetPod } from '../../../lib/model/situation.ts';
+import { currentRestart } from '../causes.ts';
 import { endDetachedPods } from '../pods/detached.ts';
 import { limitReplacements } from '../pods/limits.ts';
 import { countMissing, MAX_MISSING } from '../pods/missing.ts';
@@ -117,7 +118,10 @@ function podToTestWebhook(view: View): readonly TargetPod[] {
   const due = unpinned === null ? [] : podToTry(unpinned, now);
   const isBlocked = due.some(isServing) && limitReplacements(view, due).length === 0;
   if (!isBlocked || countMissing(view) > 0) return due;
-  return order.filter((pod) => runsStable(pod, view) && isFailing(pod, view)).slice(0, 1);
+  // A restart keeps the content, so none of its pods is a canary that has to be judged first.
+  const isRestart = currentRestart(rollout) !== null;
+  const mayGo = (pod: TargetPod) => isRestart || runsStable(pod, view);
+  return order.filter((pod) => mayGo(pod) && isFailing(pod, view)).slice(0, 1);
 }
 
 /**
