@@ -18,7 +18,10 @@ export function isUncured(snapshot: Snapshot, pod: TargetPod): boolean {
   const awaitsRestart = currentRestart(rollout) !== null && pod.isBehind;
   if (awaitsRestart) return false;
   if (rollout.uncured.includes(pod.name)) return !pod.ready;
-  const wasTried = isOn(pod, candidate) || hasRefused(pod, candidate, snapshot);
+  const isRefusing = hasRefused(pod, candidate, snapshot);
+  // The pod has recovered without the candidate, so its refusal counts like any other.
+  if (isRefusing && pod.ready) return false;
+  const wasTried = isOn(pod, candidate) || isRefusing;
   return wasTried && readAnswer(snapshot, pod, candidate).kind === 'failed';
 }
 
