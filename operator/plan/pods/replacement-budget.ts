@@ -79,7 +79,7 @@ export function countBroken(
  * The youngest pods are the successors of the detached ones. This order needs only the API server's
  * clock. If the cluster's clocks are behind ours, a successor seems older than the rollout.
  */
-function findAwaitedSuccessors({ pods }: Snapshot, owner: Owner): readonly TargetPod[] {
+export function findAwaitedSuccessors({ pods }: Snapshot, owner: Owner): readonly TargetPod[] {
   const createdCount = owner.detached.length - owner.missing;
   if (createdCount <= 0) return [];
   return pods

@@ -5,7 +5,15 @@ import type { Reason, Revision, TargetPod } from '../../../lib/model/situation.t
 import { earliest, sentence } from '../../../lib/model/words.ts';
 import { readAnswer } from '../pods/answer.ts';
 import { hasRefused } from '../pods/attempts.ts';
-import { isCalledBack, isFailing, reportsDue, startedPods, unreportedPods } from '../pods/state.ts';
+import { findAwaitedSuccessors } from '../pods/replacement-budget.ts';
+import {
+  isCalledBack,
+  isFailing,
+  reportsDue,
+  runsStable,
+  startedPods,
+  unreportedPods,
+} from '../pods/state.ts';
 import { whyStuck } from '../pods/stuck.ts';
 import { endAs, lastFailure, type State } from '../rollout.ts';
 import {
@@ -98,13 +106,21 @@ function sayWaiting(
   awaited: readonly TargetPod[],
 ): readonly Reason[] {
   const { state, source } = view;
-  const stuck = whyStuck(view, [], awaited);
+  const stuck = whyStuck(view, sayFailingSuccessors(view), awaited);
   const next = pendingEdit(view);
   return joinReasons(
     source.kind === 'present' ? whyGoingBack(state, stable) : state.reasons,
     stuck === null ? [] : [stuck],
     next === null ? [] : [{ reason: 'RevisionComesNext', revision: next }],
   );
+}
+
+/** A detached pod serves until its successor is Ready, and no deadline ends that wait. */
+function sayFailingSuccessors(view: View): readonly string[] {
+  return view.owners
+    .flatMap((owner) => findAwaitedSuccessors(view, owner))
+    .filter((pod) => runsStable(pod, view) && isFailing(pod, view))
+    .map(({ name }) => `the rollback waits until ${name} is Ready on stable, or for a fix`);
 }
 
 /**
