@@ -64,8 +64,9 @@ const WAVES = [
  * - 70023: a pod that one renewal had not cured was left out of the next one.
  * - 70024: a policy without a status adopted an edit on which no pod was ever Ready.
  * - 70041: failing pods blocked the replacement that tests whether the webhook is back.
+ * - 9100122: the same in a restart for pins. Then a rollback waits for a fix.
  */
-const REGRESSIONS = [66, 95, 70023, 70024, 70041];
+const REGRESSIONS = [66, 95, 70023, 70024, 70041, 9100122];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
 
@@ -345,7 +346,9 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     await settle(fleet);
   }
   // Bad config can become stable at zero replicas. A renewal is then tried again until it is mended.
-  if (isStableBroken(fleet) && !haveAllLastSecret(fleet)) {
+  // A rollback to it keeps the pods that serve, and has to say that it waits.
+  const isRollbackWaiting = /the rollback waits .* for a fix/.test(fleet.message);
+  if (isStableBroken(fleet) && (!haveAllLastSecret(fleet) || isRollbackWaiting)) {
     gateResult = 'pass';
     actions?.calmDown(gateResult);
     Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
