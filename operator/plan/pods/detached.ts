@@ -84,7 +84,10 @@ function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod
     candidate === null &&
     snapshot.departed.some(({ uid, on }) => uid === detached[0] && !on.includes(stable ?? ''));
   const broken = isWithdrawn ? countBroken(snapshot, owner, unready) : 0;
-  return pods.length - unready.length + broken + detached.length - wanted;
+  // After a scale-down, the ReplicaSet is about to delete its extra pods, the broken ones first.
+  const extra = Math.max(0, pods.length - wanted);
+  const stayingBroken = Math.max(0, broken - extra);
+  return pods.length - unready.length + stayingBroken + detached.length - wanted;
 }
 
 /** How many detached pods go to keep the surge, or to make room under a quota or on full nodes. */
