@@ -420,7 +420,9 @@ const QUIET_MS = 60_000;
 /** Plays until nothing happens any more: no change for a minute, and no timer of the planner. */
 async function settle(fleet: Fleet): Promise<void> {
   const startedAt = fleet.now;
-  await fleet.runs(1_200, () => {
+  // A renewal, an edit and a restart may each replace the pods one by one, in up to a minute each.
+  const maxSeconds = Math.max(1_200, 180 * fleet.workload.wanted);
+  await fleet.runs(maxSeconds, () => {
     const changedAt = Math.max(startedAt, fleet.told.at(-1)?.at ?? 0);
     return fleet.now > changedAt + QUIET_MS && fleet.last?.wakeAt === null;
   });
