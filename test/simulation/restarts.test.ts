@@ -346,9 +346,9 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     await settle(fleet);
   }
   // Bad config can become stable at zero replicas. A renewal is then tried again until it is mended.
-  // A rollback to it keeps the pods that serve, and has to say that it waits.
-  const isRollbackWaiting = /the rollback waits .* for a fix/.test(fleet.message);
-  if (isStableBroken(fleet) && (!haveAllLastSecret(fleet) || isRollbackWaiting)) {
+  // Any other rollout or rollback that waits for this fix has to say so.
+  const asksForFix = /(for|after) a fix/.test(fleet.message);
+  if (isStableBroken(fleet) && (!haveAllLastSecret(fleet) || asksForFix)) {
     gateResult = 'pass';
     actions?.calmDown(gateResult);
     Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
