@@ -18,7 +18,7 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
   const predecessors = trackPredecessors(fleet);
   return () => {
     predecessors.update();
-    const { progress, workload } = fleet;
+    const { progress } = fleet;
     const changed = fleet.pods.filter((pod) => fleet.textOf(pod) !== before.get(pod.uid));
     const booted = changed.filter(({ uid }) => (before.get(uid) ?? 'live') === 'live');
     before = textsByUid();
@@ -29,7 +29,7 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
     );
     const stable = fleet.contents.get(progress?.stable ?? '')?.text;
     const candidate = fleet.contents.get(progress?.candidate ?? '')?.text;
-    const reach = countReached(progress?.waves.at(-1)?.upTo ?? 0, workload.wanted);
+    const reach = countReached(progress?.waves.at(-1)?.upTo ?? 0, countPodsOfShares(fleet));
     // Where nothing serves, all pods get the change at once, as without us.
     const noWaves = progress?.noWaves ?? progress?.releases.find((it) => !it.isPassed)?.noWaves;
     if (progress?.candidate == null) mayStepAside = false;
@@ -62,6 +62,13 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
         promise(refusing <= 1, 'a revision that every pod refuses reaches one (I1)', text);
     }
   };
+}
+
+/** The wave of a bare reload is a share of the running pods, including a surge of their controller. */
+function countPodsOfShares({ onlyReloads, progress, pods, workload }: Fleet): number {
+  const isBareReload = onlyReloads && progress?.releases.every(({ isPassed }) => isPassed);
+  if (!isBareReload) return workload.wanted;
+  return Math.max(workload.wanted, pods.filter(({ phase }) => phase === 'Running').length);
 }
 
 function isOnNewSpecOfStatefulSet({ workload, templates, progress }: Fleet, pod: Pod): boolean {
