@@ -27,13 +27,15 @@ import { findOpenWave, waveSize } from './waves.ts';
 const GROUPS = {
   /** Changing a failing pod costs no availability, and may cure it. */
   failing: '0',
+  /** The pod got the candidate before its template came. Any other pod would be a second canary. */
+  lacksTemplate: '1',
   /** The pod has an earlier edit. Taking it again lets a burst of edits use one canary. */
-  offStable: '1',
-  usual: '2',
+  offStable: '2',
+  usual: '3',
   /** The pod was created during the rollout, or a gate compares the canaries with it. */
-  late: '3',
+  late: '4',
   /** The pod must not be replaced. */
-  blocked: '4',
+  blocked: '5',
 };
 
 export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
@@ -47,7 +49,9 @@ export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
 function groupOf(snapshot: Snapshot, pod: TargetPod, fresh: readonly TargetPod[]): string {
   if (pod.pin?.blocked != null) return GROUPS.blocked;
   if (goesFirst(snapshot, pod)) return GROUPS.failing;
-  if (pod.isBehind && pod.running?.revision !== snapshot.stable) return GROUPS.offStable;
+  const revision = pod.running?.revision;
+  if (pod.isBehind && revision !== snapshot.stable)
+    return revision === snapshot.candidate ? GROUPS.lacksTemplate : GROUPS.offStable;
   if (isLate(pod, snapshot.rollout) || fresh.includes(pod)) return GROUPS.late;
   return isOnSuperseded(pod, snapshot) ? GROUPS.offStable : GROUPS.usual;
 }
