@@ -19,8 +19,10 @@ import {
   byOwner,
   hasFailed,
   hasStopped,
+  hasUnknownFiles,
   isFailing,
   isServing,
+  reportsDue,
   wasJustCreatedInWave,
 } from '../pods/state.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
@@ -58,6 +60,8 @@ function nextInRelease(
     const fitsWave = (template.size ?? 0) <= allowed;
     return fitsWave ? behind.filter(hasNewTemplate) : [];
   }
+  // A pod that has not reported to a new leader may have the candidate already.
+  if (view.now < reportsDue(view) && behind.some(hasUnknownFiles)) return [];
   const released = releasedPods(view, release);
   // A StatefulSet creates no pod behind a failing one, so its missing pods must not take that slot.
   const awaited = owner.kind === 'StatefulSet' ? findAwaitedPod(view, owner) : undefined;

@@ -13,9 +13,11 @@ import { countMissing, MAX_MISSING } from '../pods/missing.ts';
 import {
   bootsFromSidecar,
   graceEndsAt,
+  hasUnknownFiles,
   isFailing,
   isServing,
   MIN_POD_AGE_MS,
+  reportsDue,
   runsCandidate,
   runsStable,
   wasJustCreatedInWave,
@@ -156,6 +158,7 @@ function replacementTimes(snapshot: Snapshot): readonly (Millis | null)[] {
   return [
     leaderSince + SETTLE_MS,
     replacesFrom(snapshot),
+    pods.some(hasUnknownFiles) ? reportsDue(snapshot) : null,
     ...owners.map(rollsUntil(snapshot)),
     ...pods.flatMap(timesOf),
   ];

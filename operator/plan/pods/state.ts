@@ -121,6 +121,11 @@ export function isUnreported(clock: Clock, { link }: TargetPod): boolean {
   return link.kind === 'unreported' && clock.now < reportsDue(clock);
 }
 
+/** The pod is replaced to get new config, and its running sidecar has not said which files it has. */
+export function hasUnknownFiles({ pin }: TargetPod): boolean {
+  return pin?.isStarting === false && pin.on === null;
+}
+
 /**
  * No started pod is Ready, and none is still starting. Then unready pods are asked too, so that a
  * fix can land. Starting pods are not broken: their apps do not listen yet, and would refuse every
