@@ -62,18 +62,21 @@ function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
     replace: [],
     ...endDetachedPods(view),
   };
+  // No more pods than MAX_MISSING are counted as missing, so that many slots serve them all.
   const slotsForAll = doAllStartOnCandidate(view) ? MAX_MISSING : 0;
   if (view.now < replacesFrom(view)) return { ...idle, slots: slotsForAll };
   const forReleases = replaceForReleases(view);
+  // `view.driver` is the driver for content. If pods reload it, only a new template replaces them.
   if (!view.driver.replacesPods) return { ...idle, replace: forReleases };
 
   const slots = slotsLeft(view);
   // Pods that are yet to be made take slots, too.
   const missing = countMissing(view);
   const due = podsToReplace(view, assignments, Math.max(0, slots - missing));
+  const mayOfferSlots = isSettled(view) || missing <= slots;
   return {
     ...idle,
-    slots: Math.max(slotsForAll, isSettled(view) || missing <= slots ? slots : 0),
+    slots: mayOfferSlots ? Math.max(slotsForAll, slots) : slotsForAll,
     replace: [
       ...forReleases,
       ...limitReplacements(view, withoutBusyWorkloads(view, due, forReleases)),

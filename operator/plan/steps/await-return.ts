@@ -93,7 +93,7 @@ function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
   }
 }
 
-/** The pod serves nobody, and only its controller removes it. That waits while new pods fail. */
+/** The pod serves nobody, and only its controller removes it. The controller does not do so while its new pods fail. */
 function isLeftToController(view: View, pod: TargetPod): boolean {
   if (pod.role !== 'ignored' || !isFailing(pod, view)) return false;
   return view.releases.some(({ stage, owner }) => stage === 'passed' && owner.name === pod.owner);
@@ -129,6 +129,7 @@ function sayFailingSuccessors(view: View): readonly string[] {
  */
 function whyGoingBack(state: State, stable: Revision): readonly Reason[] {
   const reasons = state.reasons.filter(({ reason }) => !TRANSIENT_REASONS.has(reason));
+  // Of the reasons that are left, only a fault of the sources has the phase Paused.
   const wereReplacedByFault = phaseOf(reasons) === 'Paused';
   if (!wereReplacedByFault) return reasons;
   return sayLastFailure(state) ?? [{ reason: 'GoingBack', revision: stable }];
@@ -141,7 +142,8 @@ function sayLastFailure(state: State): readonly Reason[] | null {
 
 /** Only a person can take a refused change of `env` or `args` out of a StatefulSet or DaemonSet. */
 function sayStranded(view: View): readonly string[] {
-  if (lastFailure(view)?.revision !== view.stable) return [];
+  const hasOnlyTemplateFailed = lastFailure(view)?.revision === view.stable;
+  if (!hasOnlyTemplateFailed) return [];
   const refused = view.releases
     .filter(({ stage, driver }) => stage === 'waiting' && !driver.keepsOldTemplate)
     .filter(({ template, from }) => template.inlineConfig !== from.inlineConfig)

@@ -47,14 +47,15 @@ function followTemplateInUndo(view: ActiveView, live: Revision): State | null {
     !driver.keepsOldTemplate &&
     view.pods.some((pod) => pod.owner === owner.name && pod.pin?.blocked != null);
   if (!waitingReleases(view).some(isBlockedBy)) return null;
-  const isUntried = view.quarantined.some(
+  const deservesAnotherTry = view.quarantined.some(
     (it) => it.revision === live && hasOtherTemplate(view, it),
   );
-  return isUntried ? startIfAllowed(view, live) : null;
+  return deservesAnotherTry ? startIfAllowed(view, live) : null;
 }
 
 /** The rollout was only for a template, and no workload is waiting for one any more. */
 function hasLostItsTemplate({ rollout, candidate, stable, releases }: ActiveView): boolean {
+  // `kubectl rollout undo` changes the content, too, but only for the sake of the old template.
   const isRolloutUndo = rollout.undone !== null && causeOf(rollout).undoesAs === 'ReleaseUndone';
   const needsTemplate = candidate === stable || isRolloutUndo;
   return needsTemplate && releases.every(({ stage }) => stage === 'passed');
