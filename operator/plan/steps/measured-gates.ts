@@ -89,7 +89,7 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
 
 function judgeFaults(
   view: View,
-  gate: Gate,
+  gate: Exclude<Gate, { kind: 'errors' }>,
   measurements: readonly Measurement[],
   last: Measurement,
 ): GateVerdict {
