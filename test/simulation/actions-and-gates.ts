@@ -223,18 +223,14 @@ export function playActionsAndGates(
     const hasNoCanary =
       after.forgiven > 0 &&
       !fleet.serving.some((pod) => fleet.revisionOf(pod) === before.candidate);
-    const isOvertaken = isEndedByTemplate(fleet, before, after);
     const cannotCompare =
-      isComparing && (after.isCure || hasNoCanary || isOvertaken || isOnAllPods(situation, before));
+      isComparing && (after.isCure || hasNoCanary || isOnAllPods(situation, before));
     // A wave that adds no pod continues the bake, whose pods were compared already.
     const reachOf = (wave: number) =>
       countReached(before.waves[wave]?.upTo ?? 0, fleet.workload.wanted);
     const addsNoPod = isBakeMeasured && reachOf(before.wave) <= reachOf(measured.wave);
     const wasCompared = isComparing && addsNoPod && isLastResultPass;
-    // Once a wave has passed, the last bake does not hold the next release (docs/guides/releases.md).
-    const hasPassedEarlier = isOvertaken && before.waves.some(({ passedAt }) => passedAt !== null);
-    const needsNoResult = cannotCompare || wasCompared || hasPassedEarlier;
-    const hasGatePassed = isMeasured ? isLastResultPass : needsNoResult;
+    const hasGatePassed = isMeasured ? isLastResultPass : cannotCompare || wasCompared;
     if (endsWave)
       promise(hasGatePassed, 'a wave ends only after its gate passed, or by a promotion');
     if (endsWave && isComparing && !cannotCompare)

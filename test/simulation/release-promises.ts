@@ -18,7 +18,7 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
   const predecessors = trackPredecessors(fleet);
   return () => {
     predecessors.update();
-    const { progress } = fleet;
+    const { progress, workload } = fleet;
     const changed = fleet.pods.filter((pod) => fleet.textOf(pod) !== before.get(pod.uid));
     const booted = changed.filter(({ uid }) => (before.get(uid) ?? 'live') === 'live');
     before = textsByUid();
@@ -29,7 +29,7 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
     );
     const stable = fleet.contents.get(progress?.stable ?? '')?.text;
     const candidate = fleet.contents.get(progress?.candidate ?? '')?.text;
-    const reach = countReached(progress?.waves.at(-1)?.upTo ?? 0, countPodsOfShares(fleet));
+    const reach = countReached(progress?.waves.at(-1)?.upTo ?? 0, workload.wanted);
     // Where nothing serves, all pods get the change at once, as without us.
     const noWaves = progress?.noWaves ?? progress?.releases.find((it) => !it.isPassed)?.noWaves;
     if (progress?.candidate == null) mayStepAside = false;
@@ -64,13 +64,6 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
   };
 }
 
-/** The wave of a bare reload is a share of the running pods, including a surge of their controller. */
-function countPodsOfShares({ onlyReloads, progress, pods, workload }: Fleet): number {
-  const isBareReload = onlyReloads && progress?.releases.every(({ isPassed }) => isPassed);
-  if (!isBareReload) return workload.wanted;
-  return Math.max(workload.wanted, pods.filter(({ phase }) => phase === 'Running').length);
-}
-
 function isOnNewSpecOfStatefulSet({ workload, templates, progress }: Fleet, pod: Pod): boolean {
   const release = progress?.releases.find(({ isPassed }) => !isPassed);
   if (workload.owner.kind !== 'StatefulSet' || release === undefined) return false;
@@ -96,25 +89,10 @@ function trackPredecessors(fleet: Fleet) {
   };
 }
 
-/** Returns the uids of the pods that have just reloaded from a quarantined revision to stable. */
-function trackRollbacks(fleet: Fleet): () => readonly string[] {
-  let before = new Map<string, string | undefined>();
-  return () => {
-    const { stable, quarantined = [] } = fleet.progress ?? {};
-    const refused = quarantined.map(({ revision }) => revision).filter((it) => it !== stable);
-    const rolledBack = fleet.pods.filter(
-      (pod) => fleet.revisionOf(pod) === stable && refused.includes(before.get(pod.uid) ?? ''),
-    );
-    before = new Map(fleet.pods.map((pod) => [pod.uid, fleet.revisionOf(pod)]));
-    return rolledBack.map(({ uid }) => uid);
-  };
-}
-
 export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => void {
   let before = fleet.serving;
   /** The rollout in which a pod began to crash, while it still does. */
   let crashedIn: number | undefined;
-  const findRolledBack = trackRollbacks(fleet);
   return () => {
     const { serving, workload, progress } = fleet;
     const lost = before.filter(({ uid }) => !serving.some((pod) => pod.uid === uid));
@@ -127,9 +105,6 @@ export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => v
     const crashed = fleet.pods.filter((pod) => !pod.terminating && pod.trouble !== undefined);
     const excused =
       isPromoted(fleet) && crashedIn !== progress?.rollout ? crashed.map(({ uid }) => uid) : [];
-    const rolledBack = findRolledBack();
-    // No budget holds a rollback by reload, even if the app crashes on stable.
-    if (isStableBroken(fleet)) excused.push(...rolledBack);
     if (crashed.length === 0) crashedIn = undefined;
     if (crashed.some(({ uid }) => lost.some((pod) => pod.uid === uid)))
       crashedIn = progress?.rollout;

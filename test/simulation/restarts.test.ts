@@ -64,9 +64,8 @@ const WAVES = [
  * - 70023: a pod that one renewal had not cured was left out of the next one.
  * - 70024: a policy without a status adopted an edit on which no pod was ever Ready.
  * - 70041: failing pods blocked the replacement that tests whether the webhook is back.
- * - 9100122: the same in a restart for pins. Then a rollback waits for a fix.
  */
-const REGRESSIONS = [66, 95, 70023, 70024, 70041, 9100122];
+const REGRESSIONS = [66, 95, 70023, 70024, 70041];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
 
@@ -346,9 +345,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     await settle(fleet);
   }
   // Bad config can become stable at zero replicas. A renewal is then tried again until it is mended.
-  // Any other rollout or rollback that waits for this fix has to say so.
-  const asksForFix = /(for|after) a fix/.test(fleet.message);
-  if (isStableBroken(fleet) && (!haveAllLastSecret(fleet) || asksForFix)) {
+  if (isStableBroken(fleet) && !haveAllLastSecret(fleet)) {
     gateResult = 'pass';
     actions?.calmDown(gateResult);
     Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
@@ -420,9 +417,7 @@ const QUIET_MS = 60_000;
 /** Plays until nothing happens any more: no change for a minute, and no timer of the planner. */
 async function settle(fleet: Fleet): Promise<void> {
   const startedAt = fleet.now;
-  // A renewal, an edit and a restart may each replace the pods one by one, in up to a minute each.
-  const maxSeconds = Math.max(1_200, 180 * fleet.workload.wanted);
-  await fleet.runs(maxSeconds, () => {
+  await fleet.runs(1_200, () => {
     const changedAt = Math.max(startedAt, fleet.told.at(-1)?.at ?? 0);
     return fleet.now > changedAt + QUIET_MS && fleet.last?.wakeAt === null;
   });
