@@ -15,6 +15,7 @@ type Kept = { readonly key: string; readonly baselines: Baselines; takenIn: numb
 
 export function createBaselineKeeper(
   contextOf: (namespace: string) => GateContext,
+  withLimit: (namespace: string, read: () => Promise<void>) => Promise<void>,
   { clock, log }: { readonly clock: Clock; readonly log: Pick<Log, 'warn'> },
 ) {
   const byUid = new Map<string, Kept>();
@@ -33,8 +34,12 @@ export function createBaselineKeeper(
 
       const { promise, resolve } = Promise.withResolvers<void>();
       const cancel = clock.after(MAX_WAIT_MS, resolve);
-      void kept.baselines
-        .take(policy, plan.pods, AbortSignal.timeout(TIMEOUT_MS))
+      const signal = AbortSignal.timeout(TIMEOUT_MS);
+      const read = async () => {
+        signal.throwIfAborted();
+        await kept.baselines.take(policy, plan.pods, signal);
+      };
+      void withLimit(namespace, read)
         .catch((err: unknown) =>
           log.warn({ namespace, policy: name, err }, 'the baseline could not be read'),
         )

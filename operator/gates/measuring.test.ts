@@ -58,6 +58,28 @@ test('only 16 gates of a namespace measure at once, and other namespaces do not 
   ]);
 });
 
+test('only 16 baselines of a namespace are read at once, and no wave waits over 1 s', async () => {
+  const clock = turnedClock(SINCE);
+  let reads = 0;
+  const hang = () => new Promise<never>(() => (reads += 1));
+  const gates = createGates({
+    kube: { get: hang, list: hang, create: hang, remove: hang, watch: hang },
+    podOf: (name) => ({ name, ip: null, readySince: 1 }),
+    askPod: hang,
+    onNews: () => {},
+    clock,
+    log: { warn: () => {} },
+  });
+  const plan = { stable: 'r1', rollout: 1, pods: ['web-1'] };
+  const waves = Array.from({ length: 40 }, (_, i) =>
+    gates.keepBaseline(aBake({ metadata: { uid: `${i}` } }).policy, plan),
+  );
+  await settled();
+  clock.turn(1_000);
+  await Promise.all(waves);
+  assert.equal(reads, 16);
+});
+
 test('to say the same again changes nothing', async () => {
   const { clock, keep, begun, answer, measurements } = gatesUnderTest();
   keep();

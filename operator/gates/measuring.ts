@@ -57,7 +57,7 @@ export function createGates(options: GatesOptions) {
         return await gate.measure(bake, signal);
       }),
   });
-  const keeper = createBaselineKeeper(contextOf, options);
+  const keeper = createBaselineKeeper(contextOf, measurements.run, options);
   const measuring = keepMeasuring({
     ...options,
     gatesOf: (spec, namespace, uid) =>
