@@ -124,6 +124,12 @@ for (const [why, signal, intervals, state] of [
     times(4, [40, 200, 4, 400]),
     'suspect',
   ],
+  [
+    'error lines beside a quarter of the answers',
+    LINES_AND_ANSWERS,
+    times(6, [5, 20, 0, 80]),
+    'alike',
+  ],
   ['a silent log', LINES, times(12, [0, 0, 0, 0]), 'not judged'],
 ] as const)
   test(`${state}: ${why}`, () => assert.equal(judge(signal, intervals).state, state));
