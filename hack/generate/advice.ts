@@ -13,7 +13,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   MemberRestarted: `A container restarted with the edit. Read \`kubectl logs POD --previous\`. ${FIX_OR_RETRY}`,
   MemberNotReady: `A pod with the edit is not Ready. Read its log, and check its readiness probe. ${FIX_OR_RETRY}`,
   GateFailed: `The message names the gate and its result. If the gate is wrong, correct the policy. ${FIX_OR_RETRY}`,
-  WorseThanBefore: `The pods have done far worse since the change, and no pod was left on stable to compare with. They go back, unless that would stop an only pod or start an old image. Then revert the change, or accept it with \`kubectl reload promote\`. If going back does not help, the change is tried once more.`,
+  WorseThanBefore: `The pods have done far worse since the change, and no pod was left on stable to compare with. They go back, unless that would stop an only pod or start an old image. If they stay, revert the change, or accept it with \`kubectl reload promote\`. If going back does not help, the change is tried once more.`,
   DeadlineExceeded:
     'The rollout made no progress within `spec.deadline`. The message says what it waited for. Fix that, then [retry the edit](#an-edit-failed).',
   Aborted: 'A person aborted the rollout. The source still has the edit: revert it.',

@@ -303,7 +303,7 @@ export type Measure = {
   readonly isLastTry?: true;
   /** A change that is worse than before would not be rolled back. */
   readonly isReportOnly?: true;
-  /** This is no bake: `canary` has the pods that went back. The question is whether that cured them. */
+  /** `canary` has the pods that went back to stable. The gate checks whether they have recovered. */
   readonly isAfterRollback?: true;
 };
 

@@ -7,7 +7,7 @@ import type { GateContext } from '../../lib/gates/gate.ts';
 import type { BaselinePlan } from '../../lib/model/situation.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
 
-/** A pod's log goes with the pod, so the wave waits for the read. A slow read goes on beside the wave. */
+/** A log is deleted with its pod, so the wave waits this long for the read. A slower read continues. */
 const MAX_WAIT_MS = 1_000;
 const TIMEOUT_MS = 15_000;
 

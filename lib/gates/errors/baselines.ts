@@ -30,7 +30,7 @@ type Baseline = {
   readonly containers: readonly string[];
   /** Several pods were read, and each had work. So the workload has no single leader. */
   readonly isWorkShared: boolean;
-  /** What last spoke against the change. A rollback has to cure this fault. */
+  /** The last fault that was found. A rollback has to cure it. */
   blamed?: Finding | undefined;
 };
 

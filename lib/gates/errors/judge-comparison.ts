@@ -108,7 +108,7 @@ export function findWorst<It extends Pick<Verdict, 'state'>>(all: readonly It[])
 function judgeTest(test: Test, { stable }: Circumstances): TestState {
   const { signal, total } = test;
   const recent = recentCounts(test);
-  // Time confounds a comparison with before, so only a gross change counts, and only while it lasts.
+  // Other things change with time, too. So against a baseline, only a gross and lasting fault counts.
   const isClear = stable === 'before' ? isGross(signal, recent) : hasLead(signal, total);
   // Slow answers that fade are a warm-up. Work that stops halfway is traffic that has ended.
   const isSteady = signal.isFailure || (hasLead(signal, recent) && hasLead(signal, total));

@@ -55,7 +55,7 @@ function isPinnedToCandidate(view: View, release: Release): boolean {
 export function bootsOnCandidate(view: View, release: Release): boolean {
   if (release.stage !== 'open' || view.rollout.kind === 'Pending') return false;
   if (mustHaveCandidate(view, release)) return true;
-  // A hold allows no further pod, and only the bound of a ReplicaSet has seen to that already.
+  // During a hold, no further pod may get the candidate. A Deployment's bounds already ensure that.
   if (!release.driver.keepsOldTemplate && currentHold(view) !== null) return false;
   // The pod is one of the released pods already.
   return releasedPods(view, release).length <= allowedInRelease(view, release);

@@ -89,7 +89,7 @@ const HISTOGRAMS: readonly Metric[] = [
 ];
 const IN_MILLISECONDS = /(_ms|_milliseconds|_rq_time|^http_server_duration)_bucket$/;
 const MAX_BUCKETS = 100;
-/** A real page of the largest size has fewer. */
+/** A page with more series is ignored, because it would cost too much CPU. */
 const MAX_SERIES = 50_000;
 
 /** The label with the answer: `500`, `5xx`, `5`, or a code of gRPC or DNS. */

@@ -3,7 +3,7 @@
 import { countTimed, type Tally } from '../samples/sample.ts';
 import { countIn, type Signal } from './signal-kind.ts';
 
-/** A slow answer takes three times stable's median, over its 90th percentile, and half a second. */
+/** An answer is slow if it exceeds all three limits. The median and the quantile are those of stable. */
 const SLOW = { timesMedian: 3, quantile: 0.9, minSeconds: 0.5 };
 
 export const slowAnswers: Signal = {
