@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { answerStartup } from './startup-probe.ts';
+import { answerStartup, askStartup } from './startup-probe.ts';
 
 /** A sidecar's volume, and the probe as the kubelet runs it. */
 function aSidecar(t: TestContext) {
@@ -64,4 +64,16 @@ test('before the sidecar answers, and where it was killed and left its socket, t
   );
   t.after(() => server.close());
   assert.deepEqual(await probe(), { code: 0, text: 'ready' });
+});
+
+test('a probe that starts before the sidecar waits for it', async (t) => {
+  const { socket } = aSidecar(t);
+  const exitCode = new Promise((resolve) => askStartup(socket, () => {}, resolve));
+  const server = answerStartup(
+    socket,
+    () => ({ ready: true, because: '' }),
+    () => {},
+  );
+  t.after(() => server.close());
+  assert.equal(await exitCode, 0);
 });

@@ -8,7 +8,9 @@ export type Startup = () => { readonly ready: boolean; readonly because: string 
 
 const READY = 'ready';
 const POLL_MS = 50;
-/** The kubelet's timeout is a little longer, so it shows the probe's message before it retries. */
+const RETRY_MS = 200;
+/** The kubelet's timeout is longer than both waits, so it shows the probe's message before it retries. */
+const CONNECT_MS = 4_000;
 const WAIT_MS = 10_000;
 
 /**
@@ -38,19 +40,27 @@ export function answerStartup(
   return server.listen(path, listening);
 }
 
-/** The probe's side: prints the sidecar's answer, and exits with 0 if the app may start. */
+/**
+ * The probe's side: prints the sidecar's answer, and exits with 0 if the app may start.
+ * It waits for a sidecar that still starts. Each new probe would take half of that sidecar's CPU.
+ */
 export function askStartup(
   path: string,
   print: (text: string) => void,
   exit: (code: 0 | 1) => void,
 ): void {
-  let text = '';
-  const socket = net.connect(path);
-  socket.setEncoding('utf8');
-  socket.on('data', (data) => (text += data));
-  socket.on('error', (error) => (text = `the sidecar does not answer yet: ${error.message}`));
-  socket.on('close', () => {
-    print(text);
-    exit(text === READY ? 0 : 1);
-  });
+  const end = performance.now() + CONNECT_MS;
+  const ask = () => {
+    let text = '';
+    const socket = net.connect(path);
+    socket.setEncoding('utf8');
+    socket.on('data', (data) => (text += data));
+    socket.on('error', (error) => (text = `the sidecar does not answer yet: ${error.message}`));
+    socket.on('close', (hasFailed) => {
+      if (hasFailed && performance.now() < end) return void setTimeout(ask, RETRY_MS);
+      print(text);
+      exit(text === READY ? 0 : 1);
+    });
+  };
+  ask();
 }
