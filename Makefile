@@ -113,7 +113,7 @@ release: ## images for amd64 and arm64, chart, install.yaml and plugin, with SBO
 cli: ## the kubectl plugin as one file, dist/kubectl-reload
 	@hack/make/npm.sh node hack/release/packages.ts
 
-cluster: ## a one-node Kubernetes with our images to develop on; again: the new images
+cluster: ## a Kubernetes with our images to develop on (NODES=3: with three nodes); again: the new images
 	@hack/make/cluster-up.sh
 
 cluster-down: ## ends it

@@ -6,7 +6,7 @@ alone cluster
 packages
 cluster_up fleet
 cat <<S
-A one-node Kubernetes with our images. Next, and after each change of the code:
+A Kubernetes with our images. Next, and after each change of the code:
   export KUBECONFIG=$KUBECONFIG KUBECTL=$KUBECTL
   alias kubectl=$KUBECTL
   alias helm=$HELM

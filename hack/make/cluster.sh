@@ -1,7 +1,11 @@
-# cluster.sh: a real one-node Kubernetes with our images in it. Sourced. The verbs are those of test/cluster.
+# cluster.sh: a real Kubernetes with our images in it. NODES=3 gives it three nodes. Sourced. The verbs are those of test/cluster.
 
 # cluster_up NAME...: clusters with our images, side by side, and nothing of ours installed. Exports KUBECONFIG, KUBECTL, HELM, CLUSTER of the first.
 cluster_up() {
+  [[ ${NODES:-1} == [1-9] ]] || {
+    echo "NODES is '$NODES'. Give a number from 1 to 9." >&2
+    exit 2
+  }
   binaries
   images
   progress "starting Kubernetes ($*)" cluster_start "$@"
@@ -12,7 +16,7 @@ cluster_start() {
   logs=$(mktemp -d)
   declare -A started
   for name; do
-    { "$ROOT/test/cluster/up.sh" --name "$name" && "$ROOT/test/cluster/images.sh" --name "$name" node nginx "$ROOT"/dist/images/*.tar; } >"$logs/$name" 2>&1 &
+    { "$ROOT/test/cluster/up.sh" --name "$name" && "$ROOT/test/cluster/images.sh" --name "$name" node nginx "$ROOT"/dist/images/*.tar && add_nodes "$name"; } >"$logs/$name" 2>&1 &
     started[$name]=$!
   done
   for name; do wait "${started[$name]}" || failed+=" $name"; done
@@ -22,6 +26,13 @@ cluster_start() {
   done
   rm -rf "$logs"
   [ -z "$failed" ]
+}
+
+add_nodes() {
+  local n
+  for n in $(seq 2 "${NODES:-1}"); do
+    [ -e "$(dirname "$(kubeconfig "$1")")/node-$n/imported" ] || "$ROOT/test/cluster/node.sh" --name "$1" up "$n" || return
+  done
 }
 
 # cluster_fresh NAME...: the same, from nothing; what a killed run left is cleared. They end with this script unless KEEP=1.
