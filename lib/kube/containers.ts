@@ -59,19 +59,40 @@ export function allStatuses({
 
 /** Returns the cached form of a container. `before` has the pod's containers from the cache, by name. */
 export function containerOf(
-  { name, ready = false, containerID, restartCount = 0, state, lastState }: ContainerStatus,
+  status: ContainerStatus,
   before: ReadonlyMap<string, Container>,
 ): Container {
+  const { name, ready = false, containerID, restartCount = 0 } = status;
+  const state = endedWithNode(status.state) ? undefined : status.state;
+  const lastState = endedWithNode(status.lastState) ? undefined : status.lastState;
+  const bootedAt = findBoot([status]);
   const lastRunMs = runMs(lastState);
   const isRunning = state?.running?.startedAt !== undefined;
   return {
     name,
     ready,
     id: isRunning ? (containerID?.replace(/^[a-z-]+:\/\//, '') ?? null) : null,
-    starts: startsOf([lastState, state], before.get(name)?.starts),
+    starts: startsOf([lastState, state], before.get(name)?.starts).filter((at) => at >= bootedAt),
     endedAt: endedAt(state, lastState),
     ...(restartCount > 1 && lastRunMs >= 0 && { lastRunMs }),
   };
+}
+
+/** After a reboot, containerd reports the first reason, and the kubelet the second for other runtimes. */
+function endedWithNode(state: ContainerState | undefined): boolean {
+  const reason = state?.terminated?.reason;
+  return reason === 'Unknown' || reason === 'ContainerStatusUnknown';
+}
+
+/**
+ * The first start of these containers after a reboot of their node. Earlier starts are no crashes.
+ * Infinity if none has started yet, and 0 if there is no sign of a reboot.
+ */
+export function findBoot(statuses: readonly ContainerStatus[]): number {
+  const rebooted = statuses.filter((it) => endedWithNode(it.state) || endedWithNode(it.lastState));
+  if (rebooted.length === 0) return 0;
+  const states = rebooted.map(({ state }) => state).filter((state) => !endedWithNode(state));
+  return startsOf(states)[0] ?? Infinity;
 }
 
 /** How long a terminated container ran. NaN for any other state. */
@@ -165,7 +186,10 @@ function containerTrouble({ name, state, lastState }: ContainerStatus): Trouble 
       words: cleanMessage(waiting.message),
       ...(isSidecar(name) && { isSidecar: true }),
     };
-  const ended = state?.terminated ?? (waiting ? lastState?.terminated : undefined);
+  const lastRun = waiting ? lastState : state;
+  if (endedWithNode(lastRun))
+    return { cause: 'outside', message: `container ${name} ended with its node`, words: null };
+  const ended = lastRun?.terminated;
   if (ended && ended.exitCode !== 0) {
     const reason =
       ended.reason === undefined || ended.reason === 'Error' ? '' : ` (${ended.reason})`;

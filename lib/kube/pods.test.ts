@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Condition } from './client.ts';
 import { type RawPod, stripPod, withScheduledAt } from './pods.ts';
 
 const aPod = (
@@ -267,4 +268,45 @@ test('the time at which a pod was scheduled is kept only for traces', () => {
   assert.equal('scheduledAt' in stripPod(bound), false);
   assert.equal(withScheduledAt(stripPod(bound), bound).scheduledAt, Date.parse(lastTransitionTime));
   assert.equal(withScheduledAt(stripPod(waiting), waiting).scheduledAt, undefined);
+});
+
+const atMinute = (minute: number) => new Date(minute * 60_000).toISOString();
+
+for (const [reason, lostAt] of [
+  ['', 300_000],
+  ['ReadinessGatesNotReady', undefined],
+] as const)
+  test(`a pod is lost only if it is unready without a reason: "${reason}"`, () => {
+    const conditions = [
+      { type: 'Ready', status: 'False', reason, lastTransitionTime: atMinute(5) },
+      { type: 'ContainersReady', status: 'True' },
+    ];
+    const pod = stripPod({ ...aPod('DaemonSet', 'web', {}), status: { conditions } });
+    assert.equal(pod.lostAt, lostAt);
+  });
+
+test('after a reboot of its node, a pod starts like a new one', () => {
+  const withApp = (app: object, conditions: readonly Condition[] = []): RawPod => ({
+    ...aPod('DaemonSet', 'web', {}),
+    status: { conditions, containerStatuses: [{ name: 'app', restartCount: 2, ...app }] },
+  });
+  const runningSince = (minute: number) => ({ running: { startedAt: atMinute(minute) } });
+  const ended = {
+    terminated: {
+      exitCode: 255,
+      reason: 'Unknown',
+      startedAt: atMinute(1),
+      finishedAt: atMinute(3),
+    },
+  };
+  const ready = { type: 'Ready', status: 'True', lastTransitionTime: atMinute(2) };
+  const before = stripPod(withApp({ state: runningSince(1) }, [ready]));
+
+  assert.equal(stripPod(withApp({ state: ended }), before).trouble?.cause, 'outside');
+  const { begunAt, firstReadyAt, containers } = stripPod(
+    withApp({ state: runningSince(4), lastState: ended }),
+    before,
+  );
+  assert.deepEqual([begunAt, firstReadyAt], [240_000, undefined]);
+  assert.deepEqual([containers[0]?.starts, containers[0]?.lastRunMs], [[240_000], undefined]);
 });

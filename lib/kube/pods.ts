@@ -37,9 +37,11 @@ import {
   troubleOf,
   type PodStatus,
   allStatuses,
+  findBoot,
 } from './containers.ts';
-import type { KubeObject, Metadata } from './client.ts';
+
 import { ownsPodsDirectly, type WorkloadId, workloadId } from './workload-id.ts';
+import { findTrueCondition, type KubeObject, type Metadata } from './client.ts';
 
 /** What the operator keeps of a pod: usually about half a kilobyte. pod-marks.ts has the limits. */
 export type Pod = {
@@ -90,6 +92,8 @@ export type Pod = {
   readonly leftOut?: string;
   /** The kubelet ended the pod because it exceeded its own limits for storage. */
   readonly isEvicted?: true;
+  /** Since when its node does not answer. The pod may be dead, or only out of reach. */
+  readonly lostAt?: number;
   /** The pod runs to completion, as a Job's pod does. */
   readonly isJob?: true;
   /** Its sidecar follows the live sources while it has no connection. */
@@ -134,7 +138,7 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
   const known = byName(before?.containers);
   const sidecars = sidecarsIn(spec);
   const controller = controllerUid(metadata.ownerReferences);
-  return {
+  const pod: Pod = {
     uid: metadata.uid,
     name: metadata.name,
     namespace: metadata.namespace ?? '',
@@ -160,6 +164,27 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     ...healthOf(status, before),
     ...(hasExceededStorage(status) && { isEvicted: true }),
     ...usersIn(spec, status),
+  };
+  return isMarkedLost(status) ? asLost(pod, pod.unreadySince) : pod;
+}
+
+/** The node controller takes Ready away without a reason, and leaves the kubelet's last report. */
+function isMarkedLost({ conditions = [] }: RawPod['status'] = {}): boolean {
+  const ready = conditions.find(({ type }) => type === 'Ready');
+  const isUnexplained = ready?.status === 'False' && !ready.reason;
+  return isUnexplained && findTrueCondition('ContainersReady', conditions) !== undefined;
+}
+
+/** Drops the kubelet's last report of a pod whose node is lost. With null, the pod stays as it is. */
+export function asLost(pod: Pod, lostAt: number | null): Pod {
+  if (lostAt === null || pod.lostAt !== undefined || pod.phase === 'ended') return pod;
+  const { readySince: _, ...unready } = pod;
+  return {
+    ...unready,
+    lostAt,
+    unreadySince: pod.unreadySince ?? lostAt,
+    containers: pod.containers.map((container) => ({ ...container, ready: false })),
+    trouble: { cause: 'outside', message: `its node ${pod.node} does not answer`, words: null },
   };
 }
 
@@ -293,9 +318,12 @@ function healthOf(
   const readySince =
     ready?.status === 'True' ? Date.parse(ready.lastTransitionTime ?? '') : Number.NaN;
   const states = allStatuses(status).flatMap(({ state, lastState }) => [state, lastState]);
-  const begunAt = before?.begunAt ?? startsOf(states)[0];
+  // After a reboot of its node, a pod starts like a new one.
+  const bootedAt = findBoot(allStatuses(status));
+  const known = (before?.begunAt ?? 0) >= bootedAt ? before : undefined;
+  const begunAt = known?.begunAt ?? startsOf(states).find((at) => at >= bootedAt);
   const trouble = readySince > 0 ? null : troubleOf(status ?? {});
-  const firstReadyAt = before?.firstReadyAt ?? (readySince > 0 ? readySince : undefined);
+  const firstReadyAt = known?.firstReadyAt ?? (readySince > 0 ? readySince : undefined);
   return {
     ...(readySince > 0 && { readySince }),
     ...(firstReadyAt !== undefined && { firstReadyAt }),

@@ -43,6 +43,8 @@ export type Workload = Pick<
   readonly hasWritableClaim?: true;
   /** Of a DaemonSet: its pods belong on a node whose labels match one of these. */
   readonly nodes?: readonly Selector[];
+  /** Of a DaemonSet: how many nodes have a pod, although they do not count in `wanted`. */
+  readonly misscheduled?: number;
   /** Of a DaemonSet: it may adopt any pod without a controller that has these labels. */
   readonly matchLabels?: Labels;
   /** A pod counts as available after it has been Ready for this time. */
@@ -97,6 +99,7 @@ export type RawWorkload = KubeObject & {
   readonly status?: {
     readonly observedGeneration?: number;
     readonly desiredNumberScheduled?: number;
+    readonly numberMisscheduled?: number;
     readonly currentRevision?: string;
     readonly updateRevision?: string;
     readonly conditions?: readonly Condition[];
@@ -179,7 +182,8 @@ function readPace(
 function readControllerState(
   metadata: RawWorkload['metadata'],
   status: RawWorkload['status'],
-): Pick<Workload, 'stuck' | 'stuckSince' | 'isChanging'> {
+): Pick<Workload, 'stuck' | 'stuckSince' | 'isChanging' | 'misscheduled'> {
+  const misscheduled = status?.numberMisscheduled ?? 0;
   const failure = findTrueCondition('ReplicaFailure', status?.conditions);
   const isChanging = (status?.observedGeneration ?? 0) < (metadata.generation ?? 0);
   return {
@@ -187,6 +191,7 @@ function readControllerState(
       ? { stuck: null }
       : stuckFor(failure.message, failure.lastTransitionTime)),
     ...(isChanging && { isChanging }),
+    ...(misscheduled > 0 && { misscheduled }),
   };
 }
 

@@ -10,6 +10,8 @@ export type TargetPod = {
   readonly managed: boolean;
   /** Its generated policy delivers by sidecar, but the pod has none. The kubelet updates its files. */
   readonly readsLive?: boolean;
+  /** Its node does not answer. Such a pod counts as unavailable, but is in no wave, and is no evidence. */
+  readonly isLost?: true;
   /** `booting`: the app has not started yet. Such a pod does not count in shares. */
   readonly phase: 'booting' | 'running';
   /** Every app container is ready. Our own sidecar does not count. */

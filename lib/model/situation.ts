@@ -97,6 +97,10 @@ export type Owner = {
   readonly wanted: number;
   /** How many of the wanted pods do not exist. */
   readonly missing: number;
+  /** Of a DaemonSet: its deleted pods on lost nodes. They get no successors, and stay unavailable. */
+  readonly stranded?: number;
+  /** The latest time at which one of its pods was lost with its node. */
+  readonly lastLossAt?: Millis;
   /** How many extra pods may exist during a replacement (`maxSurge`). With 0, an old pod goes before its successor comes. */
   readonly surge: number;
   /** How many pods may be unavailable, by the workload's own strategy (`maxUnavailable`). */

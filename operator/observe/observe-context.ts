@@ -39,7 +39,10 @@ export type ObserveContext = {
   readonly pods: Pick<Store<Pod>, 'get' | 'list'>;
   /** By namespace: the reason for its freeze, or null. A freeze is an annotation that holds all rollouts. */
   readonly freezes: Pick<Store<string | null>, 'get'>;
-  readonly nodes: Pick<Store<Readonly<Record<string, string>>>, 'get' | 'list'>;
+  /** The labels of nodes, and since when a node does not answer. */
+  readonly nodes: Pick<Store<Readonly<Record<string, string>>>, 'get' | 'list'> & {
+    readonly lostAt: (name: string) => Millis | null;
+  };
   readonly budgets: Pick<Store<DisruptionBudget>, 'list'>;
   /** Finds a workload by its kind and name, such as `Deployment web`. */
   readonly workloadOf: (namespace: string, owner: WorkloadId) => Workload | undefined;

@@ -3,7 +3,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy, isReplacing, replacesPods } from '../../lib/inject/claim.ts';
 import { lacksPods } from '../../lib/kube/kube-events.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
+import { asLost, type Pod } from '../../lib/kube/pods.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
 import {
@@ -44,7 +44,10 @@ export async function observeWorkloads(
   const { namespace } = policy.metadata;
   const deliveries = await deliveriesOfPolicy(policy, context);
   const findWorkload = (owner: WorkloadId) => context.workloadOf(namespace, owner);
-  const matching = selectedPods(policy, context.pods.list(namespace));
+  // Kubernetes marks only the Ready pods of a lost node.
+  const matching = selectedPods(policy, context.pods.list(namespace)).map((pod) =>
+    asLost(pod, context.nodes.lostAt(pod.node ?? '')),
+  );
   const found = replacesPods(policy)
     ? await withOtherWorkloads(matching, context.scales)
     : { pods: matching, workloads: new Map<string, Workload>() };
@@ -170,8 +173,28 @@ export function observeOwners(
       detached: detached.map(({ uid }) => uid),
       detachedReady: detached.filter(({ readySince }) => readySince !== undefined).length,
       stuck: stuck ?? whyBlockedByTermination(owner, pods, now),
+      ...describeLosses(workload, pods),
     };
   });
+}
+
+/** The fields that change if pods are on nodes that do not answer. */
+function describeLosses(workload: Workload | undefined, pods: readonly Pod[]): Partial<Owner> {
+  const lost = pods.filter(({ lostAt }) => lostAt !== undefined);
+  if (lost.length === 0) return {};
+  const lastLossAt = lost.reduce((last, { lostAt = 0 }) => Math.max(last, lostAt), 0);
+  if (workload?.owner.kind !== 'DaemonSet') return { lastLossAt };
+
+  // A DaemonSet stops counting a lost node, unless it tolerates every taint. We never count it.
+  const stillCounted = Math.max(0, lost.length - (workload.misscheduled ?? 0));
+  const wanted = Math.max(0, workload.wanted - stillCounted);
+  const present = pods.filter((pod) => pod.lostAt === undefined && !pod.terminating);
+  return {
+    lastLossAt,
+    wanted,
+    missing: Math.max(0, wanted - present.length),
+    stranded: lost.filter(({ terminating }) => terminating).length,
+  };
 }
 
 /** A kubelet that works has removed a pod this long after the end of its grace period. */

@@ -161,11 +161,17 @@ export function leavingPod(pod: Pod, managed: boolean, input: PodInput): TargetP
   return { ...converted, managed, ...(pin && { pin }) };
 }
 
-/** Adds the pod's workload, its template, and its number in a StatefulSet. */
+/** Adds the pod's workload, its template, its number in a StatefulSet, and whether it is lost. */
 export function withOwner(converted: TargetPod, pod: Pod): TargetPod {
   const ordinal =
     pod.owner?.kind === 'StatefulSet' ? (ordinalIn(pod.name) ?? undefined) : undefined;
-  return { ...converted, owner: pod.owner?.key, template: templateOfPod(pod), ordinal };
+  return {
+    ...converted,
+    owner: pod.owner?.key,
+    template: templateOfPod(pod),
+    ordinal,
+    ...(pod.lostAt !== undefined && { isLost: true }),
+  };
 }
 
 /** The pods that are no targets any more, and still matter. `runningOf`: the revision that a pod's sidecar reported. */

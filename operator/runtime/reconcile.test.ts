@@ -499,7 +499,7 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     reloads: { get: () => RECORD, list: () => [RECORD] },
     pods: { list: () => [] },
     freezes: { get: () => null },
-    nodes: { get: () => undefined, list: () => [] },
+    nodes: { get: () => undefined, lostAt: () => null, list: () => [] },
     budgets: { list: () => [] },
     limitRanges: { list: () => [] },
     templatesOf: () => [],

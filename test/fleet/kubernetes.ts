@@ -183,6 +183,7 @@ async function makePod(fleet: Fleet, spec: string): Promise<void> {
 /** Containers start. They end or become Ready, depending on the config that they read. */
 export function runKubelet(fleet: Fleet): void {
   fleet.pods = fleet.pods.map((before) => {
+    if (before.lostAt !== undefined) return before;
     const pod = runPod(fleet, before, toStamp(fleet.now + fleet.cluster.nodesAheadMs));
     const { uid, begunAt, readySince, containers } = pod;
     if (begunAt === undefined) return pod;

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { codeOf } from '../../lib/model/reasons.ts';
 import { aPolicy, createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { policyOf, requestOf, measurementOf } from './settings.ts';
+import { asLost } from '../../lib/kube/pods.ts';
 
 // These stories run with the workload's controller. After `> run`, each indented line is a state that lasted: the phase, its main reason,
 // and the pods as `count × template + config`. A pod in brackets is not Ready. `UPDATE=1 make unit` rewrites them.
@@ -185,6 +186,14 @@ async function perform(
         terminating: true,
       });
       return;
+    case 'lose': {
+      // `lose good 2`: the node of a pod with that config dies.
+      const lost = fleet.pods.find((pod) => fleet.textOf(pod) === rest && !pod.lostAt);
+      fleet.pods = fleet.pods.map((pod) =>
+        pod === lost ? asLost({ ...pod, node: 'n2' }, fleet.now) : pod,
+      );
+      return;
+    }
     case 'evict':
       fleet.change(fleet.pods.find((pod) => fleet.textOf(pod) === rest)?.uid ?? '', {
         terminating: true,

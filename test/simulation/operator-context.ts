@@ -76,6 +76,7 @@ export function contextOf(
     nodes: {
       get: (name) => self().watches.nodes.known.get(name),
       list: () => [...self().watches.nodes.known.values()],
+      lostAt: () => null,
     },
     budgets: { list: () => [] },
     limitRanges: { list: () => [] },

@@ -9,6 +9,7 @@ import type { Assignment, Millis, Restarts, TargetPod } from '../../../lib/model
 import { currentRestart } from '../causes.ts';
 import { endDetachedPods } from '../pods/detached.ts';
 import { limitReplacements } from '../pods/limits.ts';
+import { deleteLostPods } from '../pods/lost.ts';
 import { countMissing, MAX_MISSING } from '../pods/missing.ts';
 import {
   bootsFromSidecar,
@@ -24,7 +25,7 @@ import {
 } from '../pods/state.ts';
 import { failedUnpinned, podToTry, unpinnedSince } from '../pods/unpinned.ts';
 import type { Driver, Snapshot, View } from '../snapshot.ts';
-import { doAllStartOnCandidate } from '../steps/holds.ts';
+import { currentHold, doAllStartOnCandidate } from '../steps/holds.ts';
 import { rollsUntil, withoutBusyWorkloads } from './busy-workloads.ts';
 import { slotsLeft, startsOnByTemplate } from './new-pods.ts';
 import { judgeDeletions, replaceForReleases } from './release.ts';
@@ -66,18 +67,20 @@ function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
   const slotsForAll = doAllStartOnCandidate(view) ? MAX_MISSING : 0;
   if (view.now < replacesFrom(view)) return { ...idle, slots: slotsForAll };
   const forReleases = replaceForReleases(view);
+  const lost = currentHold(view) === null ? deleteLostPods(view) : [];
   // `view.driver` is the driver for content. If pods reload it, only a new template replaces them.
-  if (!view.driver.replacesPods) return { ...idle, replace: forReleases };
+  if (!view.driver.replacesPods) return { ...idle, replace: [...lost, ...forReleases] };
 
   const slots = slotsLeft(view);
   // Pods that are yet to be made take slots, too.
   const missing = countMissing(view);
-  const due = podsToReplace(view, assignments, Math.max(0, slots - missing));
+  const due = podsToReplace(view, assignments, Math.max(0, slots - missing - lost.length));
   const mayOfferSlots = isSettled(view) || missing <= slots;
   return {
     ...idle,
     slots: mayOfferSlots ? Math.max(slotsForAll, slots) : slotsForAll,
     replace: [
+      ...lost,
       ...forReleases,
       ...limitReplacements(view, withoutBusyWorkloads(view, due, forReleases)),
     ],

@@ -22,12 +22,12 @@ export function replacementBudget(
   due: readonly TargetPod[],
 ): number {
   const { policy, pods } = snapshot;
-  const { name, wanted, missing, surge, kind } = owner;
+  const { name, wanted, missing, stranded = 0, surge, kind } = owner;
   const unready = pods.filter((pod) => pod.owner === name && !pod.ready && !due.includes(pod));
   // Without a surge, each replacement takes a serving pod away, so every unready pod counts.
   const tolerated = surge > 0 ? countBroken(snapshot, owner, unready) : 0;
   const leaving = surge > 0 ? 0 : countLeaving(snapshot, owner);
-  const downCount = missing + unready.length + leaving - tolerated;
+  const downCount = missing + stranded + unready.length + leaving - tolerated;
   if (kind === 'StatefulSet') return downCount === 0 ? 1 : 0;
   const allowedSurge = Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted));
   return Math.max(0, allowedSurge + maxUnavailablePods(snapshot, owner) - downCount);

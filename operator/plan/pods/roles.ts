@@ -16,8 +16,8 @@
  * | open    | the stable template           | stable     | stable if it reloads, else ignored |
  * | passed  | old template, outdated config | ignored    | ignored                            |
  *
- * One rule overrides the table. A pod that fails with and without the candidate leaves the waves:
- * see uncured.ts.
+ * Two rules override the table. A pod that fails with and without the candidate leaves the waves:
+ * see uncured.ts. So does a pod whose node is lost: see lost.ts.
  *
  * `isBehind` marks a pod that lacks the candidate's template or pin, whatever content it has.
  */
@@ -47,6 +47,7 @@ export function assignRoles(snapshot: Snapshot): readonly TargetPod[] {
     const release = releaseByOwner.get(observed.owner ?? '');
     const isInOpenRelease = release?.stage === 'open';
     const pod = withPinnedRevision(snapshot, observed);
+    if (pod.isLost) return { ...pod, role: 'ignored' };
     const placed = release === undefined ? pod : placeInRelease(snapshot, pod, release);
     const marked = markIfContentStays(snapshot, placed, isInOpenRelease);
     return isUncured(snapshot, marked) ? excuse(snapshot, marked, isInOpenRelease) : marked;

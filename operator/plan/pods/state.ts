@@ -100,9 +100,9 @@ export function reportsDue({ policy, leaderSince }: Clock): Millis {
   return leaderSince + Math.max(timeoutMs(policy), REPORT_MS);
 }
 
-/** The managed pods whose app has started. Shares refer to these pods. */
+/** The managed pods whose app has started, and whose node answers. Shares refer to these pods. */
 export function startedPods(pods: readonly TargetPod[]): readonly TargetPod[] {
-  return pods.filter(({ managed, phase }) => managed && phase === 'running');
+  return pods.filter(({ managed, phase, isLost }) => managed && phase === 'running' && !isLost);
 }
 
 export function areAllUnmanaged(pods: readonly TargetPod[]): boolean {

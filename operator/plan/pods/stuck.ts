@@ -45,7 +45,8 @@ function sayUnhealthyNeighbours(
 ): readonly string[] {
   const waiting = new Set(toEvict.filter(({ ready }) => ready).map(({ owner }) => owner));
   // A canary's failure may have been forgiven. The candidate is its cause, so the deadline runs.
-  const isCanary = (pod: TargetPod) => runsCandidate(pod, snapshot) && !pod.isUncured;
+  const isCanary = (pod: TargetPod) =>
+    runsCandidate(pod, snapshot) && !pod.isUncured && !pod.isLost;
   const unhealthy = snapshot.pods.filter(
     (pod) => waiting.has(pod.owner) && hasFailed(pod, snapshot) && !isCanary(pod),
   );

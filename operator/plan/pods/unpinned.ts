@@ -97,8 +97,8 @@ export function findOnRefusedContent(
   return { pods: pods.filter(canSurge), nextTestAt: outage.nextTestAt };
 }
 
-function missedItsPin({ managed, pin }: TargetPod): boolean {
-  return managed && pin?.isPinned === false && pin.unpinnable == null;
+export function missedItsPin({ managed, pin, isLost }: TargetPod): boolean {
+  return managed && pin?.isPinned === false && pin.unpinnable == null && !isLost;
 }
 
 /** The one pod that is replaced now, to see whether its successor has a pin. */

@@ -10,15 +10,16 @@ import type { Millis, Quarantined, StartCause } from '../../../lib/model/situati
 import { causeOf } from '../causes.ts';
 import { isStableDown } from '../pods/cure.ts';
 import { wasUnhealthyBefore } from '../pods/evidence.ts';
+import { findLostNodeFailure } from '../pods/lost.ts';
 import { findOtherCause } from '../pods/other-cause.ts';
 import { isServing, startedPods, UNREADY_MS } from '../pods/state.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
-import { rollsOutWith, isRenewal } from '../renewals.ts';
+import { isRenewal, rollsOutWith } from '../renewals.ts';
 import { lastFailure, type State } from '../rollout.ts';
 import { hasExpiredCertificate, liveRevision, type Snapshot, type View } from '../snapshot.ts';
 import { isSameTarget, targetOf } from '../targets.ts';
-import { addToQuarantine, cutFailure, reasonOfFailure } from './quarantine.ts';
 import { findUncuredFailure } from './before-and-after.ts';
+import { addToQuarantine, cutFailure, reasonOfFailure } from './quarantine.ts';
 
 /** A refused renewal is tried this often while stable does not work. */
 const RENEWAL_RETRY_MS: Millis = 120_000;
@@ -113,7 +114,8 @@ function healthyAt(
  * target is then tried once more when they are healthy. Null for no change.
  */
 export function reconsiderFailure(snapshot: Snapshot): State | null {
-  const otherCause = findOtherCause(snapshot) ?? findUncuredFailure(snapshot);
+  const otherCause =
+    findOtherCause(snapshot) ?? findUncuredFailure(snapshot) ?? findLostNodeFailure(snapshot);
   const last = lastFailure(snapshot);
   if (otherCause === null || last === undefined) return null;
   const failure = cutFailure({ ...otherCause, reason: 'Undecided' });

@@ -16,6 +16,7 @@ import {
 import { rollingOwners } from '../drivers/busy-workloads.ts';
 import { nextInReleases } from '../drivers/release.ts';
 import { sayNextStart } from '../next-start.ts';
+import { sayLostPods } from '../pods/lost.ts';
 import { isLate } from '../pods/order.ts';
 import { settleDeadlines, whyBlocked } from '../pods/reload-budget.ts';
 import { runsCandidate } from '../pods/state.ts';
@@ -59,12 +60,14 @@ function findBlocker(view: ActiveView, awaited: readonly AwaitedPod[]): Reason |
   const paused = view.releases
     .filter(({ stage, owner }) => stage === 'open' && owner.isPaused)
     .map(({ owner }) => `${owner.name} is paused`);
+  const isOnlyLostLeft = awaited.length === 0 && nextInReleases(view).length === 0;
+  const lost = isOnlyLostLeft ? sayLostPods(view) : [];
   return (
     sayNextStart(
       view,
       awaited.map(({ pod }) => pod),
     ) ??
-    whyStuck(view, [...outside, ...paused], withoutCandidate(view, awaited)) ??
+    whyStuck(view, [...outside, ...paused, ...lost], withoutCandidate(view, awaited)) ??
     // A release ignores PodDisruptionBudgets.
     whyStuck({ ...view, budgets: [] }, [], nextInReleases(view))
   );

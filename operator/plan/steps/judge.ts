@@ -14,6 +14,7 @@ import type {
 import { baking, earliest, sayVerdict, sentence } from '../../../lib/model/words.ts';
 import { causeOf, currentRestart } from '../causes.ts';
 import { type Evidence, failureOfAnswers, weighFailures } from '../pods/evidence.ts';
+import { sayLostPods } from '../pods/lost.ts';
 import { countMissing } from '../pods/missing.ts';
 import { allowedFailures } from '../pods/shares.ts';
 import {
@@ -54,7 +55,7 @@ export function judgeWave(view: ActiveView, isPromoted: boolean): WaveVerdict {
   const unreleased = countUnreleased(view);
   const isWaveEmpty = answers.length === 0 && unreleased === 0;
   if (isWaveEmpty) {
-    const reason = whyStuck(view, [], []) ?? nobodyReached(pods);
+    const reason = whyStuck(view, sayLostPods(view), []) ?? nobodyReached(pods);
     return waitForPods(earliest(startsDue(view)), null, reason);
   }
 

@@ -25,7 +25,11 @@ function isDue(view: View, restart: Restart | null): boolean {
   const { rollout, situation } = view;
   if (restart === null || restart === currentRestart(rollout)) return false;
   const mayBegin = isActive(rollout) ? restart.interrupts : rollout.kind === 'Idle';
-  return mayBegin && restart.isWanted(view) && situation.pods.some(restart.isBehind);
+  return (
+    mayBegin &&
+    restart.isWanted(view) &&
+    situation.pods.some((pod) => restart.isBehind(pod) && !pod.isLost)
+  );
 }
 
 /**

@@ -62,6 +62,7 @@ import {
   createReflectors,
 } from '../../../lib/kube/reflector-group.ts';
 import { watchedNamespaces, type Rights } from '../../observe/rights.ts';
+import { type Node, stripNode } from '../../../lib/kube/nodes.ts';
 
 /** The leader's callbacks for changes in the cluster. `key` is `namespace/name`. */
 export type Listener = {
@@ -195,17 +196,20 @@ export function watchObjects({
     },
   });
 
-  const nodes = reflectors.watch<KubeObject, Labels>({
+  const nodes = reflectors.watch({
     // Nodes are cluster-scoped, so an operator that is limited to some namespaces sees none.
     ...inScopes({ apiVersion: 'v1', plural: 'nodes' }, rights.namespaces === null ? [null] : []),
-    metadataOnly: true,
-    strip: ({ metadata }) => metadata.labels ?? {},
-    // Node labels matter only to policies that spread a wave over nodes or zones.
-    onChange: touching(() =>
-      concerned.matching(undefined, ({ spec }) =>
+    strip: stripNode,
+    onChange: touching<Node>((change) => {
+      // Node labels matter only to policies that spread a wave over nodes or zones.
+      const spreading = concerned.matching(undefined, ({ spec }) =>
         spec.waves.some(({ spread }) => spread !== undefined),
-      ),
-    ),
+      );
+      const isLostOrBack =
+        change.kind === 'changed' && change.before.lostAt !== change.object.lostAt;
+      const onNode = isLostOrBack ? pods.list().filter(({ node }) => node === change.key) : [];
+      return [...spreading, ...onNode.flatMap(concerned.selecting)];
+    }),
   });
 
   const budgets = reflectors.watch({

@@ -33,6 +33,11 @@ export function createWatches(options: WatchOptions) {
 
   return {
     ...stores,
+    nodes: {
+      get: (name: string) => stores.nodes.get(name)?.labels,
+      list: () => stores.nodes.list().map(({ labels }) => labels),
+      lostAt: (name: string) => stores.nodes.get(name)?.lostAt ?? null,
+    },
     /** The reason for a namespace's freeze, or null, by the namespace's name. */
     freezes: { get: (name: string) => namespaces.get(name)?.freeze },
     /** Whether the Namespace has the inject label or the protect label, which apply to all its pods. */
