@@ -52,6 +52,7 @@ const PROGRESS_FIELDS = {
   isUrgent: z.boolean(),
   usedMarks: texts,
   isAtZero: z.boolean(),
+  noRoom: z.object({ owner: text, until: millis, message: text }).nullable(),
   heard: listOf({
     ...attribution,
     verb: z.enum(['abort', 'pause', 'promote', 'approve']),

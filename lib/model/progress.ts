@@ -57,6 +57,12 @@ export type Progress = {
   readonly usedMarks: readonly string[];
   /** The workloads are at zero replicas, and the waves pass at once. */
   readonly isAtZero: boolean;
+  /** No node took a successor of this workload, so its detached pods went back until the next try. */
+  readonly noRoom: {
+    readonly owner: string;
+    readonly until: Millis;
+    readonly message: string;
+  } | null;
   /** The names of pods that were failing when the rollout began. They get the candidate first, and their failure is no evidence. */
   readonly unhealthy: readonly string[];
   /** Those of them that have failed on the candidate, too. They go back to stable. */
@@ -192,6 +198,7 @@ export const INITIAL_PROGRESS: Progress = {
   noWaves: null,
   isCure: false,
   isUrgent: false,
+  noRoom: null,
   usedMarks: [],
   isAtZero: false,
   unhealthy: [],

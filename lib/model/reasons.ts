@@ -211,6 +211,11 @@ const PAUSED = {
       `new pods came without a pin, and so read the live objects: ${sayNames(names)}. Check whether the webhook's pods are Ready. One of these pods is replaced at ${at}, to see whether it gets a pin`,
   ),
   PodUnpinnable: reason(['text'], ({ text }) => text),
+  NoRoom: reason(
+    ['text', 'at'],
+    ({ text, at }) =>
+      `there is no room for an extra pod, and no pod may stop: add a node, or set maxUnavailable to 1. The next try is at ${at}. ${text}`,
+  ),
   PodsWait: reason(['text'], ({ text }) => text),
   SourceMissing: reason(['text'], ({ text }) => text),
   SourceTooLarge: reason(['text'], ({ text }) => text),

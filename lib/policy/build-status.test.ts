@@ -219,6 +219,7 @@ function progresses(): fc.Arbitrary<Progress> {
     forgiven: count,
     isCure: fc.boolean(),
     isUrgent: fc.boolean(),
+    noRoom: fc.option(fc.constant({ owner: 'Deployment web', until: 1000, message: 'full' })),
     usedMarks: fc.array(fc.stringMatching(/^[0-9a-f]{8}$/), { maxLength: 16 }),
     isAtZero: fc.boolean(),
     heard: fc.array(

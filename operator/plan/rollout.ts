@@ -70,6 +70,7 @@ export type Candidacy = { readonly candidate: Target } & Pick<
   | 'isCure'
   | 'isUrgent'
   | 'isAtZero'
+  | 'noRoom'
 >;
 
 export function isActive(rollout: Rollout): rollout is ActiveRollout {

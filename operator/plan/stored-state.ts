@@ -79,7 +79,7 @@ function storeStage(rollout: Rollout): Partial<Progress> {
 /** Picks the fields of an active rollout that are the same in both forms. */
 export function candidacyIn(from: Omit<Candidacy, 'candidate'>): Omit<Candidacy, 'candidate'> {
   const { undone, pace, progressedAt, failed, forgiven } = from;
-  const { canaries, unhealthy, isCure, isUrgent, isAtZero } = from;
+  const { canaries, unhealthy, isCure, isUrgent, isAtZero, noRoom } = from;
   return {
     undone,
     pace,
@@ -91,5 +91,6 @@ export function candidacyIn(from: Omit<Candidacy, 'candidate'>): Omit<Candidacy,
     isCure,
     isUrgent,
     isAtZero,
+    noRoom,
   };
 }

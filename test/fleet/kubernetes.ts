@@ -209,6 +209,16 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
       ...pod,
       trouble: { cause: 'outside', message: 'no node takes it (Unschedulable)', words: null },
     };
+  if (pod.begunAt === undefined && fleet.pods.filter((it) => it.begunAt).length >= cluster.places)
+    return {
+      ...pod,
+      trouble: {
+        cause: 'outside',
+        message: 'no node takes it',
+        words: null,
+        isUnschedulable: true,
+      },
+    };
   if (pod.templateHash?.includes('no image'))
     return {
       ...pod,

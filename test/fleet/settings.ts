@@ -60,6 +60,8 @@ export function aTemplate(owner: WorkloadId, hash: string, number: number): Temp
 
 /** How Kubernetes behaves in `kubernetes.ts`. All is healthy until a test changes a field. */
 export class Cluster {
+  /** How many pods the nodes can run, as with one pod to a node. */
+  places = Infinity;
   /** How far the clocks of the nodes, and of the API server, are ahead of the operator's. Negative: behind. */
   nodesAheadMs = 0;
   serverAheadMs = 0;

@@ -133,6 +133,12 @@ async function perform(
     case 'nodes':
       fleet.cluster.node = rest !== 'full';
       return;
+    case 'places':
+      fleet.cluster.places = Number(rest);
+      return;
+    case 'unavailable':
+      fleet.workload = { ...fleet.workload, unavailable: Number(rest) };
+      return;
     case 'quota':
       fleet.cluster.maxPods = Number(rest);
       return;

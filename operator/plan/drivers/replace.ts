@@ -11,6 +11,7 @@ import { endDetachedPods } from '../pods/detached.ts';
 import { limitReplacements } from '../pods/limits.ts';
 import { deleteLostPods } from '../pods/lost.ts';
 import { countMissing, MAX_MISSING } from '../pods/missing.ts';
+import { noRoomTimes } from '../pods/no-room.ts';
 import {
   bootsFromSidecar,
   graceEndsAt,
@@ -166,6 +167,7 @@ function replacementTimes(snapshot: Snapshot): readonly (Millis | null)[] {
     replacesFrom(snapshot),
     pods.some(hasUnknownFiles) ? reportsDue(snapshot) : null,
     ...owners.map(rollsUntil(snapshot)),
+    ...noRoomTimes(snapshot),
     ...pods.flatMap(timesOf),
   ];
 }

@@ -3,12 +3,13 @@
  * until its successor is Ready. It ends in one of three ways:
  * - Deleted: enough other pods serve.
  * - Evicted: it exceeds the surge, or takes the room that its successor needs.
- * - Reattached: there is no room for a successor, and none is needed any more.
+ * - Reattached: there is no room for a successor, and none is needed now.
  */
 
 import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import { isGoingBack } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
+import { currentNoRoom } from './no-room.ts';
 import { countBroken, maxUnavailablePods } from './replacement-budget.ts';
 import { findSpare } from './spare.ts';
 import { byOwner } from './state.ts';
@@ -34,6 +35,7 @@ function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPo
   const replacedCount = findSpare(snapshot, owner) === undefined ? surplus : 0;
   const inTheWayCount = countInTheWay(snapshot, owner, pods, surplus);
   const isFull = hasNoRoom(owner, pods);
+  const triesLater = currentNoRoom(snapshot)?.owner === owner.name;
 
   const {
     deleted = [],
@@ -41,6 +43,7 @@ function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPo
     evicted = [],
   } = Object.groupBy(owner.detached, (uid, position) => {
     if (position < replacedCount) return 'deleted';
+    if (triesLater) return 'reattached';
     if (isFull && needsNoSuccessor(snapshot, owner, uid)) return 'reattached';
     return position < inTheWayCount ? 'evicted' : 'kept';
   });

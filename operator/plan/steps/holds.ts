@@ -13,6 +13,7 @@ import type { Millis, Situation, TargetPod } from '../../../lib/model/situation.
 import { formatTime } from '../../../lib/model/words.ts';
 import { type Cause, CAUSES, currentCause, currentRestart } from '../causes.ts';
 import { isRevert } from '../earlier-targets.ts';
+import { currentNoRoom } from '../pods/no-room.ts';
 import { isSince } from '../pods/state.ts';
 import { unpinnedSince } from '../pods/unpinned.ts';
 import { isRenewal } from '../renewals.ts';
@@ -42,6 +43,7 @@ export function currentHold(snapshot: Snapshot): Hold | null {
     holdByUnpinnedPods(snapshot) ??
     holdByFailure(snapshot) ??
     currentStop(snapshot) ??
+    holdByNoRoom(snapshot) ??
     holdByNextRevision(snapshot) ??
     holdByNextTemplate(snapshot)
   );
@@ -113,6 +115,15 @@ function holdBySources({ source }: Snapshot, { restart, bypassesSources }: Cause
   if (source.kind !== 'held' || restart !== null) return null;
   if (bypassesSources && holdsOnlyTheEdit(source)) return null;
   return untimed({ reason: source.reason, text: source.message });
+}
+
+function holdByNoRoom(snapshot: Snapshot): Hold | null {
+  const noRoom = currentNoRoom(snapshot);
+  if (noRoom === null) return null;
+  return timed(
+    { reason: 'NoRoom', text: noRoom.message, at: formatTime(noRoom.until) },
+    noRoom.until,
+  );
 }
 
 /** The candidate has failed. It waits for a person, or for its pods to recover. */

@@ -15,6 +15,7 @@ import type { Failure, Millis, Reason, WaveRecord } from '../../../lib/model/sit
 import { earliest, formatDuration } from '../../../lib/model/words.ts';
 import { isCure } from '../pods/cure.ts';
 import { stableRecoveredAt } from '../pods/evidence.ts';
+import { recordNoRoom } from '../pods/no-room.ts';
 import { passesAtZero } from '../pods/serving.ts';
 import { type ActiveRollout, enter, isActive, withoutBake } from '../rollout.ts';
 import type { ActiveView, StepResult } from '../snapshot.ts';
@@ -55,6 +56,7 @@ function recordPods(view: ActiveView): ActiveView {
     canaries: recordCanaries(view),
     uncured: [...new Set([...rollout.uncured, ...uncured])],
     isAtZero: passesAtZero(view),
+    noRoom: recordNoRoom(view),
     isCure: rollout.isCure || (rollout.kind === 'Baking' && isCure(view, judgeGates(view))),
   });
 }
