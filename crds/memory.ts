@@ -39,7 +39,16 @@ const PROGRESS_FIELDS = {
   startedBy: z
     .discriminatedUnion('kind', [
       z.object({
-        kind: z.enum(['Edit', 'Release', 'Renewal', 'Pin', 'Leave', 'SecondTry', 'Rescue']),
+        kind: z.enum([
+          'Edit',
+          'Release',
+          'Renewal',
+          'Pin',
+          'Repin',
+          'Leave',
+          'SecondTry',
+          'Rescue',
+        ]),
       }),
       z.object({ kind: z.enum(['Retry', 'Undo', 'Rollback']), ...attribution }),
     ])

@@ -122,6 +122,12 @@ const SpecFields = z.object({
     .describe(
       `Allow, or left out: an edit skips its bakes if its source has a new value in the annotation ${URGENT}. Forbid: the annotation is ignored.`,
     ),
+  repin: z
+    .enum(['Automatic', 'Never'])
+    .optional()
+    .describe(
+      'For generated policies. Automatic, or left out: pods that started without a pin while the webhook was away are replaced in waves, one workload at a time, where a restart does no harm. Never: they stay until a person or an edit replaces them.',
+    ),
   change: changeName
     .optional()
     .describe(
@@ -208,6 +214,7 @@ const InheritedFields = SpecFields.pick({
   releases: true,
   releaseBudget: true,
   urgentEdits: true,
+  repin: true,
   revisionHistoryLimit: true,
 });
 

@@ -119,7 +119,7 @@ resources:
   limits: { memory: 1Gi }
 # More of its environment, such as [{name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://otel-collector.monitoring:4318"}]. See docs/operations/traces.md.
 env: []
-# A PriorityClass, such as system-cluster-critical.
+# A PriorityClass, such as system-cluster-critical. Empty: the chart's own, which is scheduled before apps and preempts no pod.
 priorityClassName: ""
 # Labels of the nodes that it may run on.
 nodeSelector: {}

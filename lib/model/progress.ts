@@ -127,7 +127,17 @@ export type Attribution = { readonly by: string; readonly reason: string | null 
 
 /** The cause of a rollout: causes.ts describes each. For a `Rollback` by a workload, `by` is the workload, and `reason` is its template. */
 export type StartCause =
-  | { readonly kind: 'Edit' | 'Release' | 'Renewal' | 'Pin' | 'Leave' | 'SecondTry' | 'Rescue' }
+  | {
+      readonly kind:
+        | 'Edit'
+        | 'Release'
+        | 'Renewal'
+        | 'Pin'
+        | 'Repin'
+        | 'Leave'
+        | 'SecondTry'
+        | 'Rescue';
+    }
   | ({ readonly kind: 'Retry' | 'Undo' | 'Rollback' } & Attribution);
 
 /** Why a rollout, or the release of one workload, has no waves: causes.ts describes each. */

@@ -77,6 +77,8 @@ export type Situation = {
   readonly isLeaving?: boolean;
   /** `spec.pin`: pods that read the live objects are replaced, though there is no other revision. */
   readonly isPinning?: boolean;
+  /** Absent unless `spec.repin` applies. `since`: the policy's creation. `hasTurn`: no other policy repins. */
+  readonly repin?: Repin | undefined;
 };
 
 /** A Deployment, StatefulSet or DaemonSet. */
@@ -202,6 +204,8 @@ export type Plan = {
   /** The templates whose pods get no sidecar and no pin, because they do not start with them. */
   readonly exempted: Omit<ExemptionPlan, 'wakeAt'>;
 };
+
+export type Repin = { readonly since: Millis; readonly hasTurn: boolean };
 
 export type UnwantedPod = {
   readonly name: string;

@@ -60,6 +60,8 @@ export function sayStart(startedBy: StartCause | null): string {
       return 'a workload has a new template';
     case 'Pin':
       return 'pods are to be pinned';
+    case 'Repin':
+      return 'pods started while the webhook was away';
     case 'Leave':
       return 'the policy leaves';
     case 'Renewal':

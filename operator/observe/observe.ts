@@ -45,6 +45,7 @@ import { renewalFirst, type RenewalTraits } from './renewal-first.ts';
 import { findUnwantedPods } from './unwanted-pods.ts';
 import { observeStarts } from './observe-starts.ts';
 import { findExpiries } from './expiries.ts';
+import { observeRepin } from './observe-repin.ts';
 
 /** The whole input of a reconcile, collected before any decision. */
 export type Observed = Pick<
@@ -122,7 +123,24 @@ export async function observe(key: string, context: ObserveContext): Promise<Obs
     isHeldByPreflight,
     now,
   };
-  const { addresses, isReplacing, situation } = observePods(podInput, context);
+  const { addresses, isReplacing, situation: ofPods } = observePods(podInput, context);
+  const situation: Situation = {
+    ...ofPods,
+    ...describePolicy(policy, contents, isReplacing),
+    ...describeSources(facts, held, context),
+    ...describeOperator(policy, now, context),
+    ...describeSteering(facts, context),
+    progress,
+    now,
+    kept: contents.map((it) => it.name),
+    ...(reading.kind === 'present' && { expiries: findExpiries(contents, reading.revision) }),
+    ...(workloads.isChanging && { isChanging: true }),
+    ...(newWorkload && { newWorkload }),
+    measured: context.gates.measured(policy),
+    starts: observeStarts(policy, workloads, context),
+    unwanted: findUnwantedPods(workloads, context.nodes.get),
+    bootable: stored.loaded.bootable,
+  };
   return {
     ...workloads,
     policy,
@@ -136,23 +154,7 @@ export async function observe(key: string, context: ObserveContext): Promise<Obs
     restless,
     pods: new Map(pods.map((pod) => [pod.uid, pod])),
     addresses,
-    situation: {
-      ...situation,
-      ...describePolicy(policy, contents, isReplacing),
-      ...describeSources(facts, held, context),
-      ...describeOperator(policy, now, context),
-      ...describeSteering(facts, context),
-      progress,
-      now,
-      kept: contents.map((it) => it.name),
-      ...(reading.kind === 'present' && { expiries: findExpiries(contents, reading.revision) }),
-      ...(workloads.isChanging && { isChanging: true }),
-      ...(newWorkload && { newWorkload }),
-      measured: context.gates.measured(policy),
-      starts: observeStarts(policy, workloads, context),
-      unwanted: findUnwantedPods(workloads, context.nodes.get),
-      bootable: stored.loaded.bootable,
-    },
+    situation: { ...situation, repin: observeRepin(policy, situation, context) },
   };
 }
 

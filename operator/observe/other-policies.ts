@@ -92,7 +92,7 @@ async function sourcesOver(
  * A policy's claim to go first with an edit lasts this long, which covers the time until its status shows the rollout. A held policy does not begin, and
  * so loses its turn.
  */
-const CLAIM_MS: Millis = 5_000;
+export const CLAIM_MS: Millis = 5_000;
 
 /** Describes the other policies for `whoseTurn`, and claims the turn in memory: reconciles run concurrently, and each writes its status only at its end. */
 export function waitForTurn(

@@ -6,6 +6,8 @@
 import type { Reason, StartCause, TargetPod } from '../../lib/model/situation.ts';
 import { isActive, type Rollout } from './rollout.ts';
 import type { Snapshot } from './snapshot.ts';
+import { wantsRepin } from './repin.ts';
+import { missedItsPin } from './pods/unpinned.ts';
 
 export type Cause = {
   readonly waitsForWindow: boolean;
@@ -113,6 +115,18 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
       concerns: ({ managed }) => managed,
       isBehind: ({ managed, pin }) =>
         managed && (pin?.isPinned === false || pin?.mayBeOlder === true),
+      interrupts: false,
+      reason: { reason: 'Pinning' },
+    },
+  },
+  /** Pods started while the webhook was away, and nobody asked for their restart: see repin.ts. */
+  Repin: {
+    ...USUAL,
+    takesTemplates: false,
+    restart: {
+      isWanted: wantsRepin,
+      concerns: ({ managed }) => managed,
+      isBehind: missedItsPin,
       interrupts: false,
       reason: { reason: 'Pinning' },
     },

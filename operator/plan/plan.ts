@@ -21,10 +21,12 @@ import { findOnRefusedContent } from './pods/unpinned.ts';
 import { pairingTimes } from './releases/pairing.ts';
 import { recordPassed } from './releases/release-records.ts';
 import { isRenewal } from './renewals.ts';
+import { nextRepinAt } from './repin.ts';
 import { hasCandidate, NO_MOVES, type PlanInput, type StepResult, type View } from './snapshot.ts';
 import { acknowledgeAction } from './steps/actions.ts';
 import { reconsiderFailure, renewalRetryAt } from './steps/another-try.ts';
 import { awaitReturn } from './steps/await-return.ts';
+import { planBaseline } from './steps/before-and-after.ts';
 import { reportIdle } from './steps/between-rollouts.ts';
 import { followTarget, interruptsRollbackAt } from './steps/follow-target.ts';
 import { currentStop } from './steps/holds.ts';
@@ -35,7 +37,6 @@ import { completeLeave } from './steps/restarts.ts';
 import { rollForward } from './steps/wave.ts';
 import { loadState, storeState } from './stored-state.ts';
 import { createView } from './view.ts';
-import { planBaseline } from './steps/before-and-after.ts';
 
 const DRIVERS = { reload: reloadDriver, replace: replaceDriver, scale: scaleDriver };
 
@@ -145,6 +146,7 @@ function timersOfSteps(view: View, gates: Plan['gates']): readonly (Millis | nul
     nextRecoveryDeadline(view),
     findOnRefusedContent(view)?.nextTestAt ?? null,
     renewalRetryAt(view),
+    nextRepinAt(view),
     interruptsRollbackAt(view),
     cureProvedAt(view, gates),
   ];

@@ -53,6 +53,7 @@ export class Fleet {
   onlyReloads = false;
   isLeaving = false;
   isPinning = false;
+  repin: Situation['repin'];
   isGenerated = false;
   progress: Progress | null = null;
   last: Plan | null = null;
@@ -132,6 +133,7 @@ export class Fleet {
       turn: null,
       isGenerated: this.isGenerated,
       expiries: this.expiries,
+      repin: this.repin,
     };
     return {
       ...operator,

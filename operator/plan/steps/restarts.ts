@@ -16,7 +16,7 @@ export function followRestarts(view: View): State | null {
     const aborted = endAs({ ...rollout, uncured: [] }, { kind: 'Idle', outcome: 'Aborted' });
     return { ...state, rollout: aborted, reasons: [{ reason: 'UpToDate', revision: stable }] };
   }
-  const kind = (['Leave', 'Pin'] as const).find((it) => isDue(view, CAUSES[it].restart));
+  const kind = (['Leave', 'Pin', 'Repin'] as const).find((it) => isDue(view, CAUSES[it].restart));
   if (kind === undefined) return null;
   return startRollout(view, state, { revision: stable, startedBy: { kind } });
 }
