@@ -988,6 +988,12 @@ spec:
                   enum:
                     - Allow
                     - Forbid
+                repin:
+                  description: "For generated policies. Automatic, or left out: pods that started without a pin while the webhook was away are replaced in waves, one workload at a time, where a restart does no harm. Never: they stay until a person or an edit replaces them."
+                  type: string
+                  enum:
+                    - Automatic
+                    - Never
                 revisionHistoryLimit:
                   description: How many ended Reloads are kept of each outcome, such as Succeeded or Superseded, with the revisions that they name; and of requests. Besides, those of what is in quarantine.
                   type: integer

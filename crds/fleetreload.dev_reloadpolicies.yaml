@@ -2016,6 +2016,12 @@ spec:
                   enum:
                     - Allow
                     - Forbid
+                repin:
+                  description: "For generated policies. Automatic, or left out: pods that started without a pin while the webhook was away are replaced in waves, one workload at a time, where a restart does no harm. Never: they stay until a person or an edit replaces them."
+                  type: string
+                  enum:
+                    - Automatic
+                    - Never
                 change:
                   description: "A name for the present content of the sources, such as a checksum or a commit. Let your renderer write it: Argo CD, Flux and Helm then wait for the verdict on this edit, and cannot take the one before. If a source has the annotation fleetreload.dev/change, they also wait until it has the same value."
                   type: string

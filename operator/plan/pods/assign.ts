@@ -36,7 +36,7 @@ function findSpared(view: View): readonly TargetPod[] {
 function assignPod(view: View, pod: TargetPod, admission: Admission): Assignment | null {
   const { trial, candidate, stable } = view;
   const { uid, name, managed, link, role } = pod;
-  if (!managed || role === 'ignored') return null;
+  if (!managed || role === 'ignored' || pod.isLost) return null;
   // We do not know yet what the pod runs.
   if (link.kind === 'unreported') return null;
   // A trial puts a failed pod back on stable, to see whether it recovers there.

@@ -9,7 +9,7 @@ import { firstNames } from '../../../lib/model/words.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 import { allowedUnavailable } from './shares.ts';
-import { isSince, startedPods, timeoutMs } from './state.ts';
+import { isSince, startedPods, timeoutMs, isOn } from './state.ts';
 
 export type ReloadBudget = {
   /** Reserves budget for the pod. Returns false if none is left. */
@@ -87,9 +87,14 @@ export function settleDeadlines({
  * Pods that stopped being Ready during this rollout. Pods that were not Ready before it, such as
  * standbys, use no budget.
  */
-function podsUnreadySinceStart({ pods, rollout }: Snapshot): readonly TargetPod[] {
+function podsUnreadySinceStart({ pods, rollout, candidate }: Snapshot): readonly TargetPod[] {
   const { startedAt } = rollout;
-  return pods.filter((pod) => pod.managed && startedAt !== null && wasReadySince(pod, startedAt));
+  const unready = pods.filter(
+    (pod) => pod.managed && startedAt !== null && wasReadySince(pod, startedAt),
+  );
+  // One canary may be lost with its node by chance. If there are more, the edit may be the cause.
+  const lostCanaries = unready.filter((pod) => pod.isLost && isOn(pod, candidate ?? ''));
+  return [...unready.filter(({ isLost }) => !isLost), ...lostCanaries.slice(1)];
 }
 
 /**

@@ -31,7 +31,9 @@ export function recordCanaries(view: ActiveView): readonly Uid[] {
   const present = reached.filter((pod) => runsCandidate(pod, view)).map(({ uid }) => uid);
   // Each slot has its lost pods, and the present one.
   const maxRecorded = (PODS_PER_SLOT + 1) * MAX_RECORDED_REACH;
-  return [...new Set([...canaries, ...present])].slice(-maxRecorded);
+  // A pod that no node takes has risked nothing.
+  const pending = reached.filter(({ pin }) => pin?.trouble?.isUnschedulable).map(({ uid }) => uid);
+  return [...new Set([...canaries, ...present]).difference(new Set(pending))].slice(-maxRecorded);
 }
 
 /** The failure of a wave that has lost too many canaries, or null. */

@@ -20,7 +20,6 @@ import {
   RELOADS,
   type Resource,
   type KubeObject,
-  type Labels,
   type Kube,
   type Metadata,
 } from '../../../lib/kube/client.ts';
