@@ -1,6 +1,6 @@
 # Each target is one script in hack/make/. What a machine needs is set up on the way.
 .DEFAULT_GOAL := help
-.PHONY: docs release picture outages judge coverage help demo demo-model demo-fleet test test-all compat models partners programs apps dashboard check unit simulate fuzz mutants attack soak twin matrix gitops generate fmt fmt-shell images cli cluster cluster-down bench
+.PHONY: docs release picture outages judge coverage help demo demo-model demo-fleet test test-all compat models partners programs apps dashboard check unit simulate fuzz mutants attack soak twin nodes matrix gitops generate fmt fmt-shell images cli cluster cluster-down bench
 
 help: ## this list
 	@echo 'Fleet Reload: a ConfigMap edit reaches a fleet in canary waves, and a bad one stops at the canary.'
@@ -80,6 +80,9 @@ gitops: ## good commits, bad commits and reverts through a real Argo CD and a re
 
 twin: ## random days of a workload beside a twin without us, on a real Kubernetes; ONLY=… replays seeds or a story
 	@hack/make/twin.sh
+
+nodes: ## nodes that are full, die, reboot and are drained, each beside a twin without us; ONLY=drained picks a story
+	@hack/make/nodes.sh
 
 soak: ## fifty apps that read one ConfigMap, fifty harmless edits, and ten random minutes, on a real Kubernetes; ONLY=ten-minutes picks one, SEED=… repeats it
 	@hack/make/soak.sh
