@@ -1,7 +1,7 @@
 /** Nodes that are full, die, reboot and are drained. The stories share the nodes, so they run in turn. */
 
 import assert from 'node:assert/strict';
-import { after, afterEach, test } from 'node:test';
+import { after, test, type TestContext } from 'node:test';
 import { isReady, restartsOf } from '../support/containers.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { SYSTEM } from '../support/operator.ts';
@@ -23,11 +23,16 @@ const LONG_BAKE = {
   ],
 };
 
-afterEach(async () => {
-  await restoreNodes();
-  await kubectl(['delete', 'namespaces', '-l', 'story=nodes', '--wait=false']);
-});
 after(() => cluster.close());
+
+/** An `afterEach` would also run after each subtest, while its neighbours still need their pods. */
+async function begin(t: TestContext, where: Parameters<typeof installOn>[0]): Promise<void> {
+  t.after(async () => {
+    await restoreNodes();
+    await kubectl(['delete', 'namespaces', '-l', 'story=nodes', '--wait=false']);
+  });
+  await installOn(where);
+}
 
 function nodesOf(pods: readonly Pod[]): readonly string[] {
   return [...new Set(pods.flatMap(({ spec }) => spec.nodeName ?? []))].toSorted();
@@ -64,7 +69,7 @@ async function passesAtFirstTry(pair: Pair): Promise<void> {
 }
 
 test('placement', { concurrency: true }, async (t) => {
-  await installOn('control plane');
+  await begin(t, 'control plane');
   await Promise.all([
     t.test('one pod to a node: the detached pod returns, and the status says why', async () => {
       const pair = await createPair('full', { podSpec: ONE_TO_A_NODE });
@@ -115,7 +120,7 @@ test('placement', { concurrency: true }, async (t) => {
 });
 
 test('the node of the canaries dies', { concurrency: true }, async (t) => {
-  await installOn('control plane');
+  await begin(t, 'control plane');
   const [edited, released, watching, daemon] = await Promise.all([
     createPair('edited', { classSpec: LONG_BAKE }),
     createPair('released', { classSpec: LONG_BAKE }),
@@ -156,8 +161,8 @@ test('the node of the canaries dies', { concurrency: true }, async (t) => {
   await Promise.all([passesAtFirstTry(daemon), watching.ours.comesTo('two')]);
 });
 
-test('reboots of a node are no crash loop', async () => {
-  await installOn('control plane');
+test('reboots of a node are no crash loop', async (t) => {
+  await begin(t, 'control plane');
   const pair = await createPair('rebooted', { classSpec: LONG_BAKE });
   await pair.edit('two');
   const node = await findCanaryNode(pair);
@@ -172,7 +177,7 @@ test('reboots of a node are no crash loop', async () => {
 });
 
 test('the nodes of the webhook die: refused templates stay refused, and a fix goes out', async (t) => {
-  await installOn('workers');
+  await begin(t, 'workers');
   const victims = nodesOf(ownPods('fleet-reload-webhook'));
   assert.deepEqual([victims.length, nodesOf(ownPods('fleet-reload')).length], [2, 2]);
   const elsewhere = {
@@ -225,8 +230,8 @@ test('the nodes of the webhook die: refused templates stay refused, and a fix go
   await Promise.all(pairs.map(({ ours }) => ours.comesTo('two')));
 });
 
-test('after a cold start, protection returns where a restart does no harm', async () => {
-  await installOn('workers');
+test('after a cold start, protection returns where a restart does no harm', async (t) => {
+  await begin(t, 'workers');
   const pairs = await Promise.all([
     createPair('cold-a', { replicas: 2 }),
     createPair('cold-b', { replicas: 2 }),
@@ -268,8 +273,8 @@ test('after a cold start, protection returns where a restart does no harm', asyn
   );
 });
 
-test('all nodes are drained in turn during a rollout', async () => {
-  await installOn('workers');
+test('all nodes are drained in turn during a rollout', async (t) => {
+  await begin(t, 'workers');
   const [good, bad] = await Promise.all([
     createPair('drained', { classSpec: LONG_BAKE }),
     createPair('drained-bad'),
