@@ -50,11 +50,11 @@ export type TargetPod = {
   readonly isUncured?: boolean;
 };
 
-/** A pod that is no target any more, and still matters. `serving`: it is detached or terminating, and Ready. `evicted`: the kubelet ended it for its own limits. */
+/** A pod that is no target any more, and still matters. `serving`: it is detached or terminating, and Ready. `unready`: it is detached, and may serve again. `evicted`: the kubelet ended it for its own limits. */
 export type DepartedPod = Pick<TargetPod, 'uid' | 'name' | 'bornAt' | 'template'> & {
   /** It has neither a pin nor a sidecar, so `on` is only a guess. */
   readonly isUnpinned?: true;
-  readonly state: 'serving' | 'evicted';
+  readonly state: 'serving' | 'unready' | 'evicted';
   /** The known revisions that it may run. */
   readonly on: readonly Revision[];
 };

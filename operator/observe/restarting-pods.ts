@@ -181,10 +181,9 @@ export function departedPods(
   input: PodInput,
 ): readonly DepartedPod[] {
   return selected.flatMap((pod): readonly DepartedPod[] => {
-    const { uid, name, bornAt, phase, terminating, isDetached, isEvicted, readySince, slot } = pod;
-    const stillServes =
-      phase !== 'ended' && (terminating || isDetached) && readySince !== undefined;
-    if (!isEvicted && !stillServes) return [];
+    const { uid, name, bornAt, slot } = pod;
+    const state = departureState(pod);
+    if (state === null) return [];
     const running = runningOf(pod);
     const on =
       running !== undefined
@@ -196,12 +195,21 @@ export function departedPods(
         name,
         bornAt,
         template: templateOfPod(pod),
-        state: isEvicted ? 'evicted' : 'serving',
+        state,
         on,
         ...(slot === undefined && !pod.managed && { isUnpinned: true as const }),
       },
     ];
   });
+}
+
+function departureState(pod: Pod): DepartedPod['state'] | null {
+  const { phase, terminating, isDetached, isEvicted, readySince } = pod;
+  if (isEvicted) return 'evicted';
+  const isLeaving = terminating || isDetached;
+  if (phase === 'ended' || !isLeaving) return null;
+  if (readySince !== undefined) return 'serving';
+  return terminating ? null : 'unready';
 }
 
 /** Converts a pod in kube-system or in the operator's namespace. The webhook is not called there, and the operator may not replace pods there. */

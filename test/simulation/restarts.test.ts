@@ -64,8 +64,9 @@ const WAVES = [
  * - 70023: a pod that one renewal had not cured was left out of the next one.
  * - 70024: a policy without a status adopted an edit on which no pod was ever Ready.
  * - 70041: failing pods blocked the replacement that tests whether the webhook is back.
+ * - 9101022, 9120009: a retry began beside a detached canary that was not Ready.
  */
-const REGRESSIONS = [66, 95, 70023, 70024, 70041];
+const REGRESSIONS = [66, 95, 70023, 70024, 70041, 9101022, 9120009];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
 

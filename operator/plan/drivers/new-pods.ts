@@ -4,10 +4,16 @@
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
-import type { DepartedPod, Restarts } from '../../../lib/model/situation.ts';
+import type { Restarts } from '../../../lib/model/situation.ts';
 import { currentRestart } from '../causes.ts';
 import { hasSlot } from '../pods/order.ts';
-import { departsWithCandidate, isInWaves, runsStable, wasEverReady } from '../pods/state.ts';
+import {
+  departsWithCandidate,
+  isInWaves,
+  runsStable,
+  servingDetached,
+  wasEverReady,
+} from '../pods/state.ts';
 import { waveSize } from '../pods/waves.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import { allowedInRelease, releasedPods } from '../releases/reach.ts';
@@ -100,9 +106,8 @@ function isUncuredPodGoingBack(view: View): boolean {
  * wave.
  */
 function countDetachedCanaries(view: View): number {
-  const { departed, owners, rollout } = view;
+  const { owners, rollout } = view;
   if (isLastWave(rollout)) return 0;
-  const isDetached = ({ uid }: DepartedPod) =>
-    owners.some(({ detached }) => detached.includes(uid));
-  return departed.filter((pod) => departsWithCandidate(pod, view) && isDetached(pod)).length;
+  const detached = owners.flatMap((owner) => servingDetached(view, owner));
+  return detached.filter((pod) => departsWithCandidate(pod, view)).length;
 }

@@ -1,7 +1,7 @@
 /**
  * Decides what becomes of detached pods. Such a pod was taken out of its ReplicaSet, and serves
  * until its successor is Ready. It ends in one of three ways:
- * - Deleted: enough other pods serve.
+ * - Deleted: enough other pods serve, or it has the candidate and is not Ready.
  * - Evicted: it exceeds the surge, or takes the room that its successor needs.
  * - Reattached: there is no room for a successor, and none is needed now.
  */
@@ -12,7 +12,7 @@ import type { Snapshot } from '../snapshot.ts';
 import { currentNoRoom } from './no-room.ts';
 import { countBroken, maxUnavailablePods } from './replacement-budget.ts';
 import { findSpare } from './spare.ts';
-import { byOwner } from './state.ts';
+import { byOwner, departsWithCandidate, servingDetached } from './state.ts';
 
 /** The detached pods that go or return now, oldest first. */
 export function endDetachedPods(
@@ -42,12 +42,21 @@ function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPo
     reattached = [],
     evicted = [],
   } = Object.groupBy(owner.detached, (uid, position) => {
-    if (position < replacedCount) return 'deleted';
+    if (position < replacedCount || isUnreadyCanary(snapshot, uid)) return 'deleted';
     if (triesLater) return 'reattached';
     if (isFull && needsNoSuccessor(snapshot, owner, uid)) return 'reattached';
     return position < inTheWayCount ? 'evicted' : 'kept';
   });
   return { deleted, reattached, evicted };
+}
+
+/**
+ * The pod has the candidate from an earlier rollout. It holds no slot while it is not Ready, so it
+ * would exceed the wave when it recovers.
+ */
+function isUnreadyCanary(snapshot: Snapshot, uid: Uid): boolean {
+  const pod = snapshot.departed.find((it) => it.uid === uid);
+  return pod?.state === 'unready' && departsWithCandidate(pod, snapshot);
 }
 
 /** A quota refuses new pods, or no node takes them. */
@@ -65,7 +74,7 @@ function needsNoSuccessor(
   uid: Uid,
 ): boolean {
   const pod = departed.find((it) => it.uid === uid);
-  if (pod === undefined) return false;
+  if (pod?.state !== 'serving') return false;
   const isLeftToRelease = releases.some(
     ({ stage, from }) => stage === 'open' && from.name === pod.template,
   );
@@ -85,7 +94,9 @@ function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod
   // pods that are broken anyway. So those count as if they served.
   const isWithdrawn =
     candidate === null &&
-    snapshot.departed.some(({ uid, on }) => uid === detached[0] && !on.includes(stable ?? ''));
+    servingDetached(snapshot, owner).some(
+      ({ uid, on }) => uid === detached[0] && !on.includes(stable ?? ''),
+    );
   const broken = isWithdrawn ? countBroken(snapshot, owner, unready) : 0;
   // After a scale-down, the ReplicaSet is about to delete its extra pods, the broken ones first.
   const extra = Math.max(0, pods.length - wanted);

@@ -7,10 +7,11 @@ import type { TargetPod } from '../../../lib/model/pod.ts';
 import type { Uid } from '../../../lib/model/policy.ts';
 import type { Owner } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../snapshot.ts';
+import { servingDetached } from './state.ts';
 
 /** Undefined if the workload has no spare, or if another pod serves on stable by now. */
 export function findSpare(snapshot: Snapshot, owner: Owner): Uid | undefined {
-  const { departed, stable, pods, releases } = snapshot;
+  const { stable, pods, releases } = snapshot;
   const { name, wanted, canRunTwice, detached } = owner;
   if (wanted !== 1 || !canRunTwice || detached.length !== 1) return undefined;
   // A release keeps its spare in the old ReplicaSet.
@@ -21,7 +22,7 @@ export function findSpare(snapshot: Snapshot, owner: Owner): Uid | undefined {
   if (pods.some(servesStable)) return undefined;
 
   // A pod without a pin may have read the edit, too.
-  const old = departed.find(({ uid }) => uid === detached[0]);
+  const [old] = servingDetached(snapshot, owner);
   return old?.on.includes(stable ?? '') && !old.isUnpinned ? old.uid : undefined;
 }
 

@@ -254,6 +254,11 @@ export function isPinnedTo({ pin }: TargetPod, revision: Revision | null): boole
   return revision !== null && pin?.on?.includes(revision) === true;
 }
 
+export function servingDetached({ departed }: Facts, { detached }: Owner): readonly DepartedPod[] {
+  if (detached.length === 0) return [];
+  return departed.filter(({ uid, state }) => state === 'serving' && detached.includes(uid));
+}
+
 /** A detached or terminating pod has the candidate's content, and that differs from stable. */
 export function departsWithCandidate({ on }: DepartedPod, { candidate, stable }: Facts): boolean {
   return candidate !== null && on.includes(candidate) && !on.includes(stable ?? '');

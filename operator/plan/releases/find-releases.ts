@@ -15,7 +15,7 @@ import type {
 } from '../../../lib/model/situation.ts';
 import { findUndoTarget } from '../earlier-targets.ts';
 import { whyNothingToProtect } from '../pods/serving.ts';
-import { byOwner } from '../pods/state.ts';
+import { byOwner, servingDetached } from '../pods/state.ts';
 import { isActive, type Rollout } from '../rollout.ts';
 import type { Facts, Release, Snapshot } from '../snapshot.ts';
 import { needsRollout, type NewRelease, type WorkloadPast } from './needs-rollout.ts';
@@ -84,17 +84,16 @@ function describeRelease(
 
 /** The older template with the most serving pods. In a tie, one that we have not capped wins. */
 function busiestOlderTemplate(
-  { departed }: Facts,
-  { templates, detached }: Owner,
+  facts: Facts,
+  owner: Owner,
   pods: readonly TargetPod[],
 ): Template | undefined {
-  const servingDetached = departed.filter(({ uid }) => detached.includes(uid));
+  const detached = servingDetached(facts, owner);
   const countServing = (template: Template) =>
-    countReady(pods, template) +
-    servingDetached.filter((pod) => pod.template === template.name).length;
+    countReady(pods, template) + detached.filter((pod) => pod.template === template.name).length;
   const busiestFirst = (a: Template, b: Template) =>
     countServing(b) - countServing(a) || Number(isCapped(a)) - Number(isCapped(b));
-  return templates.slice(1).toSorted(busiestFirst)[0];
+  return owner.templates.slice(1).toSorted(busiestFirst)[0];
 }
 
 function countReady(pods: readonly TargetPod[], { name }: Template): number {

@@ -7,7 +7,12 @@
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { countReached } from '../pods/shares.ts';
-import { departsWithCandidate, unreportedPods, wasEverReady } from '../pods/state.ts';
+import {
+  departsWithCandidate,
+  servingDetached,
+  unreportedPods,
+  wasEverReady,
+} from '../pods/state.ts';
 import { isActive } from '../rollout.ts';
 import type { Release, Snapshot } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
@@ -53,7 +58,7 @@ export function allowedInRelease(snapshot: Snapshot, release: Release): number {
  * Pods of older templates that got the candidate before the new template came. They go back first.
  */
 export function countOldCanaries(snapshot: Snapshot, { owner, driver, template }: Release): number {
-  const { pods, departed, candidate, stable } = snapshot;
+  const { pods, candidate, stable } = snapshot;
   if (candidate === null || candidate === stable) return 0;
   const isOfOldSet = (pod: TargetPod) => driver.keepsOldTemplate && pod.template !== template.name;
   const attached = pods
@@ -61,8 +66,8 @@ export function countOldCanaries(snapshot: Snapshot, { owner, driver, template }
     .filter(
       ({ running, asked }) => running?.revision === candidate || asked?.revision === candidate,
     );
-  const detached = departed.filter(
-    (pod) => owner.detached.includes(pod.uid) && departsWithCandidate(pod, snapshot),
+  const detached = servingDetached(snapshot, owner).filter((pod) =>
+    departsWithCandidate(pod, snapshot),
   );
   return attached.length + detached.length;
 }
