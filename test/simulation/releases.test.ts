@@ -16,8 +16,9 @@ import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
  * - 100017: a StatefulSet grows during a release.
  * - 100041: the next template comes in the last bake of a frozen rollout.
  * - 100179: drained pods of a StatefulSet have the candidate in earlier pod specs.
+ * - 9120091: with `onFailure: Pause`, the pods on stable never recover.
  */
-const REGRESSIONS = [100000, 100005, 100017, 100041, 100179];
+const REGRESSIONS = [100000, 100005, 100017, 100041, 100179, 9120091];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'releases', variant, seeds });
 

@@ -5,6 +5,7 @@
 
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Failure, Millis, Uid } from '../../../lib/model/situation.ts';
+import { earliest } from '../../../lib/model/words.ts';
 import { currentRestart } from '../causes.ts';
 import { runsCandidate, startedPods } from '../pods/state.ts';
 import { openBakeMs } from '../pods/waves.ts';
@@ -45,6 +46,14 @@ export function findUsedUpWave({ rollout, candidate, pods, reached }: ActiveView
     reason: 'MemberLost',
     message: `${lost} pods on ${candidate} were deleted or evicted before wave ${rollout.wave + 1} had passed`,
   };
+}
+
+/** The deadline of a wave whose pods fail beside those on stable. The time before the outage does not count. */
+export function outageDeadline(view: ActiveView): Millis | null {
+  const deadline = progressDeadline(view);
+  const beganAt = earliest(view.reached.map(({ unreadySince }) => unreadySince));
+  if (deadline === null || beganAt === null) return deadline;
+  return Math.max(deadline, beganAt + view.policy.deadlineMs);
 }
 
 /**

@@ -30,7 +30,7 @@ import { approvalNeeded, openWave } from './open-wave.ts';
 import { cutFailure, reasonOfFailure } from './quarantine.ts';
 import { failCandidate } from './roll-back.ts';
 import { succeed } from './succeed.ts';
-import { findUsedUpWave, progressDeadline, recordCanaries } from './wave-limits.ts';
+import { findUsedUpWave, outageDeadline, progressDeadline, recordCanaries } from './wave-limits.ts';
 
 /** A failure without a way back is judged again this often: old restarts stop counting. */
 const RECOVERY_POLL_MS: Millis = 30_000;
@@ -180,11 +180,12 @@ function awaitRecovery(view: ActiveView, latest: Failure): StepResult {
 /**
  * Pods on stable are unhealthy, too. The pods go back, and the candidate is tried once more later.
  * With `onFailure: Pause` they stay, and the wave is judged when the pods on stable have recovered.
+ * If these do not recover by the deadline, a person decides.
  */
 function handleUndecided(view: ActiveView, failure: Failure): StepResult {
   if (!hasWayBack(view)) return fail(view, failure);
   if (view.policy.onFailure === 'Rollback') return fail(view, { ...failure, reason: 'Undecided' });
-  const judgedAt = stableRecoveredAt(view);
+  const judgedAt = stableRecoveredAt(view) ?? outageDeadline(view);
   if (judgedAt !== null && view.now >= judgedAt) return fail(view, failure);
   return wait(view, [{ reason: 'PodsWait', text: failure.message }], judgedAt);
 }
