@@ -3,25 +3,34 @@
  * rollout.
  */
 
-import type { Millis, TargetPod, Wave } from '../../../lib/model/situation.ts';
+import type { Millis, Share, Wave } from '../../../lib/model/situation.ts';
 import { isActive } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { countReached } from './shares.ts';
-import { isInWaves, startedPods } from './state.ts';
+import { byOwner, isInWaves, startedPods } from './state.ts';
 
 export const ALL_AT_ONCE: Wave = { upTo: '100%', bakeMs: 0, approval: false, spread: null };
 
 /**
  * How many pods the open wave reaches. An edit of the policy applies only from the next wave on.
  */
-export function waveSize({ pods, rollout }: Snapshot): number {
-  const open = rollout.waves.at(-1);
-  return open === undefined ? 0 : countReached(open.upTo, countPodsInWaves(pods));
+export function waveSize(snapshot: Snapshot): number {
+  const open = snapshot.rollout.waves.at(-1);
+  return open === undefined ? 0 : countPicked(snapshot, open.upTo);
 }
 
-/** The waves pick only pods without a role: see roles.ts. */
-function countPodsInWaves(pods: readonly TargetPod[]): number {
-  return startedPods(pods).filter(isInWaves).length;
+/**
+ * The waves pick only pods without a role: see roles.ts. A controller's surge does not enlarge a
+ * share, so 50% of 4 replicas is 2 pods even while 6 are running. Only 100% reaches all 6.
+ */
+function countPicked({ pods, workloads }: Snapshot, upTo: Share): number {
+  const inWaves = startedPods(pods).filter(isInWaves);
+  if (upTo === '100%') return inWaves.length;
+  const podsOf = byOwner(inWaves);
+  const surge = workloads
+    .filter(({ wanted }) => wanted > 0)
+    .reduce((sum, owner) => sum + Math.max(0, podsOf(owner).length - owner.wanted), 0);
+  return countReached(upTo, inWaves.length - surge);
 }
 
 /**
@@ -54,17 +63,13 @@ export function nextWave(snapshot: Snapshot): Wave {
  * The wave reaches more pods than the open wave. For example, 10% of ten pods reaches no further
  * than a first wave of 1.
  */
-export function reachesFurther(
-  { pods, releases, rollout }: Snapshot,
-  { upTo }: Pick<Wave, 'upTo'>,
-): boolean {
-  const inReleases = releases.flatMap(({ stage, noWaves, owner }) =>
+export function reachesFurther(snapshot: Snapshot, { upTo }: Pick<Wave, 'upTo'>): boolean {
+  const open = snapshot.rollout.waves.at(-1)?.upTo ?? 0;
+  if (countPicked(snapshot, upTo) > countPicked(snapshot, open)) return true;
+  const inReleases = snapshot.releases.flatMap(({ stage, noWaves, owner }) =>
     stage === 'open' && noWaves === null ? owner.wanted : [],
   );
-  const sizes = [countPodsInWaves(pods), ...inReleases];
-  return sizes.some(
-    (size) => countReached(upTo, size) > countReached(rollout.waves.at(-1)?.upTo ?? 0, size),
-  );
+  return inReleases.some((size) => countReached(upTo, size) > countReached(open, size));
 }
 
 export function findOpenWave({ policy, rollout }: Snapshot): Wave | undefined {
