@@ -19,7 +19,7 @@ import { adoptCandidate } from './adopt.ts';
 import { hasOtherTemplate } from './another-try.ts';
 import { isNearlyDone, isCompleteAndOvertaken, isRolledOutByKubernetes } from './early-success.ts';
 import { holdBeforeStart } from './holds.ts';
-import { finishesFirst } from './next-revision.ts';
+import { finishesFirst, hasWorkloadMovedOn } from './next-revision.ts';
 import { addToQuarantine } from './quarantine.ts';
 import { callBack } from './roll-back.ts';
 import { describeStart, startIfAllowed, startRollout } from './start.ts';
@@ -53,10 +53,12 @@ function followTemplateInUndo(view: ActiveView, live: Revision): State | null {
   return deservesAnotherTry ? startIfAllowed(view, live) : null;
 }
 
-/** The rollout was only for a template, and no workload is waiting for one any more. */
-function hasLostItsTemplate({ rollout, candidate, stable, releases }: ActiveView): boolean {
+/** The rollout was only for a template, which is no longer wanted. */
+function hasLostItsTemplate(view: ActiveView): boolean {
+  const { rollout, candidate, stable, releases } = view;
   // `kubectl rollout undo` changes the content, too, but only for the sake of the old template.
   const isRolloutUndo = rollout.undone !== null && causeOf(rollout).undoesAs === 'ReleaseUndone';
+  if (isRolloutUndo && hasWorkloadMovedOn(view)) return true;
   const needsTemplate = candidate === stable || isRolloutUndo;
   return needsTemplate && releases.every(({ stage }) => stage === 'passed');
 }
