@@ -69,8 +69,12 @@ function nextInRelease(
     awaited !== undefined &&
     behind.some(({ uid }) => uid === awaited.uid) &&
     isFailing(awaited, view);
-  const taken = released.length + (isBlocked ? 0 : owner.missing) + countOldCanaries(view, release);
-  return pickNext(view, released, behind, allowed - taken);
+  const free = allowed - released.length - (isBlocked ? 0 : owner.missing);
+  const next = pickNext(view, released, behind, free);
+  // A pod of an old template that has the candidate passes its slot on to its successor.
+  const staying = { ...view, pods: [...new Set(view.pods).difference(new Set(next))] };
+  if (countOldCanaries(staying, release) === 0) return next;
+  return pickNext(view, released, behind, free - countOldCanaries(view, release));
 }
 
 /**

@@ -16,6 +16,7 @@ import { createAssignment, needsSending, nextTryAt } from '../pods/attempts.ts';
 import { cutOffAt, isPinnedTo, reloadsInPlace, timeoutMs } from '../pods/state.ts';
 import type { Driver, View } from '../snapshot.ts';
 import { bootsOnCandidate } from './new-pods.ts';
+import { replaceForReleases } from './release.ts';
 
 export const reloadDriver: Driver = {
   replacesPods: false,
@@ -33,8 +34,8 @@ export const reloadDriver: Driver = {
 /** The sidecar of a pod that is replaced gets only the files that its app starts with. */
 function sidecarAssignments(view: View, assignments: readonly Assignment[]): readonly Assignment[] {
   const replaced = view.situation.pods.filter((pod) => !reloadsInPlace(pod));
-  if (replaced.length === 0) return assignments;
-  const replacedUids = new Set(replaced.map(({ uid }) => uid));
+  const replacedUids = new Set([...replaced, ...replaceForReleases(view)].map(({ uid }) => uid));
+  if (replacedUids.size === 0) return assignments;
   const starts = replaced
     .filter(({ pin }) => pin?.isStarting)
     .flatMap((pod) => {

@@ -6,7 +6,7 @@
  */
 
 import type { Assignment, TargetPod } from '../../../lib/model/situation.ts';
-import type { View } from '../snapshot.ts';
+import type { Release, View } from '../snapshot.ts';
 import { doAllStartOnCandidate } from '../steps/holds.ts';
 import { type Admission, admitNobody, admitPods } from './admit-pods.ts';
 import { createAssignment, needsSending } from './attempts.ts';
@@ -23,14 +23,27 @@ export function assignRevisions(view: View): readonly Assignment[] {
     .flatMap((pod) => assignPod(view, pod, { ...admission, waiting }) ?? []);
 }
 
-/** While all pods on stable crash, a pod that serves on a superseded edit does not reload stable. */
+/**
+ * A pod that serves on a superseded edit does not reload stable if stable may break it: all pods on
+ * stable crash, or the pod's spec is newer than stable.
+ */
 function findSpared(view: View): readonly TargetPod[] {
   if (view.candidate === null || view.driver.replacesPods) return [];
   const superseded = view.pods.filter((pod) => pod.ready && isOnSuperseded(pod, view));
   if (superseded.length === 0) return [];
   const onStable = view.pods.filter((pod) => runsStable(pod, view));
   const isStableBroken = onStable.length > 0 && onStable.every((pod) => isFailing(pod, view));
-  return isStableBroken ? superseded.filter((pod) => !isCalledBack(pod, view)) : [];
+  const newer = new Set(view.releases.flatMap(findNewerTemplates));
+  return superseded
+    .filter(({ template = '' }) => isStableBroken || newer.has(template))
+    .filter((pod) => !isCalledBack(pod, view));
+}
+
+/** The templates that came after the stable one, and have another pod spec. */
+function findNewerTemplates({ stage, owner: { templates }, from }: Release): readonly string[] {
+  if (stage === 'passed') return [];
+  const newer = templates.slice(0, templates.indexOf(from));
+  return newer.filter(({ spec }) => spec !== from.spec).map(({ name }) => name);
 }
 
 function assignPod(view: View, pod: TargetPod, admission: Admission): Assignment | null {
