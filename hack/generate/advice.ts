@@ -149,7 +149,7 @@ export const ADVICE_ON_PODS: Readonly<
   Record<Exclude<(typeof FINDINGS)[number], ReasonCode> | 'Protected', string>
 > = {
   PodsFailing:
-    'At least a tenth of the pods crash again and again, or stopped being Ready. The operator does not act on this. If the last edit is the cause, run `kubectl reload undo POLICY`.',
+    'At least a tenth of the pods crash again and again, or stopped being Ready. The operator does not act on this. During the first minute of new pods, the phase is `Progressing`. If the last edit is the cause, run `kubectl reload undo POLICY`.',
   Outage: 'Pods on stable fail a gate, too. Repair the app or its dependency, or correct the gate.',
   PodsMayBeOlder:
     'Pods without a pin started before the last edit. `kubectl reload pin POLICY` replaces them in waves.',

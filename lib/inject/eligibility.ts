@@ -257,5 +257,9 @@ export function exemptedBy(
     (it) => it.template === template && it.verdict !== 'Cleared',
   );
   if (exemption === undefined) return null;
-  return `with the ${part} ${exemption.message}. Pods of the workload's next template, as after kubectl rollout restart, get it again`;
+  const isCauseUnknown = exemption.cause === 'NotStarted' && exemption.verdict === 'Trying';
+  const why = isCauseUnknown
+    ? `this pod tests whether the app starts without the ${part}. Last time, ${exemption.message}`
+    : `with the ${part} ${exemption.message}`;
+  return `${why}. Pods of the workload's next template, as after kubectl rollout restart, get it again`;
 }

@@ -238,9 +238,13 @@ test('pods of a template whose first one did not start with the sidecar come wit
   const refused = answerTo('web-1a', 'Trying');
   assert.match(
     refused.kind === 'refused' ? refused.message : refused.kind,
+    /^this pod tests whether the app starts without the sidecar/,
+  );
+  const proved = answerTo('web-1a', 'Proved');
+  assert.match(
+    proved.kind === 'refused' ? proved.message : proved.kind,
     /^with the sidecar the pod did not start/,
   );
-  assert.equal(answerTo('web-1a', 'Proved').kind, 'refused');
   assert.equal(answerTo('web-1a', 'Cleared').kind, 'injected');
   assert.equal(answerTo('web-2b', 'Proved').kind, 'injected');
 });

@@ -72,6 +72,14 @@ function judge(kinds: readonly Kind[], { progress, sight, situation }: Given = {
   return { ...verdict, summary, protection: protection?.message ?? '' };
 }
 
+const crashesAtStart = {
+  uid: 'web-1',
+  name: 'web-1',
+  bornAt: NOW - 20_000,
+  unreadySince: NOW - 20_000,
+  containers: [],
+  trouble: { cause: 'ended', message: 'container app ended with exit code 1' },
+} as const;
 const paused = { progress: { phase: 'Paused', reasons: [{ reason: 'PolicyPaused' }] } } as const;
 const moving = {
   progress: {
@@ -112,6 +120,18 @@ for (const [kinds, given, summary, why] of [
     {},
     'Degraded Ready=False PodsFailing, Protected=True 3',
     '2 of 3 pods are in a crash loop',
+  ],
+  [
+    ['crashing'],
+    { sight: { serving: [crashesAtStart] } },
+    'Progressing Ready=False PodsFailing, Protected=True 1',
+    'a new pod crashes at its start after an edit',
+  ],
+  [
+    ['crashing'],
+    { sight: { serving: [crashesAtStart] }, progress: { rollout: 0, outcome: null } },
+    'Healthy Ready=True UpToDate, Protected=True 1',
+    'the first pod of an install may be waiting for its database',
   ],
   [
     ['crashing'],

@@ -7,6 +7,7 @@
  * | after a failure   | the sources no longer have the failed edit    | Progressing |
  * | Healthy or Paused | pods fail now                                 | Degraded    |
  * | Healthy           | the sources or some pods differ from stable   | Progressing |
+ * | Healthy           | new pods crash at their start after an edit   | Progressing |
  * | Healthy           | we cannot know what some pods run             | Paused      |
  * | Paused            | the edit only waits for the next pod          | Healthy     |
  * | any               |                                               | as proposed |
@@ -55,13 +56,14 @@ export function judgeStatus(situation: Situation, progress: Progress, sight: Sig
   const { pods, now } = situation;
   const targets = new Set(pods.map(({ uid }) => uid));
   const vitals = sight.serving.filter(({ uid }) => targets.has(uid));
-  const { failing, changesAt } = judgeHealth(vitals, now);
+  const health = judgeHealth(vitals, now);
+  const { failing, changesAt } = health;
   const inactive = whyInactive(progress);
   const isInForce = inactive.length === 0;
   const gaps = isInForce ? findGaps(situation, sight) : [];
 
   const ownSummary =
-    summarizeRevert(situation, progress) ?? checkPhase(situation, progress, failing, gaps);
+    summarizeRevert(situation, progress) ?? checkPhase(situation, progress, health, gaps);
   const summary = withOtherVerdict(withDeliveryNote(ownSummary, situation, sight), sight);
   const protection = isInForce ? sayProtection(gaps, sight) : sayInactive(inactive);
   const conditions = [...conditionsOfPhase(summary), protection];
@@ -121,7 +123,7 @@ function findReportedFailure({ quarantined, rollout, reasons: [first] }: Progres
 function checkPhase(
   situation: Situation,
   progress: Progress,
-  failing: Health['failing'],
+  { failing, struggling }: Health,
   gaps: readonly Finding[],
 ): Summary {
   const { phase: proposed, reasons } = progress;
@@ -142,6 +144,8 @@ function checkPhase(
   if (codeOf(reasons) === 'AwaitingNextStart') return summarize('Healthy');
   if (isCatchingUp) return summarize('Progressing');
   if (!claimsAllIsWell) return summarize(proposed);
+  const crashes = mayUndo(progress) ? failuresAtRest(situation, progress, struggling) : [];
+  if (crashes.length > 0) return summarize('Progressing', crashes);
   const doubts = gaps.filter(({ reason }) => !HARMLESS_GAPS.includes(reason));
   if (doubts.length > 0) return summarize('Paused', doubts);
   // We do not follow live sources, so the status must not claim that pods are up to date.
@@ -205,17 +209,20 @@ function sayFailing(
   total: number,
   progress: Progress,
 ): readonly Finding[] {
-  const { candidate, stable, outcome } = progress;
-  // A restart keeps the revision, so there is nothing to undo.
-  const mayUndo =
-    candidate === null && outcome === 'Succeeded' && causeOf(progress).restart === null;
+  const { stable } = progress;
   const [first] = failing;
   if (first === undefined || failing.length < total * FAILING_SHARE) return [];
   const example = `${first.name}: ${first.message}`;
-  const text = mayUndo
+  const text = mayUndo(progress)
     ? `${failing.length} of ${total} pods fail since revision ${stable} (${example}). If that revision is the cause, kubectl reload undo goes back`
     : `${failing.length} of ${total} pods fail (${example})`;
   return [{ reason: 'PodsFailing', text }];
+}
+
+/** The last rollout has succeeded. A restart keeps the revision, so it leaves nothing to undo. */
+function mayUndo(progress: Progress): boolean {
+  const { candidate, outcome } = progress;
+  return candidate === null && outcome === 'Succeeded' && causeOf(progress).restart === null;
 }
 
 function sayOutage({ measured }: Situation, { reasons }: Progress): readonly Finding[] {

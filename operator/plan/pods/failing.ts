@@ -28,9 +28,11 @@ export type PodVitals = {
   }[];
 };
 
-/** `failing` is sorted by name. `changesAt`: when the answer may change without an event. */
+/** The pods are sorted by name. `changesAt`: when the answer may change without an event. */
 export type Health = {
   readonly failing: readonly { readonly name: string; readonly message: string }[];
+  /** New pods that crash, and still have time for their first start. */
+  readonly struggling: Health['failing'];
   readonly changesAt: Millis | null;
 };
 
@@ -53,11 +55,14 @@ export function judgeHealth(pods: readonly PodVitals[], now: Millis): Health {
   const ready = pods.filter(({ readySince }) => readySince !== undefined);
   // If only one pod is Ready, it may have taken over from a pod that is now a standby.
   const takeoverAt = ready.length === 1 ? ready[0]?.readySince : undefined;
-  const periods = pods.flatMap((pod) => failingPeriod(pod, takeoverAt) ?? []);
+  const periods = pods
+    .flatMap((pod) => failingPeriod(pod, takeoverAt) ?? [])
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const current = periods.filter(({ from, until }) => from <= now && now < until);
   const changes = periods.flatMap(({ from, until }) => [from, until]);
   return {
-    failing: current.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
+    failing: current,
+    struggling: periods.filter(({ isNew, from, until }) => isNew && now < Math.min(from, until)),
     changesAt: earliest(changes.filter((at) => at > now && at !== OPEN_END)),
   };
 }
@@ -74,8 +79,8 @@ function failingPeriod(pod: PodVitals, takeoverAt: Millis | undefined) {
   const isLooping = loopEnds.some((end) => end > stoppedAt);
   const symptom = isLooping ? 'it restarts again and again' : 'it is not Ready any more';
   const until = isDown ? OPEN_END : Math.max(...loopEnds);
-  const period = { name, message: trouble?.message ?? symptom, until };
-  if (!wasReadyOnce(pod)) return { ...period, from: bornAt + FIRST_START_MS };
+  const period = { name, message: trouble?.message ?? symptom, until, isNew: !wasReadyOnce(pod) };
+  if (period.isNew) return { ...period, from: bornAt + FIRST_START_MS };
   if (isLooping) return { ...period, from: AT_ONCE };
   return { ...period, from: stoppedAt + UNREADY_MS };
 }
