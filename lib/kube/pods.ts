@@ -97,6 +97,8 @@ export type Pod = {
   readonly isEvicted?: true;
   /** Since when its node does not answer. The pod may be dead, or only out of reach. */
   readonly lostAt?: number;
+  /** The last `lostAt` that we saw. It stays when the node is back. */
+  readonly wasLostAt?: number;
   /** The pod runs to completion, as a Job's pod does. */
   readonly isJob?: true;
   /** Its sidecar follows the live sources while it has no connection. */
@@ -141,6 +143,7 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
   const known = byName(before?.containers);
   const sidecars = sidecarsIn(spec);
   const controller = controllerUid(metadata.ownerReferences);
+  const wasLostAt = before?.lostAt ?? before?.wasLostAt;
   const pod: Pod = {
     uid: metadata.uid,
     name: metadata.name,
@@ -167,6 +170,7 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     ...healthOf(status, before),
     ...(hasExceededStorage(status) && { isEvicted: true }),
     ...usersIn(spec, status),
+    ...(wasLostAt !== undefined && { wasLostAt }),
   };
   return isMarkedLost(status) ? asLost(pod, pod.unreadySince) : pod;
 }

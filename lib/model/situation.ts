@@ -103,6 +103,8 @@ export type Owner = {
   readonly stranded?: number;
   /** The latest time at which one of its pods was lost with its node. */
   readonly lastLossAt?: Millis;
+  /** How many lost nodes have one of its pods. */
+  readonly lostNodes?: number;
   /** How many extra pods may exist during a replacement (`maxSurge`). With 0, an old pod goes before its successor comes. */
   readonly surge: number;
   /** How many pods may be unavailable, by the workload's own strategy (`maxUnavailable`). */

@@ -183,7 +183,8 @@ function describeLosses(workload: Workload | undefined, pods: readonly Pod[]): P
   const lost = pods.filter(({ lostAt }) => lostAt !== undefined);
   if (lost.length === 0) return {};
   const lastLossAt = lost.reduce((last, { lostAt = 0 }) => Math.max(last, lostAt), 0);
-  if (workload?.owner.kind !== 'DaemonSet') return { lastLossAt };
+  const lostNodes = new Set(lost.map(({ node }) => node)).size;
+  if (workload?.owner.kind !== 'DaemonSet') return { lastLossAt, lostNodes };
 
   // A DaemonSet stops counting a lost node, unless it tolerates every taint. We never count it.
   const stillCounted = Math.max(0, lost.length - (workload.misscheduled ?? 0));
@@ -191,6 +192,7 @@ function describeLosses(workload: Workload | undefined, pods: readonly Pod[]): P
   const present = pods.filter((pod) => pod.lostAt === undefined && !pod.terminating);
   return {
     lastLossAt,
+    lostNodes,
     wanted,
     missing: Math.max(0, wanted - present.length),
     stranded: lost.filter(({ terminating }) => terminating).length,
@@ -210,7 +212,11 @@ function whyBlockedByTermination(
   now: Millis,
 ): string | null {
   if (!ownsPodsDirectly(owner)) return null;
-  const pod = pods.find((it) => it.terminating && now >= (it.graceEndsAt ?? now) + TERMINATION_MS);
+  // A DaemonSet wants no successor on a lost node.
+  const blocking = pods.filter(({ lostAt }) => owner.kind !== 'DaemonSet' || lostAt === undefined);
+  const pod = blocking.find(
+    (it) => it.terminating && now >= (it.graceEndsAt ?? now) + TERMINATION_MS,
+  );
   return pod === undefined
     ? null
     : `${pod.name} was deleted, and is still there. If its node is gone, delete the pod with --force`;

@@ -273,7 +273,8 @@ function whyBlocked(pod: Pod, workload: Workload, input: PodInput): string | nul
   if (harm == null) return sayPendingRelease(pod, workload, newestTemplateOf);
   // A new template is the owner's own request for a restart, and a crashing pod is down already.
   const hasNewTemplate = templateOfPod(pod) !== newestTemplateOf(workload.owner.key);
-  const isCrashing = pod.readySince === undefined && pod.trouble !== undefined;
+  const isCrashing =
+    pod.readySince === undefined && pod.trouble !== undefined && pod.lostAt === undefined;
   const mayStop = isCrashing || (hasNewTemplate && harm !== 'OnDelete');
   if (mayStop) return sayPendingRelease(pod, workload, newestTemplateOf);
   return `that could harm ${workload.owner.key}: ${HARMS[harm]}. Delete the pod when it is safe`;

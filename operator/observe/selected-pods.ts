@@ -103,6 +103,7 @@ export function sidecarPod(
     endedAt: containers.some(hasEnded) ? containers.flatMap(({ endedAt }) => endedAt ?? []) : NONE,
     topology,
     link: report?.link ?? UNREPORTED,
+    ...(isAwaySinceLoss(pod, report) && { isLost: true }),
     running: report
       ? {
           revision: runningRevision(report, revisionNameOf),
@@ -119,6 +120,15 @@ export function sidecarPod(
       : null,
     refused: report?.refused ? readRefusal(report.refused, revisionNameOf(report.refused)) : null,
   };
+}
+
+/** The operator may notice a silent sidecar this long after Kubernetes has noticed its node. */
+const LINK_LAG_MS = 60_000;
+
+/** The pod's node is back, and its sidecar has yet to reconnect. */
+function isAwaySinceLoss({ wasLostAt }: Pod, report: Report | undefined): boolean {
+  if (wasLostAt === undefined || report?.link.kind !== 'away') return false;
+  return report.link.since <= wasLostAt + LINK_LAG_MS;
 }
 
 /** A native sidecar that the policy signals counts as an app container, because a reload may break it. */

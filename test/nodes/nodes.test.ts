@@ -155,6 +155,7 @@ test('the node of the canaries dies', { concurrency: true }, async (t) => {
       await daemon.says(/does not answer/);
       await daemon.release('two');
       await stays('a release stops no pod', keepsPods, 30_000);
+      await daemon.says(/lost nodes use up the maxUnavailable/);
     }),
   ]);
   await bootNode(victim);

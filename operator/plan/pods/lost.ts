@@ -15,37 +15,54 @@ import { lastFailure } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { appendToMessage } from './evidence.ts';
 import { mustRunAlone } from './serving.ts';
-import { byOwner, isSince } from './state.ts';
+import { byOwner, isYetToServe, runsCandidate } from './state.ts';
 
 /** By default, Kubernetes notices a dead node after 50 s, and looks every 5 s. */
 const NOTICE_MS: Millis = 60_000;
 
-/** A rollout deletes the lost pods of a Deployment, as a rolling update does. */
-export function deleteLostPods({ pods, owners, candidate }: Snapshot): readonly Replacement[] {
-  if (candidate === null || !pods.some(({ isLost }) => isLost)) return [];
+/** With so many lost nodes, the edit may be what kills them, or the control plane is cut off. */
+const MANY_LOST_NODES = 3;
+
+/** A rollout deletes the lost pods of a Deployment a few at a time, as a rolling update does. */
+export function deleteLostPods(snapshot: Snapshot): readonly Replacement[] {
+  const { pods, owners, rollout } = snapshot;
+  const isMoving = rollout.kind === 'Rolling' || rollout.kind === 'Baking';
+  if (!isMoving || !pods.some(({ isLost }) => isLost)) return [];
   const podsOf = byOwner(pods);
   return owners
     .filter((owner) => mayGiveUpPods(owner, podsOf(owner)))
-    .flatMap(podsOf)
-    .filter(({ isLost, managed, pin }) => isLost && managed && pin?.blocked === null)
+    .flatMap((owner) => nextLostPods(snapshot, owner, podsOf(owner)))
     .map(({ uid, name }) => ({ uid, pod: name, way: 'delete' }));
 }
 
-/** A lost pod may still run. If no pod is Ready, the control plane may be the one that is cut off. */
+/** A lost pod may still run and serve. */
 function mayGiveUpPods(owner: Owner, pods: readonly TargetPod[]): boolean {
-  const rolls = owner.kind === 'Deployment' && owner.ownPace !== 'Recreate';
-  return rolls && !mustRunAlone(owner) && pods.some(({ ready }) => ready);
+  const { kind, ownPace, lostNodes = 0 } = owner;
+  if (kind !== 'Deployment' || ownPace === 'Recreate' || mustRunAlone(owner)) return false;
+  return lostNodes < MANY_LOST_NODES && pods.some(({ ready }) => ready);
 }
 
-/** The last failure, if it was the silence of pods, and a node has turned out to be lost since. */
+/** Canaries go first. Other pods go only while the wave needs their budget. */
+function nextLostPods(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]) {
+  const lost = pods.filter(
+    ({ isLost, managed, pin }) => isLost && managed && pin?.blocked === null,
+  );
+  const canaries = lost.filter((pod) => runsCandidate(pod, snapshot));
+  const others = snapshot.rollout.kind === 'Rolling' ? lost : [];
+  const starting = owner.missing + pods.filter((pod) => !pod.isLost && isYetToServe(pod)).length;
+  const atOnce = Math.max(1, owner.surge);
+  return [...new Set([...canaries, ...others])].slice(0, Math.max(0, atOnce - starting));
+}
+
+/** The last failure, if it was the silence of pods, and a node was lost at about that time. */
 export function findLostNodeFailure(snapshot: Snapshot): Failure | null {
   const { rollout, workloads } = snapshot;
   const failure = lastFailure(snapshot);
   if (failure === undefined || causeOf(rollout).isLastTry) return null;
   if (failure.reason !== 'MemberLost' && failure.reason !== 'GateFailed') return null;
 
-  const wasLostThen = ({ lastLossAt = 0 }: Owner) =>
-    isSince(lastLossAt, failure.at) && lastLossAt <= failure.at + NOTICE_MS;
+  const wasLostThen = ({ lastLossAt = -Infinity }: Owner) =>
+    Math.abs(lastLossAt - failure.at) <= NOTICE_MS;
   return workloads.some(wasLostThen) ? appendToMessage(failure, 'but a node was lost') : null;
 }
 

@@ -4,6 +4,7 @@ import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { firstNames, sentence } from '../../../lib/model/words.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { exhaustedBudgetName } from './limits.ts';
+import { maxUnavailablePods } from './replacement-budget.ts';
 import { hasFailed, runsCandidate } from './state.ts';
 
 /**
@@ -26,6 +27,7 @@ export function whyStuck(
       .map(({ name, stuck }) => `${name} can make no pod: ${stuck}`),
     ...next.flatMap(sayUnreplaceable),
     ...sayUnhealthyNeighbours(snapshot, toEvict),
+    ...sayLostNodes(snapshot, toEvict),
   ];
   if (messages.length > 0) return { reason: 'PodsWait', text: sentence(messages) };
   return toEvict.length === next.length ? sayExhaustedBudgets(snapshot, toEvict) : null;
@@ -54,6 +56,16 @@ function sayUnhealthyNeighbours(
     const trouble = pin?.trouble ? `: ${pin.trouble.message}` : '';
     return `the next pod of ${owner} waits until ${name} is Ready${trouble}`;
   });
+}
+
+function sayLostNodes(snapshot: Snapshot, toEvict: readonly TargetPod[]): readonly string[] {
+  return snapshot.owners
+    .filter((owner) => owner.stranded && owner.stranded >= maxUnavailablePods(snapshot, owner))
+    .filter(({ name }) => toEvict.some(({ owner }) => owner === name))
+    .map(
+      ({ name }) =>
+        `lost nodes use up the maxUnavailable of ${name}: bring them back, or delete them`,
+    );
 }
 
 function sayExhaustedBudgets(
