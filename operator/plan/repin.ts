@@ -5,7 +5,7 @@
 
 import type { Millis, Situation, TargetPod } from '../../lib/model/situation.ts';
 import { missedItsPin, unpinnedSince } from './pods/unpinned.ts';
-import { isActive, isGoingBack } from './rollout.ts';
+import { type ActiveRollout, isActive, isGoingBack } from './rollout.ts';
 import { liveRevision, type Snapshot } from './snapshot.ts';
 
 /** The pods and the leader have to be up for this long, so that the cluster has settled. */
@@ -15,13 +15,15 @@ const FIRST_PODS_MS: Millis = 60_000;
 /** No watch tells a policy that the turn is free. */
 const TURN_POLL_MS: Millis = 15_000;
 
+/** After a restart was given up, only pods that miss the webhook this much later begin another. */
+const GIVEN_UP_MS: Millis = 86_400_000;
+
 type RepinFacts = Pick<Situation, 'pods' | 'workloads' | 'leaderSince' | 'harm' | 'isWebhookAway'>;
 
 /** From when the pods may be restarted. Null if none missed the webhook, or a restart may harm. */
-export function repinFrom(facts: RepinFacts, policySince: Millis): Millis | null {
+export function repinFrom(facts: RepinFacts, since: Millis): Millis | null {
   const { pods, workloads, leaderSince, harm, isWebhookAway } = facts;
-  const missedWebhook = (pod: TargetPod) =>
-    missedItsPin(pod) && pod.bornAt > policySince + FIRST_PODS_MS;
+  const missedWebhook = (pod: TargetPod) => missedItsPin(pod) && pod.bornAt > since + FIRST_PODS_MS;
   if (harm !== undefined || isWebhookAway || !pods.some(missedWebhook)) return null;
   // An only pod may keep data in its memory.
   if (workloads.some(({ wanted, canRunTwice }) => wanted === 1 && !canRunTwice)) return null;
@@ -31,18 +33,26 @@ export function repinFrom(facts: RepinFacts, policySince: Millis): Millis | null
   return pods.reduce((last, { pin }) => Math.max(last, pin?.readyAt ?? 0), leaderSince) + CALM_MS;
 }
 
-/** Whether the restart begins, or goes on. One that was given up is not repeated. */
+/** Whether the restart begins, or goes on. */
 export function wantsRepin(snapshot: Snapshot): boolean {
-  const { repin, rollout, pods, now, source, stable, releases } = snapshot;
+  const { repin, rollout, now, source, stable, releases, policy, freeze, window } = snapshot;
   if (repin === undefined) return false;
-  if (rollout.startedBy?.kind === 'Repin') {
-    // A successor without a pin shows that the webhook is still out of reach.
-    if (isActive(rollout)) return unpinnedSince(pods, rollout.startedAt ?? 0) === null;
-    if (isGoingBack(rollout)) return false;
-  }
+  const wasLast = rollout.startedBy?.kind === 'Repin';
+  if (wasLast && isActive(rollout)) return canSucceed(snapshot, rollout);
+  // Restarts that began under a hold would all go on at its end.
+  if (!repin.hasTurn || policy.paused || freeze !== null || !window.open) return false;
   // The pods read the live objects. If those are not stable, a restart would change their config.
-  const isAtRest = liveRevision(source) === stable && releases.length === 0;
-  return isAtRest && repin.hasTurn && now >= (repinFrom(snapshot, repin.since) ?? Infinity);
+  if (liveRevision(source) !== stable || releases.length > 0) return false;
+
+  const wasGivenUp = wasLast && isGoingBack(rollout);
+  const since = wasGivenUp ? (rollout.startedAt ?? 0) + GIVEN_UP_MS : repin.since;
+  return now >= (repinFrom(snapshot, since) ?? Infinity);
+}
+
+/** Successors find room, and get their pins. */
+function canSucceed({ pods, workloads }: Snapshot, { noRoom, startedAt }: ActiveRollout): boolean {
+  const hasRoom = noRoom === null && workloads.every(({ stuck }) => stuck === null);
+  return hasRoom && unpinnedSince(pods, startedAt ?? 0) === null;
 }
 
 /** When to ask `wantsRepin` again. */
@@ -50,5 +60,5 @@ export function nextRepinAt(snapshot: Snapshot): Millis | null {
   const { repin, now } = snapshot;
   const from = repin === undefined ? null : repinFrom(snapshot, repin.since);
   if (from === null || now < from) return from;
-  return repin?.hasTurn ? null : now + TURN_POLL_MS;
+  return repin?.hasTurn ? snapshot.window.changesAt : now + TURN_POLL_MS;
 }

@@ -46,8 +46,7 @@ export function noRoomTimes(snapshot: Snapshot): readonly Millis[] {
 
 function findUnscheduled(snapshot: Snapshot): readonly TargetPod[] {
   const { owners, rollout } = snapshot;
-  // Nothing holds the way back, so a pod that went back would be detached again at once.
-  if (!isActive(rollout) || rollout.noWaves === 'GoingBack') return [];
+  if (!isActive(rollout)) return [];
   return owners
     .filter((owner) => owner.detached.length > 0 && cannotMakeRoom(snapshot, owner))
     .flatMap((owner) => findAwaitedSuccessors(snapshot, owner))

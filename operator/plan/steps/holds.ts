@@ -36,7 +36,7 @@ export function currentHold(snapshot: Snapshot): Hold | null {
   const { rollout } = snapshot;
   // Going back to an earlier stable target is urgent, so most holds do not apply.
   if (isActive(rollout) && rollout.noWaves === 'GoingBack')
-    return holdByConflict(snapshot) ?? pauseOfRollout(snapshot);
+    return holdByConflict(snapshot) ?? pauseOfRollout(snapshot) ?? holdByNoRoom(snapshot);
   return (
     holdByConflict(snapshot) ??
     holdBySources(snapshot, currentCause(rollout)) ??
