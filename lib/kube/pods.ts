@@ -143,7 +143,7 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
   const known = byName(before?.containers);
   const sidecars = sidecarsIn(spec);
   const controller = controllerUid(metadata.ownerReferences);
-  const wasLostAt = before?.lostAt ?? before?.wasLostAt;
+
   const pod: Pod = {
     uid: metadata.uid,
     name: metadata.name,
@@ -170,9 +170,14 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     ...healthOf(status, before),
     ...(hasExceededStorage(status) && { isEvicted: true }),
     ...usersIn(spec, status),
-    ...(wasLostAt !== undefined && { wasLostAt }),
+    ...recallLoss(before),
   };
   return isMarkedLost(status) ? asLost(pod, pod.unreadySince) : pod;
+}
+
+function recallLoss(before?: Pod): Pick<Pod, 'wasLostAt'> {
+  const wasLostAt = before?.lostAt ?? before?.wasLostAt;
+  return wasLostAt === undefined ? {} : { wasLostAt };
 }
 
 /** The node controller takes Ready away without a reason, and leaves the kubelet's last report. */
