@@ -241,7 +241,7 @@ test('after a cold start, protection returns where a restart does no harm', asyn
   ]);
   const [repinned, untouched] = [pairs.slice(0, 2), pairs.slice(2)];
   // The first minute's pods count as older than the label.
-  await stays('all are protected', () => pairs.every((it) => it.isProtected()), 15_000);
+  await stays('all are protected', () => pairs.every((it) => it.isProtected()), 25_000);
   await Promise.all(WORKERS.map(killNode));
   await until('no pod is Ready', () => !allPods.list().some(isReady), WAIT_MS);
   await kubectl(['delete', 'pods', '--all', '--all-namespaces', '--force']);
