@@ -137,8 +137,8 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
   await watchesSynced;
   const sources = sourceReader(kube, watches.versionOf, digestKey, options.copyLabels);
   const revisions = {
-    ...createRevisions(kube, digestKey, watches.isMarked),
-    ...createStables(kube, digestKey, watches.versionOf),
+    ...createRevisions(kube, digestKey, watches.isMarked, Date.now, options.copyLabels),
+    ...createStables(kube, digestKey, watches.versionOf, options.copyLabels),
   };
   const endedProcesses = watchEndedProcesses({
     kube,

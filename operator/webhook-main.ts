@@ -29,7 +29,7 @@ import { createSpecReader } from './webhook/read-spec.ts';
 
 runProgram('fleet-reload webhook', parseWebhookOptions(process.argv.slice(2), process.env), run);
 
-/** The timeout for a list of policies. The API server waits only 5 s for the whole review. */
+/** The timeout for a list of policies. The API server waits only 3 s for the whole review. */
 const LIST_TIMEOUT_MS = 2_000;
 /** The ports of the leader's Service. They do not depend on the operator's flags. */
 const LINK_PORT = 8443;
@@ -116,7 +116,9 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
     now: () => performance.now(),
   });
   const answer = (body: string, isHurried: boolean, path: string) =>
-    (path === PATHS.hold ? holding.answer : answerPod)(body, isHurried);
+    path === PATHS.hold
+      ? holding.answer(body, isHurried)
+      : answerPod(body, isHurried, path === PATHS.reinject);
   const shutdownRequested = new Promise<null>((resolve) =>
     signal.addEventListener('abort', () => resolve(null), { once: true }),
   );

@@ -47,7 +47,7 @@ secrets:
   # Only the Secrets of these namespaces. Empty: of all that have policies.
   namespaces: []
 
-# The operator's copies of a ConfigMap or Secret have its labels, except those by which a known tool would prune or load them. This list changes that: `team` is always copied, `team=shop` is added, and `team-` is never copied.
+# The operator's copies of a ConfigMap have its labels, except those by which a known tool would prune or load them. Copies of a Secret have none of its labels. This list changes that: `team` is always copied, `team=shop` is added, and `team-` is never copied.
 copyLabels: []
 
 # Lets the operator make Jobs for gates.job and preflight.command. Whoever may write a ReloadPolicy may then run any pod in that policy's namespace, but none with access to its node.
@@ -104,7 +104,7 @@ crds:
   keep: true
 
 roles:
-  # Aggregates our kinds to the roles view, edit and admin, and makes a role for who approves, pauses, promotes, aborts and retries. Lets every user read ReloadClasses.
+  # Aggregates our kinds to the roles view, edit and admin, and makes a role for who approves, pauses, promotes, aborts and retries. The role edit cannot approve or promote. Lets every user read ReloadClasses.
   create: true
 
 serviceAccount:

@@ -112,11 +112,11 @@ export function withReports(
 export function managedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
   const sidecarName = sidecarOf(policy);
   if (!isReplacing(policy)) return (pod) => sidecarName(pod) !== null;
-  // The inject label may be on the Namespace. The operator has read that label, so its count decides.
-  const mayHaveInjectLabel = policy.status?.pods?.managed !== 0;
+  // The Namespace opts in by a label. The operator has read that label, so its count decides.
+  const mayHaveOptedIn = policy.status?.pods?.managed !== 0;
   // Only a pinned pod has a `slot`. A pod gets a pin later if a workload owns it and nothing prevents the pin.
   return ({ slot, owner, unpinnable }) =>
-    slot !== undefined || (mayHaveInjectLabel && owner !== null && unpinnable === undefined);
+    slot !== undefined || (mayHaveOptedIn && owner !== null && unpinnable === undefined);
 }
 
 /** The report of a pod without a sidecar. The pod runs the revision whose copies it refers to. A pod without `slot` has no pin. */

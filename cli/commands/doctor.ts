@@ -4,7 +4,7 @@ import { Option } from 'commander';
 import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { pathOf, PODS } from '../../lib/kube/client.ts';
-import { INJECT_LABEL, isSidecar, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
+import { hasOptInLabel, isSidecar } from '../../lib/kube/pod-marks.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { readSidecarReport } from '../cluster/pods.ts';
@@ -67,8 +67,7 @@ async function checkNamedPod(cluster: Cluster, name: string): Promise<readonly F
   );
   const getReport = (sidecar: string) =>
     reports.get(sidecar) ?? new Problem('its log was not read');
-  const hasLabel = (it: Namespace | null) =>
-    [INJECT_LABEL, PROTECT_LABEL].some((label) => it?.metadata.labels?.[label] === 'true');
+  const hasLabel = (it: Namespace | null) => hasOptInLabel(it?.metadata.labels);
   const policies = await listPolicies(cluster);
   return checkPod(
     pod,

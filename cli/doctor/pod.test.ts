@@ -76,18 +76,8 @@ for (const [pod, policies, report, says, message] of [
     withSpec({ initContainers: [] }),
     [POLICY],
     WORDS,
-    /^nothing hinders it: label the pod template/,
+    /^nothing hinders it: label the namespace/,
     'it was made without the sidecar',
-  ],
-  [
-    {
-      ...withSpec({ initContainers: [], shareProcessNamespace: undefined }),
-      metadata: { labels: { app: 'web', 'fleetreload.dev/inject': 'true' } },
-    },
-    [POLICY],
-    new Problem('container fleet-reload is not valid for pod web'),
-    /^nothing hinders it any more: let its controller make the pod again, kubectl rollout restart$/,
-    'it was made before its policy, and asks for the sidecar',
   ],
   [
     withSpec({ initContainers: [], volumes: [] }),
@@ -220,7 +210,7 @@ for (const [metadata, isLabelled, says, message] of [
     { ...byDeployment, labels: HASH },
     false,
     [
-      /^neither the pod nor its namespace has it: kubectl label namespace shop fleetreload.dev\/inject=true$/,
+      /^its namespace has not opted in: kubectl label namespace shop fleetreload.dev\/protect=manual --overwrite$/,
     ],
     'nothing is labelled',
   ],
@@ -233,7 +223,7 @@ for (const [metadata, isLabelled, says, message] of [
   [
     { ...byDeployment, labels: { ...HASH, 'fleetreload.dev/inject': 'false' } },
     true,
-    [/^its own is "false": remove it from the pod template$/],
+    [/^it has the label fleetreload.dev\/inject: "false": remove that from the pod template$/],
     'it is left out by its label',
   ],
   [
@@ -285,3 +275,12 @@ for (const [metadata, isLabelled, says, message] of [
     assert.equal(problem.length, says.length, problem.join());
     for (const [i, text] of says.entries()) assert.match(problem[i] ?? '', text);
   });
+
+test('a pod of a labelled namespace that is older than its policy only needs a restart', () => {
+  const pod = withSpec({ initContainers: [], shareProcessNamespace: undefined });
+  const findings = checkPod(pod, [POLICY], () => new Problem('no container fleet-reload'), true);
+  assert.deepEqual(
+    findings.flatMap(({ problem }) => problem ?? []),
+    ['nothing hinders it any more: let its controller make the pod again, kubectl rollout restart'],
+  );
+});

@@ -8,7 +8,13 @@ import { appsOf, RUN_AS_USER } from '../../lib/inject/identity.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
-import { INJECT_LABEL, SLOT_ANNOTATION, UNPINNABLE_ANNOTATION } from '../../lib/kube/pod-marks.ts';
+import {
+  INJECT_LABEL,
+  optInCommand,
+  PROTECT_LABEL,
+  SLOT_ANNOTATION,
+  UNPINNABLE_ANNOTATION,
+} from '../../lib/kube/pod-marks.ts';
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { Finding } from './checks.ts';
@@ -20,7 +26,7 @@ const HAS_SIDECAR_TITLE = 'it has the sidecar';
 
 /**
  * Checks one pod against each policy that selects it. `getReport` returns the state from a sidecar's log, or the error of reading the log.
- * `isNamespaceLabelled` says whether the Namespace has the inject label, and is null if the user may not read the Namespace.
+ * `isNamespaceLabelled` says whether the Namespace has opted in, and is null if the user may not read the Namespace.
  */
 export function checkPod(
   pod: PodManifest,
@@ -43,7 +49,8 @@ export function checkPod(
     if (policy.spec.handle.restart !== undefined)
       return checkRestartedPod(pod as unknown as RawPod, isNamespaceLabelled);
     const sidecar = sidecarOf(policy)(strippedPod);
-    if (sidecar === null) return [explainMissingSidecar(pod, policy, selectingPolicies)];
+    if (sidecar === null)
+      return [explainMissingSidecar(pod, policy, selectingPolicies, isNamespaceLabelled)];
     const target = signalTarget(policy.spec.handle);
     return [
       { title: HAS_SIDECAR_TITLE, problem: null },
@@ -78,6 +85,7 @@ function explainMissingSidecar(
   pod: PodManifest,
   policy: ReloadPolicy,
   selectingPolicies: readonly ReloadPolicy[],
+  isNamespaceLabelled: boolean | null,
 ): Finding {
   const injections = injectEach(pod, selectingPolicies, DRY_RUN_INJECTION);
   const injection =
@@ -86,9 +94,9 @@ function explainMissingSidecar(
   if (injection.kind !== 'injected')
     return { title: HAS_SIDECAR_TITLE, problem: injection.message };
   const problem =
-    pod.metadata?.labels?.[INJECT_LABEL] === 'true'
+    isNamespaceLabelled === true
       ? 'nothing hinders it any more: let its controller make the pod again, kubectl rollout restart'
-      : `nothing hinders it: label the pod template ${INJECT_LABEL}: "true", unless the namespace has this label, and let its controller make the pod again`;
+      : `nothing hinders it: label the namespace with ${PROTECT_LABEL}=manual, unless it has this label, and let its controller make the pod again`;
   return { title: HAS_SIDECAR_TITLE, problem };
 }
 
@@ -223,7 +231,7 @@ function checkFiles(
 }
 
 const PINNED_TITLE = 'its config is pinned';
-const LABEL_TITLE = `it takes part by the label ${INJECT_LABEL}`;
+const LABEL_TITLE = `it takes part by the label ${PROTECT_LABEL}`;
 /** Argo Rollouts puts this label on its pods. */
 const ARGO_ROLLOUT_LABEL = 'rollouts-pod-template-hash';
 
@@ -269,19 +277,21 @@ function checkOwner(pod: RawPod): Finding {
   return { title, problem: `it is of ${name}, and ${rule}: it keeps its config until it ends` };
 }
 
-/** The inject label of the pod wins over the label of its Namespace. */
+/** The Namespace opts in, and a pod can opt out. */
 function checkLabel({ metadata }: RawPod, isNamespaceLabelled: boolean | null): Finding {
   const podLabel = metadata.labels?.[INJECT_LABEL];
   if (podLabel === 'false')
-    return { title: LABEL_TITLE, problem: 'its own is "false": remove it from the pod template' };
-  if (podLabel === 'true' || isNamespaceLabelled === true)
-    return { title: LABEL_TITLE, problem: null };
+    return {
+      title: LABEL_TITLE,
+      problem: `it has the label ${INJECT_LABEL}: "false": remove that from the pod template`,
+    };
+  if (isNamespaceLabelled === true) return { title: LABEL_TITLE, problem: null };
   if (isNamespaceLabelled === null)
     return {
       title: LABEL_TITLE,
-      problem: 'you may not read the labels of its namespace, and the pod has none',
+      problem: 'you may not read the labels of its namespace',
       unknown: true,
     };
-  const command = `kubectl label namespace ${metadata.namespace} ${INJECT_LABEL}=true`;
-  return { title: LABEL_TITLE, problem: `neither the pod nor its namespace has it: ${command}` };
+  const command = `kubectl ${optInCommand(metadata.namespace ?? '')}`;
+  return { title: LABEL_TITLE, problem: `its namespace has not opted in: ${command}` };
 }

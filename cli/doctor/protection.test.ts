@@ -71,7 +71,7 @@ const CASES: readonly (readonly [
   ],
   [
     { pods: [unpinned], namespaceLabels: {} },
-    'label namespace shop fleetreload.dev/inject=true',
+    'label namespace shop fleetreload.dev/protect=manual --overwrite',
     'a pin needs the webhook',
   ],
   [{ pods: [unpinned] }, 'reload pin web -n shop', 'a pod is older than its policy'],

@@ -18,7 +18,12 @@ import {
   readsLive,
 } from '../../lib/inject/claim.ts';
 import { type Labels, listInPages, pathIn, type Resource, PODS } from '../../lib/kube/client.ts';
-import { CLASS_ANNOTATION, INJECT_LABEL, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
+import {
+  CLASS_ANNOTATION,
+  hasOptInLabel,
+  optInCommand,
+  PROTECT_LABEL,
+} from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { type RawWorkload, stripWorkload, WORKLOADS } from '../../lib/kube/workloads.ts';
 import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
@@ -363,26 +368,19 @@ function explainMissingPolicy(
 
 /** Why an enforcing policy does not protect all pods. `restart`: kubectl's arguments to restart them. */
 function findGapInPods(
-  { namespace, namespaceLabels, workload, pods }: WorkloadState,
+  { namespace, namespaceLabels, pods }: WorkloadState,
   restart: string,
   enforcing: readonly ReloadPolicy[],
 ): ProtectionRow['gap'] {
   const gap = gapIn(namespace);
-  const isLabelled =
-    namespaceLabels === null ||
-    [
-      workload.labels[INJECT_LABEL],
-      namespaceLabels[INJECT_LABEL],
-      namespaceLabels[PROTECT_LABEL],
-    ].includes('true');
+  const isLabelled = namespaceLabels === null || hasOptInLabel(namespaceLabels);
+  if (!isLabelled) return gap('no label', optInCommand(namespace));
   for (const policy of enforcing) {
     const { name: policyName } = policy.metadata;
     const unprotected = pods.filter((pod) => !protectedBy(policy)(pod));
     const refused = unprotected.find(
       ({ unpinnable, leftOut }) => (unpinnable ?? leftOut) !== undefined,
     );
-    if (unprotected.length > 0 && !isLabelled)
-      return gap('no label', `label namespace ${namespace} ${INJECT_LABEL}=true`);
     if (refused !== undefined)
       return gap('the webhook left pods out', `reload doctor ${refused.name}`);
     if (unprotected[0] && policy.status?.memory?.harm !== undefined)

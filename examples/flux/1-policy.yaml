@@ -2,7 +2,7 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: example-flux
-  labels: { fleetreload.dev/inject: "true", pod-security.kubernetes.io/enforce: restricted }
+  labels: { fleetreload.dev/protect: manual, pod-security.kubernetes.io/enforce: restricted }
 ---
 apiVersion: fleetreload.dev/v1alpha1
 kind: ReloadPolicy

@@ -9,7 +9,7 @@ spec:
   selector: { matchLabels: *labels }
   template:
     metadata:
-      labels: { app: proxy, fleetreload.dev/inject: "true" } # the webhook adds the sidecar
+      labels: { app: proxy }
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 5

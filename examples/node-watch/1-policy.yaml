@@ -3,6 +3,7 @@ kind: Namespace
 metadata:
   name: example-node-watch
   labels:
+    fleetreload.dev/protect: manual # Fleet Reload may act here, by the policies that you write
     pod-security.kubernetes.io/enforce: restricted
 ---
 apiVersion: fleetreload.dev/v1alpha1

@@ -9,7 +9,7 @@ spec:
   selector: { matchLabels: *labels }
   template:
     metadata:
-      labels: { app: prometheus, fleetreload.dev/inject: "true" } # the webhook adds the sidecar
+      labels: { app: prometheus }
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 5

@@ -9,7 +9,7 @@ spec:
   selector: { matchLabels: *labels }
   template:
     metadata:
-      labels: { app: web, fleetreload.dev/inject: "true" } # the webhook adds the sidecar
+      labels: { app: web }
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 5

@@ -167,7 +167,7 @@ function manifests(from: object): string {
     {
       apiVersion: 'v1',
       kind: 'Namespace',
-      metadata: { name: NAMESPACE, labels: { 'fleetreload.dev/inject': 'true' } },
+      metadata: { name: NAMESPACE, labels: { 'fleetreload.dev/protect': 'manual' } },
     },
     {
       apiVersion: 'v1',

@@ -28,7 +28,11 @@ export async function makeNamespace(kube: Kube, name: string): Promise<void> {
     .create('/api/v1/nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: NODE } })
     .catch(nullIf('AlreadyExists'));
   await kube
-    .create('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
+    .create('/api/v1/namespaces', {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name, labels: { 'fleetreload.dev/protect': 'manual' } },
+    })
     .catch(nullIf('AlreadyExists'));
   await waitUntil(
     `${name} has its ServiceAccount`,

@@ -14,7 +14,7 @@ const CREATES = Number(process.env.CREATES ?? 1000);
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const WARM_UP = 300;
 const PROMISED_MS = 10;
-const INJECT_LABELS = { 'fleetreload.dev/inject': 'true' };
+const OPT_OUT = { 'fleetreload.dev/inject': 'false' };
 /** hack/make/bench.sh makes the API server send its spans to this socket, every 5 s. */
 const SPANS_SOCKET = 'dist/bench/spans.sock';
 const SPAN_FLUSH_MS = 6_000;
@@ -71,9 +71,9 @@ type Round = PodCase & {
 
 async function runRound(kube: Kube, podCase: PodCase): Promise<Round> {
   const startMs = Date.now();
-  // A pod without the label must not reach the webhook. Otherwise the round has one call too many.
-  if (await isInjected(kube, podCase.pod, {}))
-    throw new Error(`a ${podCase.name} pod that did not ask for the sidecar has it`);
+  // A pod that opts out must not reach the webhook. Otherwise the round has one call too many.
+  if (await isInjected(kube, podCase.pod, OPT_OUT))
+    throw new Error(`a ${podCase.name} pod that opts out has the sidecar`);
   let injected = 0;
   for (let i = 0; i < podCase.creates; i++) if (await isInjected(kube, podCase.pod)) injected += 1;
   return { ...podCase, startMs, endMs: Date.now(), injected };
@@ -83,7 +83,7 @@ async function runRound(kube: Kube, podCase: PodCase): Promise<Round> {
 async function isInjected(
   kube: Kube,
   { metadata, spec }: PodManifest,
-  extraLabels: object = INJECT_LABELS,
+  extraLabels: object = {},
 ): Promise<boolean> {
   const labels = { ...metadata?.labels, ...extraLabels };
   const body = {
@@ -126,7 +126,7 @@ function findings(all: readonly Round[], spans: readonly Span[]): Findings {
       },
     ],
     broken: rounds.flatMap(({ name, creates, injected, calls }) => [
-      ...(injected === creates ? [] : [`a ${name} pod that asked for the sidecar came without it`]),
+      ...(injected === creates ? [] : [`a ${name} pod came without the sidecar`]),
       ...(calls.length === creates
         ? []
         : [`the webhook was called ${calls.length} times for ${creates} ${name} pods`]),
@@ -144,7 +144,7 @@ async function makePolicies({ kube, after }: BenchCluster): Promise<void> {
   await kube.create('/api/v1/namespaces', {
     apiVersion: 'v1',
     kind: 'Namespace',
-    metadata: { name: NAMESPACE },
+    metadata: { name: NAMESPACE, labels: { 'fleetreload.dev/protect': 'manual' } },
   });
   after(() => kube.remove(`/api/v1/namespaces/${NAMESPACE}`));
   const sources = Array.from({ length: 16 }, (_, i) => ({ configMap: { name: `config-${i}` } }));

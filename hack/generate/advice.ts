@@ -72,9 +72,9 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   RevisionsTooLarge:
     'The revisions of this namespace exceed [their memory](limits.md#size-limits). Abort paused rollouts, and revert refused edits.',
   RightMissing:
-    'The operator may not read [Secrets](install.md#secrets) here, or the [Nodes](install.md#some-namespaces-only) for `waves[].spread`. Grant the right, or change the policy.',
+    'The namespace lacks [the label](../guides/protect.md#the-label). Or the operator may not read [Secrets](install.md#secrets) here, or the [Nodes](install.md#some-namespaces-only) for `waves[].spread`. Grant the right, or change the policy.',
   ClassUnusable:
-    "The policy's class is missing or wrong, so no edit rolls out. See `kubectl get reloadclasses`.",
+    "The policy's class is missing or wrong, or the policy differs from [a binding class](../guides/protect.md#make-a-class-binding). No edit rolls out. See `kubectl get reloadclasses`.",
   PolicyTooLarge: 'The spec or its selector exceeds [a limit](limits.md#size-limits). Shorten it.',
   StateUnreadable:
     'A newer operator wrote the status, or somebody edited it. Rollouts stand still, new pods start on stable, and a new pod template gets no waves. Install the newer version again. Or remove the memory: `kubectl patch rp POLICY --subresource=status --type=merge -p \'{"status":{"memory":null}}\'`. Stable and the quarantine are kept, but the operator forgets which pod templates have failed, so revert those first.',

@@ -7,7 +7,7 @@ import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
 /** nginx behind haproxy in one pod, each with a config and a user of its own. */
 const POD: PodManifest = parse(`
-metadata: { labels: { app: web, fleetreload.dev/inject: "true" } }
+metadata: { labels: { app: web } }
 spec:
   containers:
     - name: nginx

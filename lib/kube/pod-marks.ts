@@ -29,18 +29,32 @@ export function shortHash(text: string, digits: number): string {
   return hash('sha256', text).slice(0, digits);
 }
 
-/** A label of a pod, or of a Namespace for all its pods. `true`: pods take part. `false` on a pod: it stays as it is. */
+/** With `false` in this label, a pod stays as it is. No other value has a meaning. */
 export const INJECT_LABEL = 'fleetreload.dev/inject';
 
-/** Whether the webhook is asked about a pod with these labels. `isNamespaceLabelled`: its Namespace has the inject or protect label. */
+/** Whether the webhook is asked about a pod with these labels. `isNamespaceLabelled`: see `hasOptInLabel`. */
 export function hasOptedIn(labels: Labels, isNamespaceLabelled: boolean): boolean {
-  return (
-    labels[INJECT_LABEL] === 'true' || (isNamespaceLabelled && labels[INJECT_LABEL] !== 'false')
-  );
+  return isNamespaceLabelled && labels[INJECT_LABEL] !== 'false';
 }
 
-/** As a label of a Namespace, `true` gives each workload a policy. As an annotation of a workload, `false` leaves that workload out. */
+/**
+ * A Namespace opts in by this label. With `true` each workload gets a policy, and with `manual` people write the policies.
+ * As an annotation of a workload, `false` leaves that workload out.
+ */
 export const PROTECT_LABEL = 'fleetreload.dev/protect';
+
+/** Whether a Namespace with these labels has opted in. Elsewhere the operator may only remove what it added. */
+export function hasOptInLabel(labels: Labels = {}): boolean {
+  return labels[PROTECT_LABEL] === 'true' || labels[PROTECT_LABEL] === 'manual';
+}
+
+/** The arguments of kubectl that opt a namespace in, without generated policies. */
+export function optInCommand(namespace: string): string {
+  return `label namespace ${namespace} ${PROTECT_LABEL}=manual --overwrite`;
+}
+
+/** This label of a Namespace names the ReloadClass that all its policies must follow. */
+export const BINDING_CLASS_LABEL = 'fleetreload.dev/binding-class';
 /** This annotation of a workload, or else of its Namespace, names the ReloadClass of the generated policy. */
 export const CLASS_ANNOTATION = 'fleetreload.dev/class';
 /** With `true` on a Deployment of one replica, its old pod stays through the bakes of a release. */

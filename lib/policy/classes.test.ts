@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ClassEntry, readClass, inheritAgain, readPolicy } from './read-policy.ts';
+import {
+  type ClassEntry,
+  findBindingFault,
+  readClass,
+  inheritAgain,
+  readPolicy,
+} from './read-policy.ts';
 
 const metadata = { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', generation: 1 };
 const stored = (spec: object) => ({
@@ -75,4 +81,14 @@ test('a field that is taken out of the class leaves its policies, also after a w
   );
   assert.equal(inheritAgain([entry], 'slow', () => aClass({})).length, 1);
   assert.equal(entry.kind === 'policy' && entry.policy.spec.mode, undefined);
+});
+
+test('a policy must name a binding class, and may override nothing of it', () => {
+  const advice = (spec: object) =>
+    findBindingFault(read(spec, aClass({})).own, 'slow')?.split(': ')[1];
+  assert.equal(advice({ paused: true }), undefined);
+  assert.equal(advice({ leave: true, mode: 'Enforce' }), undefined);
+  assert.equal(advice({ className: undefined }), 'name it in spec.className');
+  assert.equal(advice({ maxFailures: 0 }), 'remove spec.maxFailures');
+  assert.equal(advice({ gates: { http: [health] } }), 'remove spec.gates.http');
 });

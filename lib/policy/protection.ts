@@ -1,5 +1,5 @@
 /**
- * Decides which workloads get a generated policy. In a namespace with the label `fleetreload.dev/protect`, each workload that reads config has one,
+ * Decides which workloads get a generated policy. In a namespace with the label `fleetreload.dev/protect=true`, each workload that reads config has one,
  * unless it opts out or a person wrote a policy for it. The operator and `kubectl reload status` share this file.
  */
 
@@ -10,6 +10,7 @@ import { readConfigShape } from '../delivery/config-shape.ts';
 import type { DeliveryFields } from '../delivery/delivery-fields.ts';
 import { hasLeft, isGenerated, isReplacing, replacesPods, takesNoPods } from '../inject/claim.ts';
 import {
+  BINDING_CLASS_LABEL,
   boundLabels,
   CLASS_ANNOTATION,
   GENERATED_LABEL,
@@ -49,7 +50,13 @@ export function readProtectable(kind: WorkloadRef['kind'], { metadata, spec }: R
 
 /** The class of a protected Namespace. Null if the Namespace is not protected. */
 export function classOfNamespace(metadata: Metadata): string | null {
-  return metadata.labels?.[PROTECT_LABEL] === 'true' ? (classIn(metadata) ?? 'default') : null;
+  if (metadata.labels?.[PROTECT_LABEL] !== 'true') return null;
+  return bindingClassOf(metadata) ?? classIn(metadata) ?? 'default';
+}
+
+/** The class that all policies of a Namespace must follow, or null. */
+export function bindingClassOf({ labels }: Metadata): string | null {
+  return labels?.[BINDING_CLASS_LABEL] || null;
 }
 
 function classIn({ annotations }: Metadata): string | null {

@@ -271,6 +271,28 @@ export function inherit({ spec, overrides }: OwnSpec, classOf: ClassLookup): Inh
   };
 }
 
+/**
+ * Tells the user how a policy differs from its namespace's binding class. Null if it does not.
+ * The chart refuses such a policy, unless the policy is older than the binding.
+ */
+export function findBindingFault(
+  own: OwnSpec | undefined,
+  bindingClass: string | null,
+): string | null {
+  if (bindingClass === null) return null;
+  const rule = `ReloadClass ${bindingClass} is binding in this namespace`;
+  if (own?.spec.className !== bindingClass) return `${rule}: name it in spec.className`;
+  const written = Object.entries(own.overrides).flatMap(([field, value]) =>
+    MERGED_FIELDS.some((it) => it === field)
+      ? Object.keys(value as Fields).map((entry) => `${field}.${entry}`)
+      : field,
+  );
+  // The operator itself writes these fields into generated policies.
+  const allowed = own.spec.leave === true ? ['gates.refusal', 'mode'] : ['gates.refusal'];
+  const override = written.find((field) => !allowed.includes(field));
+  return override === undefined ? null : `${rule}: remove spec.${override}`;
+}
+
 /** Lays `fields` over a complete spec. */
 export function overlay(spec: ReloadPolicySpec, fields: Fields): ReloadPolicySpec {
   const merged = MERGED_FIELDS.map((field) => [

@@ -16,7 +16,7 @@ import {
   type SourceContent,
   type SourceKind,
 } from './content.ts';
-import { kinds, type SourceData, sourcePath } from './source-kinds.ts';
+import { kinds, labelsFromCopy, type SourceData, sourcePath } from './source-kinds.ts';
 import { MANAGED_BY, shortHash } from '../kube/pod-marks.ts';
 import { Problem } from '../text/problem.ts';
 
@@ -86,6 +86,7 @@ export function createRevisions(
   digestKey: Buffer,
   hasOurLabel: (kind: SourceKind, namespace: string, name: string) => boolean,
   now: () => number = Date.now,
+  labelRules: readonly string[] = [],
 ) {
   /** Copies that we made a moment ago, and that the watch may not know yet. */
   const recentlyCreated = createExpiring<true>(Infinity, now);
@@ -160,7 +161,11 @@ export function createRevisions(
     const object = await kube.get<SourceData>(sourcePath(kind, namespace, name));
     if (object?.metadata.labels?.[KEPT_LABEL] !== 'revision') return null;
     const files = kinds[kind].filesOf(object);
-    return { digest: digestOf(files, digestKey), files, labels: object.metadata.labels };
+    return {
+      digest: digestOf(files, digestKey),
+      files,
+      labels: labelsFromCopy(kind, object.metadata.labels, labelRules),
+    };
   }
 
   async function storeSource(
@@ -228,7 +233,13 @@ export function createRevisions(
       return new Problem(`${kind} ${copyName} is not ours, and has the name of a revision`);
     const files = kinds[kind].filesOf(object);
     if (digestOf(files, digestKey) === digest)
-      return { kind, name, digest, files, labels: object.metadata.labels };
+      return {
+        kind,
+        name,
+        digest,
+        files,
+        labels: labelsFromCopy(kind, object.metadata.labels, labelRules),
+      };
     const copyKeyFingerprint = object.metadata.annotations?.[KEY_ANNOTATION];
     return copyKeyFingerprint === undefined || copyKeyFingerprint === keyFingerprint
       ? new Problem(`${kind} ${copyName} has other content than its name says`)

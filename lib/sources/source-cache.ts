@@ -147,7 +147,7 @@ export function createSourceCache(
       ...readUrgentMark(name, annotations[URGENT]),
       isLeftOut,
       isRenewed: isRenewed(raw.metadata),
-      labels: labelsForCopy(raw.metadata.labels ?? {}, labelRules),
+      labels: labelsForCopy(kind, raw.metadata.labels ?? {}, labelRules),
     };
     objects.set(sourceKey, object);
     return object;

@@ -31,11 +31,24 @@ test('a copy has the labels of people, and not those of tools, unless a rule say
     grafana_dashboard: 'shop',
     load_me: 'true',
   };
-  assert.deepEqual(labelsForCopy({ ...ofPeople, ...ofTools }, []), ofPeople);
+  assert.deepEqual(labelsForCopy('ConfigMap', { ...ofPeople, ...ofTools }, []), ofPeople);
   const rules = ['load_me', 'owner-', 'team=none', 'tier=config'];
-  assert.deepEqual(labelsForCopy({ team: 'shop', owner: 'alice', load_me: '1' }, rules), {
+  assert.deepEqual(
+    labelsForCopy('ConfigMap', { team: 'shop', owner: 'alice', load_me: '1' }, rules),
+    {
+      team: 'shop',
+      load_me: '1',
+      tier: 'config',
+    },
+  );
+});
+
+test('the copy of a Secret has only the labels that a rule names', () => {
+  const labels = { team: 'shop', owner: 'alice', 'unknown.example/load': 'cluster' };
+  assert.deepEqual(labelsForCopy('Secret', labels, []), {});
+  assert.deepEqual(labelsForCopy('Secret', labels, ['team=none', 'owner', 'tier=config']), {
     team: 'shop',
-    load_me: '1',
+    owner: 'alice',
     tier: 'config',
   });
 });

@@ -158,15 +158,26 @@ const MAX_LABELS = 32;
 /**
  * Returns the labels for a copy of an object with the labels `source`. Many clusters refuse objects that lack certain labels.
  * `rules` overrides the choice, in the syntax of `kubectl label`: `team` is always copied, `team=shop` is added where it is missing, and `team-` is never copied.
+ * A Secret gets only labels that a rule names, because the chart's admission policy refuses all others.
  */
-export function labelsForCopy(source: Labels, rules: readonly string[]): Labels {
+export function labelsForCopy(kind: SourceKind, source: Labels, rules: readonly string[]): Labels {
   const isOfTool = (key: string, value: string) =>
     TOOL_VALUES.test(value) || TOOL_KEYS.some((pattern) => pattern.test(key));
+  const isAllowed = (key: string) =>
+    kind !== 'Secret' || rules.some((rule) => rule.split('=')[0] === key);
   const copied = Object.entries(source).filter(
     ([key, value]) => rules.includes(key) || !(rules.includes(`${key}-`) || isOfTool(key, value)),
   );
   const added = rules
     .filter((rule) => rule.includes('='))
     .map((rule) => rule.split('=') as [string, string]);
-  return Object.fromEntries([...added, ...copied.slice(0, MAX_LABELS)]);
+  return Object.fromEntries([
+    ...added,
+    ...copied.filter(([key]) => isAllowed(key)).slice(0, MAX_LABELS),
+  ]);
+}
+
+/** The labels that a stored copy passes on to the next one. A restore may have added some that a new Secret must not have. */
+export function labelsFromCopy(kind: SourceKind, copy: Labels, rules: readonly string[]): Labels {
+  return kind === 'Secret' ? labelsForCopy(kind, copy, rules) : copy;
 }

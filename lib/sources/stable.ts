@@ -16,7 +16,13 @@ import {
   findSource,
   keyPrint,
 } from './content.ts';
-import { kinds, type SourceData, sourcePath, type VersionOf } from './source-kinds.ts';
+import {
+  kinds,
+  labelsFromCopy,
+  type SourceData,
+  sourcePath,
+  type VersionOf,
+} from './source-kinds.ts';
 import {
   KEPT_LABEL,
   KEY_ANNOTATION,
@@ -82,6 +88,7 @@ export function createStables(
   kube: Pick<Kube, 'get' | 'create' | 'replace'>,
   digestKey: Buffer,
   versionOf: VersionOf,
+  labelRules: readonly string[] = [],
 ) {
   const ownKey = keyPrint(digestKey);
   /** By the policy's key. */
@@ -267,7 +274,13 @@ export function createStables(
     if (object === null || isAbsent(object)) return { kind, name, digest: null, files: [] };
     const files = kinds[kind].filesOf(object);
     const { [POLICY_LABEL]: _, ...labels } = object.metadata.labels ?? {};
-    return { kind, name, digest: digestOf(files, digestKey), files, labels };
+    return {
+      kind,
+      name,
+      digest: digestOf(files, digestKey),
+      files,
+      labels: labelsFromCopy(kind, labels, labelRules),
+    };
   }
 }
 

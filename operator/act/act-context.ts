@@ -1,3 +1,4 @@
+import type { createExpiring } from '../../lib/limits/limiters.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { LimitRange } from '../../lib/kube/namespace-limits.ts';
@@ -21,6 +22,7 @@ export type ActContext = Pick<
   | 'templatesOf'
   | 'slots'
   | 'isLabelled'
+  | 'bindingClassIn'
   | 'webhookPods'
   | 'revisions'
   | 'log'
@@ -42,6 +44,7 @@ export type ActContext = Pick<
 
 /** A part of the leader's memory between reconciles. `createLeaderCache` describes each field. */
 type ActCache = {
+  readonly uncountedDeletes: ReturnType<typeof createExpiring<boolean>>;
   readonly wrote: (policy: ReloadPolicy, at: Millis) => void;
   readonly wroteAt: (uid: string) => Millis | null;
   readonly failingSince: ReadonlyMap<string, Millis>;

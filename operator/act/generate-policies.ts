@@ -1,5 +1,5 @@
 /**
- * In a namespace with the label `fleetreload.dev/protect`, the operator generates a ReloadPolicy for each workload.
+ * In a namespace with the label `fleetreload.dev/protect=true`, the operator generates a ReloadPolicy for each workload.
  * This file creates, changes and deletes those policies. Only changes in the cluster start it: it has no timer.
  */
 
@@ -41,7 +41,15 @@ export type Protection = {
 
 type GeneratorContext = Pick<
   ActContext,
-  'kube' | 'namespace' | 'policies' | 'pods' | 'sees' | 'lead' | 'metrics' | 'log'
+  | 'kube'
+  | 'namespace'
+  | 'policies'
+  | 'pods'
+  | 'sees'
+  | 'lead'
+  | 'metrics'
+  | 'log'
+  | 'bindingClassIn'
 > &
   DeliveryContext;
 
@@ -88,7 +96,10 @@ export function createPolicyGenerator(
       context.pods
         .list(namespace)
         .filter((pod) => (pod.slot !== undefined || pod.managed) && isAlive(pod));
-    const workloads = workloadsIn(namespace);
+    const bindingClass = context.bindingClassIn(namespace);
+    const workloads = workloadsIn(namespace).map((workload) =>
+      bindingClass === null ? workload : { ...workload, className: bindingClass },
+    );
     const fields = await chooseFields(namespace, workloads);
     const writes = planGeneratedPolicies({
       className: classNameIn(namespace),

@@ -72,6 +72,7 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
     log: { info() {} },
     now: () => 1_000,
     cache,
+    isLabelled: () => true,
   } as unknown as Context;
   const evict = (...names: readonly string[]) => {
     const selected = names.map((name) => ({ uid: name, name, namespace: 'shop' }) as Pod);

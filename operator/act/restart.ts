@@ -5,6 +5,7 @@
 
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
 import { pathOf, PODS, findByName, pathIn } from '../../lib/kube/client.ts';
+import type { CallOptions } from '../../lib/kube/transport.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { messageForUser } from '../../lib/kube/jobs.ts';
 import type { Observed } from '../observe/observe.ts';
@@ -24,7 +25,7 @@ const RETRY_MS: Millis = 5_000;
 
 type RestartContext = Pick<
   ActContext,
-  'kube' | 'slots' | 'lead' | 'log' | 'now' | 'cache' | 'workloadOf' | 'templatesOf'
+  'kube' | 'slots' | 'lead' | 'log' | 'now' | 'cache' | 'workloadOf' | 'templatesOf' | 'isLabelled'
 >;
 
 /** A new leader normally sees the previous leader's changes within milliseconds. New pods wait at most this long for that. */
@@ -87,7 +88,7 @@ export async function restart(
   const { policy, selected } = observed;
   const ways = {
     detach: (pod: Pod) => detachPod(pod, context.kube, guardAgainstAdoption(pod, context)),
-    evict: (pod: Pod) => evictPod(pod, context.kube),
+    evict: (pod: Pod) => evictOrDelete(pod, context),
     delete: (pod: Pod) => deletePod(pod, context.kube),
   };
   const steps = [
@@ -109,7 +110,7 @@ export async function restart(
     ...evictDetached.map((uid) => ({
       uid,
       what: 'evict detached',
-      run: (pod: Pod) => evictPod(pod, context.kube),
+      run: (pod: Pod) => evictOrDelete(pod, context),
     })),
   ];
   const refused = new Map<string, string>();
@@ -200,9 +201,39 @@ async function adopt(
   await kube.patch(pathOf(PODS, { namespace, name }), patch, 'json');
 }
 
+/** A PodDisruptionBudget counts a deleted pod well within this time. */
+const BUDGET_LAG_MS: Millis = 3_000;
+
+/**
+ * A namespace that has lost its label allows us no eviction, but the delete of a pinned pod. So a dry run asks the
+ * budgets first. It reserves nothing, so the namespace's next pod waits until the budgets have counted this one.
+ */
+export async function evictOrDelete(
+  pod: Pod,
+  { kube, isLabelled, cache, now }: Pick<RestartContext, 'kube' | 'isLabelled' | 'cache' | 'now'>,
+): Promise<void> {
+  if (isLabelled(pod.namespace)) return await evictPod(pod, kube);
+  const { uncountedDeletes } = cache;
+  if (uncountedDeletes.get(pod.namespace))
+    throw new KubeError('the disruption budgets may not have counted the previous pod yet', {
+      status: 429,
+      reason: 'TooManyRequests',
+    });
+  uncountedDeletes.set(pod.namespace, true, Infinity);
+  let pauseMs = 0;
+  try {
+    await evictPod(pod, kube, { query: { dryRun: 'All' } });
+    pauseMs = BUDGET_LAG_MS;
+    await deletePod(pod, kube);
+  } finally {
+    uncountedDeletes.set(pod.namespace, pauseMs > 0, now() + pauseMs);
+  }
+}
+
 async function evictPod(
   { namespace, name, uid }: Pod,
   kube: RestartContext['kube'],
+  options?: CallOptions,
 ): Promise<void> {
   const body = {
     apiVersion: 'policy/v1',
@@ -210,7 +241,7 @@ async function evictPod(
     metadata: { name, namespace },
     deleteOptions: { preconditions: { uid } },
   };
-  await kube.create(pathOf(PODS, { namespace, name, subresource: 'eviction' }), body);
+  await kube.create(pathOf(PODS, { namespace, name, subresource: 'eviction' }), body, options);
 }
 
 /** `not yet`: the pod is gone, another one has its name, or a PodDisruptionBudget forbids it now. `refused`: a person has to fix something. */

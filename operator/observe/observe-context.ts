@@ -57,8 +57,10 @@ export type ObserveContext = {
   readonly slots: Slots;
   /** Finds the sources of policies that name none, from the references of their pods. */
   readonly discovery: Discovery;
-  /** Whether the Namespace has the inject label or the protect label. Then its pods need no such label of their own. */
+  /** Whether the Namespace has opted in. */
   readonly isLabelled: (namespace: string) => boolean;
+  /** The class that all policies of the namespace must follow, or null. */
+  readonly bindingClassIn: (namespace: string) => string | null;
   readonly gates: Pick<Gates, 'keep' | 'keepBaseline' | 'measured'>;
   readonly webhookPods: { readonly areDown: () => boolean };
   /** The preflight checks, which test an edit before any pod gets it. */

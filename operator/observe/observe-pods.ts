@@ -168,7 +168,7 @@ function mustLeaveNow(
     reading.kind !== 'present' ||
     (progress !== null && isQuarantined(progress, reading.revision.name));
   const isRefused = isHeldByPreflight || awaitsDecision || isLiveUnusable;
-  return isGenerated(policy) && !context.isLabelled(policy.metadata.namespace) && !isRefused;
+  return !context.isLabelled(policy.metadata.namespace) && !isRefused;
 }
 
 function describeLabel(input: PodInput): Pick<Situation, 'isGenerated' | 'harm'> {

@@ -18,7 +18,8 @@ import { readActions } from './actions-and-requests.ts';
 import { maxFilesIn, type RevisionContent } from '../../lib/sources/content.ts';
 import type { ObservedSource, Reading } from '../../lib/sources/read.ts';
 import { followNames, type Names, namesOfSources, objectFor } from '../../lib/sources/names.ts';
-import { missingRight } from './rights.ts';
+import { missingOptIn, missingRight } from './rights.ts';
+import { findBindingFault } from '../../lib/policy/read-policy.ts';
 import { findConflict, waitForTurn } from './other-policies.ts';
 import { loadContents, wantedByWorkloads, observeRequests, OVER_BUDGET } from './contents.ts';
 import { withEarlierRefusal } from './earlier-stable.ts';
@@ -104,12 +105,9 @@ export async function observe(key: string, context: ObserveContext): Promise<Obs
   const now = context.now();
   const pods = workloads.selected.filter(isTargetPod);
   const facts = { listed, live, stored, now };
-  const { held, isHeldByPreflight } = findHold(
-    facts,
-    pods,
-    { conflict, classFault: entry.classFault ?? null },
-    context,
-  );
+  const classFault =
+    entry.classFault ?? findBindingFault(entry.own, context.bindingClassIn(namespace));
+  const { held, isHeldByPreflight } = findHold(facts, pods, { conflict, classFault }, context);
   const restless = restlessSources(context.cache.changes, policy, reading, now);
   const { newWorkload } = workloads.succession;
   const hasConflict = conflict !== null;
@@ -280,6 +278,7 @@ function findHold(
   const holdBeforePreflight =
     heldBy('PolicyConflict', conflict) ??
     live.holdBeforeRead ??
+    heldBy('RightMissing', missingOptIn(listed.policy, context.isLabelled)) ??
     heldBy('ClassUnusable', classFault) ??
     heldBy('RevisionGone', loaded.gone) ??
     heldBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);

@@ -2,6 +2,8 @@
 
 import { type Source, sourcesOf } from '../../crds/source.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { isGenerated } from '../../lib/inject/claim.ts';
+import { optInCommand } from '../../lib/kube/pod-marks.ts';
 import { HOSTNAME } from '../observe/selected-pods.ts';
 
 /** The namespaces that the operator may read, from its options. The chart creates matching Roles. */
@@ -52,4 +54,15 @@ export function missingRight(
   if (spread !== undefined && !sees.nodes)
     return `the operator has no right to Nodes, and so knows no ${spread} to spread a wave over: spread it over ${HOSTNAME}`;
   return null;
+}
+
+/** Returns a message with advice if the policy needs its namespace to opt in. Observing and leaving do not, and a generated policy leaves by itself. */
+export function missingOptIn(
+  policy: ReloadPolicy,
+  isLabelled: (namespace: string) => boolean,
+): string | null {
+  const { namespace } = policy.metadata;
+  const isOnItsWayOut = policy.spec.leave === true || isGenerated(policy);
+  if (isLabelled(namespace) || isOnItsWayOut || policy.spec.mode === 'Observe') return null;
+  return `the namespace has not opted in: kubectl ${optInCommand(namespace)}`;
 }

@@ -99,6 +99,8 @@ export function createLeaderCache(now: () => Millis) {
       written: new Map<string, ReloadStatus>(),
     },
     ...byPolicy,
+    /** The namespaces whose disruption budgets may not have counted a pod that was deleted in place of an eviction. */
+    uncountedDeletes: createExpiring<boolean>(Infinity, now),
     /** By source and digest: the uid of the policy that is about to roll that edit out. Other policies with the same source wait for it. */
     turns: createExpiring<string>(MAX_TURNS, now),
     forget: (uid: string): void => {

@@ -231,7 +231,7 @@ for (const [what, more] of [
 /** Ready pods of so many StatefulSets. Each has a slot, so that the policy counts it as its own. */
 function aFleet(pods: number, workloads: number): readonly Pod[] {
   return Array.from({ length: pods }, (_, i) => {
-    const labels = { app: 'web', 'fleetreload.dev/inject': 'true' };
+    const labels = { app: 'web' };
     const pod = stripPod({
       metadata: {
         name: `web-${i}-0`,
@@ -540,7 +540,8 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     log: { debug() {}, info() {}, warn() {}, error() {} },
     now: () => NOW,
     scales: { workloadFor: async () => null },
-    isLabelled: () => false,
+    isLabelled: () => true,
+    bindingClassIn: () => null,
     refusals: { completed: async (workload: unknown) => workload },
     lead: {
       transitions: () => 1,

@@ -94,7 +94,8 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
 
   await removeFailed(observed, planned.exempted, context);
   await keepHistory(observed, policy, planned, context);
-  if (!isObserving) await writeStableCopies(observed, planned.progress, context);
+  if (!isObserving && context.isLabelled(policy.metadata.namespace))
+    await writeStableCopies(observed, planned.progress, context);
   await emitLeftOut(observed.policy, observed.selected, context);
   return earliest([planned.wakeAt, requeueAt, tryAgainAt]);
 }
@@ -159,10 +160,12 @@ function hasPolicyLeft({ progress }: { readonly progress: Progress | null }): bo
  */
 async function planAndStoreRevisions(
   { policy, contents, situation, reading }: Observed,
-  { revisions, publishCa, lead }: Context,
+  { revisions, publishCa, lead, isLabelled }: Context,
 ) {
   const planned = plan(situation);
   const unstored = new Map<SourceContent, string>();
+  // Without the label the operator may store nothing, and no new pod is pinned to a copy. Leaving must not wait for one.
+  if (!isLabelled(policy.metadata.namespace)) return { planned, unstored };
   const inUse = hasPolicyLeft(planned) ? [] : [planned.progress.stable, planned.progress.candidate];
   // A sidecar without the CA never lets its pod start. So the policy gets no first stable, and its pods get no sidecar.
   const needsCa =

@@ -133,7 +133,7 @@ test('a pod waits until the operator has looked once at its new policy: then it 
   assert.deepEqual(answer, known);
 });
 
-test('where no policy comes, the first pod of a Deployment is let in after three seconds, and those after it at once, also of another template', async () => {
+test('where no policy comes, the first pod of a Deployment is let in after about two seconds, and those after it at once, also of another template', async () => {
   const clock = turnedClock();
   const policiesFor = createPolicyFinder({ known: () => [], list: async () => [], clock });
   let answer: readonly ReloadPolicy[] | null = null;

@@ -31,15 +31,15 @@ export type PolicyFinderOptions = {
 const LIST_RATE = { perSecond: 10, burst: 50 };
 /** The watch almost always brings a new policy within this time. */
 const WATCH_LAG_MS = 300;
-/** The API server waits 5 s for the webhook. After this wait there must be time to ask the leader. */
-const TIMEOUT_MS = 3_000;
+/** The API server waits 3 s for the webhook. After this wait there must be time to ask the leader. */
+const TIMEOUT_MS = 2_200;
 /** A policy counts as new for this long. Its creationTimestamp has only whole seconds. */
 const NEW_POLICY_MS = 3_000;
 
 /**
  * Returns the policies from the watch. If none of them selects the pod, it asks the API server, because the watch may be late.
  *
- * Helm creates a chart's policy after its Deployment, and so does the operator in a protected namespace. So a pod may wait up to 3 s for two things:
+ * Helm creates a chart's policy after its Deployment, and so does the operator in a protected namespace. So a pod may wait about 2 s for two things:
  * - The policy. Without it, the pod would never get a sidecar.
  * - The policy's first reconcile. It copies the CA into the namespace, and measures the size of the sources.
  * Without the CA, the sidecar could not connect for a minute.
@@ -78,7 +78,7 @@ export function createPolicyFinder({
       policies = watchedPolicies(namespace);
     }
     // A new policy may be the first of several that are created together.
-    while (selecting(policies).some(isNew) && clock.now() < deadline) {
+    while (selecting(policies).some(isNew) && clock.now() + WATCH_LAG_MS < deadline) {
       await waitForWatch();
       if (selecting(watchedPolicies(namespace)).length <= selecting(policies).length) break;
       policies = watchedPolicies(namespace);

@@ -65,8 +65,9 @@ const Review = z.object({
 type Request = z.output<typeof Review>['request'];
 
 const POLL_MS = 10_000;
-/** The API server waits 10 s for the whole review. */
 const REQUEST_OPTIONS = { timeoutMs: 2_000 };
+/** The API server waits 4 s for the whole review, and asking the leader may have taken 3 s. */
+const GENERATION_OPTIONS = { timeoutMs: 750, metadataOnly: true };
 const GENERATION_CACHE = { max: 10_000, ttlMs: 7 * 24 * 3_600_000 };
 
 /** `answer` handles the body of an AdmissionReview. It rejects if it cannot decide, and the API server then allows the write. */
@@ -217,7 +218,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
       { apiVersion: 'apps/v1', plural: `${kind.toLowerCase()}s` },
       { namespace, name },
     );
-    const read = kube.get<KubeObject>(path, { ...REQUEST_OPTIONS, metadataOnly: true });
+    const read = kube.get<KubeObject>(path, GENERATION_OPTIONS);
     return (await read.catch(() => null))?.metadata.generation;
   }
 

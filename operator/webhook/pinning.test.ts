@@ -149,3 +149,35 @@ test('pods of a template that was refused with a pin come without one, and say w
   assert.equal((await pinningOf('web-1a', 'Cleared')).kind, 'pinned');
   assert.equal((await pinningOf('web-2b', 'Trying')).kind, 'pinned');
 });
+
+test('a repeated review pins what was added, and changes neither the revision nor the slot', async () => {
+  const questions: SlotQuestion[] = [];
+  const review = async (pod: PodManifest, answer: typeof R2) => {
+    const askSlot = async (question: SlotQuestion) => (questions.push(question), answer);
+    const pin = createPinning({ askSlot, newSlot: () => 'p-1' });
+    const pinning = await pin({
+      policy,
+      pod,
+      dryRun: false,
+      isRepeat: true,
+      timeLeftMs: () => 800,
+    });
+    return pinning.kind === 'pinned' ? pinning.pod : assert.fail(pinning.message);
+  };
+  // The first review got no answer.
+  const pinned = await review(its, R2);
+  assert.equal(await review(pinned, R2), pinned);
+  const changed = { ...pinned, spec: { ...pinned.spec, volumes: shows('a') } };
+  assert.equal(await review(changed, { ...R2, revision: 'r3' }), changed);
+  const again = await review(changed, { ...R2, slot: 'other' });
+  assert.deepEqual(again.metadata, pinned.metadata);
+  assert.equal(again.spec.volumes?.[0]?.configMap?.name, 'web-bbbbbbbbbbbbbbbb');
+  assert.deepEqual(
+    questions.map(({ isTrial, waitMs }) => [isTrial, waitMs]),
+    [
+      [false, 350],
+      [true, 350],
+      [true, 350],
+    ],
+  );
+});

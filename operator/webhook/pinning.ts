@@ -1,9 +1,15 @@
 /** Finds the revision for a new pod, and pins the pod to it. */
 
-import { type Source, sourcesOf } from '../../crds/source.ts';
-import { type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts';
+import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
+import { ANSWER_MS, type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
-import { checkPinnable, type PinOptions, pinPod, withoutRenewed } from '../../lib/inject/pin.ts';
+import {
+  checkPinnable,
+  type PinOptions,
+  pinPod,
+  REVISION_ANNOTATION,
+  withoutRenewed,
+} from '../../lib/inject/pin.ts';
 import { type PodManifest, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import type { ReadSpec } from './read-spec.ts';
@@ -35,11 +41,19 @@ export type PinRequest = {
   readonly dryRun: boolean;
   /** The leader must answer at once, and not wait for a reconcile. */
   readonly isHurried?: boolean;
+  /** An earlier review of this pod may have pinned it. */
+  readonly isRepeat?: boolean;
+  /** The time until the review must be answered. */
+  readonly timeLeftMs?: () => number;
 };
+
+/** This part of a review's time is kept for the leader's answer, and for doing without one. */
+const RESERVE_MS = ANSWER_MS + 200;
 
 /** Pins a new pod to the revision that the leader gives it. If the leader does not answer, the status decides. */
 export function createPinning(options: PinningOptions): (request: PinRequest) => Promise<Pinning> {
-  return async ({ policy, pod, dryRun, isHurried = false }) => {
+  return async (request) => {
+    const { policy, pod, dryRun, isRepeat } = request;
     const { restartOn } = policy.spec.handle;
     const isPinnedSource = ({ live }: Source) => live !== true;
     // A copy may have only some keys of its source. A pod that reads another key cannot be pinned.
@@ -52,29 +66,55 @@ export function createPinning(options: PinningOptions): (request: PinRequest) =>
     const refusalMessage =
       missingKeyMessage ?? (restartOn === undefined ? exemptedBy(policy, pod, 'pin') : null);
     if (refusalMessage !== null) return { kind: 'refused', message: refusalMessage };
+    const earlierSlot = isRepeat ? pod.metadata?.annotations?.[SLOT_ANNOTATION] : undefined;
+    if (earlierSlot !== undefined)
+      return { kind: 'pinned', pod: await pinAdditions(request, earlierSlot, options) };
     const isInRollout = policy.status?.candidateRevision !== undefined && !dryRun;
-    const answer = await options.askSlot(
-      { ...questionFor(policy, pod, dryRun), ...(isHurried && { isHurried }) },
-      isInRollout,
-    );
+    const answer = await options.askSlot(questionFor(request), isInRollout);
     const grant = answer === 'away' ? await grantWithoutLeader(policy, pod, options) : answer;
     if (grant instanceof Problem) return { kind: 'none', message: grant.message };
     if (grant === null)
       return { kind: 'none', message: `policy ${policy.metadata.name} has no stable revision yet` };
-    const sidecar = restartOn && { policy: policy.metadata.name, variables: restartOn.variables };
-    const pinnedPod = pinPod(pod, { ...grant, ...(sidecar && { sidecar }) });
+    const pinnedPod = pinForPolicy(policy, pod, grant);
     return pinnedPod === null
       ? { kind: 'none', message: 'the pod reads no source of its policy' }
       : { kind: 'pinned', pod: pinnedPod };
   };
 }
 
+function pinForPolicy({ metadata, spec }: ReloadPolicy, pod: PodManifest, grant: PinOptions) {
+  const { restartOn } = spec.handle;
+  const sidecar = restartOn && { policy: metadata.name, variables: restartOn.variables };
+  return pinPod(pod, { ...grant, ...(sidecar && { sidecar }) });
+}
+
+/** Pins the sources that other webhooks have added to a pinned pod. The pod keeps its revision and its slot. */
+async function pinAdditions(
+  request: PinRequest,
+  slot: string,
+  options: PinningOptions,
+): Promise<PodManifest> {
+  const { policy, pod } = request;
+  const references = new Set(referencesIn(pod.spec));
+  const readsLive = sourcesOfPolicy(policy).some(({ kind, name }) =>
+    references.has(`${kind}/${name}`),
+  );
+  if (!readsLive) return pod;
+  const answer = await options.askSlot(questionFor({ ...request, dryRun: true }));
+  const grant = answer === 'away' ? await grantWithoutLeader(policy, pod, options) : answer;
+  if (grant === null || grant instanceof Problem) return pod;
+  if (grant.revision !== pod.metadata?.annotations?.[REVISION_ANNOTATION]) return pod;
+  return pinForPolicy(policy, pod, { ...grant, slot }) ?? pod;
+}
+
 /** Builds the question for the leader. Names that are too long for Kubernetes are left out: the API server refuses such a pod later. */
-function questionFor(
-  { metadata, spec }: ReloadPolicy,
-  pod: PodManifest,
-  isDryRun: boolean,
-): SlotQuestion {
+function questionFor({
+  policy: { metadata, spec },
+  pod,
+  dryRun,
+  isHurried,
+  timeLeftMs,
+}: PinRequest): SlotQuestion {
   const { slot, template, refersTo } = SlotQuestion.shape;
   const parsedSlot = slot.safeParse(pod.metadata?.annotations?.[SLOT_ANNOTATION] ?? null);
   const parsedTemplate = template.safeParse(templateOf(pod.metadata ?? {}));
@@ -89,7 +129,9 @@ function questionFor(
     refersTo: references
       .filter((ref) => refersTo.element.safeParse(ref).success)
       .slice(0, MAX_REFERENCES),
-    isTrial: isDryRun,
+    isTrial: dryRun,
+    ...(isHurried && { isHurried }),
+    ...(timeLeftMs && { waitMs: Math.max(0, Math.floor(timeLeftMs() - RESERVE_MS)) }),
   };
 }
 

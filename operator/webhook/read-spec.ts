@@ -9,7 +9,7 @@ import { digestSpec, type RawWorkload } from '../../lib/kube/workloads.ts';
 /** Resolves to the digest of the spec, or to null if it cannot be read in time. It never rejects. */
 export type ReadSpec = (namespace: string, pod: PodManifest) => Promise<string | null>;
 
-/** The API server waits 5 s for a review, and asking the leader may have taken 3.5 s. */
+/** If this makes the first review of a pod late, the repeated review joins the same request. */
 const OPTIONS = { timeoutMs: 750 };
 /** Anybody can send a review, so the requests that reviews cause are limited. */
 const MAX_IN_FLIGHT = 8;

@@ -29,11 +29,11 @@ export type ServeOptions = {
 
 export type WebhookServer = Awaited<ReturnType<typeof serveWebhook>>;
 
-/** The path for new pods, and the path for the writes of workloads' controllers. */
-export const PATHS = { inject: '/inject', hold: '/hold' };
+/** The paths for the first and the repeated review of a new pod, and the path for the writes of workloads' controllers. */
+export const PATHS = { inject: '/inject', reinject: '/reinject', hold: '/hold' };
 /**
  * These limits apply to a connection until its first review is answered.
- * An API server that creates hundreds of pods at once opens as many connections, and waits 5 s for each answer.
+ * An API server that creates hundreds of pods at once opens as many connections, and waits up to 4 s for each answer.
  */
 const WEBHOOK_LIMITS: Limits = {
   perSecond: 400,
@@ -59,7 +59,7 @@ const TLS = { minVersion: 'TLSv1.2', handshakeTimeout: 5_000 } as const;
 const LINGER_MS = 3_000;
 
 /**
- * Serves `POST /inject` and `POST /hold` for the API server. A review that cannot be answered gets an HTTP error, so that the webhook's failurePolicy decides. With `Fail`, no pod
+ * Serves the PATHS for the API server. A review that cannot be answered gets an HTTP error, so that the webhook's failurePolicy decides. With `Fail`, no pod
  * gets in without a sidecar while the policies are not read yet.
  */
 export async function serveWebhook({
@@ -109,9 +109,12 @@ export async function serveWebhook({
   };
 
   async function respond(request: IncomingMessage): Promise<HttpReply> {
-    const path = request.url?.replace(/\?.*/, '');
-    if (path !== PATHS.inject && path !== PATHS.hold)
-      return { status: 404, body: `there is ${PATHS.inject} and ${PATHS.hold}\n` };
+    const path = request.url?.replace(/\?.*/, '') ?? '';
+    if (!Object.values(PATHS).includes(path))
+      return {
+        status: 404,
+        body: `there is ${PATHS.inject}, ${PATHS.reinject} and ${PATHS.hold}\n`,
+      };
     if (request.method !== 'POST') return { status: 405, body: 'a review is POSTed\n' };
     const message = unready();
     if (message !== null) return { status: 503, body: message };

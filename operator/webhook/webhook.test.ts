@@ -66,14 +66,12 @@ test('a pod that is refused is let in as it is, with a warning, and a line in th
   assert.equal(logged[0]?.level, 'warn');
 });
 
-test('a pod that asks for injection and that no policy selects: its maker is told', async () => {
+test('a pod that no policy selects gets no warning', async () => {
   const { answer, results } = aWebhook({
     kind: 'none',
     message: 'no ReloadPolicy selects the pod',
   });
-  assert.deepEqual(answerIn((await answer(aReview())).body).warnings, [
-    'fleet-reload leaves this pod as it is: no ReloadPolicy selects the pod',
-  ]);
+  assert.deepEqual(answerIn((await answer(aReview())).body).warnings, undefined);
   assert.deepEqual(results, ['none']);
 });
 

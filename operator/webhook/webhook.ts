@@ -66,14 +66,26 @@ export type ReviewResult =
   | 'malformed'
   | 'failed';
 
-/** Returns the handler for the body of an AdmissionReview. The answer has a patch for the pod, or the reason why the pod stays as it is. */
+/** The chart gives the first review of a pod 3 s, and a repeated one 1 s. The rest is for the network. */
+export const REVIEW_MS = { first: 2_800, repeated: 800 };
+
+type Pace = Required<Pick<PinRequest, 'isHurried' | 'isRepeat' | 'timeLeftMs'>>;
+
+/**
+ * Returns the handler for the body of an AdmissionReview. The answer has a patch for the pod, or the reason why the pod stays as it is.
+ * `isRepeat`: the API server has asked about this pod before. That call may have failed, or another webhook may have changed the pod since.
+ */
 export function createWebhook(
   options: ReviewOptions,
-): (body: string, isHurried?: boolean) => Promise<ReviewReply> {
+): (body: string, isHurried?: boolean, isRepeat?: boolean) => Promise<ReviewReply> {
   const { log, onAnswer, now } = options;
-  return async (body, isHurried = false) => {
+  return async (body, isHurried = false, isRepeat = false) => {
     const startedAt = now();
-    const { answer, result, fields } = await reviewBody(body, isHurried, options);
+    const deadline = startedAt + (isRepeat ? REVIEW_MS.repeated : REVIEW_MS.first);
+    const pace = { isHurried: isHurried || isRepeat, isRepeat, timeLeftMs: () => deadline - now() };
+    const { answer, result, fields, isUnchanged } = await reviewBody(body, pace, options);
+    // The first review has counted the pod.
+    if (isRepeat && isUnchanged) return answer;
     const tookMs = now() - startedAt;
     onAnswer(result, tookMs);
     const level = logLevelOf(result);
@@ -91,13 +103,10 @@ type Verdict = {
   readonly answer: ReviewReply;
   readonly result: ReviewResult;
   readonly fields: object;
+  readonly isUnchanged?: boolean;
 };
 
-async function reviewBody(
-  body: string,
-  isHurried: boolean,
-  options: ReviewOptions,
-): Promise<Verdict> {
+async function reviewBody(body: string, pace: Pace, options: ReviewOptions): Promise<Verdict> {
   const review = parseReview(body);
   if (review instanceof Problem)
     return {
@@ -108,7 +117,7 @@ async function reviewBody(
   const { namespace, dryRun } = review;
   const podFields = { namespace, pod: nameOf(review), ...(dryRun && { dryRun }) };
   try {
-    const verdict = await reviewPod(review, isHurried, options);
+    const verdict = await reviewPod(review, pace, options);
     return { ...verdict, fields: { ...podFields, ...verdict.fields } };
   } catch (err) {
     return {
@@ -119,15 +128,11 @@ async function reviewBody(
   }
 }
 
-async function reviewPod(
-  review: PodReview,
-  isHurried: boolean,
-  options: ReviewOptions,
-): Promise<Verdict> {
+async function reviewPod(review: PodReview, pace: Pace, options: ReviewOptions): Promise<Verdict> {
   const { inject, policiesFor } = options;
   const newPod = review.pod as PodManifest;
   const labels = newPod.metadata?.labels ?? {};
-  const policies = await policiesFor(review.namespace, newPod, isHurried);
+  const policies = await policiesFor(review.namespace, newPod, pace.isHurried);
   const cronJobPod = pinCronJobPod(newPod, policies, Date.now());
   if (cronJobPod !== null) return answerCronJob(review, cronJobPod);
 
@@ -139,7 +144,7 @@ async function reviewPod(
   const pinning =
     pinningPolicy &&
     (await pinOrAskSuccessor(
-      { policy: pinningPolicy, pod: withSidecars, dryRun: review.dryRun, isHurried },
+      { policy: pinningPolicy, pod: withSidecars, dryRun: review.dryRun, ...pace },
       options,
     ));
 
@@ -167,6 +172,7 @@ async function reviewPod(
       ),
     },
     result: overallResult(),
+    isUnchanged: patch.length === 0,
     fields: logFieldsOf(results, pinning, messages),
   };
 
@@ -176,16 +182,19 @@ async function reviewPod(
     return patch.length > 0 ? firstSuccess.result : 'unchanged';
   }
 
-  /** Only a pod with our label, or one that a policy selects, gets a warning. Most pods of a namespace are neither. */
+  /** Only a pod that a policy had to leave out gets a warning. */
   function unchangedWarning(): string | null {
-    const wantsWarning = labels[INJECT_LABEL] === 'true' || refusals.length > 0;
-    return wantsWarning ? `fleet-reload leaves this pod as it is: ${messages.join('; ')}` : null;
+    return refusals.length > 0
+      ? `fleet-reload leaves this pod as it is: ${messages.join('; ')}`
+      : null;
   }
 }
 
 function answerCronJob(review: PodReview, pod: PodManifest): Verdict {
+  const patch = patchOf(review.pod, pod);
   return {
-    answer: { status: 200, body: buildResponse(review, patchOf(review.pod, pod), null) },
+    answer: { status: 200, body: buildResponse(review, patch, null) },
+    isUnchanged: patch.length === 0,
     result: 'pinned',
     fields: { message: 'an edit was refused, so this CronJob starts on the last good content' },
   };

@@ -42,7 +42,7 @@ const A_DEPLOYMENT = {
   spec: {
     selector: { matchLabels: { app: 'web' } },
     template: {
-      metadata: { labels: { app: 'web', 'fleetreload.dev/inject': 'true' } },
+      metadata: { labels: { app: 'web' } },
       spec: {
         terminationGracePeriodSeconds: 0,
         hostPID: true,

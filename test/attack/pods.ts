@@ -16,12 +16,12 @@ export const RESTRICTED = {
   },
 };
 
-/** A pod of that app that asks for the sidecar, and reads its source. */
+/** A pod of that app that reads its source. */
 export function aTargetPod(app: string, more: readonly object[] = []): object {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name: app, labels: { app, 'fleetreload.dev/inject': 'true' } },
+    metadata: { name: app, labels: { app } },
     spec: {
       ...RESTRICTED.pod,
       containers: [
@@ -89,7 +89,7 @@ export function aDeployment(
     volumes: [{ name: 'conf', configMap: { name: `${app}-config` } }],
   };
   const template = {
-    metadata: { labels: { ...labels, 'fleetreload.dev/inject': 'true' }, annotations },
+    metadata: { labels, annotations },
     spec,
   };
   return {

@@ -35,7 +35,7 @@ attack(
     // A pod that there is has its Event: by then the others would have theirs.
     await tenant.apply({
       ...aTargetPod('web'),
-      metadata: { name: 'odd', labels: { app: 'web', 'fleetreload.dev/inject': 'true' } },
+      metadata: { name: 'odd', labels: { app: 'web' } },
       spec: oddly(spec),
     });
     const events = () =>

@@ -1,9 +1,15 @@
 import assert from 'node:assert/strict';
+import { makeUnlabelled } from '../support/fleet.ts';
+import { podsAreLetIn } from '../support/pods-let-in.ts';
+import { aDeployment, aTargetPod } from './pods.ts';
+import { until } from '../support/until.ts';
 import { kubectl } from '../support/kubectl.ts';
+import { connectAsAccount } from '../support/account-client.ts';
 import { SYSTEM } from '../support/operator.ts';
 import { aSource, attack } from './attack.ts';
 
-const REFUSED = /ValidatingAdmissionPolicy 'fleet-reload-account-(objects|pods)' .* denied request/;
+const REFUSED =
+  /ValidatingAdmissionPolicy 'fleet-reload-account-(objects|pods|opt-in)' .* denied request/;
 
 attack(
   "somebody with the operator's token rewrites whom the API server trusts, a tenant's source, and the operator's own image: all of it is refused",
@@ -30,8 +36,56 @@ attack(
       ['patch', 'pod', pod, '-n', SYSTEM, '--type=json', '-p', image],
     ])
       await assert.rejects(asOperator(args), REFUSED, args.join(' '));
+
+    const outside = `${tenant.namespace}-outside`;
+    await makeUnlabelled(outside);
+    try {
+      await useRealToken(tenant.namespace, outside);
+    } finally {
+      await kubectl(['delete', 'namespace', outside, '--wait=false']);
+    }
   },
 );
+
+/** The namespace `inside` has opted in, and `outside` has not. */
+async function useRealToken(inside: string, outside: string): Promise<void> {
+  await podsAreLetIn(outside);
+  for (const object of [aTargetPod('web'), aDeployment('api', {})])
+    await kubectl(['create', '-n', outside, '-f', '-'], JSON.stringify(object));
+  const findSet = async () =>
+    (
+      await kubectl([
+        'get',
+        'replicasets',
+        '-n',
+        outside,
+        '-o',
+        'jsonpath={.items[*].metadata.name}',
+      ])
+    ).trim();
+  await until('the Deployment has a ReplicaSet', async () => (await findSet()) !== '');
+
+  const thief = await connectAsAccount(SYSTEM, 'fleet-reload');
+  const createSecret = (namespace: string, labels: object) =>
+    thief.create(`/api/v1/namespaces/${namespace}/secrets`, {
+      metadata: { name: 'x-stable', labels: { 'fleetreload.dev/kept': 'stable', ...labels } },
+    });
+  const set = `/apis/apps/v1/namespaces/${outside}/replicasets/${await findSet()}`;
+  try {
+    await assert.rejects(
+      thief.remove(`/api/v1/namespaces/${outside}/pods/web`),
+      /has not opted in/,
+    );
+    await assert.rejects(thief.patch(set, { spec: { replicas: 9 } }, 'merge'), /has not opted in/);
+    await assert.rejects(createSecret(outside, {}), /has not opted in/);
+    await assert.rejects(
+      createSecret(inside, { 'argocd.argoproj.io/secret-type': 'cluster' }),
+      /only its own labels/,
+    );
+  } finally {
+    await thief.close();
+  }
+}
 
 /** The group may do all that Roles can grant: so it is the rules that refuse. */
 function asOperator(args: readonly string[]): Promise<string> {

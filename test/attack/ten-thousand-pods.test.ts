@@ -10,7 +10,7 @@ attack(
   },
 );
 
-/** It asks for the sidecar, and no scheduler takes it. */
+/** It gets the sidecar, and no scheduler takes it. */
 function aPodForNobody(name: string): object {
   const pod = aTargetPod('web') as { readonly metadata: object; readonly spec: object };
   return {

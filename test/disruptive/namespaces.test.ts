@@ -234,12 +234,12 @@ async function policy(namespace: string, name: string): Promise<ReloadPolicy> {
   ) as ReloadPolicy;
 }
 
-/** The init containers that a pod would have which asks for injection and is one of the policy `web`. */
+/** The init containers that a pod would have if the policy `web` selects it. */
 async function containersOf(namespace: string, configMap: string): Promise<readonly string[]> {
   const pod = {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name: 'asked', labels: { app: 'web', 'fleetreload.dev/inject': 'true' } },
+    metadata: { name: 'asked', labels: { app: 'web' } },
     spec: {
       securityContext: {
         runAsNonRoot: true,

@@ -390,7 +390,7 @@ metadata: { name: reloader }
 rules:
   - apiGroups: [fleetreload.dev]
     resources: [reloads]
-    verbs: [get, create, patch]
+    verbs: [get, create, patch, approve, promote]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

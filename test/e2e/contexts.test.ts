@@ -88,7 +88,6 @@ story(
 async function createContexts({ namespace, t }: Stage): Promise<string> {
   for (const name of [namespace, `${namespace}-eu`]) {
     await makeAnew(name);
-    await kubectl(['label', 'namespace', name, 'fleetreload.dev/inject=true']);
     await apply(name, { source: 'c1', policy: 'c1' });
     await kubectl(['rollout', 'status', '-n', name, 'deployment/web', '--timeout=120s']);
     await kubectl(['wait', '-n', name, 'rp/web', '--for=condition=Ready', '--timeout=60s']);

@@ -221,6 +221,7 @@ async function makeNamespace(
 ): Promise<void> {
   await kubectl(['delete', 'namespace', namespace, '--ignore-not-found', '--timeout=120s']);
   const labels = {
+    'fleetreload.dev/protect': 'manual',
     'pod-security.kubernetes.io/enforce': isRestricted ? 'restricted' : 'privileged',
   };
   await cluster.kube.create('/api/v1/namespaces', {

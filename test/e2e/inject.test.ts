@@ -15,7 +15,6 @@ import {
 import { kubectl } from '../support/kubectl.ts';
 import { page } from '../support/nginx-fleet.ts';
 import { SYSTEM } from '../support/operator.ts';
-import { INJECT } from '../support/plain-fleet.ts';
 import { ask } from '../support/starting-fleet.ts';
 import { storiesOf, story } from '../support/story.ts';
 import { until } from '../support/until.ts';
@@ -76,23 +75,17 @@ withOnePod(
   },
 );
 
-withoutPods(
-  'a pod that asks for injection and that no policy selects: its maker is told',
-  async ({ namespace }) => {
-    const stranger = JSON.stringify({
-      ...JSON.parse(aPod('stranger')),
-      metadata: { name: 'stranger', labels: { app: 'other', ...INJECT } },
-    });
-    const warned = await complaintsOf(
-      ['create', '-n', namespace, '--dry-run=server', '-f', '-'],
-      stranger,
-    );
-    assert.match(
-      warned,
-      /^Warning: fleet-reload leaves this pod as it is: no ReloadPolicy selects the pod$/m,
-    );
-  },
-);
+withoutPods('a pod that no policy selects gets no warning', async ({ namespace }) => {
+  const stranger = JSON.stringify({
+    ...JSON.parse(aPod('stranger')),
+    metadata: { name: 'stranger', labels: { app: 'other' } },
+  });
+  const warned = await complaintsOf(
+    ['create', '-n', namespace, '--dry-run=server', '-f', '-'],
+    stranger,
+  );
+  assert.doesNotMatch(warned, /fleet-reload/);
+});
 
 withoutPods(
   'a pod that is made right behind its policy is injected, whichever replica is asked',
@@ -103,7 +96,7 @@ withoutPods(
     ];
     const web = await kube.get<{ readonly spec: object }>(`${policies}/web`);
     for (let i = 0; i < 20; i++) {
-      const labels = { app: `quick-${i}`, ...INJECT };
+      const labels = { app: `quick-${i}` };
       const metadata = { name: `quick-${i}`, namespace };
       const spec = { ...web?.spec, targets: { selector: { matchLabels: { app: labels.app } } } };
       await kube.create(policies, {
@@ -246,7 +239,7 @@ function podOfMany(name: string): object {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { ...metadata, labels: { app: name, ...INJECT } },
+    metadata: { ...metadata, labels: { app: name } },
     spec: { ...spec, containers: [app], volumes: [{ name: 'answers', configMap: { name } }] },
   };
 }

@@ -56,7 +56,7 @@ function running(script: string, volumes: readonly { readonly name: string }[] =
     volumes: all,
   };
   return {
-    template: { metadata: { labels: { app: 'web', 'fleetreload.dev/inject': 'true' } }, spec },
+    template: { metadata: { labels: { app: 'web' } }, spec },
   };
 }
 

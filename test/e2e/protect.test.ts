@@ -179,6 +179,105 @@ story(
   },
 );
 
+story(
+  'a StatefulSet, a detached pod and a held release all leave when the label is removed',
+  async (stage) => {
+    const shop = await createShop(stage, { waves: [{ upTo: 1, bake: '1h' }, QUICK.waves[1]] });
+    await shop.protect();
+    await shop.apply(
+      ...['web', 'api', 'db'].map((name) => configOf(name, '1')),
+      workloadOf('web'),
+      workloadOf('api'),
+      workloadOf('db', { kind: 'StatefulSet' }),
+    );
+    await shop.isWhole(6);
+    assert.ok(shop.pods().every(isPinned));
+    const bounded = () =>
+      shop.run('get', 'replicasets', '-l', 'fleetreload.dev/reach', '-o', 'name');
+    await shop.run('set', 'env', 'deployment/api', 'RELEASE=2');
+    await shop.wait(
+      'the release is held',
+      async () => shop.status('deployment-api').wave === 1 && (await bounded()) !== '',
+    );
+    // The old pod stays detached until its successor has been Ready for this long.
+    await shop.run('patch', 'deployment/web', '-p', '{"spec":{"minReadySeconds":5}}');
+    await shop.apply(configOf('web', '2'));
+    await shop.wait('a pod is detached', () =>
+      shop
+        .pods()
+        .some(({ metadata }) => metadata.labels?.['pod-template-hash']?.startsWith('released-')),
+    );
+
+    await shop.protect('-');
+    await shop.setClass(QUICK);
+    await shop.hasPolicies('');
+    await shop.isWhole(6);
+    assert.ok(!shop.pods().some(isPinned));
+    assert.equal(await bounded(), '');
+    assert.equal(
+      await shop.run('get', 'configmaps', '-l', 'fleetreload.dev/kept', '-o', 'name'),
+      '',
+    );
+  },
+);
+
+story(
+  'a written policy waits for the label, and can leave after the label is removed',
+  async (stage) => {
+    const shop = await createShop(stage);
+    const spec = { targets: { workload: { kind: 'Deployment', name: 'web' } }, ...QUICK };
+    const policy = { apiVersion: API, kind: 'ReloadPolicy', metadata: { name: 'mine' }, spec };
+    const asksForLabel = () =>
+      shop.wait('the status has the command', () =>
+        /protect=manual/.test(shop.status('mine').message ?? ''),
+      );
+    await shop.apply(policy, configOf('web', '1'), workloadOf('other', { replicas: 0 }));
+    await asksForLabel();
+    await shop.protect('=manual');
+    await shop.apply(workloadOf('web'));
+    await shop.isWhole(2);
+    assert.ok(shop.pods().every(isPinned));
+    await shop.hasPolicies('mine');
+
+    await shop.protect('-');
+    await asksForLabel();
+    await shop.apply(configOf('web', '2'));
+    const left = await plugin(['leave', 'mine', '-n', stage.namespace], { maxMs: 180_000 });
+    assert.equal(left.stderr, '');
+    await shop.isWhole(2);
+    assert.equal(await shop.versions(), '2,2');
+  },
+);
+
+story(
+  "a binding class wins over a workload's choice, and holds an older policy that differs",
+  async (stage) => {
+    const { namespace } = stage;
+    const shop = await createShop(stage);
+    const spec = {
+      targets: { selector: { matchLabels: { app: 'other' } } },
+      className: namespace,
+      ...QUICK,
+    };
+    await shop.protect();
+    await shop.apply(
+      { apiVersion: API, kind: 'ReloadPolicy', metadata: { name: 'mine' }, spec },
+      configOf('web', '1'),
+      workloadOf('web', { replicas: 0, annotations: { 'fleetreload.dev/class': 'default' } }),
+    );
+    await shop.hasPolicies('deployment-web,mine');
+    await shop.run('label', 'namespace', namespace, `fleetreload.dev/binding-class=${namespace}`);
+    await shop.run('wait', 'rp/deployment-web', `--for=jsonpath={.spec.className}=${namespace}`);
+    await shop.wait('the older policy is held', () =>
+      /remove spec.waves/.test(shop.status('mine').message ?? ''),
+    );
+    await shop.wait(
+      'the generated policy is not',
+      () => shop.status().observedGeneration === 2 && shop.status().phase === 'Healthy',
+    );
+  },
+);
+
 story('a refused edit reaches no more pods when the label is removed', async (stage) => {
   const shop = await createProtectedWeb(stage);
   await shop.apply(configOf('web', 'bad'));

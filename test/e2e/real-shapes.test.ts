@@ -46,13 +46,7 @@ describe('pods of real charts start on each edit', { concurrency: 2 }, () => {
           );
         assert.notDeepEqual(reads('v1').flat(), []);
         await makeAnew(namespace);
-        await kubectl([
-          'label',
-          'namespace',
-          namespace,
-          'fleetreload.dev/inject=true',
-          ...MAY_BE_ROOT,
-        ]);
+        await kubectl(['label', 'namespace', namespace, ...MAY_BE_ROOT]);
         await podsAreLetIn(namespace);
         const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`);
         const policies = await cluster.follow<ReloadPolicy>(

@@ -51,7 +51,6 @@ for (const kind of ['Deployment', 'StatefulSet'])
     `a ${kind} whose pods are refused with a pin gets them without one, and the policy says why`,
     async ({ namespace, cluster }) => {
       await makeAnew(namespace);
-      await kubectl(['label', 'namespace', namespace, 'fleetreload.dev/inject=true']);
       const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`);
       const policies = await cluster.follow<ReloadPolicy>(
         `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`,

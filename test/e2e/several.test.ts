@@ -176,7 +176,7 @@ function deployment(): object {
       replicas: 2,
       selector: { matchLabels: { app: 'web' } },
       template: {
-        metadata: { labels: { app: 'web', 'fleetreload.dev/inject': 'true' } },
+        metadata: { labels: { app: 'web' } },
         spec: {
           terminationGracePeriodSeconds: 1,
           securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },

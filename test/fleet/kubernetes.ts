@@ -156,7 +156,7 @@ async function makePod(fleet: Fleet, spec: string): Promise<void> {
     uid,
     name: workload.owner.kind === 'StatefulSet' ? (ordinal ?? uid) : uid,
     namespace: 'shop',
-    labels: { app: 'web', 'fleetreload.dev/inject': 'true' },
+    labels: { app: 'web' },
     phase: 'Pending',
     terminating: false,
     bornAt: toStamp(now + cluster.serverAheadMs),

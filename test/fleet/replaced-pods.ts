@@ -110,7 +110,7 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
     templates.reduce((sum, { size = 0 }) => sum + size, 0) > pods.filter(isTargetPod).length;
   const looking: PodInput = {
     contents,
-    isLabelled: false,
+    isLabelled: true,
     editedAt: new Map(),
     stable: progress?.stable ?? null,
     workloadOf: () => ({

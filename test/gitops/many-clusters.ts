@@ -70,7 +70,7 @@ export async function createFleet(say: (text: string) => void): Promise<Fleet> {
   for (const { tool, namespace, file } of DELIVERIES) {
     for (const [index, cluster] of clusters.entries()) {
       await cluster.kube.create('/api/v1/namespaces', {
-        metadata: { name: namespace, labels: { 'fleetreload.dev/inject': 'true' } },
+        metadata: { name: namespace, labels: { 'fleetreload.dev/protect': 'manual' } },
       });
       places[index]?.push(
         await followPlace(cluster, namespace, { tool, hub, name: `${namespace}-${NAMES[index]}` }),

@@ -129,7 +129,6 @@ export function shopStory(
   const run = async (stage: Stage) => {
     const { namespace, cluster } = stage;
     const [repository] = await Promise.all([createRepository(), tool.start(), makeAnew(namespace)]);
-    await kubectl(['label', 'namespace', namespace, 'fleetreload.dev/inject=true']);
     const place = await followPlace(cluster, namespace, { tool, hub: cluster, name: namespace });
     const manifest = tool.manifest(namespace, repository.url);
     const first = repository.commit(format({ config: 'v1' }));

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { connect, connectAs, type Kube, type KubeObject } from '../../lib/kube/client.ts';
-import { findCredentials } from '../../lib/kube/transport.ts';
+import { connect, type Kube, type KubeObject } from '../../lib/kube/client.ts';
+import { connectAsAccount } from '../support/account-client.ts';
 import { elect } from '../../lib/kube/lease.ts';
 import { bundlePatch, type WebhookConfiguration } from '../../operator/runtime/leader/ca.ts';
 import { keepAuthority, publishCa } from '../../lib/pki/authority.ts';
@@ -15,15 +15,21 @@ import { digestKeyOf } from '../../lib/sources/content.ts';
 import { createRevisions } from '../../lib/sources/revisions.ts';
 import { createStables } from '../../lib/sources/stable.ts';
 import { contentOf, key, sourceOf } from '../../lib/sources/testing/a-store.ts';
+import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
+import { detachPod, evictOrDelete } from '../../operator/act/restart.ts';
+import { createLeaderCache } from '../../operator/runtime/context.ts';
 import { RESTRICTED } from '../attack/pods.ts';
 import { applyDefinitions } from '../support/definitions.ts';
-import { makeAnew } from '../support/fleet.ts';
+import { makeAnew, makeUnlabelled } from '../support/fleet.ts';
 import { kubectl, onCluster } from '../support/kubectl.ts';
 import { until } from '../support/until.ts';
 import { workloadId } from '../../lib/kube/workload-id.ts';
 
 const OWN = 'account-system';
 const SHOP = 'account-shop';
+/** This namespace has not opted in. */
+const OUTSIDE = 'account-outside';
+const BOUND = 'account-bound';
 const NAME = 'account-fleet-reload';
 const KEPT = 'fleetreload.dev/kept';
 const NEEDED =
@@ -41,12 +47,12 @@ let installed = '';
 
 before(async () => {
   await applyDefinitions();
-  await Promise.all([OWN, SHOP].map(makeAnew));
+  await Promise.all([...[SHOP, BOUND].map(makeAnew), ...[OWN, OUTSIDE].map(makeUnlabelled)]);
   installed = await partsOfChart();
   await kubectl(['apply', '-f', '-'], installed);
   admin = await connect({ version: 'test' });
-  operator = await asOperator();
-  for (const namespace of [OWN, SHOP])
+  operator = await connectAsAccount(OWN, NAME);
+  for (const namespace of [OWN, SHOP, OUTSIDE])
     await admin.create(at('pods', namespace), aPod('web-5d9c7b-x1'));
   await admin.create(at('configmaps'), { metadata: { name: 'web' }, data: { 'app.conf': 'live' } });
   // The API server takes a moment to know new Roles and rules.
@@ -60,7 +66,16 @@ after(async () => {
   await operator?.close();
   await admin?.close();
   await kubectl(['delete', '-f', '-', '--ignore-not-found'], installed);
-  await kubectl(['delete', 'namespace', OWN, SHOP, '--ignore-not-found', '--wait=false']);
+  await kubectl([
+    'delete',
+    'namespace',
+    OWN,
+    SHOP,
+    OUTSIDE,
+    BOUND,
+    '--ignore-not-found',
+    '--wait=false',
+  ]);
 });
 
 test('the operator keeps revisions and what pods start on, and deletes them', async () => {
@@ -186,7 +201,7 @@ test("the operator generates policies in a protected namespace, and writes no pe
   const patch = (name: string, spec: object) =>
     operator.patch(`${policies}/${name}`, { spec }, 'merge');
   assert.match(await refusalOf(generate), /only in protected namespaces/);
-  await kubectl(['label', 'namespace', SHOP, 'fleetreload.dev/protect=true']);
+  await kubectl(['label', 'namespace', SHOP, 'fleetreload.dev/protect=true', '--overwrite']);
   assert.match(
     await refusalOf(() => generate({ preflight: { command: { command: ['true'] } } })),
     /only with a workload, a class and its deliveries/,
@@ -499,7 +514,7 @@ test('of a ReplicaSet the operator changes only the size and the bound, and the 
     spec,
   });
   await admin.create(sets, { metadata: { name: 'alone', labels: { app: 'alone' } }, spec });
-  const webhook = await asOperator(`${NAME}-webhook`);
+  const webhook = await connectAsAccount(OWN, `${NAME}-webhook`);
   const isDenied = async (kube: Kube, change: object, name = 'sized') => {
     const refusal = await refusalOf(() => kube.patch(`${sets}/${name}`, change, 'merge', DRY));
     assert.match(refusal, /^$|account-replicasets/);
@@ -532,6 +547,200 @@ test('of a ReplicaSet the operator changes only the size and the bound, and the 
     [false, true],
   );
   await webhook.close();
+});
+
+const NOT_OPTED_IN = /the namespace has not opted in/;
+const PINNED = { 'fleetreload.dev/place': 'a-slot' };
+const aStableCopy = (labels: object = {}, annotations: object = {}) => ({
+  metadata: { name: 'x-stable', labels: { [KEPT]: 'stable', ...labels }, annotations },
+});
+
+test('in a namespace that has not opted in, the token ends no pod, writes no object, and cannot forge a reason to', async () => {
+  const name = 'web-5d9c7b-x1';
+  const pod = `${at('pods', OUTSIDE)}/${name}`;
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
+  await assert.rejects(operator.remove(pod), NOT_OPTED_IN);
+  await assert.rejects(operator.create(`${pod}/eviction`, eviction), NOT_OPTED_IN);
+  await assert.rejects(operator.patch(pod, { metadata: DETACHED }, 'merge'), NOT_OPTED_IN);
+  await assert.rejects(operator.create(jobsIn(OUTSIDE), aJob({})), NOT_OPTED_IN);
+  for (const plural of ['secrets', 'configmaps'])
+    await assert.rejects(operator.create(at(plural, OUTSIDE), aStableCopy()), NOT_OPTED_IN);
+  const ca = { metadata: { name: 'fleetreload-ca' } };
+  await assert.rejects(operator.create(at('configmaps', OUTSIDE), ca), NOT_OPTED_IN);
+
+  await assert.rejects(
+    operator.patch(pod, { metadata: { annotations: PINNED } }, 'merge'),
+    /denied request/,
+  );
+  const optIn = { metadata: { labels: { 'fleetreload.dev/protect': 'true' } } };
+  await assert.rejects(operator.patch(`/api/v1/namespaces/${OUTSIDE}`, optIn, 'merge'), {
+    status: 403,
+  });
+  await operator.create(`${pod}/eviction`, { ...eviction, deleteOptions: { dryRun: [] } }, DRY);
+  assert.ok(await admin.get(pod), 'a dry run evicts no pod, whatever its body says');
+});
+
+test('after the label is removed, the operator ends its own pods and deletes its copies', async () => {
+  const { metadata, spec } = aPod('');
+  const sidecar = (name: string) => ({
+    ...spec,
+    initContainers: [{ ...spec.containers[0], name }],
+  });
+  for (const pod of [
+    { metadata: { ...metadata, annotations: PINNED }, spec },
+    { metadata: { ...metadata, labels: DETACHED.labels }, spec },
+    { metadata, spec: sidecar('fleet-reload') },
+    { metadata, spec: sidecar('fleet-reload-for-web') },
+  ]) {
+    const created = stripPod(await admin.create<RawPod>(at('pods', OUTSIDE), pod));
+    await detachPod({ ...created, templateHash: '5d9c7b' }, operator);
+    assert.ok(await operator.remove(`${at('pods', OUTSIDE)}/${created.name}`));
+  }
+  const copy = await admin.create<KubeObject>(at('secrets', OUTSIDE), aStableCopy());
+  const path = `${at('secrets', OUTSIDE)}/x-stable`;
+  await assert.rejects(operator.replace(path, { ...copy, stringData: { a: 'b' } }), NOT_OPTED_IN);
+  assert.ok(await operator.remove(path));
+});
+
+test('after the label is removed, a disruption budget still keeps a pinned pod', async () => {
+  const labels = { app: 'guarded' };
+  const createReadyPod = async (name: string) => {
+    await admin.create(at('pods', OUTSIDE), {
+      ...aPod(name),
+      metadata: { name, labels, annotations: PINNED },
+    });
+    const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
+    return stripPod(
+      await admin.patch<RawPod>(`${at('pods', OUTSIDE)}/${name}/status`, { status }, 'merge'),
+    );
+  };
+  const pods = [await createReadyPod('guarded-0'), await createReadyPod('guarded-1')];
+  await admin.create(`/apis/policy/v1/namespaces/${OUTSIDE}/poddisruptionbudgets`, {
+    metadata: { name: 'guarded' },
+    spec: { minAvailable: 1, selector: { matchLabels: labels } },
+  });
+  await kubectl([
+    'wait',
+    '-n',
+    OUTSIDE,
+    'pdb/guarded',
+    '--for=jsonpath={.status.disruptionsAllowed}=1',
+  ]);
+  const context = {
+    kube: operator,
+    isLabelled: () => false,
+    cache: createLeaderCache(Date.now),
+    now: Date.now,
+  };
+  const [first, second = ''] = await Promise.all(
+    pods.map((pod) => refusalOf(() => evictOrDelete(pod, context))),
+  );
+  assert.equal(first, '');
+  assert.match(second, /may not have counted/);
+  await until(
+    'the budget refuses the other pod',
+    async () =>
+      /would violate/.test(await refusalOf(() => evictOrDelete(pods[1] ?? assert.fail(), context))),
+    60_000,
+  );
+});
+
+test('in a namespace that has not opted in, the operator only removes the bound of a ReplicaSet', async () => {
+  const apps = `/apis/apps/v1/namespaces/${OUTSIDE}`;
+  const { metadata } = await admin.create<KubeObject>(
+    `${apps}/deployments`,
+    anEmptyWorkload('sized'),
+  );
+  const ownerReferences = [
+    { apiVersion: 'apps/v1', kind: 'Deployment', name: 'sized', uid: metadata.uid },
+  ];
+  await admin.create(`${apps}/replicasets`, {
+    ...anEmptyWorkload('sized'),
+    metadata: { name: 'sized', ownerReferences, labels: { [BOUND_LABEL]: 'candidate.0' } },
+  });
+  const patch = (bound: string | null, replicas: number) =>
+    operator.patch(
+      `${apps}/replicasets/sized`,
+      { metadata: { labels: { [BOUND_LABEL]: bound } }, spec: { replicas } },
+      'merge',
+    );
+  await assert.rejects(patch('candidate.0', 2), NOT_OPTED_IN);
+  await assert.rejects(patch(null, 2), NOT_OPTED_IN);
+  await patch(null, 0);
+  await assert.rejects(patch('refused.0', 0), NOT_OPTED_IN);
+});
+
+test('the token writes no Secret that another tool would load or copy', async () => {
+  const secret = await operator.create<KubeObject>(
+    at('secrets'),
+    aStableCopy({ team: 'shop', tier: 'config' }),
+  );
+  const path = `${at('secrets')}/${secret.metadata.name}`;
+  for (const hostile of [
+    aStableCopy({ 'argocd.argoproj.io/secret-type': 'cluster' }),
+    aStableCopy({ owner: 'helm' }),
+    aStableCopy({ 'app.kubernetes.io/managed-by': 'Helm' }),
+    aStableCopy({}, { 'replicator.v1.mittwald.de/replicate-to': 'argocd' }),
+  ]) {
+    await assert.rejects(make('secrets', hostile), /has only its own/);
+    await assert.rejects(operator.replace(path, hostile), /has only its own/);
+  }
+});
+
+test('the role edit can pause a rollout, but only an approver can approve or promote it', async (t) => {
+  const editor = await withRole('edit', SHOP);
+  const approver = await withRole(`${NAME}-approver`, SHOP);
+  const owner = await withRole('admin', SHOP);
+  t.after(() => Promise.all([editor.close(), approver.close(), owner.close()]));
+  await operator.create(reloads, aReload('web-2', { rollout: 2 }));
+  const act = (user: Kube, spec: object) => user.patch(`${reloads}/web-2`, { spec }, 'merge');
+  for (const action of ['approve', 'promote']) {
+    const needsVerb = new RegExp(`you need the verb ${action}`);
+    await assert.rejects(act(editor, { [action]: { wave: 1 } }), needsVerb);
+    await act(approver, { [action]: { wave: 1 } });
+    await assert.rejects(act(editor, { [action]: { wave: 2 } }), needsVerb);
+    await act(owner, { [action]: { wave: 2 } });
+  }
+  await act(editor, { pause: { reason: 'a test' } });
+});
+
+test('the role edit can neither override a binding class, nor take a workload out of it', async (t) => {
+  const editor = await withRole('edit', BOUND);
+  t.after(() => editor.close());
+  const policies = `/apis/fleetreload.dev/v1alpha1/namespaces/${BOUND}/reloadpolicies`;
+  const aPolicy = (spec: object) => ({
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'ReloadPolicy',
+    metadata: { name: 'web' },
+    spec: { targets: { workload: { kind: 'Deployment', name: 'web' } }, ...spec },
+  });
+  await kubectl(['label', 'namespace', BOUND, 'fleetreload.dev/binding-class=careful']);
+  await until('a policy must name the class', async () =>
+    /careful is binding .* spec.className/.test(
+      await refusalOf(() => editor.create(policies, aPolicy({}), DRY)),
+    ),
+  );
+  await editor.create(policies, aPolicy({ className: 'careful' }));
+  const patch = (spec: object) => editor.patch(`${policies}/web`, { spec }, 'merge');
+  await patch({ paused: true, pin: true });
+  await assert.rejects(patch({ className: 'default' }), /name it in spec.className/);
+  await assert.rejects(patch({ waves: [{ upTo: '100%' }] }), /remove spec.waves/);
+  await assert.rejects(patch({ mode: 'Observe' }), /remove spec.mode/);
+  await assert.rejects(
+    patch({ gates: { http: [{ name: 'a', port: 80, path: '/' }] } }),
+    /remove spec.gates/,
+  );
+  await assert.rejects(patch({ leave: true }), /can take a workload out/);
+
+  const deployments = `/apis/apps/v1/namespaces/${BOUND}/deployments`;
+  await editor.create(deployments, anEmptyWorkload('web'));
+  const change = (user: Kube, body: object) => user.patch(`${deployments}/web`, body, 'merge');
+  const annotated = { metadata: { annotations: { 'fleetreload.dev/protect': 'false' } } };
+  const template = { metadata: { labels: { 'fleetreload.dev/inject': 'false' } } };
+  for (const optOut of [annotated, { spec: { template } }])
+    await assert.rejects(change(editor, optOut), /can take a workload out/);
+  await change(admin, annotated);
+  await change(editor, { spec: { minReadySeconds: 1 } });
 });
 
 test('other people write as before', async () => {
@@ -600,6 +809,33 @@ function aPod(name: string) {
   };
 }
 
+function anEmptyWorkload(name: string) {
+  const labels = { app: name };
+  const template = { metadata: { labels }, spec: aPod('').spec };
+  return { metadata: { name }, spec: { replicas: 0, selector: { matchLabels: labels }, template } };
+}
+
+/** A client with the token of a new account, which has that ClusterRole in the namespace. */
+async function withRole(role: string, namespace: string): Promise<Kube> {
+  const name = `${namespace}-${role}`;
+  await admin.create(at('serviceaccounts', OWN), { metadata: { name } });
+  await kubectl([
+    'create',
+    'rolebinding',
+    name,
+    '-n',
+    namespace,
+    `--clusterrole=${role}`,
+    `--serviceaccount=${OWN}:${name}`,
+  ]);
+  const user = await connectAsAccount(OWN, name);
+  await until(
+    `${name} has its role`,
+    async () => (await refusalOf(() => user.list(reloads.replace(SHOP, namespace)))) === '',
+  );
+  return user;
+}
+
 function aReload(name: string, spec: object): object {
   return {
     apiVersion: 'fleetreload.dev/v1alpha1',
@@ -623,25 +859,12 @@ function aJob(
   };
 }
 
-async function asOperator(account = NAME): Promise<Kube> {
-  const found = await findCredentials(undefined, process.env);
-  const path = `${at('serviceaccounts', OWN)}/${account}/token`;
-  const { status } = await admin.create<{ readonly status: { readonly token: string } }>(path, {
-    spec: { expirationSeconds: 3600 },
-  });
-  const read = async () => {
-    const { tls } = await found.read();
-    return {
-      headers: { authorization: `Bearer ${status.token}` },
-      tls: { ...(tls.ca !== undefined && { ca: tls.ca }) },
-    };
-  };
-  return connectAs({ ...found, read }, { version: 'test' });
-}
-
 /** The operator's account with all that the chart can grant it, and all rules. */
 async function partsOfChart(): Promise<string> {
-  const values = ['--set', 'secrets.enabled=true,jobGate=true,podLogs=true'];
+  const values = [
+    '--set',
+    'secrets.enabled=true,jobGate=true,podLogs=true,copyLabels={team,tier=config,owner-}',
+  ];
   const rendered = await onCluster(
     'helm',
     'template',

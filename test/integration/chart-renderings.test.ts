@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
+import { REVIEW_MS } from '../../operator/webhook/webhook.ts';
 import { isGolden } from '../support/golden.ts';
 import { onCluster } from '../support/kubectl.ts';
 
@@ -70,6 +71,29 @@ test('Secrets of a namespace that is none of the named ones are refused', async 
 
 test('by default the rendering is test/integration/charts/default.yaml, beside the definitions of crds/', async () => {
   isGolden(join(import.meta.dirname, 'charts/default.yaml'), await render('crds.install=false'));
+});
+
+test('the timeouts of all calls for one write add up to at most 5 s, and the webhook answers within each', () => {
+  type Entry = {
+    timeoutSeconds: number;
+    reinvocationPolicy?: string;
+    rules: { operations: string[]; resources: string[] }[];
+  };
+  const entries = parseAllDocuments(DEFAULTS).flatMap(
+    (it) => (it.toJS() as { webhooks?: Entry[] } | null)?.webhooks ?? [],
+  );
+  const totals = new Map<string, number>();
+  for (const { timeoutSeconds, reinvocationPolicy, rules } of entries) {
+    const calls = reinvocationPolicy === 'IfNeeded' ? 2 : 1;
+    const writes = rules.flatMap(({ operations, resources }) =>
+      operations.map((it) => `${it} ${resources.join()}`),
+    );
+    for (const write of writes)
+      totals.set(write, (totals.get(write) ?? 0) + calls * timeoutSeconds);
+  }
+  for (const [write, seconds] of totals) assert.ok(seconds <= 5, `${write} may wait ${seconds} s`);
+  const [first = 0, repeated = 0] = entries.map(({ timeoutSeconds }) => timeoutSeconds * 1000);
+  assert.ok(REVIEW_MS.first < first && REVIEW_MS.repeated < repeated);
 });
 
 test('a release of another name, elsewhere, names nothing of the default one', async () => {

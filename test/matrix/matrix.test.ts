@@ -8,7 +8,7 @@
 import assert from 'node:assert/strict';
 import { suite } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { makeAnew } from '../support/fleet.ts';
+import { makeUnlabelled } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { type Stage, story } from '../support/story.ts';
 import { until } from '../support/until.ts';
@@ -45,10 +45,10 @@ suite('the promise holds for each way, workload and change', { concurrency: AT_O
 async function install(stage: Stage, cell: Cell): Promise<void> {
   const waitFor = (what: string, check: Check) =>
     until(what, () => poll(stage, cell, check), INSTALL_TIMEOUT_MS);
-  await makeAnew(stage.namespace);
+  await makeUnlabelled(stage.namespace);
   await kubectl(['label', 'namespace', stage.namespace, 'fleetreload.dev/protect=true']);
   const { config, workload } = manifestsOf(cell, 'old');
-  // Pods wait only 3 s for a new policy. On a busy machine they would start unprotected.
+  // Pods wait only 2 s for a new policy. On a busy machine they would start unprotected.
   const withoutPods = { ...workload, spec: { ...workload.spec, replicas: 0 } };
   await apply(stage, [config, withoutPods]);
   await waitFor('the policy has a status', ({ status }) => status.stableRevision !== undefined);

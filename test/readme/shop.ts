@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { KubeObject } from '../../lib/kube/client.ts';
 import { isReady, type Pod } from '../support/containers.ts';
-import { makeAnew } from '../support/fleet.ts';
+import { makeUnlabelled } from '../support/fleet.ts';
 import { kubectl, onCluster } from '../support/kubectl.ts';
 import { ask } from '../support/starting-fleet.ts';
 import type { Stage } from '../support/story.ts';
@@ -20,7 +20,7 @@ const ORDER_INTERVAL_MS = 50;
 export async function createShop(stage: Stage) {
   const { namespace, cluster } = stage;
   const helm = (...args: readonly string[]) => onCluster('helm', ...args, '-n', namespace);
-  await makeAnew(namespace);
+  await makeUnlabelled(namespace);
   await helm('install', 'web', CHART, '--wait');
 
   const policies = await cluster.follow<ReloadPolicy>(

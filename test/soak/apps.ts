@@ -51,7 +51,7 @@ export function workloadOf({
   config = 'shared',
   database,
 }: App): object {
-  const labels = { app: name, 'fleetreload.dev/inject': 'true' };
+  const labels = { app: name };
   const script = readFileSync(`${import.meta.dirname}/app.ts`, 'utf8');
   const container = {
     name: 'app',

@@ -216,17 +216,20 @@ export async function createFleet(
 
 const OURS = { fieldSelector: 'involvedObject.kind=ReloadPolicy,involvedObject.name=web' };
 
-export async function makeAnew(namespace: string): Promise<void> {
-  await kubectl(['delete', 'namespace', namespace, '--ignore-not-found', '--timeout=120s']);
-  await kubectl(['apply', '-f', '-'], JSON.stringify(namespaceOf(namespace)));
+export function makeAnew(namespace: string): Promise<void> {
+  return recreateNamespace(namespace, { 'fleetreload.dev/protect': 'manual' });
 }
 
-function namespaceOf(name: string): object {
-  return {
-    apiVersion: 'v1',
-    kind: 'Namespace',
-    metadata: { name, labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } },
-  };
+/** Like `makeAnew`, but the namespace has not opted in. */
+export function makeUnlabelled(namespace: string): Promise<void> {
+  return recreateNamespace(namespace, {});
+}
+
+async function recreateNamespace(name: string, ownLabels: object): Promise<void> {
+  const labels = { 'pod-security.kubernetes.io/enforce': 'restricted', ...ownLabels };
+  const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } };
+  await kubectl(['delete', 'namespace', name, '--ignore-not-found', '--timeout=120s']);
+  await kubectl(['apply', '-f', '-'], JSON.stringify(namespace));
 }
 
 /** The same for every pod: `each(told, 1)`. */

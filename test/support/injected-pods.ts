@@ -1,7 +1,7 @@
 import type { Pod } from './containers.ts';
 import type { Fleet, Kind } from './fleet.ts';
 import { nginxFleet } from './nginx-fleet.ts';
-import { INJECT, plainFleet } from './plain-fleet.ts';
+import { plainFleet } from './plain-fleet.ts';
 
 export const CONFIGURATION = 'mutatingwebhookconfigurations.admissionregistration.k8s.io';
 
@@ -47,7 +47,7 @@ export function aPod(name: string, mount: object = {}): string {
   return JSON.stringify({
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name, labels: { app: 'web', ...INJECT } },
+    metadata: { name, labels: { app: 'web' } },
     spec: {
       automountServiceAccountToken: false,
       terminationGracePeriodSeconds: 1,

@@ -12,8 +12,6 @@ export function plainFleet(kind: Kind): Kind {
   };
 }
 
-export const INJECT = { 'fleetreload.dev/inject': 'true' };
-
 type Deployment = { readonly spec: { readonly template: Template } };
 type Template = { readonly metadata: { readonly labels: object }; readonly spec: PodSpec };
 type PodSpec = {
@@ -37,7 +35,7 @@ function plain(deployment: Deployment): Deployment {
     ...rest
   } = spec;
   const template = {
-    metadata: { ...metadata, labels: { ...metadata.labels, ...INJECT } },
+    metadata,
     spec: {
       ...rest,
       // By hand, a pod mounts the sidecar's folder of the volume.

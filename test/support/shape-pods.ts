@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs';
 import type { Container, Mount, PodManifest } from '../../lib/kube/pod-spec.ts';
 import { shownBy } from '../../lib/inject/filled-volumes.ts';
 import type { Shape } from '../../lib/inject/testing/shapes.ts';
-import { INJECT } from './plain-fleet.ts';
 
 const APP = readFileSync(`${import.meta.dirname}/reading-app.ts`, 'utf8');
 
@@ -50,7 +49,7 @@ export function asked({ metadata, spec }: PodManifest, name: string): object {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { ...metadata, name, labels: { ...metadata?.labels, ...INJECT } },
+    metadata: { ...metadata, name },
     spec,
   };
 }

@@ -2,7 +2,7 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isReady, type Pod, SOME_CPU } from './containers.ts';
-import { makeAnew } from './fleet.ts';
+import { makeUnlabelled } from './fleet.ts';
 import { kubectl } from './kubectl.ts';
 import type { Stage } from './story.ts';
 import { until } from './until.ts';
@@ -68,7 +68,7 @@ export function workloadOf(
 
 /** A namespace with a class of its own, which has the namespace's name. */
 export async function createShop({ namespace, cluster, t }: Stage, classSpec: object = QUICK) {
-  await makeAnew(namespace);
+  await makeUnlabelled(namespace);
   const run = (...args: readonly string[]) => kubectl([...args, '-n', namespace]);
   const apply = (...items: readonly object[]) =>
     kubectl(

@@ -50,8 +50,6 @@ export async function createStartingFleet(
   cluster: Cluster,
 ): Promise<StartingFleet> {
   await makeAnew(namespace);
-  if (shape.smallest)
-    await kubectl(['label', 'namespace', namespace, 'fleetreload.dev/inject=true']);
   const seen = new Map<string, Pod>();
   const policies = await cluster.follow<ReloadPolicy>(
     `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`,
@@ -173,12 +171,11 @@ function workloadOf({
   kind = 'Deployment',
   replicas,
   workload,
-  smallest = false,
   filesAlone = false,
   secret,
 }: Shape): object {
   const script = readFileSync(`${import.meta.dirname}/starting-app.ts`, 'utf8');
-  const labels = { app: 'web', ...(!smallest && { 'fleetreload.dev/inject': 'true' }) };
+  const labels = { app: 'web' };
   const locked = { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } };
   const template = {
     metadata: { labels },

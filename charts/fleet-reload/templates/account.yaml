@@ -1,6 +1,10 @@
 {{- $name := include "fleet-reload.name" . }}
 {{- $labels := include "fleet-reload.labels" . }}
 {{- $own := .Release.Namespace }}
+{{- $namedKeys := list }}
+{{- range .Values.copyLabels }}
+{{- if not (hasSuffix "-" .) }}{{ $namedKeys = append $namedKeys (splitList "=" . | first) }}{{ end }}
+{{- end }}
 {{- define "fleet-reload.ofTheOperator" }}
   # A rule that cannot be evaluated refuses the write. For everybody else this condition is false, so that nothing is evaluated, also while an API server starts.
   failurePolicy: Fail
@@ -67,7 +71,70 @@ spec:
         request.operation != 'CREATE' || request.resource.resource != 'secrets'
         || dyn(object).type == (request.name == 'fleet-reload-ca' ? 'kubernetes.io/tls' : 'Opaque')
       message: the operator makes no Secret that Kubernetes gives a meaning to
+    # Other tools load Secrets by labels, and copy them by annotations. No list of such tools is complete, so these rules list what is allowed.
+    - expression: >-
+        request.operation == 'DELETE' || request.resource.resource != 'secrets' || object.metadata.?labels.orValue({}).all(key,
+        key in {{ concat (list "fleetreload.dev/kept" "fleetreload.dev/policy") $namedKeys | toJson }}
+        || (key == 'app.kubernetes.io/managed-by' && object.metadata.labels[key] == 'fleet-reload')
+        || (variables.isKey && oldObject != null && oldObject.metadata.?labels[?key] == object.metadata.?labels[?key]))
+      message: a Secret of the operator has only its own labels, and those that the Helm value copyLabels names
+    - expression: >-
+        request.operation == 'DELETE' || request.resource.resource != 'secrets' || object.metadata.?annotations.orValue({}).all(key,
+        key.startsWith('fleetreload.dev/'){{ with $namedKeys }} || key in {{ toJson . }}{{ end }}
+        || (variables.isKey && oldObject != null && oldObject.metadata.?annotations[?key] == object.metadata.?annotations[?key]))
+      message: a Secret of the operator has only its own annotations, and those whose key the Helm value copyLabels names
 {{- include "fleet-reload.bound" (list . "objects") }}
+---
+# In a namespace that has not opted in, the operator can only remove what it added earlier. It cannot label a Namespace, and it cannot mark a pod here:
+# the webhook is not called, and the rules for pods allow no new annotation or container.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}-account-opt-in
+  labels: {{- $labels | nindent 4 }}
+spec:
+  {{- include "fleet-reload.ofTheOperator" . }}
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/protect, operator: NotIn, values: ["true", manual] }
+    resourceRules:
+      - { apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [configmaps, secrets] }
+      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE, DELETE], resources: [pods] }
+      - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods/eviction] }
+      - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [replicasets] }
+      - { apiGroups: [batch], apiVersions: [v1], operations: [CREATE], resources: [jobs] }
+  variables:
+    - name: kind
+      expression: request.kind.kind
+    - name: before
+      expression: dyn(oldObject)
+  validations:
+    - expression: >-
+        variables.kind != 'Secret'
+        || (request.namespace == '{{ $own }}' && request.name in ['fleet-reload-ca', 'fleet-reload-digest-key', '{{ $name }}-webhook-keys'])
+      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator writes no Secret in it
+    # Sidecars that have not left yet need the next CA.
+    - expression: variables.kind != 'ConfigMap' || (request.operation == 'UPDATE' && request.name == 'fleetreload-ca')
+      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator writes no ConfigMap in it
+    # The operator's own namespace has the rule system-pods.
+    - expression: >-
+        variables.kind != 'Pod' || request.namespace == '{{ $own }}'
+        || oldObject.metadata.?annotations[?'fleetreload.dev/place'].hasValue()
+        || oldObject.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('released-')
+        || (variables.before.spec.containers + variables.before.spec.?initContainers.orValue([])).exists(container,
+        container.name == 'fleet-reload' || container.name.startsWith('fleet-reload-for-'))
+      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator replaces only pods that are pinned, detached or have its sidecar
+    # An eviction does not show its pod to this rule. So the operator asks the disruption budgets by a dry run, and then deletes the pod.
+    - expression: variables.kind != 'Eviction' || request.dryRun
+      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator evicts no pod in it
+    - expression: >-
+        variables.kind != 'ReplicaSet' || (!object.metadata.?labels[?'fleetreload.dev/reach'].hasValue()
+        && dyn(object).spec.replicas == variables.before.spec.replicas && object.metadata.?annotations == oldObject.metadata.?annotations)
+      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator only removes the bound of a ReplicaSet
+    - expression: variables.kind != 'Job'
+      message: "the namespace has not opted in, so the operator runs no Job in it: label it with fleetreload.dev/protect=manual"
+{{- include "fleet-reload.bound" (list . "opt-in") }}
 ---
 # Pods: what lets a successor come while the pod still serves, and what lets a node be drained meanwhile. In its own namespace, which of its pods leads.
 apiVersion: admissionregistration.k8s.io/v1

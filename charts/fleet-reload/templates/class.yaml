@@ -40,3 +40,64 @@ subjects:
   # A class is a part of people's policies, and no role in a namespace can let them read it.
   - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated" }
   {{- end }}
+---
+# The label fleetreload.dev/binding-class of a Namespace makes that class binding. The operator holds older policies that differ from the class.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}-binding-class
+  labels: {{- $labels | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConditions:
+    - name: not-the-operator
+      expression: request.userInfo.username != 'system:serviceaccount:{{ .Release.Namespace }}:{{ include "fleet-reload.account" . }}'
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/binding-class, operator: Exists }
+        - { key: fleetreload.dev/binding-class, operator: NotIn, values: [""] }
+        {{- with .Values.namespaces }}
+        - { key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }} }
+        {{- end }}
+    resourceRules:
+      - { apiGroups: [fleetreload.dev], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [reloadpolicies] }
+      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets] }
+  variables:
+    - name: className
+      expression: namespaceObject.metadata.labels['fleetreload.dev/binding-class']
+    - name: isPolicy
+      expression: request.resource.resource == 'reloadpolicies'
+    - name: spec
+      expression: dyn(object.spec)
+    - name: oldSpec
+      expression: "oldObject == null ? dyn({}) : dyn(oldObject.spec)"
+    - name: overrides
+      expression: >-
+        variables.spec.filter(key, !(key in ['className', 'targets', 'sources', 'handle', 'paused', 'pin', 'leave', 'change'])
+        && !(key in ['gates', 'preflight'] && variables.spec[key].all(entry, entry == 'refusal'))
+        && !(key in variables.oldSpec && variables.spec[key] == variables.oldSpec[key]))
+    - name: optsOut
+      expression: >-
+        [dyn(object), dyn(oldObject)].map(it, it != null && (variables.isPolicy ? it.spec.?leave.orValue(false)
+        : it.metadata.?annotations[?'fleetreload.dev/protect'].orValue('') == 'false'
+        || it.spec.template.?metadata.?labels[?'fleetreload.dev/inject'].orValue('') == 'false'))
+  validations:
+    - expression: "!variables.isPolicy || variables.spec == variables.oldSpec || variables.spec.?className.orValue('') == variables.className"
+      messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: name it in spec.className'"
+    - expression: "!variables.isPolicy || variables.overrides.size() == 0"
+      messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: remove spec.' + string(variables.overrides[0])"
+    - expression: >-
+        !variables.optsOut[0] || variables.optsOut[1]
+        || authorizer.group('').resource('namespaces').name(request.namespace).check('patch').allowed()
+      reason: Forbidden
+      messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: only a user who may change the Namespace can take a workload out'"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $name }}-binding-class
+  labels: {{- $labels | nindent 4 }}
+spec:
+  policyName: {{ $name }}-binding-class
+  validationActions: [Deny]

@@ -1,7 +1,20 @@
 {{- $name := include "fleet-reload.name" . }}
 {{- $labels := include "fleet-reload.labels" . }}
 {{- $certManager := .Values.injection.certManager }}
-# Pods labelled fleetreload.dev/inject: "true", or of a namespace with that label, that a policy selects get their sidecar, or their pin, as they are made.
+{{- define "fleet-reload.optedIn" }}
+    objectSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/inject, operator: NotIn, values: ["false"] }
+    namespaceSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
+        # The cluster must be able to start without us, and we without ourselves.
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, {{ .Release.Namespace }}] }
+        {{- with .Values.namespaces }}
+        - { key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }} }
+        {{- end }}
+{{- end }}
+# In a namespace with the label fleetreload.dev/protect, new pods that a policy selects get their sidecar or their pin.
 # webhook.yaml has the program that answers.
 apiVersion: v1
 kind: Service
@@ -32,55 +45,32 @@ webhooks:
     rules:
       - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: Namespaced }
     matchPolicy: Equivalent
-    objectSelector:
-      matchLabels: { fleetreload.dev/inject: "true" }
-    # The cluster must be able to start without us, and we without ourselves.
-    namespaceSelector:
-      matchExpressions:
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, {{ .Release.Namespace }}] }
-        {{- with .Values.namespaces }}
-        - { key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }} }
-        {{- end }}
+    {{- include "fleet-reload.optedIn" . }}
     failurePolicy: {{ .Values.injection.failurePolicy }}
-    timeoutSeconds: 5
-    # What another webhook adds to the pod after us may read the files, too.
-    reinvocationPolicy: IfNeeded
-    # A place that the pod takes in a wave.
+    timeoutSeconds: 3
+    reinvocationPolicy: Never
+    # The pod takes a slot in a wave.
     sideEffects: NoneOnDryRun
-  # The same for pods of a labelled namespace, but for those that say false. A selector has no "or", so each of the two labels has a webhook.
-  {{- range $webhook, $label := dict "namespaces" "inject" "protected" "protect" }}
-  - name: {{ $webhook }}.fleetreload.dev
+  # Containers that other webhooks add may read the files, too. The API server also repeats a call that has timed out, so only this short entry is repeated.
+  # A replica on a dead node then delays a pod by at most 3 + 1 + 1 seconds.
+  - name: reinject.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      service: { namespace: {{ $.Release.Namespace }}, name: {{ $name }}-webhook, path: /inject, port: 443 }
+      service: { namespace: {{ .Release.Namespace }}, name: {{ $name }}-webhook, path: /reinject, port: 443 }
     rules:
       - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: Namespaced }
     matchPolicy: Equivalent
-    objectSelector:
-      matchExpressions:
-        - { key: fleetreload.dev/inject, operator: NotIn, values: ["true", "false"] }
-    namespaceSelector:
-      matchLabels: { fleetreload.dev/{{ $label }}: "true" }
-      matchExpressions:
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, {{ $.Release.Namespace }}] }
-        {{- if eq $label "protect" }}
-        - { key: fleetreload.dev/inject, operator: NotIn, values: ["true"] }
-        {{- end }}
-        {{- with $.Values.namespaces }}
-        - { key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }} }
-        {{- end }}
-    failurePolicy: {{ $.Values.injection.failurePolicy }}
-    timeoutSeconds: 5
+    {{- include "fleet-reload.optedIn" . }}
+    failurePolicy: Ignore
+    timeoutSeconds: 1
     reinvocationPolicy: IfNeeded
     sideEffects: NoneOnDryRun
-  {{- end }}
   # The same workloads are held to the waves: the size of a ReplicaSet stays within its label fleetreload.dev/reach, and the controller of a StatefulSet or
   # DaemonSet keeps its healthy pods. This always fails open, and never sees an eviction or a person's delete.
-  {{- range $by := list "pods" "inject" "protect" }}
-  - name: {{ $by }}.hold.fleetreload.dev
+  - name: hold.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      service: { namespace: {{ $.Release.Namespace }}, name: {{ $name }}-webhook, path: /hold, port: 443 }
+      service: { namespace: {{ .Release.Namespace }}, name: {{ $name }}-webhook, path: /hold, port: 443 }
     rules:
       - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [replicasets], scope: Namespaced }
       - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods], scope: Namespaced }
@@ -90,25 +80,10 @@ webhooks:
           request.userInfo.username == 'system:kube-controller-manager' || request.userInfo.username in (request.operation == 'DELETE'
           ? ['system:serviceaccount:kube-system:statefulset-controller', 'system:serviceaccount:kube-system:daemon-set-controller']
           : ['system:serviceaccount:kube-system:deployment-controller'])
-    objectSelector:
-      matchExpressions:
-        - { key: fleetreload.dev/inject, {{ if eq $by "pods" }}operator: In, values: ["true"]{{ else }}operator: NotIn, values: ["true", "false"]{{ end }} }
-    namespaceSelector:
-      matchExpressions:
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, {{ $.Release.Namespace }}] }
-        {{- with $.Values.namespaces }}
-        - { key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }} }
-        {{- end }}
-        {{- if ne $by "pods" }}
-        - { key: fleetreload.dev/{{ $by }}, operator: In, values: ["true"] }
-        {{- end }}
-        {{- if eq $by "protect" }}
-        - { key: fleetreload.dev/inject, operator: NotIn, values: ["true"] }
-        {{- end }}
+    {{- include "fleet-reload.optedIn" . }}
     failurePolicy: Ignore
-    timeoutSeconds: 10
+    timeoutSeconds: 4
     sideEffects: NoneOnDryRun
-  {{- end }}
 ---
 # A refused template stays refused while the webhook is away. A write that gives the set all replicas passes, since the Deployment may have no other pod.
 apiVersion: admissionregistration.k8s.io/v1

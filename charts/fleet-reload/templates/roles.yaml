@@ -19,14 +19,17 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ $name }}-approver
-  labels: {{- $labels | nindent 4 }}
+  labels:
+    {{- $labels | nindent 4 }}
+    # A namespace's admin can grant only rights that the admin has.
+    rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies, reloads]
     verbs: [get, list, watch]
   - apiGroups: [fleetreload.dev]
     resources: [reloads]
-    verbs: [create, patch, update]
+    verbs: [create, patch, update, approve, promote]
 ---
 # Who edits a policy can have apps signalled, and Secrets of the namespace sent to the pods that it selects: as who has the role edit can already,
 # by exec and by reading Secrets.

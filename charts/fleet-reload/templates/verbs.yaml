@@ -32,6 +32,14 @@ spec:
     - name: user
       expression: request.userInfo.username
   validations:
+    # RBAC sees only a patch, so these actions have verbs of their own. A promotion also passes the waves that need an approval.
+    {{- range list "approve" "promote" }}
+    - expression: >-
+        !has(object.spec.{{ . }}) || (oldObject != null && has(oldObject.spec.{{ . }}) && object.spec.{{ . }} == oldObject.spec.{{ . }})
+        || authorizer.group('fleetreload.dev').resource('reloads').namespace(request.namespace).name(request.name).check('{{ . }}').allowed()
+      reason: Forbidden
+      message: you need the verb {{ . }} on reloads, which the role edit does not include. The ClusterRole {{ $name }}-approver has it
+    {{- end }}
     - expression: request.operation != 'CREATE' || !has(object.spec.rollout)
       message: >-
         spec.rollout is the operator's: a Reload that you make is a request and has none. Restore a backup without the records of rollouts

@@ -2,7 +2,7 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: program-coredns
-  labels: { fleetreload.dev/inject: "true" } # for each pod in it: the program's own manifest needs no change
+  labels: { fleetreload.dev/protect: manual } # for each pod in it: the program's own manifest needs no change
 ---
 apiVersion: fleetreload.dev/v1alpha1
 kind: ReloadPolicy

@@ -2,7 +2,7 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: program-litellm
-  labels: { fleetreload.dev/inject: "true" }
+  labels: { fleetreload.dev/protect: manual }
 ---
 apiVersion: fleetreload.dev/v1alpha1
 kind: ReloadPolicy

@@ -131,6 +131,7 @@ async function install(tritonFolder: string, address: string, host: Host): Promi
   live('the operator');
   await installOperator();
   await kubectl('create', 'namespace', NAMESPACE);
+  await kubectl('label', 'namespace', NAMESPACE, 'fleetreload.dev/protect=manual');
   await apply(pointerTo('1', host), ...policyFor(address, host));
   await kubectl(
     'wait',

@@ -104,7 +104,7 @@ export function servers(tritonFolder: string, replicas: number): readonly object
   };
   const volumes = mounts.map(({ name, source }) => ({ name, ...source }));
   const template = {
-    metadata: { labels: { ...LABELS, 'fleetreload.dev/inject': 'true' } },
+    metadata: { labels: LABELS },
     spec: {
       automountServiceAccountToken: false,
       terminationGracePeriodSeconds: 5,

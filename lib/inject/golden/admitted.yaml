@@ -7,7 +7,7 @@ pod:
   kind: Pod
   metadata:
     generateName: admitted-5c9d-
-    labels: { app: web, pod-template-hash: 5c9d, fleetreload.dev/inject: "true" }
+    labels: { app: web, pod-template-hash: 5c9d }
     ownerReferences: [{ apiVersion: apps/v1, kind: ReplicaSet, name: admitted-5c9d, uid: 0f8fad5b-d9cb-469f-a165-70867728950e, controller: true, blockOwnerDeletion: true }]
   spec:
     containers:
@@ -51,7 +51,6 @@ pod:
     labels:
       app: web
       pod-template-hash: 5c9d
-      fleetreload.dev/inject: "true"
     ownerReferences:
       - apiVersion: apps/v1
         kind: ReplicaSet

@@ -23,7 +23,7 @@ export function aReview(request: object = {}): string {
 export const aPod = {
   metadata: {
     generateName: 'web-7d9c5b-',
-    labels: { app: 'web', 'fleetreload.dev/inject': 'true' },
+    labels: { app: 'web' },
   },
   spec: { containers: [{ name: 'nginx', image: 'localhost/nginx:1' }] },
 };

@@ -111,7 +111,7 @@ export function createWebhookMetrics() {
   const reviews = counter(
     'injections_total',
     ['result'],
-    'Reviews of pods that ask for the sidecar. Each replica of the webhook.',
+    'Reviews of new pods in namespaces that have opted in. Each replica of the webhook.',
   );
   const took = histogram(
     'injection_duration_seconds',

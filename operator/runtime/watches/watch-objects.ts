@@ -23,7 +23,7 @@ import {
   type Kube,
   type Metadata,
 } from '../../../lib/kube/client.ts';
-import { INJECT_LABEL, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
+import { hasOptInLabel, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod, withScheduledAt } from '../../../lib/kube/pods.ts';
 import { selects } from '../../../lib/kube/selector.ts';
 import {
@@ -38,6 +38,7 @@ import {
 } from '../../../lib/kube/workloads.ts';
 import type { Log } from '../../../lib/process/process.ts';
 import {
+  bindingClassOf,
   classOfNamespace,
   isInRollout,
   type Protectable,
@@ -190,8 +191,9 @@ export function watchObjects({
     strip: (raw) => stripNamespace(raw),
     onChange: (change: Change<typeof DEFAULT_NAMESPACE_STATE>) => {
       const before = change.kind === 'changed' ? change.before : DEFAULT_NAMESPACE_STATE;
-      if (!isSame(change.object, before)) listener.freezeChanged(change.key);
-      if (change.object.className !== before.className) listener.protectionChanged(change.key);
+      if (isSame(change.object, before)) return;
+      listener.freezeChanged(change.key);
+      listener.protectionChanged(change.key);
     },
   });
 
@@ -362,7 +364,8 @@ function stripNamespace({ metadata }: { readonly metadata: Metadata }) {
   const className = classOfNamespace(metadata);
   return {
     freeze: freezeIn(metadata.annotations),
-    isLabelled: metadata.labels?.[INJECT_LABEL] === 'true' || className !== null,
+    isLabelled: hasOptInLabel(metadata.labels),
+    bindingClass: bindingClassOf(metadata),
     className,
     isOptedOut: metadata.labels?.[PROTECT_LABEL] === 'false',
   };

@@ -40,8 +40,9 @@ export function createWatches(options: WatchOptions) {
     },
     /** The reason for a namespace's freeze, or null, by the namespace's name. */
     freezes: { get: (name: string) => namespaces.get(name)?.freeze },
-    /** Whether the Namespace has the inject label or the protect label, which apply to all its pods. */
+    /** Whether the Namespace has opted in. */
     isLabelled: (name: string): boolean => namespaces.get(name)?.isLabelled ?? false,
+    bindingClassIn: (name: string): string | null => namespaces.get(name)?.bindingClass ?? null,
     protection: {
       classNameIn: (name) => namespaces.get(name)?.className ?? null,
       isOptedOut: (name) => namespaces.get(name)?.isOptedOut ?? false,

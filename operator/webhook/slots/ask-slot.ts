@@ -30,7 +30,12 @@ export const SlotQuestion = z.strictObject({
   isTrial: z.boolean(),
   /** The webhook is short of memory, so the leader must answer at once, from its last reconcile. */
   isHurried: z.boolean().optional(),
+  /** The longest time that the leader may wait for a reconcile. */
+  waitMs: z.int().min(0).optional(),
 });
+
+/** The webhook waits for the answer this much longer than `waitMs`. */
+export const ANSWER_MS = 250;
 
 /**
  * The revision that the pod starts with. The slot id stands for the pod until a reconcile has seen it.
@@ -89,11 +94,11 @@ const MAX_CONNECTIONS = 64;
 
 /**
  * A slot question gets 3.5 times the base timeout, because the leader may need 3 s to reconcile a new template.
- * Without that answer, a release may reach all pods or start with old config. The API server waits 5 s.
+ * Without that answer, a release may reach all pods or start with old config. The question's `waitMs` shortens both.
  */
 const SLOT_TIMEOUT_FACTOR = 3.5;
-/** A hold question may wait 4 s for the leader's decision. The API server waits 10 s for such a review. */
-const HOLD_TIMEOUT_FACTOR = 5;
+/** A hold question may wait 2.5 s for the leader's decision. The API server waits 4 s for such a review. */
+const HOLD_TIMEOUT_FACTOR = 3;
 /** The pause between two tries while no replica leads. */
 const RETRY_MS = 100;
 /** If the leader has been unreachable for this long, pods no longer wait for a new one. */
@@ -113,6 +118,7 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
         { path: SLOT_PATH, question, schema: SlotAnswer },
         SLOT_TIMEOUT_FACTOR,
         isForRollout,
+        (question.waitMs ?? Infinity) + ANSWER_MS,
       ),
     askHold: (question: HoldQuestion) =>
       askLeader({ path: HOLD_PATH, question, schema: HoldAnswer }, HOLD_TIMEOUT_FACTOR, true),
@@ -123,14 +129,14 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
     call: Call<T>,
     timeoutFactor: number,
     mayWait: boolean,
+    maxMs = Infinity,
   ): Promise<T | 'away'> {
     const waitsForLeader =
       mayWait &&
       (unreachableSince === null || performance.now() < unreachableSince + MAX_LEADER_CHANGE_MS);
     // While the leader is known to be unreachable, a call that does not wait for a new leader gets only the base timeout.
-    const signal = AbortSignal.timeout(
-      timeoutMs * (waitsForLeader || unreachableSince === null ? timeoutFactor : 1),
-    );
+    const factor = waitsForLeader || unreachableSince === null ? timeoutFactor : 1;
+    const signal = AbortSignal.timeout(Math.min(maxMs, timeoutMs * factor));
     // The first try may reach a replica that no longer leads.
     for (let tries = 0; (tries < 2 || waitsForLeader) && !signal.aborted; tries++) {
       const credentials = access();
@@ -146,7 +152,7 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
       }
       // Open connections stay with the old leader's pod. The Service routes new connections to the current leader.
       closePool(usedPool);
-      if (waitsForLeader) await sleep(RETRY_MS);
+      if (waitsForLeader && !signal.aborted) await sleep(RETRY_MS);
     }
     unreachableSince ??= performance.now();
     return 'away';

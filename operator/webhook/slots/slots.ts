@@ -71,7 +71,7 @@ const WATCH_LAG_MS = 250;
 /** A delete is refused for at most this time while no reconcile answers. */
 const LATE_RECONCILE_MS = 30_000;
 /** How long a question about a delete waits for the reconcile's decision. */
-const DECISION_MS = 3_750;
+const DECISION_MS = 2_250;
 /** The limit for each policy. A later reconcile finds further references in the pods themselves. */
 const MAX_EXPECTED = 100;
 
@@ -112,7 +112,7 @@ export function createSlots({
       if (!stateByPolicy.has(uid) && !requestReconcile(uid)) return null;
       const state = stateOf(uid);
       if (!knowsPod(state.offer, request)) await awaitReconcile(uid, request);
-      else if (mayHaveRefusedSlots(state, request)) await awaitRefusedSlots(uid);
+      else if (mayHaveRefusedSlots(state, request)) await awaitRefusedSlots(uid, request);
       return grant(state, request);
     },
     /** Sets the `Deletion` of each pod, by its name. Each reconcile calls this. */
@@ -122,7 +122,7 @@ export function createSlots({
       state.askedAt = null;
       for (const onOffer of state.offered) onOffer();
     },
-    /** Whether the pod's controller must keep it. It waits up to 4 s for a decision, because a controller backs off for minutes after refusals. */
+    /** Whether the pod's controller must keep it. It waits up to 2.5 s for a decision, because a controller backs off for minutes after refusals. */
     keeps: async (uid: string, pod: string, isHurried: boolean = false): Promise<boolean> => {
       if (!stateByPolicy.has(uid) && !requestReconcile(uid)) return false;
       const state = stateOf(uid);
@@ -158,7 +158,7 @@ export function createSlots({
 
   /** Waits for a reconcile that knows the pod's template and references. */
   async function awaitReconcile(uid: string, request: SlotRequest): Promise<void> {
-    const { isTrial: isDryRun, isHurried, refersTo = [] } = request;
+    const { isTrial: isDryRun, isHurried, refersTo = [], waitMs = Infinity } = request;
     const state = stateOf(uid);
     if (!isDryRun)
       for (const ref of refersTo) if (state.expected.size < MAX_EXPECTED) state.expected.add(ref);
@@ -173,19 +173,20 @@ export function createSlots({
     await waitUntil(
       () => state.isDeleted || knowsPod(state.offer, request),
       offered,
-      isSurelyAnswered ? NEW_TEMPLATE_MS : FIRST_STABLE_MS,
+      Math.min(waitMs, isSurelyAnswered ? NEW_TEMPLATE_MS : FIRST_STABLE_MS),
     );
     // The webhook looks for the policy's successor next, so its watch must have the deletion.
     if (state.isDeleted) await new Promise((resolve) => setTimeout(resolve, WATCH_LAG_MS));
   }
 
   /** Waits until a reconcile has seen the pods of the taken slots, or has freed these slots. */
-  async function awaitRefusedSlots(uid: string): Promise<void> {
+  async function awaitRefusedSlots(uid: string, { waitMs = Infinity }: SlotRequest): Promise<void> {
+    const stepMs = Math.min(waitMs / 2, REFUSED_SLOT_EXPIRY_MS);
     const { taken, offered } = stateOf(uid);
-    await waitUntil(() => taken.size === 0, offered, REFUSED_SLOT_EXPIRY_MS);
+    await waitUntil(() => taken.size === 0, offered, stepMs);
     if (taken.size === 0) return;
     requestReconcile(uid);
-    await waitUntil(() => taken.size === 0, offered, REFUSED_SLOT_EXPIRY_MS);
+    await waitUntil(() => taken.size === 0, offered, stepMs);
   }
 
   function grant({ offer, taken }: PolicySlots, request: SlotRequest): SlotAnswer {
@@ -200,6 +201,8 @@ export function createSlots({
     // A third question with the same slot comes from a copied annotation: that is a new pod.
     const askedSlot = request.slot ?? '';
     const earlierGrant = taken.get(askedSlot);
+    // A repeated review asks by a dry run, and may do so more than once.
+    if (earlierGrant && request.isTrial) return answer(earlierGrant.content, askedSlot);
     if (earlierGrant?.wasAskedAgain === false) {
       earlierGrant.wasAskedAgain = true;
       return answer(earlierGrant.content, askedSlot);

@@ -25,6 +25,7 @@ metadata:
   name: {{ $there }}
   labels:
     {{- $labels | nindent 4 }}
+    fleetreload.dev/protect: manual
     pod-security.kubernetes.io/enforce: restricted
   {{- include "fleet-reload.hook" -3 }}
 ---
@@ -132,7 +133,7 @@ spec:
   selector: { matchLabels: { app: app } }
   template:
     metadata:
-      labels: { app: app, fleetreload.dev/inject: "true" }
+      labels: { app: app }
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 1

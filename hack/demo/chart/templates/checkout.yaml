@@ -13,7 +13,7 @@ spec:
   selector: { matchLabels: { app: checkout } }
   template:
     metadata:
-      labels: { app: checkout, fleetreload.dev/inject: "true" }
+      labels: { app: checkout }
       annotations: { checksum/config: {{ sha256sum $config | quote }} }
     spec:
       terminationGracePeriodSeconds: 1

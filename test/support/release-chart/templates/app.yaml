@@ -25,7 +25,7 @@ spec:
   {{- end }}
   template:
     metadata:
-      labels: { app: web, fleetreload.dev/inject: "true" }
+      labels: { app: web }
       {{- if .Values.checksum }}
       annotations: { checksum/config: {{ $hash }} }
       {{- end }}
