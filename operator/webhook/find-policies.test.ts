@@ -138,7 +138,7 @@ test('where no policy comes, the first pod of a Deployment is let in after about
   const policiesFor = createPolicyFinder({ known: () => [], list: async () => [], clock });
   let answer: readonly ReloadPolicy[] | null = null;
   void policiesFor('shop', its).then((policies) => (answer = policies));
-  await pass(clock, 2900);
+  await pass(clock, 2100);
   assert.equal(answer, null);
   await pass(clock, 100);
   assert.deepEqual(answer, []);

@@ -34,7 +34,7 @@ export type Shape = {
   readonly waves?: string;
   readonly policy?: object;
   readonly workload?: object;
-  /** The policy names its targets alone, and the label is on the namespace. */
+  /** The policy names its targets alone. */
   readonly smallest?: boolean;
   /** The policy comes last. */
   readonly adopted?: boolean;

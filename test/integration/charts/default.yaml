@@ -1,4 +1,20 @@
 ---
+# Source: fleet-reload/templates/priority.yaml
+# Pods that are created before the webhook runs are not protected, so our pods are scheduled first. They never displace a pod.
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: fleet-reload
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+value: 1000000
+preemptionPolicy: Never
+description: The pods of Fleet Reload are scheduled before those of apps, and preempt none.
+---
 # Source: fleet-reload/templates/network.yaml
 # Into the operator: the link, for the sidecars of all namespaces, the port of Prometheus, and the one for places, for the webhook alone. Nothing else.
 # The kubelet reaches the port of its probes all the same: a node may always speak to its own pods.
@@ -267,13 +283,15 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
+    # A namespace's admin can grant only rights that the admin has.
+    rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies, reloads]
     verbs: [get, list, watch]
   - apiGroups: [fleetreload.dev]
     resources: [reloads]
-    verbs: [create, patch, update]
+    verbs: [create, patch, update, approve, promote]
 ---
 # Source: fleet-reload/templates/roles.yaml
 # Who edits a policy can have apps signalled, and Secrets of the namespace sent to the pods that it selects: as who has the role edit can already,
@@ -477,7 +495,7 @@ subjects:
     namespace: fleet-reload-system
 ---
 # Source: fleet-reload/templates/injection.yaml
-# Pods labelled fleetreload.dev/inject: "true", or of a namespace with that label, that a policy selects get their sidecar, or their pin, as they are made.
+# In a namespace with the label fleetreload.dev/protect, new pods that a policy selects get their sidecar or their pin.
 # webhook.yaml has the program that answers.
 apiVersion: v1
 kind: Service
@@ -571,6 +589,7 @@ spec:
     spec:
       serviceAccountName: fleet-reload
       terminationGracePeriodSeconds: 10
+      priorityClassName: fleet-reload
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -670,6 +689,7 @@ spec:
     spec:
       serviceAccountName: fleet-reload-webhook
       terminationGracePeriodSeconds: 10
+      priorityClassName: fleet-reload
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -749,58 +769,42 @@ webhooks:
       - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: Namespaced }
     matchPolicy: Equivalent
     objectSelector:
-      matchLabels: { fleetreload.dev/inject: "true" }
-    # The cluster must be able to start without us, and we without ourselves.
+      matchExpressions:
+        - { key: fleetreload.dev/inject, operator: NotIn, values: ["false"] }
     namespaceSelector:
       matchExpressions:
+        - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
+        # The cluster must be able to start without us, and we without ourselves.
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
     failurePolicy: Ignore
-    timeoutSeconds: 5
-    # What another webhook adds to the pod after us may read the files, too.
-    reinvocationPolicy: IfNeeded
-    # A place that the pod takes in a wave.
+    timeoutSeconds: 3
+    reinvocationPolicy: Never
+    # The pod takes a slot in a wave.
     sideEffects: NoneOnDryRun
-  # The same for pods of a labelled namespace, but for those that say false. A selector has no "or", so each of the two labels has a webhook.
-  - name: namespaces.fleetreload.dev
+  # Containers that other webhooks add may read the files, too. The API server also repeats a call that has timed out, so only this short entry is repeated.
+  # A replica on a dead node then delays a pod by at most 3 + 1 + 1 seconds.
+  - name: reinject.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /inject, port: 443 }
+      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /reinject, port: 443 }
     rules:
       - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: Namespaced }
     matchPolicy: Equivalent
     objectSelector:
       matchExpressions:
-        - { key: fleetreload.dev/inject, operator: NotIn, values: ["true", "false"] }
+        - { key: fleetreload.dev/inject, operator: NotIn, values: ["false"] }
     namespaceSelector:
-      matchLabels: { fleetreload.dev/inject: "true" }
       matchExpressions:
+        - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
+        # The cluster must be able to start without us, and we without ourselves.
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
     failurePolicy: Ignore
-    timeoutSeconds: 5
-    reinvocationPolicy: IfNeeded
-    sideEffects: NoneOnDryRun
-  - name: protected.fleetreload.dev
-    admissionReviewVersions: [v1]
-    clientConfig:
-      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /inject, port: 443 }
-    rules:
-      - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: Namespaced }
-    matchPolicy: Equivalent
-    objectSelector:
-      matchExpressions:
-        - { key: fleetreload.dev/inject, operator: NotIn, values: ["true", "false"] }
-    namespaceSelector:
-      matchLabels: { fleetreload.dev/protect: "true" }
-      matchExpressions:
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
-        - { key: fleetreload.dev/inject, operator: NotIn, values: ["true"] }
-    failurePolicy: Ignore
-    timeoutSeconds: 5
+    timeoutSeconds: 1
     reinvocationPolicy: IfNeeded
     sideEffects: NoneOnDryRun
   # The same workloads are held to the waves: the size of a ReplicaSet stays within its label fleetreload.dev/reach, and the controller of a StatefulSet or
   # DaemonSet keeps its healthy pods. This always fails open, and never sees an eviction or a person's delete.
-  - name: pods.hold.fleetreload.dev
+  - name: hold.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
       service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /hold, port: 443 }
@@ -815,59 +819,14 @@ webhooks:
           : ['system:serviceaccount:kube-system:deployment-controller'])
     objectSelector:
       matchExpressions:
-        - { key: fleetreload.dev/inject, operator: In, values: ["true"] }
+        - { key: fleetreload.dev/inject, operator: NotIn, values: ["false"] }
     namespaceSelector:
       matchExpressions:
+        - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
+        # The cluster must be able to start without us, and we without ourselves.
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
     failurePolicy: Ignore
-    timeoutSeconds: 10
-    sideEffects: NoneOnDryRun
-  - name: inject.hold.fleetreload.dev
-    admissionReviewVersions: [v1]
-    clientConfig:
-      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /hold, port: 443 }
-    rules:
-      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [replicasets], scope: Namespaced }
-      - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods], scope: Namespaced }
-    matchConditions:
-      - name: the-controllers
-        expression: >-
-          request.userInfo.username == 'system:kube-controller-manager' || request.userInfo.username in (request.operation == 'DELETE'
-          ? ['system:serviceaccount:kube-system:statefulset-controller', 'system:serviceaccount:kube-system:daemon-set-controller']
-          : ['system:serviceaccount:kube-system:deployment-controller'])
-    objectSelector:
-      matchExpressions:
-        - { key: fleetreload.dev/inject, operator: NotIn, values: ["true", "false"] }
-    namespaceSelector:
-      matchExpressions:
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
-        - { key: fleetreload.dev/inject, operator: In, values: ["true"] }
-    failurePolicy: Ignore
-    timeoutSeconds: 10
-    sideEffects: NoneOnDryRun
-  - name: protect.hold.fleetreload.dev
-    admissionReviewVersions: [v1]
-    clientConfig:
-      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /hold, port: 443 }
-    rules:
-      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [replicasets], scope: Namespaced }
-      - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods], scope: Namespaced }
-    matchConditions:
-      - name: the-controllers
-        expression: >-
-          request.userInfo.username == 'system:kube-controller-manager' || request.userInfo.username in (request.operation == 'DELETE'
-          ? ['system:serviceaccount:kube-system:statefulset-controller', 'system:serviceaccount:kube-system:daemon-set-controller']
-          : ['system:serviceaccount:kube-system:deployment-controller'])
-    objectSelector:
-      matchExpressions:
-        - { key: fleetreload.dev/inject, operator: NotIn, values: ["true", "false"] }
-    namespaceSelector:
-      matchExpressions:
-        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
-        - { key: fleetreload.dev/protect, operator: In, values: ["true"] }
-        - { key: fleetreload.dev/inject, operator: NotIn, values: ["true"] }
-    failurePolicy: Ignore
-    timeoutSeconds: 10
+    timeoutSeconds: 4
     sideEffects: NoneOnDryRun
 ---
 # Source: fleet-reload/templates/account.yaml
@@ -927,6 +886,78 @@ spec:
         request.operation != 'CREATE' || request.resource.resource != 'secrets'
         || dyn(object).type == (request.name == 'fleet-reload-ca' ? 'kubernetes.io/tls' : 'Opaque')
       message: the operator makes no Secret that Kubernetes gives a meaning to
+    # Other tools load Secrets by labels, and copy them by annotations. No list of such tools is complete, so these rules list what is allowed.
+    - expression: >-
+        request.operation == 'DELETE' || request.resource.resource != 'secrets' || object.metadata.?labels.orValue({}).all(key,
+        key in ["fleetreload.dev/kept","fleetreload.dev/policy"]
+        || (key == 'app.kubernetes.io/managed-by' && object.metadata.labels[key] == 'fleet-reload')
+        || (variables.isKey && oldObject != null && oldObject.metadata.?labels[?key] == object.metadata.?labels[?key]))
+      message: a Secret of the operator has only its own labels, and those that the Helm value copyLabels names
+    - expression: >-
+        request.operation == 'DELETE' || request.resource.resource != 'secrets' || object.metadata.?annotations.orValue({}).all(key,
+        key.startsWith('fleetreload.dev/')
+        || (variables.isKey && oldObject != null && oldObject.metadata.?annotations[?key] == object.metadata.?annotations[?key]))
+      message: a Secret of the operator has only its own annotations, and those whose key the Helm value copyLabels names
+---
+# Source: fleet-reload/templates/account.yaml
+# In a namespace that has not opted in, the operator can only remove what it added earlier. It cannot label a Namespace, and it cannot mark a pod here:
+# the webhook is not called, and the rules for pods allow no new annotation or container.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fleet-reload-account-opt-in
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  # A rule that cannot be evaluated refuses the write. For everybody else this condition is false, so that nothing is evaluated, also while an API server starts.
+  failurePolicy: Fail
+  matchConditions:
+    - name: the-operator
+      expression: request.userInfo.username == 'system:serviceaccount:fleet-reload-system:fleet-reload'
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/protect, operator: NotIn, values: ["true", manual] }
+    resourceRules:
+      - { apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [configmaps, secrets] }
+      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE, DELETE], resources: [pods] }
+      - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods/eviction] }
+      - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [replicasets] }
+      - { apiGroups: [batch], apiVersions: [v1], operations: [CREATE], resources: [jobs] }
+  variables:
+    - name: kind
+      expression: request.kind.kind
+    - name: before
+      expression: dyn(oldObject)
+  validations:
+    - expression: >-
+        variables.kind != 'Secret'
+        || (request.namespace == 'fleet-reload-system' && request.name in ['fleet-reload-ca', 'fleet-reload-digest-key', 'fleet-reload-webhook-keys'])
+      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator writes no Secret in it
+    # Sidecars that have not left yet need the next CA.
+    - expression: variables.kind != 'ConfigMap' || (request.operation == 'UPDATE' && request.name == 'fleetreload-ca')
+      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator writes no ConfigMap in it
+    # The operator's own namespace has the rule system-pods.
+    - expression: >-
+        variables.kind != 'Pod' || request.namespace == 'fleet-reload-system'
+        || oldObject.metadata.?annotations[?'fleetreload.dev/place'].hasValue()
+        || oldObject.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('released-')
+        || (variables.before.spec.containers + variables.before.spec.?initContainers.orValue([])).exists(container,
+        container.name == 'fleet-reload' || container.name.startsWith('fleet-reload-for-'))
+      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator replaces only pods that are pinned, detached or have its sidecar
+    # An eviction does not show its pod to this rule. So the operator asks the disruption budgets by a dry run, and then deletes the pod.
+    - expression: variables.kind != 'Eviction' || request.dryRun
+      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator evicts no pod in it
+    - expression: >-
+        variables.kind != 'ReplicaSet' || (!object.metadata.?labels[?'fleetreload.dev/reach'].hasValue()
+        && dyn(object).spec.replicas == variables.before.spec.replicas && object.metadata.?annotations == oldObject.metadata.?annotations)
+      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator only removes the bound of a ReplicaSet
+    - expression: variables.kind != 'Job'
+      message: "the namespace has not opted in, so the operator runs no Job in it: label it with fleetreload.dev/protect=manual"
 ---
 # Source: fleet-reload/templates/account.yaml
 # Pods: what lets a successor come while the pod still serves, and what lets a node be drained meanwhile. In its own namespace, which of its pods leads.
@@ -982,9 +1013,9 @@ spec:
         || variables.labels[?key] == variables.labelsBefore[?key]))
       message: of a pod's labels, the operator changes pod-template-hash only
     - expression: >-
-        [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key == 'cluster-autoscaler.kubernetes.io/safe-to-evict'
+        [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key in ['cluster-autoscaler.kubernetes.io/safe-to-evict', 'fleetreload.dev/refused-generation']
         || variables.annotations[?key] == variables.annotationsBefore[?key]))
-      message: of a pod's annotations, the operator changes cluster-autoscaler.kubernetes.io/safe-to-evict only
+      message: of a pod's annotations, the operator changes cluster-autoscaler.kubernetes.io/safe-to-evict and fleetreload.dev/refused-generation only
     - expression: >-
         variables.owners.all(owner, owner in variables.ownersBefore || (owner.apiVersion == 'apps/v1' && owner.kind == 'Deployment'
         && owner.?controller.orValue(false) && !owner.?blockOwnerDeletion.orValue(false)
@@ -1228,6 +1259,61 @@ spec:
         && object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?annotations == oldObject.metadata.?annotations
       message: of the webhook's configuration, the operator changes no metadata
 ---
+# Source: fleet-reload/templates/class.yaml
+# The label fleetreload.dev/binding-class of a Namespace makes that class binding. The operator holds older policies that differ from the class.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fleet-reload-binding-class
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  failurePolicy: Fail
+  matchConditions:
+    - name: not-the-operator
+      expression: request.userInfo.username != 'system:serviceaccount:fleet-reload-system:fleet-reload'
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/binding-class, operator: Exists }
+        - { key: fleetreload.dev/binding-class, operator: NotIn, values: [""] }
+    resourceRules:
+      - { apiGroups: [fleetreload.dev], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [reloadpolicies] }
+      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets] }
+  variables:
+    - name: className
+      expression: namespaceObject.metadata.labels['fleetreload.dev/binding-class']
+    - name: isPolicy
+      expression: request.resource.resource == 'reloadpolicies'
+    - name: spec
+      expression: dyn(object.spec)
+    - name: oldSpec
+      expression: "oldObject == null ? dyn({}) : dyn(oldObject.spec)"
+    - name: overrides
+      expression: >-
+        variables.spec.filter(key, !(key in ['className', 'targets', 'sources', 'handle', 'paused', 'pin', 'leave', 'change'])
+        && !(key in ['gates', 'preflight'] && variables.spec[key].all(entry, entry == 'refusal'))
+        && !(key in variables.oldSpec && variables.spec[key] == variables.oldSpec[key]))
+    - name: optsOut
+      expression: >-
+        [dyn(object), dyn(oldObject)].map(it, it != null && (variables.isPolicy ? it.spec.?leave.orValue(false)
+        : it.metadata.?annotations[?'fleetreload.dev/protect'].orValue('') == 'false'
+        || it.spec.template.?metadata.?labels[?'fleetreload.dev/inject'].orValue('') == 'false'))
+  validations:
+    - expression: "!variables.isPolicy || variables.spec == variables.oldSpec || variables.spec.?className.orValue('') == variables.className"
+      messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: name it in spec.className'"
+    - expression: "!variables.isPolicy || variables.overrides.size() == 0"
+      messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: remove spec.' + string(variables.overrides[0])"
+    - expression: >-
+        !variables.optsOut[0] || variables.optsOut[1]
+        || authorizer.group('').resource('namespaces').name(request.namespace).check('patch').allowed()
+      reason: Forbidden
+      messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: only a user who may change the Namespace can take a workload out'"
+---
 # Source: fleet-reload/templates/injection.yaml
 # A refused template stays refused while the webhook is away. A write that gives the set all replicas passes, since the Deployment may have no other pod.
 apiVersion: admissionregistration.k8s.io/v1
@@ -1320,6 +1406,66 @@ spec:
       message: >-
         the operator of Fleet Reload keeps such names free: pods refer to them in place of a source that is not there. Take another name
 ---
+# Source: fleet-reload/templates/refused-pods.yaml
+# A refused template of a DaemonSet stays refused while the webhook is away. Any change of the workload's spec ends that.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fleet-reload-refused-daemonset
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  failurePolicy: Ignore
+  paramKind: { apiVersion: apps/v1, kind: DaemonSet }
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions: [{ key: fleetreload.dev/protect, operator: Exists }]
+    resourceRules:
+      - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods] }
+  matchConditions:
+    - name: the-controller
+      expression: request.userInfo.username in ['system:kube-controller-manager', 'system:serviceaccount:kube-system:daemon-set-controller']
+  validations:
+    - expression: >-
+        !oldObject.metadata.ownerReferences.exists(owner, owner.uid == params.metadata.uid)
+        || oldObject.metadata.?annotations[?'fleetreload.dev/refused-generation'].orValue('') != string(params.metadata.generation)
+        || !oldObject.status.conditions.exists(it, it.type == 'Ready' && it.status == 'True')
+      message: the new pod template failed its rollout. Undo the release, release a fix, or remove the annotation fleetreload.dev/refused-generation from this pod
+---
+# Source: fleet-reload/templates/refused-pods.yaml
+# A refused template of a StatefulSet stays refused while the webhook is away. Any change of the workload's spec ends that.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fleet-reload-refused-statefulset
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  failurePolicy: Ignore
+  paramKind: { apiVersion: apps/v1, kind: StatefulSet }
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions: [{ key: fleetreload.dev/protect, operator: Exists }]
+    resourceRules:
+      - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods] }
+  matchConditions:
+    - name: the-controller
+      expression: request.userInfo.username in ['system:kube-controller-manager', 'system:serviceaccount:kube-system:statefulset-controller']
+  validations:
+    - expression: >-
+        !oldObject.metadata.ownerReferences.exists(owner, owner.uid == params.metadata.uid)
+        || oldObject.metadata.?annotations[?'fleetreload.dev/refused-generation'].orValue('') != string(params.metadata.generation)
+        || !oldObject.status.conditions.exists(it, it.type == 'Ready' && it.status == 'True')
+      message: the new pod template failed its rollout. Undo the release, release a fix, or remove the annotation fleetreload.dev/refused-generation from this pod
+---
 # Source: fleet-reload/templates/verbs.yaml
 # People write actions and requests in their own name: spec.by and the by of each action must be the user name of the writer.
 # A changed action is checked again, so nobody can change another user's action and keep that user's name. by may be left out:
@@ -1352,6 +1498,17 @@ spec:
     - name: user
       expression: request.userInfo.username
   validations:
+    # RBAC sees only a patch, so these actions have verbs of their own. A promotion also passes the waves that need an approval.
+    - expression: >-
+        !has(object.spec.approve) || (oldObject != null && has(oldObject.spec.approve) && object.spec.approve == oldObject.spec.approve)
+        || authorizer.group('fleetreload.dev').resource('reloads').namespace(request.namespace).name(request.name).check('approve').allowed()
+      reason: Forbidden
+      message: you need the verb approve on reloads, which the role edit does not include. The ClusterRole fleet-reload-approver has it
+    - expression: >-
+        !has(object.spec.promote) || (oldObject != null && has(oldObject.spec.promote) && object.spec.promote == oldObject.spec.promote)
+        || authorizer.group('fleetreload.dev').resource('reloads').namespace(request.namespace).name(request.name).check('promote').allowed()
+      reason: Forbidden
+      message: you need the verb promote on reloads, which the role edit does not include. The ClusterRole fleet-reload-approver has it
     - expression: request.operation != 'CREATE' || !has(object.spec.rollout)
       message: >-
         spec.rollout is the operator's: a Reload that you make is a request and has none. Restore a backup without the records of rollouts
@@ -1393,6 +1550,21 @@ metadata:
     helm.sh/chart: fleet-reload-0.1.0
 spec:
   policyName: fleet-reload-account-objects
+  validationActions: [Deny]
+---
+# Source: fleet-reload/templates/account.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: fleet-reload-account-opt-in
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  policyName: fleet-reload-account-opt-in
   validationActions: [Deny]
 ---
 # Source: fleet-reload/templates/account.yaml
@@ -1500,6 +1672,21 @@ spec:
   policyName: fleet-reload-account-webhook
   validationActions: [Deny]
 ---
+# Source: fleet-reload/templates/class.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: fleet-reload-binding-class
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  policyName: fleet-reload-binding-class
+  validationActions: [Deny]
+---
 # Source: fleet-reload/templates/injection.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -1572,6 +1759,40 @@ spec:
   policyName: fleet-reload-absent
   validationActions: [Deny]
 ---
+# Source: fleet-reload/templates/refused-pods.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: fleet-reload-refused-daemonset
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  policyName: fleet-reload-refused-daemonset
+  # Each DaemonSet of the pod's namespace.
+  paramRef: { selector: {}, parameterNotFoundAction: Allow }
+  validationActions: [Deny]
+---
+# Source: fleet-reload/templates/refused-pods.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: fleet-reload-refused-statefulset
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  policyName: fleet-reload-refused-statefulset
+  # Each StatefulSet of the pod's namespace.
+  paramRef: { selector: {}, parameterNotFoundAction: Allow }
+  validationActions: [Deny]
+---
 # Source: fleet-reload/templates/verbs.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -1598,6 +1819,7 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
+    fleetreload.dev/protect: manual
     pod-security.kubernetes.io/enforce: restricted
   annotations:
     helm.sh/hook: test
@@ -1947,7 +2169,7 @@ spec:
   selector: { matchLabels: { app: app } }
   template:
     metadata:
-      labels: { app: app, fleetreload.dev/inject: "true" }
+      labels: { app: app }
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 1
@@ -2007,6 +2229,7 @@ spec:
     spec:
       serviceAccountName: fleet-reload-gone
       restartPolicy: Never
+      priorityClassName: fleet-reload
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
