@@ -551,6 +551,7 @@ test('of a ReplicaSet the operator changes only the size and the bound, and the 
 
 const NOT_OPTED_IN = /the namespace has not opted in/;
 const PINNED = { 'fleetreload.dev/place': 'a-slot' };
+const SHIELDED = { 'fleetreload.dev/refused-generation': '2' };
 const aStableCopy = (labels: object = {}, annotations: object = {}) => ({
   metadata: { name: 'x-stable', labels: { [KEPT]: 'stable', ...labels }, annotations },
 });
@@ -572,6 +573,10 @@ test('in a namespace that has not opted in, the token ends no pod, writes no obj
     operator.patch(pod, { metadata: { annotations: PINNED } }, 'merge'),
     /denied request/,
   );
+  await assert.rejects(
+    operator.patch(pod, { metadata: { annotations: SHIELDED } }, 'merge'),
+    NOT_OPTED_IN,
+  );
   const optIn = { metadata: { labels: { 'fleetreload.dev/protect': 'true' } } };
   await assert.rejects(operator.patch(`/api/v1/namespaces/${OUTSIDE}`, optIn, 'merge'), {
     status: 403,
@@ -589,6 +594,7 @@ test('after the label is removed, the operator ends its own pods and deletes its
   for (const pod of [
     { metadata: { ...metadata, annotations: PINNED }, spec },
     { metadata: { ...metadata, labels: DETACHED.labels }, spec },
+    { metadata: { ...metadata, annotations: SHIELDED }, spec },
     { metadata, spec: sidecar('fleet-reload') },
     { metadata, spec: sidecar('fleet-reload-for-web') },
   ]) {

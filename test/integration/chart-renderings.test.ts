@@ -121,6 +121,9 @@ const UNNAMED = new Set([
   'resourceNames: [fleet-reload-ca, blue-fleet-reload-webhook-keys]',
   "&& (oldObject == null || oldObject.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'fleet-reload')",
   "|| dyn(object).type == (request.name == 'fleet-reload-ca' ? 'kubernetes.io/tls' : 'Opaque')",
+  "container.name == 'fleet-reload' || container.name.startsWith('fleet-reload-for-'))",
+  "|| (key == 'app.kubernetes.io/managed-by' && object.metadata.labels[key] == 'fleet-reload')",
+  "|| (request.namespace == 'ops' && request.name in ['fleet-reload-ca', 'fleet-reload-digest-key', 'blue-fleet-reload-webhook-keys'])",
 ]);
 
 const GOLDEN: Readonly<Record<string, readonly string[]>> = {
