@@ -77,10 +77,10 @@ async function useRealToken(inside: string, outside: string): Promise<void> {
       /has not opted in/,
     );
     await assert.rejects(thief.patch(set, { spec: { replicas: 9 } }, 'merge'), /has not opted in/);
-    await assert.rejects(createSecret(outside, {}), /has not opted in/);
+    await assert.rejects(createSecret(outside, {}), /account-opt-in' denied/);
     await assert.rejects(
       createSecret(inside, { 'argocd.argoproj.io/secret-type': 'cluster' }),
-      /only its own labels/,
+      /account-objects' denied/,
     );
   } finally {
     await thief.close();

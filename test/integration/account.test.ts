@@ -549,7 +549,8 @@ test('of a ReplicaSet the operator changes only the size and the bound, and the 
   await webhook.close();
 });
 
-const NOT_OPTED_IN = /the namespace has not opted in/;
+/** For a Secret, our client keeps only the name of the rule that refused it. */
+const NOT_OPTED_IN = /account-opt-in' denied request($|: the namespace has not opted in)/;
 const PINNED = { 'fleetreload.dev/place': 'a-slot' };
 const SHIELDED = { 'fleetreload.dev/refused-generation': '2' };
 const aStableCopy = (labels: object = {}, annotations: object = {}) => ({
@@ -688,8 +689,8 @@ test('the token writes no Secret that another tool would load or copy', async ()
     aStableCopy({ 'app.kubernetes.io/managed-by': 'Helm' }),
     aStableCopy({}, { 'replicator.v1.mittwald.de/replicate-to': 'argocd' }),
   ]) {
-    await assert.rejects(make('secrets', hostile), /has only its own/);
-    await assert.rejects(operator.replace(path, hostile), /has only its own/);
+    await assert.rejects(make('secrets', hostile), /account-objects' denied/);
+    await assert.rejects(operator.replace(path, hostile), /account-objects' denied/);
   }
 });
 

@@ -20,7 +20,7 @@ export async function makeNamespace(kube: Kube, name: string): Promise<void> {
   await kube.create('/api/v1/namespaces', {
     apiVersion: 'v1',
     kind: 'Namespace',
-    metadata: { name },
+    metadata: { name, labels: { 'fleetreload.dev/protect': 'manual' } },
   });
   const account = `/api/v1/namespaces/${name}/serviceaccounts/default`;
   await until(`${name} has its ServiceAccount`, async () => (await kube.get(account)) !== null);
