@@ -901,7 +901,7 @@ spec:
 ---
 # Source: fleet-reload/templates/account.yaml
 # In a namespace that has not opted in, the operator can only remove what it added earlier. It cannot label a Namespace, and it cannot mark a pod here:
-# the webhook is not called, and the rules for pods allow no new annotation or container.
+# the webhook is not called, and it may not change a pod without a mark.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -945,6 +945,7 @@ spec:
     - expression: >-
         variables.kind != 'Pod' || request.namespace == 'fleet-reload-system'
         || oldObject.metadata.?annotations[?'fleetreload.dev/place'].hasValue()
+        || oldObject.metadata.?annotations[?'fleetreload.dev/refused-generation'].hasValue()
         || oldObject.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('released-')
         || (variables.before.spec.containers + variables.before.spec.?initContainers.orValue([])).exists(container,
         container.name == 'fleet-reload' || container.name.startsWith('fleet-reload-for-'))
