@@ -16,6 +16,7 @@ import {
   checkRights,
 } from '../doctor/checks.ts';
 import { checkInstallation } from '../doctor/installation.ts';
+import { checkNetworkPolicies } from '../doctor/network-policies.ts';
 import { checkPod } from '../doctor/pod.ts';
 import { checkProtection } from '../doctor/protection.ts';
 import { clusterCommand } from './command.ts';
@@ -43,6 +44,7 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
       ...(await checkInstallation(cluster, system)),
       ...(await (pod ? checkNamedPod(cluster, pod) : checkPolicies(cluster))),
       ...(pod ? [] : [await checkProtection(cluster), ...(await checkOtherTools(cluster))]),
+      ...(await checkNetworkPolicies(cluster, { pod, system })),
     ];
     const isUnhealthy = findings.some(({ problem, unknown }) => problem !== null && !unknown);
     return {

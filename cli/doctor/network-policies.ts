@@ -1,0 +1,175 @@
+/** Checks that NetworkPolicies let the sidecars reach the operator, and prints the rules that are missing. */
+
+import { stringify } from 'yaml';
+import { type Labels, pathIn, PODS } from '../../lib/kube/client.ts';
+import { isKube, nullIf } from '../../lib/kube/errors.ts';
+import { isSidecar } from '../../lib/kube/pod-marks.ts';
+import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';
+import { matches, type Selector } from '../../lib/kube/selector.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { listPolicies } from '../cluster/objects.ts';
+import { CHART_LABEL, findOperatorNamespace, getNamespace } from '../cluster/operators.ts';
+import type { Finding } from './checks.ts';
+
+type Peer = { readonly namespaceSelector?: Selector; readonly podSelector?: Selector };
+type Port = {
+  readonly protocol?: string;
+  readonly port?: number | string;
+  readonly endPort?: number;
+};
+export type EgressRule = { readonly to?: readonly Peer[]; readonly ports?: readonly Port[] };
+
+export type NetworkPolicy = {
+  readonly metadata: { readonly name: string; readonly namespace: string };
+  readonly spec: {
+    readonly podSelector: Selector;
+    readonly policyTypes: readonly string[];
+    readonly egress?: readonly EgressRule[];
+  };
+};
+
+/** Pods that a sidecar connects to. */
+type Destination = {
+  readonly namespace: string;
+  readonly namespaceLabels?: Labels;
+  readonly podLabels: Labels;
+};
+
+const NETWORK_POLICIES = { apiVersion: 'networking.k8s.io/v1', plural: 'networkpolicies' };
+const NAMESPACE_NAME = 'kubernetes.io/metadata.name';
+const OPERATOR_LABELS = { 'app.kubernetes.io/name': 'fleet-reload' };
+const CLUSTER_DNS: Destination = { namespace: 'kube-system', podLabels: { 'k8s-app': 'kube-dns' } };
+const LINK_PORT = { protocol: 'TCP', port: 8443, name: 'link' };
+const DNS_PORT = { protocol: 'UDP', port: 53, name: 'dns' };
+
+/** The check is skipped if no NetworkPolicy limits egress, no pod has a sidecar, or the user may not list them. */
+export async function checkNetworkPolicies(
+  cluster: Cluster,
+  { pod, system }: { readonly pod: string | undefined; readonly system: string | undefined },
+): Promise<readonly Finding[]> {
+  const { kube, namespace } = cluster;
+  try {
+    const { items } = await kube.list<NetworkPolicy>(pathIn(NETWORK_POLICIES, namespace));
+    if (!items.some(limitsEgress)) return [];
+    const pods = (await kube.list<PodManifest>(pathIn(PODS, namespace))).items
+      .filter(({ metadata }) => pod === undefined || metadata?.name === pod)
+      .filter((it) => allContainers(it).some(({ name }) => isSidecar(name)))
+      .map(({ metadata }) => metadata?.labels ?? {});
+    if (pods.length === 0) return [];
+
+    const operator = await readOperator(cluster, system ?? (await findOperatorNamespace(cluster)));
+    const counts = (await listPolicies(cluster)).flatMap(({ status }) => status?.pods ?? []);
+    const isCutOff = counts.some(({ connected = 0, managed = 0 }) => connected < managed);
+    return [describeMissingRules(findMissingRules(items, pods, operator), isCutOff)];
+  } catch (error) {
+    if (isKube(error, 'Forbidden', 'UnknownKind')) return [];
+    throw error;
+  }
+}
+
+/** A user who may not read the operator's namespace gets the labels that each installation has. */
+async function readOperator(cluster: Cluster, namespace: string): Promise<Destination> {
+  const found = await getNamespace(cluster, namespace).catch(nullIf('Forbidden'));
+  const pods = await cluster.kube
+    .list<PodManifest>(pathIn(PODS, namespace), { query: { labelSelector: CHART_LABEL } })
+    .catch(nullIf('Forbidden'));
+  return {
+    namespace,
+    namespaceLabels: found?.metadata.labels ?? {},
+    podLabels: pods?.items[0]?.metadata?.labels ?? OPERATOR_LABELS,
+  };
+}
+
+/**
+ * Returns the NetworkPolicies to add for pods with these labels. Each copies the selector of an
+ * existing policy: a wider selector would deny all other egress to pods that have no limit today.
+ */
+export function findMissingRules(
+  policies: readonly NetworkPolicy[],
+  pods: readonly Labels[],
+  operator: Destination,
+): readonly NetworkPolicy[] {
+  const needs = listNeeds(operator);
+  const missing = new Map<NetworkPolicy, Set<EgressRule>>();
+  for (const labels of pods) {
+    const limiting = policies.filter(
+      (it) => limitsEgress(it) && matches(it.spec.podSelector, labels),
+    );
+    const [first] = limiting;
+    if (first === undefined) continue;
+    const rules = limiting.flatMap(({ spec }) => spec.egress ?? []);
+    for (const { isMetBy, rule } of needs)
+      if (!rules.some(isMetBy)) missing.set(first, new Set(missing.get(first)).add(rule));
+  }
+  return [...missing].map(([{ metadata, spec }, rules]) => ({
+    metadata: { name: `${metadata.name}-fleet-reload`, namespace: metadata.namespace },
+    spec: { podSelector: spec.podSelector, policyTypes: ['Egress'], egress: [...rules] },
+  }));
+}
+
+/** A sidecar looks up the operator's Service, and connects to it. */
+function listNeeds(operator: Destination) {
+  const operatorPods = {
+    namespaceSelector: { matchLabels: { [NAMESPACE_NAME]: operator.namespace } },
+    podSelector: { matchLabels: OPERATOR_LABELS },
+  };
+  return [
+    {
+      isMetBy: (rule: EgressRule) => allowsPort(rule, LINK_PORT) && allowsPeer(rule, operator),
+      rule: { to: [operatorPods], ports: [{ protocol: 'TCP', port: LINK_PORT.port }] },
+    },
+    {
+      isMetBy: allowsDns,
+      rule: { ports: ['UDP', 'TCP'].map((protocol) => ({ protocol, port: DNS_PORT.port })) },
+    },
+  ];
+}
+
+function limitsEgress({ spec }: NetworkPolicy): boolean {
+  return spec.policyTypes.includes('Egress');
+}
+
+/** Clusters have their name servers in different places. So a rule that names the port counts, whatever its peer. */
+function allowsDns(rule: EgressRule): boolean {
+  return rule.ports?.length ? allowsPort(rule, DNS_PORT) : allowsPeer(rule, CLUSTER_DNS);
+}
+
+function allowsPort({ ports = [] }: EgressRule, wanted: typeof LINK_PORT): boolean {
+  if (ports.length === 0) return true;
+  return ports.some(({ protocol = 'TCP', port, endPort }) => {
+    if (protocol !== wanted.protocol) return false;
+    if (typeof port === 'number') return port <= wanted.port && wanted.port <= (endPort ?? port);
+    return port === undefined || port === wanted.name;
+  });
+}
+
+/** An `ipBlock` does not count, because only some network plugins apply it to pods. */
+function allowsPeer({ to = [] }: EgressRule, destination: Destination): boolean {
+  if (to.length === 0) return true;
+  const namespaceLabels = {
+    ...destination.namespaceLabels,
+    [NAMESPACE_NAME]: destination.namespace,
+  };
+  return to.some(
+    ({ namespaceSelector, podSelector = {} }) =>
+      namespaceSelector !== undefined &&
+      matches(namespaceSelector, namespaceLabels) &&
+      matches(podSelector, destination.podLabels),
+  );
+}
+
+/** If all sidecars are connected, the cluster may enforce no policies, or allow the traffic in another way. */
+export function describeMissingRules(
+  missing: readonly NetworkPolicy[],
+  isCutOff: boolean,
+): Finding {
+  const title = 'NetworkPolicies let the sidecars reach the operator';
+  if (missing.length === 0) return { title, problem: null };
+  const type = { apiVersion: NETWORK_POLICIES.apiVersion, kind: 'NetworkPolicy' };
+  const manifests = missing
+    .map((it) => `\n---\n${stringify({ ...type, ...it }).trimEnd()}`)
+    .join('');
+  if (isCutOff) return { title, problem: `an egress rule is missing. Apply this:${manifests}` };
+  const problem = `the sidecars are connected, but no egress rule allows it. If new ones cannot connect, apply this:${manifests}`;
+  return { title, problem, unknown: true };
+}
