@@ -212,6 +212,7 @@ function main(): void {
     setInterval(
       createLiveFollower({
         isConnected: stream.isConnected,
+        countHeard: stream.countHeard,
         readVersion,
         copy: copyLive,
         now: monotonic,

@@ -62,6 +62,7 @@ export function createStream(options: StreamOptions) {
   let failedTries = 0;
   let lastLogged = '';
   let closed = false;
+  let heard = 0;
 
   const dial = (): void => {
     try {
@@ -75,10 +76,12 @@ export function createStream(options: StreamOptions) {
     let closeReason = '';
     let connected = false;
     let isNotLeader = false;
+    let isSilent = false;
     const silenceMs = options.silenceMs ?? SILENCE_MS;
     const dialedAt = performance.now();
     let silenceTimer: NodeJS.Timeout | undefined;
     const markAlive = () => {
+      heard++;
       silenceTimer?.refresh();
       lastLogged = '';
       if (!connected)
@@ -90,6 +93,7 @@ export function createStream(options: StreamOptions) {
     };
     current.on('open', () => {
       silenceTimer = setTimeout(() => {
+        isSilent = true;
         closeReason = `the operator was silent for ${seconds(silenceMs)}`;
         current.terminate();
       }, silenceMs);
@@ -113,6 +117,7 @@ export function createStream(options: StreamOptions) {
     });
     current.on('close', (code, reason) => {
       clearTimeout(silenceTimer);
+      if (connected && !isSilent) heard++;
       socket = null;
       options.onLost();
       if (performance.now() - dialedAt > MIN_HEALTHY_STREAM_MS) failedTries = 0;
@@ -146,6 +151,8 @@ export function createStream(options: StreamOptions) {
       return true;
     },
     isConnected: (): boolean => socket?.readyState === WebSocket.OPEN,
+    /** Counts the operator's pings and frames, and the streams that ended without falling silent. */
+    countHeard: (): number => heard,
     close() {
       closed = true;
       clearTimeout(reconnectTimer);

@@ -4,12 +4,13 @@ import { createLiveFollower, CUT_OFF_MS } from './follow-live.ts';
 
 /** Each step is one poll. Returns the versions that were copied. */
 function follow(
-  ...steps: readonly { at: number; version: string; isConnected?: true }[]
+  ...steps: readonly { at: number; version: string; isConnected?: true; heard?: number }[]
 ): readonly string[] {
   let step: (typeof steps)[number] = { at: 0, version: 'a' };
   const copied: string[] = [];
   const poll = createLiveFollower({
     isConnected: () => step.isConnected === true,
+    countHeard: () => step.heard ?? 0,
     readVersion: () => step.version,
     copy: () => copied.push(step.version) > 0,
     now: () => step.at,
@@ -30,7 +31,17 @@ test('an edit waits through a change of the leader', () => {
 
 test('an edit that the operator has seen is never copied', () => {
   assert.deepEqual(
-    follow({ at: 1, version: 'b', isConnected: true }, { at: 9 * CUT_OFF_MS, version: 'b' }),
+    follow(
+      { at: 1, version: 'b', isConnected: true },
+      { at: 9 * CUT_OFF_MS, version: 'b', heard: 1 },
+    ),
     [],
+  );
+});
+
+test('an edit is copied if the stream only looked open, because a firewall dropped its packets', () => {
+  assert.deepEqual(
+    follow({ at: 1, version: 'b', isConnected: true }, { at: 9 * CUT_OFF_MS, version: 'b' }),
+    ['b'],
   );
 });

@@ -14,6 +14,8 @@ export const CUT_OFF_MS = 90_000;
 
 export type LiveFollowerOptions = {
   readonly isConnected: () => boolean;
+  /** Rises with each sign of the operator. A stream still looks open for a while after a firewall has cut it. */
+  readonly countHeard: () => number;
   /** Changes whenever the kubelet updates a live source. */
   readonly readVersion: () => string;
   /** Puts the live files in place. Returns false if that has to be tried again. */
@@ -25,19 +27,21 @@ export type LiveFollowerOptions = {
 /** Returns the function to call every few seconds. */
 export function createLiveFollower({
   isConnected,
+  countHeard,
   readVersion,
   copy,
   now,
 }: LiveFollowerOptions): () => void {
   let connectedAt = now();
   let handled = readVersion();
+  let lastPoll = { version: handled, heard: countHeard() };
 
   return () => {
     const version = readVersion();
-    if (isConnected()) {
-      connectedAt = now();
-      handled = version;
-    }
+    const heard = countHeard();
+    if (heard !== lastPoll.heard) handled = lastPoll.version;
+    lastPoll = { version, heard };
+    if (isConnected()) connectedAt = now();
     const isDue = version !== handled && now() >= connectedAt + CUT_OFF_MS;
     if (isDue && copy()) handled = version;
   };
