@@ -67,7 +67,7 @@ function findMissingSidecars(situation: Situation, { whyLeftOut }: Sight): reado
   const live = pods.filter((pod) => followsLiveSources(situation, pod));
   if (live[0] === undefined) return [];
   const why = live[0].managed
-    ? 'it does not reach the operator, so check the NetworkPolicies'
+    ? 'it does not reach the operator, so check the NetworkPolicies with kubectl reload doctor'
     : (whyLeftOut(live[0]) ?? 'their successors will get it');
   const text = `${live.length} of ${pods.length} pods have no working sidecar, and get edits as without Fleet Reload (${firstThree(sortedNames(live))}): ${why}`;
   return [{ reason: 'SidecarMissing', text }];

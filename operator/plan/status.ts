@@ -23,7 +23,7 @@ import type { Progress, Reason, Situation } from '../../lib/model/situation.ts';
 import type { Condition, Finding, Verdict } from '../../lib/model/verdict.ts';
 import { causeOf } from './causes.ts';
 import { type Health, judgeHealth } from './pods/failing.ts';
-import { startedPods } from './pods/state.ts';
+import { isCutOff, startedPods } from './pods/state.ts';
 import { findGaps, sayFindings, sayProtection, type Sight, whyAllLive } from './protection-gaps.ts';
 
 /** These gaps in the protection do not change the phase. */
@@ -174,12 +174,14 @@ function whyInactive({ reasons }: Progress): readonly Reason[] {
 }
 
 /** The sources have moved on, or a sidecar has yet to answer for stable. */
-function differsFromStable({ source, pods }: Situation, { stable }: Progress): boolean {
+function differsFromStable(situation: Situation, { stable }: Progress): boolean {
+  const { source, pods } = situation;
   const isOff = (revision: string | null = null) => revision !== null && revision !== stable;
   if (source.kind === 'present' && isOff(source.revision)) return true;
   // A renewal has just become stable. Only the next reconcile sees the edit that waited behind it.
   if (source.kind === 'present' && source.hidesEdit !== undefined) return true;
-  return startedPods(pods).some(({ running }) => isOff(running?.revision));
+  // The last report of a sidecar that is cut off says nothing about its files.
+  return startedPods(pods).some((pod) => isOff(pod.running?.revision) && !isCutOff(situation, pod));
 }
 
 /** kstatus reads these three. Reconciling and Stalled have a message only while they are True. */

@@ -38,6 +38,9 @@ export function retell(script: string): string {
       case 'fleet':
         fleet = aFleet(Number(name), fleet.policy);
         return [];
+      case 'label':
+        fleet.isGenerated = true;
+        return [];
       case 'policy':
         fleet.policy = policyOf(args, fleet.policy);
         return [];

@@ -32,6 +32,9 @@ export const ACK_GRACE_MS: Millis = 5_000;
  */
 export const REPORT_MS: Millis = 45_000;
 
+/** A sidecar that has lost its stream begins to copy the live sources after this time. */
+const CUT_OFF_MS: Millis = 90_000;
+
 type Clock = Pick<Situation, 'policy' | 'leaderSince' | 'now'>;
 type PodsAndClock = Pick<Situation, 'pods'> & Clock;
 
@@ -278,16 +281,22 @@ export function followsLiveSources(
   clock: Clock & Pick<Situation, 'isGenerated'>,
   pod: TargetPod,
 ): boolean {
-  return pod.readsLive === true || clock.now >= (cutOffAt(clock, pod) ?? Infinity);
+  return pod.readsLive === true || isCutOff(clock, pod);
+}
+
+export function isCutOff(clock: Clock & Pick<Situation, 'isGenerated'>, pod: TargetPod): boolean {
+  return clock.now >= (cutOffAt(clock, pod) ?? Infinity);
 }
 
 /** When a silent sidecar of a generated policy counts as cut off. Null if it is not silent. */
 export function cutOffAt(
   clock: Clock & Pick<Situation, 'isGenerated'>,
-  { link, ready, bornAt }: TargetPod,
+  { link, ready, unreadySince, bornAt }: TargetPod,
 ): Millis | null {
-  if (!clock.isGenerated || !ready || link.kind !== 'unreported') return null;
-  return Math.max(reportsDue(clock), bornAt + REPORT_MS);
+  if (!clock.isGenerated || !ready || link.kind === 'connected') return null;
+  if (link.kind === 'unreported') return Math.max(reportsDue(clock), bornAt + REPORT_MS);
+  // The containers on a dead node still look ready, but their pod does not.
+  return unreadySince === null ? link.since + CUT_OFF_MS : null;
 }
 
 /** The waves pick this pod. Pods with a role are moved by a release, or stay: see roles.ts. */

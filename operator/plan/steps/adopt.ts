@@ -13,6 +13,7 @@ import {
   byOwner,
   followsLiveSources,
   hasStopped,
+  isCutOff,
   isFailing,
   isServing,
   startedPods,
@@ -112,6 +113,10 @@ export function adoptLiveEdit(view: View): State | null {
   const live = liveRevision(source);
   if (stable === null || live === null || isQuarantined(view, live)) return null;
   if (!doNewestPodsReadLive(view)) return null;
+  // A sidecar cannot copy a variable. Replacing its pod needs no connection.
+  const needsNewPods =
+    view.isReplacingNext === true && view.pods.some((pod) => isCutOff(view, pod));
+  if (needsNewPods && !hasCandidate(view)) return null;
 
   const adopted = adopt(view, live, 'AdoptedLive');
   if (hasCandidate(view)) return { ...succeed(view), reasons: adopted.reasons };
@@ -129,6 +134,8 @@ function doNewestPodsReadLive(view: View): boolean {
   const isUndecided = ({ ready, managed, readsLive }: TargetPod) =>
     !ready || (managed && readsLive);
   if (view.candidate !== null && pods.some(isUndecided)) return false;
+  // The candidate itself may have cut its canary off.
+  if (view.reached.some(({ link }) => link.kind === 'away')) return false;
   return pods.length > 0 && pods.every((pod) => followsLiveSources(view, pod));
 }
 

@@ -13,7 +13,7 @@ import type {
 } from '../../../lib/model/situation.ts';
 import { earliest, firstNames } from '../../../lib/model/words.ts';
 import { isMidReload, settleDeadlines, whyBlocked } from '../pods/reload-budget.ts';
-import { reloadsInPlace, startedPods } from '../pods/state.ts';
+import { isCutOff, reloadsInPlace, startedPods } from '../pods/state.ts';
 import { type StepResult, type View, withReasons } from '../snapshot.ts';
 import { currentStop } from './holds.ts';
 
@@ -49,6 +49,7 @@ function describePodsBehind(view: View, stable: Revision): readonly string[] {
 /** The pod's name, with its own problem if it has one. Null if it is about to catch up. */
 function whyBehind(view: View, pod: TargetPod, mayReload: boolean): string | null {
   const { name, link, ready, role } = pod;
+  if (isCutOff(view, pod)) return null;
   if (link.kind === 'away') return `${name} is away`;
   if (isMidReload(view, pod)) return null;
   if (!ready) return `${name} is not Ready`;
