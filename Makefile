@@ -1,6 +1,6 @@
 # Each target is one script in hack/make/. What a machine needs is set up on the way.
 .DEFAULT_GOAL := help
-.PHONY: docs release picture outages judge coverage help demo demo-model demo-fleet test test-all compat models partners programs apps dashboard check unit simulate fuzz mutants attack soak twin nodes matrix gitops generate fmt fmt-shell images cli cluster cluster-down bench
+.PHONY: docs release picture outages judge coverage help demo demo-model demo-fleet test test-all compat models partners neighbours programs apps dashboard check unit simulate fuzz mutants attack soak twin nodes matrix gitops generate fmt fmt-shell images cli cluster cluster-down bench
 
 help: ## this list
 	@echo 'Fleet Reload: a ConfigMap edit reaches a fleet in canary waves, and a bad one stops at the canary.'
@@ -74,6 +74,9 @@ attack: ## what tenants, apps and strangers try against the operator, on a real 
 
 matrix: ## does a bad change stop at one pod, however it arrives? 60 cells on a real Kubernetes; ONLY="kustomize crashes" picks some
 	@hack/make/matrix.sh
+
+neighbours: ## the label beside a real cert-manager, External Secrets, Reloader and enforced NetworkPolicies; needs Go; ONLY=Reloader picks stories
+	@hack/make/neighbours.sh
 
 gitops: ## good commits, bad commits and reverts through a real Argo CD and a real Flux; needs Go; ONLY=commits picks one file
 	@hack/make/gitops.sh
