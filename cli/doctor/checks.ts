@@ -5,9 +5,16 @@ import { describeError } from '../terminal/outcome.ts';
 import { type Cluster, isAllowed } from '../cluster/cluster.ts';
 import { GROUP } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { isGenerated } from '../../lib/inject/claim.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import { listPolicies } from '../cluster/objects.ts';
-import { type AnnotatedObject, findToolSetups, nameOf, readNamespace } from '../migrate/migrate.ts';
+import {
+  type AnnotatedObject,
+  findToolSetups,
+  nameOf,
+  readNamespace,
+  STAKATER_RELOADER,
+} from '../migrate/migrate.ts';
 import { workloadId } from '../../lib/kube/workload-id.ts';
 
 /**
@@ -134,19 +141,19 @@ export function findOtherRestarts(
   policies: readonly ReloadPolicy[],
   objects: readonly AnnotatedObject[],
 ): string | null {
-  const workloads = objects.filter((it) =>
-    policies.some(({ spec }) =>
-      selects(spec.targets, {
-        labels: it.spec?.template?.metadata?.labels ?? {},
-        owner: workloadId(it.kind, it.metadata.name),
-      }),
-    ),
-  );
-  const restarted = workloads.flatMap((workload) =>
-    findToolSetups(workload, objects).map(
-      ({ tool }) => `${tool} restarts those of ${nameOf(workload)}`,
-    ),
-  );
+  const restarted = objects.flatMap((workload) => {
+    const pods = {
+      labels: workload.spec?.template?.metadata?.labels ?? {},
+      owner: workloadId(workload.kind, workload.metadata.name),
+    };
+    const selecting = policies.filter(({ spec }) => selects(spec.targets, pods));
+    if (selecting.length === 0) return [];
+    // Under the label, Reloader's annotation chooses the delivery, and its restart goes in waves.
+    const allowsReloader = selecting.every(isGenerated);
+    return findToolSetups(workload, objects)
+      .filter(({ tool }) => !(allowsReloader && tool === STAKATER_RELOADER))
+      .map(({ tool }) => `${tool} restarts those of ${nameOf(workload)}`);
+  });
   return restarted.length === 0
     ? null
     : `${restarted.join('; ')}: remove its annotations there, as docs/guides/migrate.md says`;

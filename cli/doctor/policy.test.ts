@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
 import { aPolicy, counts, healthy, rolling } from '../testing/objects.ts';
 import { checkPolicy, findOtherRestarts } from './checks.ts';
 import type { AnnotatedObject } from '../migrate/migrate.ts';
@@ -87,4 +88,15 @@ test('a workload that another tool restarts, too, is named with what to do', () 
   );
   assert.equal(findOtherRestarts([aPolicy({})], [workload(matchLabels, {})]), null);
   assert.equal(findOtherRestarts([aPolicy({})], [workload({ app: 'other' }, WAVE)]), null);
+});
+
+test("Reloader's annotation is no fault under the label, where it chooses the delivery", () => {
+  const written = aPolicy({});
+  const { metadata, spec } = written;
+  const labels = { [GENERATED_LABEL]: metadata.name };
+  const generated = { ...written, metadata: { ...metadata, labels } };
+  const annotations = { 'configmap.reloader.stakater.com/reload': 'web' };
+  const objects = [workload(spec.targets.selector?.matchLabels ?? {}, annotations)];
+  assert.match(findOtherRestarts([written], objects) ?? '', /^Stakater Reloader restarts/);
+  assert.equal(findOtherRestarts([generated], objects), null);
 });

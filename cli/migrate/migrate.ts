@@ -160,6 +160,7 @@ function describeUnusedSource(source: string): string {
 }
 
 const RELOADER = 'reloader.stakater.com';
+export const STAKATER_RELOADER = 'Stakater Reloader';
 
 /** Reloader's word for each kind, as in `configmap.reloader.stakater.com/reload` and `configmaps.exclude.reloader.stakater.com/reload`. */
 const RELOADER_KINDS = [
@@ -213,7 +214,7 @@ function readReloader(
       `its pause-period "${pause}" is no duration such as 5m: set spec.trigger.minInterval`,
     );
   return {
-    tool: 'Stakater Reloader',
+    tool: STAKATER_RELOADER,
     workload,
     sources,
     handle: { restart: {} },
