@@ -59,7 +59,7 @@ export async function checkNetworkPolicies(
 
     const operator = await readOperator(cluster, system ?? (await findOperatorNamespace(cluster)));
     const counts = (await listPolicies(cluster)).flatMap(({ status }) => status?.pods ?? []);
-    const isCutOff = counts.some(({ connected = 0, managed = 0 }) => connected < managed);
+    const isCutOff = counts.some(({ connected, managed }) => connected < managed);
     return [describeMissingRules(findMissingRules(items, pods, operator), isCutOff)];
   } catch (error) {
     if (isKube(error, 'Forbidden', 'UnknownKind')) return [];
