@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { suite } from 'node:test';
+import { linesOf, type Pod } from '../support/containers.ts';
 import { kubectl, onCluster } from '../support/kubectl.ts';
 import { plugin } from '../support/plugin.ts';
 import { configOf, protectionOf } from '../support/shop.ts';
@@ -13,6 +14,10 @@ const DENY = {
   kind: 'NetworkPolicy',
   metadata: { name: 'default-deny' },
   spec: { podSelector: {}, policyTypes: ['Ingress', 'Egress'] },
+};
+const ONLY_DNS = {
+  ...DENY,
+  spec: { ...DENY.spec, egress: [{ ports: [{ protocol: 'UDP', port: 53 }] }] },
 };
 const CONFIG = [configOf('web', '1'), configOf('files', '1')];
 const WATCHED = { ...FILE, annotations: { 'fleetreload.dev/delivery': 'files=Watch' } };
@@ -41,13 +46,25 @@ function isFirewalled({ wait, pods }: TwinShop): Promise<void> {
   });
 }
 
-/** kube-router keeps connections from before a policy, or from the first moments of a pod. Other enforcers end them. */
-async function cutConnections(shop: TwinShop, pods = shop.pods()): Promise<void> {
+/** kube-router keeps connections from before a policy. Other enforcers end them. */
+async function cutConnections(shop: TwinShop, pods: readonly Pod[]): Promise<void> {
   await isFirewalled(shop);
   // conntrack fails if it finds no connection.
   for (const { status } of pods)
     await onCluster('in', 'conntrack', '-D', '-s', status?.podIP ?? '').catch(() => {});
   await hasConnected(shop, shop.pods().length - pods.length);
+}
+
+function reportsGap({ wait, status }: TwinShop): Promise<void> {
+  return wait('the status reports the gap', () => protectionOf(status()) === 'SidecarMissing');
+}
+
+function assertNeverConnected({ pods }: TwinShop): void {
+  for (const pod of pods()) {
+    const log = linesOf(pod, 'fleet-reload').join('\n');
+    assert.match(log, /"Disconnected"/);
+    assert.doesNotMatch(log, /"Connected"/);
+  }
 }
 
 suite('default-deny', { concurrency: true }, () => {
@@ -67,12 +84,12 @@ suite('default-deny', { concurrency: true }, () => {
 
   story('an edit arrives, and the rule that doctor prints brings the waves back', async (stage) => {
     const { ours, onBoth } = await openTwinShops(stage, createApp(WATCHED), DENY, ...CONFIG);
-    await cutConnections(ours);
 
     await onBoth((shop) => editFile(shop, '2'));
     await onBoth((shop) => shop.serves(2, '2'));
     await ours.isHealthy();
-    assert.equal(protectionOf(ours.status()), 'SidecarMissing');
+    await reportsGap(ours);
+    assertNeverConnected(ours);
 
     const doctor = () => plugin(['doctor', '-n', ours.namespace]);
     const { status, stdout } = await doctor();
@@ -93,7 +110,7 @@ suite('default-deny', { concurrency: true }, () => {
 
   story('a new template arrives together with its edit', async (stage) => {
     const { ours, twin, onBoth } = await openTwinShops(stage, createApp(WATCHED), DENY, ...CONFIG);
-    await cutConnections(ours);
+    await reportsGap(ours);
 
     await onBoth(async (shop) => {
       await shop.apply(configOf('files', '2'));
@@ -102,18 +119,20 @@ suite('default-deny', { concurrency: true }, () => {
     });
     await ours.isHealthy();
     assert.deepEqual([ours.seen.size, twin.seen.size], [4, 4]);
+    assertNeverConnected(ours);
   });
 
   story('an app with a watched file gets an edit of its variable, too', async (stage) => {
     const app = createApp({ ...WATCHED, ...VARIABLE });
-    const { ours, twin, onBoth } = await openTwinShops(stage, app, DENY, ...CONFIG);
-    await cutConnections(ours);
+    const { ours, twin, onBoth } = await openTwinShops(stage, app, ONLY_DNS, ...CONFIG);
+    await reportsGap(ours);
 
     await onBoth((shop) => shop.apply(configOf('web', '2')));
     await twin.run('rollout', 'restart', 'deployment/web');
     await onBoth((shop) => shop.serves(2, '2 1'));
     await ours.isHealthy();
     assert.deepEqual([ours.seen.size, twin.seen.size], [4, 4]);
+    assertNeverConnected(ours);
   });
 
   for (const count of [1, 2])
@@ -130,7 +149,7 @@ suite('default-deny', { concurrency: true }, () => {
         await onBoth((shop) => shop.serves(2, '2'));
         await ours.wait('the edit is stable', () => ours.status().stableRevision !== before);
         await ours.isHealthy();
-        await ours.wait('the gap', () => protectionOf(ours.status()) === 'SidecarMissing');
+        await reportsGap(ours);
         assert.equal(ours.seen.size, 2);
       },
     );
