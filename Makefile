@@ -1,6 +1,6 @@
 # Each target is one script in hack/make/. What a machine needs is set up on the way.
 .DEFAULT_GOAL := help
-.PHONY: docs release picture outages judge coverage help demo demo-model demo-fleet test test-all compat models partners neighbours programs apps dashboard check unit simulate fuzz mutants attack soak twin nodes matrix gitops generate fmt fmt-shell images cli cluster cluster-down bench
+.PHONY: docs release picture outages judge coverage help demo demo-model demo-fleet test test-all compat models partners neighbours programs apps dashboard check unit simulate fuzz mutants attack soak twin conformance nodes matrix gitops generate fmt fmt-shell images cli cluster cluster-down bench
 
 help: ## this list
 	@echo 'Fleet Reload: a ConfigMap edit reaches a fleet in canary waves, and a bad one stops at the canary.'
@@ -86,6 +86,9 @@ twin: ## random days of a workload beside a twin without us, on a real Kubernete
 
 nodes: ## nodes that are full, die, reboot and are drained, each beside a twin without us; ONLY=drained picks a story
 	@hack/make/nodes.sh
+
+conformance: ## Kubernetes' own tests of workloads, without us and with us, on three nodes; needs Go; ONLY=deployment picks some
+	@hack/make/conformance.sh
 
 soak: ## fifty apps that read one ConfigMap, fifty harmless edits, and ten random minutes, on a real Kubernetes; ONLY=ten-minutes picks one, SEED=… repeats it
 	@hack/make/soak.sh

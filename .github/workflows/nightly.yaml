@@ -10,7 +10,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-all, attack, partners, neighbours, apps, matrix, twin, nodes, gitops]
+        target: [test-all, attack, partners, neighbours, apps, matrix, twin, conformance, nodes, gitops]
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     steps:
