@@ -8,6 +8,7 @@ import { isGenerated, isReplacing } from '../../lib/inject/claim.ts';
 import { usersOf } from '../../lib/inject/identity.ts';
 import { joinBounds } from '../../lib/kube/namespace-limits.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
 import { warnOfDeadline } from '../../lib/kube/replica-sets.ts';
 import type { Observed } from '../observe/observe.ts';
 import { FEW_FILES, maxFilesIn } from '../../lib/sources/content.ts';
@@ -44,13 +45,13 @@ const POD_SPECS_MAX = 50;
 
 /**
  * Writes the plan's progress to the status, if it changed. Throws a KubeError if the spec or the status changed since it was read. The reconcile then ends, and
- * nothing is published.
+ * nothing is published. Returns null if the policy is gone.
  */
 export async function record(
   observed: Observed,
   { progress, assignments, gates, exempted }: Plan,
   context: ActContext,
-): Promise<Recorded> {
+): Promise<Recorded | null> {
   const { policy, situation, contents, reading } = observed;
   const before = policy.status;
   // The epoch is the Lease's count of leader changes. A higher one means that a newer leader wrote the status, or that the Lease was recreated.
@@ -110,7 +111,9 @@ export async function record(
     const due = (context.cache.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_INTERVAL_MS;
     if (situation.now < due) return { policy, status, requeueAt: earliest([due, changesAt]) };
   }
-  return { policy: await write(status), status, requeueAt: changesAt };
+  // Deleting a workload starts a reconcile, and also deletes its generated policy.
+  const updated = await write(status).catch(nullIf('NotFound'));
+  return updated && { policy: updated, status, requeueAt: changesAt };
 
   async function write(next: ReloadPolicyStatus): Promise<ReloadPolicy> {
     // A failed reconcile is tried again. A stored fault would stop the policy until a person acts.

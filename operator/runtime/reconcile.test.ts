@@ -286,6 +286,13 @@ test('preflight is told to forget its edit while the policy only observes', asyn
   assert.deepEqual(edits, [null]);
 });
 
+test('a policy that is deleted before its status is written causes no error', async () => {
+  const gone = new KubeError('not found', { status: 404, reason: 'NotFound' });
+  const { pass, events } = open(ENDING, { kube: { patch: () => Promise.reject(gone) } });
+  await pass();
+  assert.deepEqual(events, []);
+});
+
 test('a policy that is deleted during its pass is forgotten again when the pass ends', async () => {
   const { context, forget } = open(ENDING, {
     publishCa: async () => (forget(), null),

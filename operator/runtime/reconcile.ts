@@ -71,13 +71,10 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   if (!hasLeft && !isObserving)
     await context.publishCa(observed.policy.metadata.namespace, labelsOf(observed.reading));
   // The status is written before pods get anything: a crash between them repeats an assignment, and never forgets a wave.
-  const { policy, status, requeueAt } = await record(
-    pinnable,
-    planned,
-
-    context,
-  );
+  const recorded = await record(pinnable, planned, context);
+  if (recorded === null) return null;
   if (!context.lead.isLeading()) return null;
+  const { policy, status, requeueAt } = recorded;
   // The next reconcile repeats an assignment that failed, but it does not see this change any more.
   // So the error is thrown after the report. Pods come first, because a rollback must not wait for an Event.
   const [assigned] = await Promise.allSettled([assign(pinnable, planned, context)]);
