@@ -40,7 +40,7 @@ async function runWithUs(): Promise<string> {
   const summary = await runSide('with', async (test) => {
     const objects = ['config-map.yaml', ...(test.hasBarePods ? ['written-policy.yaml'] : [])];
     const { hasPassed, seconds } = await runTest(test, objects, `${LOGS}/with/${test.id}.log`);
-    const { seen, counts, isProtected } = findProtection(test.id);
+    const { seen, counts, isProtected } = findProtection(test);
     await writeFile(`${LOGS}/with/${test.id}.json`, JSON.stringify(seen, null, 2));
     const facts = Object.entries(counts).map(([name, count]) => `${name}: ${count}`);
     if (!isProtected) facts.push('NOT PROTECTED');

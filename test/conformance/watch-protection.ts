@@ -4,6 +4,7 @@ import { type KubeObject, NAMESPACES, pathIn, PODS, POLICIES } from '../../lib/k
 import { isSidecar, PROTECT_LABEL, SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import type { RawPod } from '../../lib/kube/pods.ts';
 import type { Cluster } from '../support/cluster.ts';
+import type { UpstreamTest } from './upstream-tests.ts';
 
 export async function watchProtection(cluster: Cluster) {
   const namespaces = await record(pathIn(NAMESPACES, null));
@@ -25,10 +26,10 @@ export async function watchProtection(cluster: Cluster) {
     return policies().some(({ metadata }) => metadata.ownerReferences?.[0]?.uid === uid);
   }
 
-  return (testId: string) => {
+  return ({ id, hasBarePods }: UpstreamTest) => {
     const names = namespaces()
       .map(({ metadata }) => metadata)
-      .filter(({ labels = {} }) => labels['conformance'] === testId)
+      .filter(({ labels = {} }) => labels['conformance'] === id)
       .filter(({ labels = {} }) => labels[PROTECT_LABEL] === 'true')
       .map(({ name }) => name)
       .filter((name) => !earlierNamespaces.has(name));
@@ -36,7 +37,9 @@ export async function watchProtection(cluster: Cluster) {
     const seen = {
       policies: policies().filter(isOfTest),
       workloads: workloads().filter(isOfTest),
-      pods: pods().filter(isOfTest),
+      pods: pods()
+        .filter(isOfTest)
+        .filter((pod) => hasBarePods || isOfWorkload(pod)),
     };
     const counts = {
       policies: seen.policies.length,
@@ -48,6 +51,11 @@ export async function watchProtection(cluster: Cluster) {
     const reachesPods = counts.pods === 0 || counts.pinned + counts.sidecars > 0;
     return { seen, counts, isProtected: hasPolicies && reachesPods };
   };
+}
+
+/** Some tests of workloads begin with a bare ReplicaSet or pod, for which no policy is generated. */
+function isOfWorkload({ metadata: { labels = {} } }: RawPod): boolean {
+  return 'pod-template-hash' in labels || 'controller-revision-hash' in labels;
 }
 
 function isPinned({ metadata }: RawPod): boolean {
