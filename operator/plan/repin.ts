@@ -25,6 +25,8 @@ export function repinFrom(facts: RepinFacts, since: Millis): Millis | null {
   const { pods, workloads, leaderSince, harm, isWebhookAway } = facts;
   const missedWebhook = (pod: TargetPod) => missedItsPin(pod) && pod.bornAt > since + FIRST_PODS_MS;
   if (harm !== undefined || isWebhookAway || !pods.some(missedWebhook)) return null;
+  // Without a surge, a serving pod would have to stop first. A StatefulSet's pod may have data, too.
+  if (workloads.some(({ surge }) => surge === 0)) return null;
   // An only pod may keep data in its memory.
   if (workloads.some(({ wanted, canRunTwice }) => wanted === 1 && !canRunTwice)) return null;
   const isWhole =
