@@ -13,7 +13,7 @@ spec:
   paramKind: { apiVersion: apps/v1, kind: {{ $kind }} }
   matchConstraints:
     namespaceSelector:
-      matchExpressions: [{ key: fleetreload.dev/protect, operator: Exists }]
+      matchExpressions: [{ key: fleetreload.dev/protect, operator: In, values: ["true", manual] }]
     resourceRules:
       - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods] }
   matchConditions:
