@@ -62,7 +62,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   PodUnpinnable:
     'The webhook cannot pin a new pod, for the reason in the message. Often the pod reads keys that `spec.sources[].keys` leaves out. Fix that, and delete the pod.',
   NoRoom:
-    'No node takes an extra pod, and the Deployment may not lose one. The old pods serve on. Add a node, or set `maxUnavailable: 1` in its strategy. See [nodes](../operations/nodes.md).',
+    'No node takes an extra pod, and the Deployment may not lose one. The old pods keep serving. Add a node, or set `maxUnavailable: 1` in its strategy. See [nodes](../operations/nodes.md).',
   PodsWait:
     'A pod cannot be created, started or replaced. Run `kubectl describe` on the pod or workload in the message. Usual causes are a quota, a missing image, a dead node, and the strategy `OnDelete`.',
   SourceMissing:

@@ -78,7 +78,7 @@ export function containerOf(
   };
 }
 
-/** After a reboot, containerd reports the first reason, and the kubelet the second for other runtimes. */
+/** containerd reports `Unknown` after a reboot. The kubelet reports the other reason if the container is gone. */
 function endedWithNode(state: ContainerState | undefined): boolean {
   const reason = state?.terminated?.reason;
   return reason === 'Unknown' || reason === 'ContainerStatusUnknown';
