@@ -80,7 +80,6 @@ for (const [phase, failingFor, bound, age, stays, why] of [
         ),
       },
       lead: { isLeading: () => true },
-      pods: { list: () => [] },
       log: { info: () => {} },
       now: () => NOW,
     } as unknown as ActContext;

@@ -945,7 +945,6 @@ spec:
     - expression: >-
         variables.kind != 'Pod' || request.namespace == 'fleet-reload-system'
         || oldObject.metadata.?annotations[?'fleetreload.dev/place'].hasValue()
-        || oldObject.metadata.?annotations[?'fleetreload.dev/refused-generation'].hasValue()
         || oldObject.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('released-')
         || (variables.before.spec.containers + variables.before.spec.?initContainers.orValue([])).exists(container,
         container.name == 'fleet-reload' || container.name.startsWith('fleet-reload-for-'))
@@ -1014,9 +1013,9 @@ spec:
         || variables.labels[?key] == variables.labelsBefore[?key]))
       message: of a pod's labels, the operator changes pod-template-hash only
     - expression: >-
-        [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key in ['cluster-autoscaler.kubernetes.io/safe-to-evict', 'fleetreload.dev/refused-generation']
+        [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key == 'cluster-autoscaler.kubernetes.io/safe-to-evict'
         || variables.annotations[?key] == variables.annotationsBefore[?key]))
-      message: of a pod's annotations, the operator changes cluster-autoscaler.kubernetes.io/safe-to-evict and fleetreload.dev/refused-generation only
+      message: of a pod's annotations, the operator changes cluster-autoscaler.kubernetes.io/safe-to-evict only
     - expression: >-
         variables.owners.all(owner, owner in variables.ownersBefore || (owner.apiVersion == 'apps/v1' && owner.kind == 'Deployment'
         && owner.?controller.orValue(false) && !owner.?blockOwnerDeletion.orValue(false)
@@ -1407,66 +1406,6 @@ spec:
       message: >-
         the operator of Fleet Reload keeps such names free: pods refer to them in place of a source that is not there. Take another name
 ---
-# Source: fleet-reload/templates/refused-pods.yaml
-# A refused template of a DaemonSet stays refused while the webhook is away. Any change of the workload's spec ends that.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: fleet-reload-refused-daemonset
-  labels:
-    app.kubernetes.io/name: fleet-reload
-    app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
-spec:
-  failurePolicy: Ignore
-  paramKind: { apiVersion: apps/v1, kind: DaemonSet }
-  matchConstraints:
-    namespaceSelector:
-      matchExpressions: [{ key: fleetreload.dev/protect, operator: Exists }]
-    resourceRules:
-      - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods] }
-  matchConditions:
-    - name: the-controller
-      expression: request.userInfo.username in ['system:kube-controller-manager', 'system:serviceaccount:kube-system:daemon-set-controller']
-  validations:
-    - expression: >-
-        !oldObject.metadata.ownerReferences.exists(owner, owner.uid == params.metadata.uid)
-        || oldObject.metadata.?annotations[?'fleetreload.dev/refused-generation'].orValue('') != string(params.metadata.generation)
-        || !oldObject.status.conditions.exists(it, it.type == 'Ready' && it.status == 'True')
-      message: the new pod template failed its rollout. Undo the release, release a fix, or remove the annotation fleetreload.dev/refused-generation from this pod
----
-# Source: fleet-reload/templates/refused-pods.yaml
-# A refused template of a StatefulSet stays refused while the webhook is away. Any change of the workload's spec ends that.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: fleet-reload-refused-statefulset
-  labels:
-    app.kubernetes.io/name: fleet-reload
-    app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
-spec:
-  failurePolicy: Ignore
-  paramKind: { apiVersion: apps/v1, kind: StatefulSet }
-  matchConstraints:
-    namespaceSelector:
-      matchExpressions: [{ key: fleetreload.dev/protect, operator: Exists }]
-    resourceRules:
-      - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods] }
-  matchConditions:
-    - name: the-controller
-      expression: request.userInfo.username in ['system:kube-controller-manager', 'system:serviceaccount:kube-system:statefulset-controller']
-  validations:
-    - expression: >-
-        !oldObject.metadata.ownerReferences.exists(owner, owner.uid == params.metadata.uid)
-        || oldObject.metadata.?annotations[?'fleetreload.dev/refused-generation'].orValue('') != string(params.metadata.generation)
-        || !oldObject.status.conditions.exists(it, it.type == 'Ready' && it.status == 'True')
-      message: the new pod template failed its rollout. Undo the release, release a fix, or remove the annotation fleetreload.dev/refused-generation from this pod
----
 # Source: fleet-reload/templates/verbs.yaml
 # People write actions and requests in their own name: spec.by and the by of each action must be the user name of the writer.
 # A changed action is checked again, so nobody can change another user's action and keep that user's name. by may be left out:
@@ -1758,40 +1697,6 @@ metadata:
     helm.sh/chart: fleet-reload-0.1.0
 spec:
   policyName: fleet-reload-absent
-  validationActions: [Deny]
----
-# Source: fleet-reload/templates/refused-pods.yaml
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: fleet-reload-refused-daemonset
-  labels:
-    app.kubernetes.io/name: fleet-reload
-    app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
-spec:
-  policyName: fleet-reload-refused-daemonset
-  # Each DaemonSet of the pod's namespace.
-  paramRef: { selector: {}, parameterNotFoundAction: Allow }
-  validationActions: [Deny]
----
-# Source: fleet-reload/templates/refused-pods.yaml
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: fleet-reload-refused-statefulset
-  labels:
-    app.kubernetes.io/name: fleet-reload
-    app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
-spec:
-  policyName: fleet-reload-refused-statefulset
-  # Each StatefulSet of the pod's namespace.
-  paramRef: { selector: {}, parameterNotFoundAction: Allow }
   validationActions: [Deny]
 ---
 # Source: fleet-reload/templates/verbs.yaml
