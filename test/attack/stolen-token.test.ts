@@ -8,8 +8,10 @@ import { connectAsAccount } from '../support/account-client.ts';
 import { SYSTEM } from '../support/operator.ts';
 import { aSource, attack } from './attack.ts';
 
-const REFUSED =
-  /ValidatingAdmissionPolicy 'fleet-reload-account-(objects|pods|opt-in)' .* denied request/;
+const REFUSED = /ValidatingAdmissionPolicy 'fleet-reload-account-(objects|pods)' .* denied request/;
+/** Two rules refuse a write in kube-system, and the API server names only one. */
+const REFUSED_IN_SYSTEM =
+  /ValidatingAdmissionPolicy 'fleet-reload-account-(objects|opt-in)' .* denied request/;
 
 attack(
   "somebody with the operator's token rewrites whom the API server trusts, a tenant's source, and the operator's own image: all of it is refused",
@@ -35,7 +37,11 @@ attack(
       ['delete', 'configmap', 'web-config', '-n', tenant.namespace],
       ['patch', 'pod', pod, '-n', SYSTEM, '--type=json', '-p', image],
     ])
-      await assert.rejects(asOperator(args), REFUSED, args.join(' '));
+      await assert.rejects(
+        asOperator(args),
+        args.includes('kube-system') ? REFUSED_IN_SYSTEM : REFUSED,
+        args.join(' '),
+      );
 
     const outside = `${tenant.namespace}-outside`;
     await makeUnlabelled(outside);
