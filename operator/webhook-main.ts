@@ -115,10 +115,11 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
     log,
     now: () => performance.now(),
   });
-  const answer = (body: string, isHurried: boolean, path: string) =>
-    path === PATHS.hold
-      ? holding.answer(body, isHurried)
-      : answerPod(body, isHurried, path === PATHS.reinject);
+  const answer = (body: string, isHurried: boolean, path: string) => {
+    if (path === PATHS.hold) return holding.answer(body, isHurried);
+    if (path === PATHS.shield) return holding.answerShield(body);
+    return answerPod(body, isHurried, path === PATHS.reinject);
+  };
   const shutdownRequested = new Promise<null>((resolve) =>
     signal.addEventListener('abort', () => resolve(null), { once: true }),
   );

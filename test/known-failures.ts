@@ -24,11 +24,6 @@ export const TWIN: readonly KnownFailure[] = [
     breaks: ['capacity'],
     fault: 'We evict a pod in the instant in which a DaemonSet without the label begins to roll.',
   },
-  {
-    name: 'daemon-set-without-leader',
-    breaks: ['twice'],
-    fault: 'Without a leader, a held DaemonSet keeps its pods on nodes that it should leave.',
-  },
 ];
 
 /** Seeds and stories of `test/simulation`. */

@@ -21,6 +21,9 @@ export function sidecarNameFor(policy: string): string {
   return `${plain.replaceAll('.', '-').slice(0, MAX_CONTAINER_NAME - 9)}-${shortHash(policy, 8)}`;
 }
 
+/** On the pods of a StatefulSet or DaemonSet: the workload's generation whose template was refused. */
+export const REFUSED_ANNOTATION = 'fleetreload.dev/refused-generation';
+
 /** The first hex digits of the text's SHA-256. */
 export function shortHash(text: string, digits: number): string {
   return hash('sha256', text).slice(0, digits);

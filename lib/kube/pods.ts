@@ -19,6 +19,7 @@ import {
   SLOT_ANNOTATION,
   TEMPLATE_HASH,
   UNPINNABLE_ANNOTATION,
+  REFUSED_ANNOTATION,
 } from './pod-marks.ts';
 import {
   isLiveVolume,
@@ -86,6 +87,8 @@ export type Pod = {
   readonly variables?: readonly string[];
   /** Set if the webhook pinned the pod to immutable copies of its config. The slot is the leader's permission for that. */
   readonly slot?: string;
+  /** While its workload has this generation, the workload's controller may not delete it. */
+  readonly refusedGeneration?: number;
   /** Why the webhook could not pin its config. */
   readonly unpinnable?: string;
   /** Why the webhook gave the pod no sidecar: a line `<policy>: <message>` for each policy. */
@@ -280,8 +283,10 @@ function readAnnotations(
   // Only the first state counts: the operator sets this annotation itself when it detaches a pod.
   const hadSafeToEvict =
     before === undefined ? annotations[SAFE_TO_EVICT] !== undefined : before.hadSafeToEvict;
+  const refusedGeneration = Number(annotations[REFUSED_ANNOTATION]);
   return {
     ...(slot !== undefined && { slot }),
+    ...(refusedGeneration > 0 && { refusedGeneration }),
     ...(unpinnable !== undefined &&
       slot === undefined && { unpinnable: cut(unpinnable, MAX_REASON_LENGTH) }),
     ...(leftOut !== undefined && { leftOut: cut(leftOut, MAX_REASON_LENGTH) }),

@@ -34,6 +34,8 @@ export type Workload = Pick<
   readonly owner: WorkloadId;
   readonly uid?: string;
   readonly createdAt?: number;
+  /** Of a StatefulSet or DaemonSet: its `metadata.generation`. */
+  readonly generation?: number;
   /** The uid of the object that controls it, such as a Prometheus. */
   readonly controller?: string;
   /** Set if the controller leaves pods of older templates running (`OnDelete`, `partition`). It says which template a new pod gets. */
@@ -129,6 +131,7 @@ export function stripWorkload(
     uid: metadata.uid,
     ...readCreation(metadata),
     ...(controller !== undefined && { controller }),
+    ...readGeneration(kind, metadata),
     wanted,
     ...strategyLimits(kind, spec, wanted),
     firstOrdinal: spec?.ordinals?.start ?? 0,
@@ -354,6 +357,13 @@ function readUids(
   const ownerUid = controllerUid(ownerReferences);
   const podControllerUid = isReplicaSet ? uid : ownerUid;
   return { ...(ownerUid && { ownerUid }), ...(podControllerUid && { podControllerUid }) };
+}
+
+function readGeneration(
+  kind: WorkloadKind,
+  { generation }: Metadata,
+): Pick<Workload, 'generation'> {
+  return kind === 'Deployment' || generation === undefined ? {} : { generation };
 }
 
 function readCreation({ creationTimestamp }: KubeObject['metadata']): Pick<Template, 'createdAt'> {

@@ -203,6 +203,8 @@ export type Plan = {
   readonly sets: readonly SetChange[];
   /** By pod name: whether the pod's StatefulSet or DaemonSet may delete it. */
   readonly deletions: ReadonlyMap<string, Deletion>;
+  /** The names of the pods that a refused template must not reach, even while the webhook is away. */
+  readonly shielded: ReadonlySet<string>;
   /** The templates whose pods get no sidecar and no pin, because they do not start with them. */
   readonly exempted: Omit<ExemptionPlan, 'wakeAt'>;
 };

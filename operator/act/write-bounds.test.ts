@@ -80,6 +80,7 @@ for (const [phase, failingFor, bound, age, stays, why] of [
         ),
       },
       lead: { isLeading: () => true },
+      pods: { list: () => [] },
       log: { info: () => {} },
       now: () => NOW,
     } as unknown as ActContext;

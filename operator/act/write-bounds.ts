@@ -24,6 +24,7 @@ import type { Observed } from '../observe/observe.ts';
 import type { Millis, Plan, SetChange } from '../../lib/model/situation.ts';
 import type { ActContext } from './act-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
+import { writeShield } from './shield-pods.ts';
 
 const RETRY_MS: Millis = 2_000;
 
@@ -96,7 +97,7 @@ function setPatch(set: Template, { bound, size }: SetChange, { wanted, surge }: 
 
 type SweepContext = Pick<
   ActContext,
-  'kube' | 'policies' | 'isLabelled' | 'webhookPods' | 'cache' | 'lead' | 'log' | 'now'
+  'kube' | 'pods' | 'policies' | 'isLabelled' | 'webhookPods' | 'cache' | 'lead' | 'log' | 'now'
 >;
 
 /**
@@ -114,6 +115,7 @@ export function sweepBounds(
       const bounded = allTemplates().filter(({ bound }) => bound !== undefined);
       for (const [namespace, inNamespace] of Map.groupBy(bounded, (set) => set.namespace))
         await sweep(namespace, inNamespace);
+      await sweepShields();
       queue.addAfter(key, RETRY_MS);
     },
     onError: (_, error) => warn(error),
@@ -139,6 +141,19 @@ export function sweepBounds(
       // A refusal for one set does not stop the others.
       await removeBound(kube, set).catch(warn);
       policiesOf = indexNow();
+    }
+  }
+
+  /** The pods of a StatefulSet or DaemonSet have annotations in place of a bound. */
+  async function sweepShields(): Promise<void> {
+    const shielded = context.pods.list().filter((pod) => pod.refusedGeneration !== undefined);
+    for (const [namespace, pods] of Map.groupBy(shielded, (pod) => pod.namespace)) {
+      const policiesOf = indexPolicies(policiesIn(policies.list(namespace)));
+      const unattended = pods.filter(
+        (pod) => boundingPolicy(pod, policiesOf(pod), isLabelled(namespace)) === null,
+      );
+      // Anybody can annotate pods, so one namespace must not take up the sweep.
+      for (const pod of unattended.slice(0, 10)) await writeShield(pod, undefined, context);
     }
   }
 

@@ -91,8 +91,14 @@ export type Driver = {
   ) => readonly (Millis | null)[];
 };
 
-export type Moves = Pick<Plan, 'forSidecars' | 'restarts' | 'sets' | 'deletions'>;
-export const NO_MOVES: Moves = { forSidecars: [], restarts: null, sets: [], deletions: new Map() };
+export type Moves = Pick<Plan, 'forSidecars' | 'restarts' | 'sets' | 'deletions' | 'shielded'>;
+export const NO_MOVES: Moves = {
+  forSidecars: [],
+  restarts: null,
+  sets: [],
+  deletions: new Map(),
+  shielded: new Set(),
+};
 
 /** A workload's new pod template. */
 export type Release = {

@@ -29,6 +29,7 @@ import { withoutStaleRequests } from './stale-requests.ts';
 import { holdUnreadable } from './unreadable-state.ts';
 import type { Context } from './context.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { shieldPods } from '../act/shield-pods.ts';
 
 /** A stored copy of a source cannot be deleted while a terminating pod refers to it. The deletion is tried again after this time. */
 const CLEANUP_RETRY_MS: Millis = 2_000;
@@ -141,7 +142,8 @@ async function assign(observed: Observed, planned: Plan, context: Context): Prom
   context.cache.failingSince.delete(policy.metadata.uid);
   if (replacesAlways === undefined && situation.isLeaving !== true)
     await publish(observed, { progress, assignments: forSidecars }, context);
-  return earliest([tryAgainAt, sizeAgainAt]);
+  const shieldAgainAt = await shieldPods(observed, planned.shielded, context);
+  return earliest([tryAgainAt, sizeAgainAt, shieldAgainAt]);
 }
 
 /** Whether `spec.leave` is complete: no pod has a sidecar or a pinned revision of the policy any more. */

@@ -6,6 +6,7 @@ import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { BOUND_LABEL, SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
 import { createHolding } from './hold-workloads.ts';
+import { REFUSED_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 
 const POLICY = {
   ...aPolicy({ handle: { restart: {} } }),
@@ -33,11 +34,19 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
     leader: false as boolean | 'away',
     policies: [POLICY],
     generation: 1,
+    nodePool: 'web',
     unbound: [] as string[],
   };
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   const kube = {
-    get: async () => ({ metadata: { generation: world.generation } }),
+    get: async (path: string) =>
+      path.includes('/nodes/')
+        ? { metadata: { labels: { pool: world.nodePool } } }
+        : {
+            metadata: { generation: world.generation },
+            spec: { template: { spec: { nodeSelector: { pool: 'web' } } } },
+            status: { numberMisscheduled: 1 },
+          },
     list: async () => ({ items: sets.map(aSet) }),
     patch: async (path: string) => void world.unbound.push(path.split('/').at(-1) ?? ''),
   } as unknown as Kube;
@@ -57,10 +66,15 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
     time,
   });
   t.after(holding.stop);
-  const review = async (resource: string, object: object | null, oldObject: object | null) =>
+  const review = async (
+    resource: string,
+    object: object | null,
+    oldObject: object | null,
+    entry: 'answer' | 'answerShield' = 'answer',
+  ) =>
     JSON.parse(
       (
-        await holding.answer(
+        await holding[entry](
           JSON.stringify({
             request: { uid: '1', namespace: 'shop', resource: { resource }, object, oldObject },
           }),
@@ -212,4 +226,38 @@ test('while the leader cannot read the state, old holds stay and nothing new is 
   world.generation += 1;
   assert.equal(await mayDelete(), true);
   assert.equal((await review('replicasets', aSet('3 1'), null)).patch, undefined);
+});
+
+const DAEMON_POD = {
+  metadata: {
+    name: 'web-x',
+    labels: { ...LABELS, 'controller-revision-hash': 'a' },
+    annotations: { [REFUSED_ANNOTATION]: '1' },
+    ownerReferences: [{ kind: 'DaemonSet', name: 'web', controller: true }],
+  },
+  spec: { nodeName: 'node-2' },
+  status: { conditions: [{ type: 'Ready', status: 'True' }] },
+};
+
+for (const [change, isAllowed, why] of [
+  [{}, false, 'stays, although this webhook remembers nothing'],
+  [{ generation: 2 }, true, 'goes for a fix'],
+  [{ nodePool: 'batch' }, true, 'leaves a node that is no longer selected'],
+  [{ policies: [] }, true, 'goes once its policy is deleted'],
+] as const)
+  test(`without a leader, the old pod of a refused template ${why}`, async (t) => {
+    const { world, review } = aWebhook(t);
+    Object.assign(world, { leader: 'away' }, change);
+    assert.equal((await review('pods', null, DAEMON_POD, 'answerShield')).allowed, isAllowed);
+  });
+
+test('without a leader, a held DaemonSet leaves only the nodes that it no longer selects', async (t) => {
+  const { world, review } = aWebhook(t);
+  const mayDelete = async () => (await review('pods', null, DAEMON_POD)).allowed;
+  world.leader = true;
+  assert.equal(await mayDelete(), false);
+  world.leader = 'away';
+  assert.equal(await mayDelete(), false);
+  world.nodePool = 'batch';
+  assert.equal(await mayDelete(), true);
 });

@@ -10,13 +10,7 @@
 import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy, hasReason, identify } from '../../lib/inject/claim.ts';
-import {
-  type Kube,
-  pathIn,
-  pathOf,
-  type KubeObject,
-  findTrueCondition,
-} from '../../lib/kube/client.ts';
+import { type Kube, pathIn, findTrueCondition } from '../../lib/kube/client.ts';
 import { createQueue, type Time } from '../../lib/kube/queue.ts';
 import {
   BOUND_LABEL,
@@ -36,7 +30,9 @@ import { buildResponse, patchOf, type ReviewReply } from './admission-review.ts'
 import { parseJson } from '../../lib/text/json.ts';
 import type { AskHold } from './slots/ask-slot.ts';
 import type { RawPod } from '../../lib/kube/pods.ts';
-import { ownsPodsDirectly, type WorkloadId } from '../../lib/kube/workload-id.ts';
+import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';
+import { isMisplaced, readGeneration } from './read-owner.ts';
+import { REFUSED_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 
 type HoldingOptions = {
   readonly askHold: AskHold;
@@ -66,8 +62,6 @@ type Request = z.output<typeof Review>['request'];
 
 const POLL_MS = 10_000;
 const REQUEST_OPTIONS = { timeoutMs: 2_000 };
-/** The API server waits 4 s for the whole review, and asking the leader may have taken 3 s. */
-const GENERATION_OPTIONS = { timeoutMs: 750, metadataOnly: true };
 const GENERATION_CACHE = { max: 10_000, ttlMs: 7 * 24 * 3_600_000 };
 
 /** `answer` handles the body of an AdmissionReview. It rejects if it cannot decide, and the API server then allows the write. */
@@ -88,7 +82,48 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
       log.warn({ message: String(error) }, 'the bound of a ReplicaSet could not be removed yet'),
   });
   queue.addAfter('leader', POLL_MS);
-  return { answer, stop: queue.stop };
+  return { answer, answerShield, stop: queue.stop };
+
+  /** Decides the delete of a pod that a refused template must not reach. Without an answer, the API server refuses it. */
+  async function answerShield(body: string): Promise<ReviewReply> {
+    const request = Review.safeParse(parseJson(body)).data?.request;
+    if (request?.resource.resource !== 'pods')
+      return { status: 400, body: 'no review of a deleted pod' };
+    return { status: 200, body: buildResponse(request, [], null, await refuseShielded(request)) };
+  }
+
+  /** The annotation holds for one generation of the workload. A later one may be a scaling, or the fix. */
+  async function refuseShielded(request: Request): Promise<string | null> {
+    const pod = findHoldablePod(request);
+    if (pod?.refusedGeneration === undefined) return null;
+    const [generation, mustLeave] = await Promise.all([
+      readGeneration(kube, pod),
+      isMisplaced(kube, pod),
+    ]);
+    const hasChanged = generation !== undefined && String(generation) !== pod.refusedGeneration;
+    if (hasChanged || mustLeave) return null;
+    return `the new pod template failed its rollout: see ${getCommand(pod.policy)}`;
+  }
+
+  /** Only a Ready pod of a StatefulSet or DaemonSet with a policy can be held. */
+  function findHoldablePod({ namespace, oldObject }: Request) {
+    const { metadata, spec, status } = oldObject as unknown as RawPod;
+    const pod = identify(metadata);
+    const { owner } = pod;
+    const isReady = findTrueCondition('Ready', status?.conditions) !== undefined;
+    if (!isReady || owner === null || !ownsPodsDirectly(owner)) return null;
+    const policy = boundingPolicy(pod, policies(namespace), true);
+    if (policy === null) return null;
+    const refusedGeneration = metadata.annotations?.[REFUSED_ANNOTATION];
+    return {
+      namespace,
+      name: metadata.name,
+      node: spec?.nodeName,
+      owner,
+      policy,
+      refusedGeneration,
+    };
+  }
 
   async function answer(body: string, isHurried = false): Promise<ReviewReply> {
     const request = Review.safeParse(parseJson(body)).data?.request;
@@ -173,20 +208,12 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
    * Returns why the pod's controller may not delete it, or null. The leader decides.
    * Without a leader, its last refusal stands for as long as the workload's generation is the same.
    */
-  async function refuseDelete(
-    { namespace, oldObject }: Request,
-    isHurried: boolean,
-  ): Promise<string | null> {
-    const { metadata, status } = oldObject as unknown as RawPod;
-    const pod = identify(metadata);
-    const { owner } = pod;
-    const isReady = findTrueCondition('Ready', status?.conditions) !== undefined;
-    const isHeldByDeletes = owner !== null && ownsPodsDirectly(owner);
-    if (!isReady || !isHeldByDeletes) return null;
-    const policy = boundingPolicy(pod, policies(namespace), true);
-    if (policy === null) return null;
-    const key = `${namespace}/${owner.key}`;
-    const isHeld = await askAboutPod(policy, metadata.name, isHurried);
+  async function refuseDelete(request: Request, isHurried: boolean): Promise<string | null> {
+    const pod = findHoldablePod(request);
+    if (pod === null) return null;
+    const { policy } = pod;
+    const key = `${pod.namespace}/${pod.owner.key}`;
+    const isHeld = await askAboutPod(policy, pod.name, isHurried);
     if (isHeld === false) {
       heldGenerations.set(key, undefined, now());
       return null;
@@ -194,13 +221,17 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     const hasHoldEnded = isHeld === 'away' && isLongAway() && !staysHeld(policy);
     if (hasHoldEnded) return null;
     // The leader's refusal holds also if the API server is slow. The generation is needed only for a later time without a leader.
-    const generation = await readGeneration(namespace, owner);
+    const [generation, mustLeave] = await Promise.all([
+      readGeneration(kube, pod),
+      isHeld === 'away' ? isMisplaced(kube, pod) : Promise.resolve(false),
+    ]);
+    if (mustLeave) return null;
     // A downgrade also restarts the webhook, which then remembers no refusal.
     const isPresumedHeld = heldGenerations.get(key) === undefined && isStoppedInRollout(policy);
     if (generation !== undefined && (isHeld === true || isPresumedHeld))
       heldGenerations.set(key, generation, now() + GENERATION_CACHE.ttlMs);
     if (isHeld !== true && !wasHeldAt(key, generation)) return null;
-    return `this pod waits for its wave: see kubectl reload get ${policy.metadata.name} -n ${namespace}`;
+    return `this pod waits for its wave: see ${getCommand(policy)}`;
   }
 
   async function askAboutPod(policy: ReloadPolicy, pod: string, isHurried: boolean) {
@@ -210,16 +241,6 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
 
   function wasHeldAt(key: string, generation: number | undefined): boolean {
     return generation !== undefined && heldGenerations.get(key) === generation;
-  }
-
-  /** The generation of a workload. Undefined if it cannot be read in time. */
-  async function readGeneration(namespace: string, { kind, name }: WorkloadId) {
-    const path = pathOf(
-      { apiVersion: 'apps/v1', plural: `${kind.toLowerCase()}s` },
-      { namespace, name },
-    );
-    const read = kube.get<KubeObject>(path, GENERATION_OPTIONS);
-    return (await read.catch(() => null))?.metadata.generation;
   }
 
   /** The leader's word counts: during an upgrade it can read state that this webhook cannot. */
@@ -263,4 +284,8 @@ function isStoppedInRollout(policy: ReloadPolicy): boolean {
   const { candidateRevision, phase } = policy.status ?? {};
   const isUnfinished = candidateRevision !== undefined || phase === 'Degraded';
   return isUnfinished && hasReason(policy, 'StateUnreadable');
+}
+
+function getCommand({ metadata }: ReloadPolicy): string {
+  return `kubectl reload get ${metadata.name} -n ${metadata.namespace}`;
 }

@@ -29,8 +29,8 @@ export type ServeOptions = {
 
 export type WebhookServer = Awaited<ReturnType<typeof serveWebhook>>;
 
-/** The paths for the first and the repeated review of a new pod, and the path for the writes of workloads' controllers. */
-export const PATHS = { inject: '/inject', reinject: '/reinject', hold: '/hold' };
+/** The paths for the first and the repeated review of a new pod, and for the writes of workloads' controllers. */
+export const PATHS = { inject: '/inject', reinject: '/reinject', hold: '/hold', shield: '/shield' };
 /**
  * These limits apply to a connection until its first review is answered.
  * An API server that creates hundreds of pods at once opens as many connections, and waits up to 4 s for each answer.
@@ -113,7 +113,7 @@ export async function serveWebhook({
     if (!Object.values(PATHS).includes(path))
       return {
         status: 404,
-        body: `there is ${PATHS.inject}, ${PATHS.reinject} and ${PATHS.hold}\n`,
+        body: `the paths are ${Object.values(PATHS).join(', ')}\n`,
       };
     if (request.method !== 'POST') return { status: 405, body: 'a review is POSTed\n' };
     const message = unready();

@@ -552,7 +552,7 @@ test('of a ReplicaSet the operator changes only the size and the bound, and the 
 /** For a Secret, our client keeps only the name of the rule that refused it. */
 const NOT_OPTED_IN = /account-opt-in' denied request($|: the namespace has not opted in)/;
 const PINNED = { 'fleetreload.dev/place': 'a-slot' };
-const EVICTABLE = { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' };
+const SHIELDED = { 'fleetreload.dev/refused-generation': '2' };
 const aStableCopy = (labels: object = {}, annotations: object = {}) => ({
   metadata: { name: 'x-stable', labels: { [KEPT]: 'stable', ...labels }, annotations },
 });
@@ -575,7 +575,7 @@ test('in a namespace that has not opted in, the token ends no pod, writes no obj
     /denied request/,
   );
   await assert.rejects(
-    operator.patch(pod, { metadata: { annotations: EVICTABLE } }, 'merge'),
+    operator.patch(pod, { metadata: { annotations: SHIELDED } }, 'merge'),
     NOT_OPTED_IN,
   );
   const optIn = { metadata: { labels: { 'fleetreload.dev/protect': 'true' } } };
@@ -595,6 +595,7 @@ test('after the label is removed, the operator ends its own pods and deletes its
   for (const pod of [
     { metadata: { ...metadata, annotations: PINNED }, spec },
     { metadata: { ...metadata, labels: DETACHED.labels }, spec },
+    { metadata: { ...metadata, annotations: SHIELDED }, spec },
     { metadata, spec: sidecar('fleet-reload') },
     { metadata, spec: sidecar('fleet-reload-for-web') },
   ]) {

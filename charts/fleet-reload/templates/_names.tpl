@@ -49,9 +49,11 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      tolerations:
+        {{- with .Values.tolerations }}{{ toYaml . | nindent 8 }}{{ end }}
+        # These pods keep no state, so they leave a dead node after 30 seconds. The default is five minutes.
+        - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
+        - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532

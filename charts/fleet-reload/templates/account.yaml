@@ -121,6 +121,7 @@ spec:
     - expression: >-
         variables.kind != 'Pod' || request.namespace == '{{ $own }}'
         || oldObject.metadata.?annotations[?'fleetreload.dev/place'].hasValue()
+        || oldObject.metadata.?annotations[?'fleetreload.dev/refused-generation'].hasValue()
         || oldObject.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('released-')
         || (variables.before.spec.containers + variables.before.spec.?initContainers.orValue([])).exists(container,
         container.name == 'fleet-reload' || container.name.startsWith('fleet-reload-for-'))
@@ -180,9 +181,9 @@ spec:
         || variables.labels[?key] == variables.labelsBefore[?key]))
       message: of a pod's labels, the operator changes pod-template-hash only
     - expression: >-
-        [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key == 'cluster-autoscaler.kubernetes.io/safe-to-evict'
+        [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key in ['cluster-autoscaler.kubernetes.io/safe-to-evict', 'fleetreload.dev/refused-generation']
         || variables.annotations[?key] == variables.annotationsBefore[?key]))
-      message: of a pod's annotations, the operator changes cluster-autoscaler.kubernetes.io/safe-to-evict only
+      message: of a pod's annotations, the operator changes cluster-autoscaler.kubernetes.io/safe-to-evict and fleetreload.dev/refused-generation only
     - expression: >-
         variables.owners.all(owner, owner in variables.ownersBefore || (owner.apiVersion == 'apps/v1' && owner.kind == 'Deployment'
         && owner.?controller.orValue(false) && !owner.?blockOwnerDeletion.orValue(false)

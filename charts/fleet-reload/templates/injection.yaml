@@ -65,6 +65,27 @@ webhooks:
     timeoutSeconds: 1
     reinvocationPolicy: IfNeeded
     sideEffects: NoneOnDryRun
+  # A refused template of a StatefulSet or DaemonSet stays refused while the webhook is away, so this entry fails closed.
+  # It sees only the controller's deletes of Ready pods that the operator has annotated. The operator removes the annotation for a fix.
+  - name: refused-generation.fleetreload.dev
+    admissionReviewVersions: [v1]
+    clientConfig:
+      service: { namespace: {{ .Release.Namespace }}, name: {{ $name }}-webhook, path: /shield, port: 443 }
+    rules:
+      - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods], scope: Namespaced }
+    matchConditions:
+      - name: the-controllers
+        expression: >-
+          request.userInfo.username in ['system:kube-controller-manager',
+          'system:serviceaccount:kube-system:statefulset-controller', 'system:serviceaccount:kube-system:daemon-set-controller']
+      - name: annotated-and-ready
+        expression: >-
+          oldObject != null && oldObject.metadata.?annotations[?'fleetreload.dev/refused-generation'].hasValue()
+          && oldObject.status.?conditions.orValue([]).exists(it, it.type == 'Ready' && it.status == 'True')
+    {{- include "fleet-reload.optedIn" . }}
+    failurePolicy: Fail
+    timeoutSeconds: 1
+    sideEffects: None
   # The same workloads are held to the waves: the size of a ReplicaSet stays within its label fleetreload.dev/reach, and the controller of a StatefulSet or
   # DaemonSet keeps its healthy pods. This always fails open, and never sees an eviction or a person's delete.
   - name: hold.fleetreload.dev

@@ -135,6 +135,10 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 rules:
   {{- include "fleet-reload.webhookRules" . }}
+  # Without a leader, a held DaemonSet must still leave a node whose labels have changed.
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -131,3 +131,13 @@ export function judgeDeletions({ unwanted = [], releases, rollout, now }: View):
   };
   return new Map(unwanted.map((pod) => [pod.name, judge(pod)]));
 }
+
+/** The old pods of each StatefulSet or DaemonSet whose newest template has failed. */
+export function findShielded({ unwanted = [], releases, rollout }: View): Plan['shielded'] {
+  const refused = releases
+    .filter(({ stage, triedWith }) => stage === 'waiting' && triedWith !== null)
+    .filter((release) => !isUnbounded(release, rollout));
+  const owners = new Set(refused.map(({ owner }) => owner.name));
+  const pods = unwanted.filter(({ owner, why }) => why === 'outdated' && owners.has(owner));
+  return new Set(pods.map(({ name }) => name));
+}

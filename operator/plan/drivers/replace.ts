@@ -29,7 +29,7 @@ import type { Driver, Snapshot, View } from '../snapshot.ts';
 import { currentHold, doAllStartOnCandidate } from '../steps/holds.ts';
 import { rollsUntil, withoutBusyWorkloads } from './busy-workloads.ts';
 import { slotsLeft, startsOnByTemplate } from './new-pods.ts';
-import { judgeDeletions, replaceForReleases } from './release.ts';
+import { judgeDeletions, replaceForReleases, findShielded } from './release.ts';
 
 /**
  * After a leader change, pods that got a slot from the previous leader may still appear for this
@@ -50,6 +50,7 @@ export const replaceDriver: Driver = {
   move: (view, assignments) => ({
     restarts: replacePods(view, assignments),
     deletions: judgeDeletions(view),
+    shielded: findShielded(view),
   }),
   wakeTimes: replacementTimes,
 };

@@ -336,6 +336,10 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets, daemonsets]
     verbs: [get]
+  # Without a leader, a held DaemonSet must still leave a node whose labels have changed.
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [get]
 ---
 # Source: fleet-reload/templates/access.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -590,6 +594,10 @@ spec:
       serviceAccountName: fleet-reload
       terminationGracePeriodSeconds: 10
       priorityClassName: fleet-reload
+      tolerations:
+        # These pods keep no state, so they leave a dead node after 30 seconds. The default is five minutes.
+        - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
+        - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -690,6 +698,10 @@ spec:
       serviceAccountName: fleet-reload-webhook
       terminationGracePeriodSeconds: 10
       priorityClassName: fleet-reload
+      tolerations:
+        # These pods keep no state, so they leave a dead node after 30 seconds. The default is five minutes.
+        - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
+        - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -802,6 +814,34 @@ webhooks:
     timeoutSeconds: 1
     reinvocationPolicy: IfNeeded
     sideEffects: NoneOnDryRun
+  # A refused template of a StatefulSet or DaemonSet stays refused while the webhook is away, so this entry fails closed.
+  # It sees only the controller's deletes of Ready pods that the operator has annotated. The operator removes the annotation for a fix.
+  - name: refused-generation.fleetreload.dev
+    admissionReviewVersions: [v1]
+    clientConfig:
+      service: { namespace: fleet-reload-system, name: fleet-reload-webhook, path: /shield, port: 443 }
+    rules:
+      - { apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods], scope: Namespaced }
+    matchConditions:
+      - name: the-controllers
+        expression: >-
+          request.userInfo.username in ['system:kube-controller-manager',
+          'system:serviceaccount:kube-system:statefulset-controller', 'system:serviceaccount:kube-system:daemon-set-controller']
+      - name: annotated-and-ready
+        expression: >-
+          oldObject != null && oldObject.metadata.?annotations[?'fleetreload.dev/refused-generation'].hasValue()
+          && oldObject.status.?conditions.orValue([]).exists(it, it.type == 'Ready' && it.status == 'True')
+    objectSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/inject, operator: NotIn, values: ["false"] }
+    namespaceSelector:
+      matchExpressions:
+        - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
+        # The cluster must be able to start without us, and we without ourselves.
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
+    failurePolicy: Fail
+    timeoutSeconds: 1
+    sideEffects: None
   # The same workloads are held to the waves: the size of a ReplicaSet stays within its label fleetreload.dev/reach, and the controller of a StatefulSet or
   # DaemonSet keeps its healthy pods. This always fails open, and never sees an eviction or a person's delete.
   - name: hold.fleetreload.dev
@@ -945,6 +985,7 @@ spec:
     - expression: >-
         variables.kind != 'Pod' || request.namespace == 'fleet-reload-system'
         || oldObject.metadata.?annotations[?'fleetreload.dev/place'].hasValue()
+        || oldObject.metadata.?annotations[?'fleetreload.dev/refused-generation'].hasValue()
         || oldObject.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('released-')
         || (variables.before.spec.containers + variables.before.spec.?initContainers.orValue([])).exists(container,
         container.name == 'fleet-reload' || container.name.startsWith('fleet-reload-for-'))
@@ -1013,9 +1054,9 @@ spec:
         || variables.labels[?key] == variables.labelsBefore[?key]))
       message: of a pod's labels, the operator changes pod-template-hash only
     - expression: >-
-        [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key == 'cluster-autoscaler.kubernetes.io/safe-to-evict'
+        [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key in ['cluster-autoscaler.kubernetes.io/safe-to-evict', 'fleetreload.dev/refused-generation']
         || variables.annotations[?key] == variables.annotationsBefore[?key]))
-      message: of a pod's annotations, the operator changes cluster-autoscaler.kubernetes.io/safe-to-evict only
+      message: of a pod's annotations, the operator changes cluster-autoscaler.kubernetes.io/safe-to-evict and fleetreload.dev/refused-generation only
     - expression: >-
         variables.owners.all(owner, owner in variables.ownersBefore || (owner.apiVersion == 'apps/v1' && owner.kind == 'Deployment'
         && owner.?controller.orValue(false) && !owner.?blockOwnerDeletion.orValue(false)
@@ -2136,6 +2177,10 @@ spec:
       serviceAccountName: fleet-reload-gone
       restartPolicy: Never
       priorityClassName: fleet-reload
+      tolerations:
+        # These pods keep no state, so they leave a dead node after 30 seconds. The default is five minutes.
+        - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
+        - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532

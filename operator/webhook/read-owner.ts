@@ -1,0 +1,39 @@
+/** Reads what may have ended the hold on a pod of a StatefulSet or DaemonSet. It needs no leader. */
+
+import { type Kube, type KubeObject, pathOf } from '../../lib/kube/client.ts';
+import { matches } from '../../lib/kube/selector.ts';
+import type { WorkloadId } from '../../lib/kube/workload-id.ts';
+import { type RawWorkload, stripWorkload } from '../../lib/kube/workloads.ts';
+
+export type PodOwner = { readonly namespace: string; readonly owner: WorkloadId };
+type Reader = Pick<Kube, 'get'>;
+
+/** A review has one second for these reads, so they must run side by side. */
+const WHOLE = { timeoutMs: 750 };
+const METADATA = { ...WHOLE, metadataOnly: true };
+
+/** The workload's `metadata.generation`. Undefined if it cannot be read in time. */
+export async function readGeneration(kube: Reader, pod: PodOwner): Promise<number | undefined> {
+  const workload = await kube.get<KubeObject>(workloadPath(pod), METADATA).catch(() => null);
+  return workload?.metadata.generation;
+}
+
+/** Whether a DaemonSet no longer selects the pod's node. False if that cannot be read in time. */
+export async function isMisplaced(
+  kube: Reader,
+  pod: PodOwner & { readonly node: string | undefined },
+): Promise<boolean> {
+  if (pod.owner.kind !== 'DaemonSet' || pod.node === undefined) return false;
+  const [daemonSet, node] = await Promise.all([
+    kube.get<RawWorkload>(workloadPath(pod), WHOLE),
+    kube.get<KubeObject>(`/api/v1/nodes/${encodeURIComponent(pod.node)}`, METADATA),
+  ]).catch(() => []);
+  if (!daemonSet || !node) return false;
+  const { nodes = [], misscheduled = 0 } = stripWorkload('DaemonSet', daemonSet);
+  const isSelected = nodes.some((selector) => matches(selector, node.metadata.labels ?? {}));
+  return !isSelected && misscheduled > 0;
+}
+
+function workloadPath({ namespace, owner: { kind, name } }: PodOwner): string {
+  return pathOf({ apiVersion: 'apps/v1', plural: `${kind.toLowerCase()}s` }, { namespace, name });
+}
