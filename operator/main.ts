@@ -68,7 +68,6 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     listener: lead.listener,
     log,
     signal,
-    isTraced: traces !== null,
   });
   /** While this replica leads, these keep the webhook's certificate and the API server's CA bundle up to date. */
   let syncers: Syncer[] = [];

@@ -23,7 +23,6 @@ test('a pod boots on the assignment, reloads a good one, and goes back from a ba
   const good = await assign(pod, config('two'), { epoch: [1, 2], attempt: '2.1' });
   assert.deepEqual(good.outcome, { kind: 'applied', proof: 'Confirmed', agoMs: 0 });
   assert.ok(good.firedAt !== null && good.tookMs !== null);
-  assert.deepEqual(Object.keys(good.stepsMs ?? {}), ['assign', 'swap', 'fire', 'verify']);
   assert.deepEqual(app.told(), ['one', 'two']);
 
   const bad = await assign(pod, config('bad'), { epoch: [1, 3], attempt: '3.1', timeoutMs: 300 });
@@ -33,12 +32,11 @@ test('a pod boots on the assignment, reloads a good one, and goes back from a ba
     /^app\w+ master \d+ kept its workers \d+ for 0\.[23]s after SIGHUP; back on [0-9a-f]{16}$/,
   );
   assert.equal(bad.running, good.content);
-  assert.deepEqual(Object.keys(bad.stepsMs ?? {}), ['assign', 'swap', 'fire', 'verify', 'back']);
   assert.deepEqual(app.told(), ['one', 'two', 'bad', 'two']);
   assert.equal(read(pod), 'two\n');
 
   const again = await assign(pod, config('bad'), { epoch: [1, 4], attempt: '3.1' });
-  assert.deepEqual([because(again), again.stepsMs], [because(bad), undefined]);
+  assert.equal(because(again), because(bad));
   const same = await assign(pod, config('two'), { epoch: [1, 5], attempt: '3.r1' });
   assert.deepEqual([same.outcome.kind, same.firedAt], ['applied', null]);
   assert.equal(app.told().length, 4);

@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { awaitFiles, bootstrap, recoverJournal, serveHealth } from './runtime/boot.ts';
 import { createDriver, withFailpoint } from './runtime/drive.ts';
-import { createStopwatch, createEffectRunner } from './runtime/effects.ts';
+import { createEffectRunner } from './runtime/effects.ts';
 import {
   createFolders,
   makeMountPoints,
@@ -88,7 +88,6 @@ function main(): void {
     send,
     ended: (ticket, result) => driver.post({ kind: 'done', ticket, result }),
   });
-  const addStepTimes = createStopwatch(monotonic);
   // Between reloads, the keeper loads the model again into a model server that has restarted.
   const keeper = createKeeper({ state: () => driver.state(), context, log });
   const journal = recoverJournal(readJournal(options.state), folders, (because) =>
@@ -105,7 +104,7 @@ function main(): void {
       withVolumeErrors(options.state, () => writeJournal(options.state, durableJournal)),
     run: (effect) => {
       if (effect.do === 'work') keeper.stop();
-      runner.run(addStepTimes(effect));
+      runner.run(effect);
       if (effect.do === 'ack') setImmediate(() => keeper.start());
     },
   });

@@ -89,20 +89,9 @@ function spansOfRollout(): readonly Span[] {
   fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
   return trace(fleet, 40, {
-    answer: ({ name, asked }, second) => {
+    refusalOf: ({ name, asked }, second) => {
       const isRefusal = name === 'pod-3' && second >= APPROVAL_SECOND && asked?.revision === 'r2';
-      const stepsMs = {
-        assign: 40,
-        swap: 5,
-        fire: 30,
-        verify: 125 + 90 * Number(name.at(-1)),
-        ...(isRefusal && { back: 150 }),
-      };
-      return {
-        tookMs: Object.values(stepsMs).reduce((sum, ms) => sum + ms),
-        stepsMs,
-        ...(isRefusal && { refusal: REFUSAL }),
-      };
+      return isRefusal ? REFUSAL : undefined;
     },
     happen: (second) => {
       const approve = second < APPROVAL_SECOND ? null : { by: 'alice', reason: null, wave: 2 };
@@ -113,7 +102,6 @@ function spansOfRollout(): readonly Span[] {
 
 type Row = { readonly span: Span; readonly depth: number };
 
-/** Only two reloads show their steps: the canary's, and the one that was refused. */
 function rowsOf(
   spans: readonly Span[],
   parentSpanId: string | null,
@@ -122,13 +110,7 @@ function rowsOf(
   return spans
     .filter(({ parentId }) => parentId === parentSpanId)
     .toSorted((a, b) => a.start - b.start || b.end - a.end)
-    .flatMap((span) => {
-      const isFolded =
-        span.name === 'reload' &&
-        span.error === null &&
-        span !== spans.find(({ name }) => name === 'reload');
-      return [{ span, depth }, ...(isFolded ? [] : rowsOf(spans, span.spanId, depth + 1))];
-    });
+    .flatMap((span) => [{ span, depth }, ...rowsOf(spans, span.spanId, depth + 1)]);
 }
 
 function drawTrace(rows: readonly Row[]): string {
@@ -142,8 +124,8 @@ function drawTrace(rows: readonly Row[]): string {
     const y = TRACE_MARGIN + i * ROW_HEIGHT;
     const width = Math.max(2, (span.end - span.start) * scale);
     const kind = span.error === null ? 'good' : 'bad';
-    const pod = span.fields['k8s.pod.name'];
-    const details = pod === undefined ? [] : [pod, ...(span.error === null ? [] : [span.error])];
+    // The rollout repeats the error of its wave.
+    const details = span.error === null || depth === 0 ? [] : [span.error];
     const label = [formatDuration(span.end - span.start), ...details].join(', ');
     // If the label does not fit after the bar, it goes before the bar.
     const [at, anchor] =
@@ -156,7 +138,7 @@ function drawTrace(rows: readonly Row[]): string {
 `;
   });
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${TRACE_WIDTH} ${height}" role="img" aria-labelledby="title" font-family="system-ui, -apple-system, 'Segoe UI', 'DejaVu Sans', sans-serif" font-size="13">
-  <title id="title">The trace of a rollout: two waves with their pods and gates, the wait for an approval, and a pod that refused</title>
+  <title id="title">The trace of a rollout: two waves with their gates, the wait for an approval, and a pod that refused</title>
   <style>
     .page { fill: #ffffff; stroke: #d0d7de } .text { fill: #1f2328 } .soft { fill: #59636e } .good { fill: #1a7f37 } .bad { fill: #cf222e }
     @media (prefers-color-scheme: dark) { .page { fill: #0d1117; stroke: #3d444d } .text { fill: #f0f6fc } .soft { fill: #9198a1 } .good { fill: #3fb950 } .bad { fill: #f85149 } }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Condition } from './client.ts';
-import { type RawPod, stripPod, withScheduledAt } from './pods.ts';
+import { type RawPod, stripPod } from './pods.ts';
 
 const aPod = (
   kind: string,
@@ -256,18 +256,6 @@ test('a native sidecar that dies again and again is known by all its starts and 
       endedAt: Date.parse(at(4)),
     },
   ]);
-});
-
-test('the time at which a pod was scheduled is kept only for traces', () => {
-  const lastTransitionTime = '2026-02-01T00:00:02Z';
-  const podWith = (status: string) => ({
-    ...aPod('Job', 'j', {}),
-    status: { conditions: [{ type: 'PodScheduled', status, lastTransitionTime }] },
-  });
-  const [bound, waiting] = [podWith('True'), podWith('False')];
-  assert.equal('scheduledAt' in stripPod(bound), false);
-  assert.equal(withScheduledAt(stripPod(bound), bound).scheduledAt, Date.parse(lastTransitionTime));
-  assert.equal(withScheduledAt(stripPod(waiting), waiting).scheduledAt, undefined);
 });
 
 const atMinute = (minute: number) => new Date(minute * 60_000).toISOString();

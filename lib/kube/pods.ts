@@ -114,8 +114,6 @@ export type Pod = {
   readonly readySince?: number;
   /** When it was Ready for the first time, as far as we saw. Absent where it never was. */
   readonly firstReadyAt?: number;
-  /** When it was bound to its node. Kept only while traces are on. */
-  readonly scheduledAt?: number;
   /** When its first container started, an init container or one of the app's. */
   readonly begunAt?: number;
   /** How long its startup probes let an app take to start. Absent where it has none. */
@@ -209,14 +207,6 @@ function phaseOf(status: RawPod['status']): Pod['phase'] {
 function hasExceededStorage(status: RawPod['status']): boolean {
   // Under pressure on the node, the message begins with "The node".
   return status?.reason === 'Evicted' && /exceed(s|ed) .*limit/.test(status.message ?? '');
-}
-
-/** Adds `scheduledAt`. Only traces need it, so other installations save the memory. */
-export function withScheduledAt(pod: Pod, { status }: RawPod): Pod {
-  const condition = status?.conditions?.find(({ type }) => type === 'PodScheduled');
-  const scheduledAt =
-    condition?.status === 'True' ? Date.parse(condition.lastTransitionTime ?? '') : Number.NaN;
-  return scheduledAt > 0 ? { ...pod, scheduledAt } : pod;
 }
 
 function sidecarsIn({

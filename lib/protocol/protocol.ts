@@ -151,14 +151,6 @@ export type Outcome =
       readonly seen?: Epoch | undefined;
     };
 
-/**
- * The steps of an attempt, in order. `assign` fetches and stages the files, and finds the app.
- * `back` follows a refusal: files and app return to the last good revision.
- */
-export const STEPS = ['assign', 'swap', 'fire', 'verify', 'back'] as const;
-export type AttemptStep = (typeof STEPS)[number];
-export type StepsMs = Readonly<Partial<Record<AttemptStep, number | undefined>>>;
-
 /** The sidecar's answer to an `Assign`. */
 export type Ack = {
   readonly type: 'ack';
@@ -176,8 +168,6 @@ export type Ack = {
   readonly firedAt: number | null;
   /** The time from firing to the proof, in ms. Null if nothing was fired. */
   readonly tookMs: number | null;
-  /** How long each step of the try took, for traces only. Absent where an answer is repeated, and from a sidecar that measures none. */
-  readonly stepsMs?: StepsMs | undefined;
 };
 
 /** The sidecar's state. Its journal is the file in which it keeps that state across restarts. */

@@ -8,7 +8,7 @@ import { signalTarget, handleToWire } from '../../crds/handles/handle.ts';
 import { accessToWire } from '../../crds/access.ts';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
-import type { Attempt, Handle, Verify, Assign } from '../../lib/protocol/protocol.ts';
+import type { Handle, Verify, Assign } from '../../lib/protocol/protocol.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Plan } from '../../lib/model/situation.ts';
@@ -18,7 +18,6 @@ import {
   type RevisionContent,
   sizeOf,
 } from '../../lib/sources/content.ts';
-import { traceparentOf } from '../report/traces/spans.ts';
 import type { ActContext } from './act-context.ts';
 
 /** Publishing yields to the event loop after this many bytes. Until it yields, the written bytes stay in memory about three times over. */
@@ -30,7 +29,7 @@ const ASSIGNMENT_BYTES = 1024;
 export async function publish(
   { policy, pods, addresses, contents, situation }: Observed,
   { assignments, progress }: Pick<Plan, 'assignments' | 'progress'>,
-  { link, lead, pods: currentPods, traces }: Pick<ActContext, 'link' | 'lead' | 'pods' | 'traces'>,
+  { link, lead, pods: currentPods }: Pick<ActContext, 'link' | 'lead' | 'pods'>,
 ): Promise<void> {
   const { spec } = policy;
   const connected = new Set(
@@ -40,15 +39,7 @@ export async function publish(
   const assigned = new Set(toSend.map(({ uid }) => uid));
   // A disconnected pod must not get an old assignment when it returns. The next reconcile decides its revision.
   for (const [uid, address] of addresses) if (!assigned.has(uid)) link.withdraw(address);
-  const policyHandle = handleOf(spec);
-  const handleFor = (pod: Pod, attempt: Attempt) => {
-    if (traces === null || spec.handle.http === undefined) return policyHandle;
-    const traceparent = traceparentOf(
-      { uid: policy.metadata.uid, pods: pods.size, waves: progress.waves, pod },
-      attempt,
-    );
-    return withHeader(policyHandle, 'traceparent', traceparent);
-  };
+  const handle = handleOf(spec);
   const timeoutMs = millis(spec.handle.timeout);
   const policySources = sourcesOf(spec.sources).map(pathOfSource);
   // A source that was removed from the policy is still part of the stable revision.
@@ -78,7 +69,6 @@ export async function publish(
     if (payload === undefined || pod === undefined || address === undefined) continue;
     if (!isUnchanged(pod, currentPods.get(`${pod.namespace}/${pod.name}`))) continue;
     const { content, sources, enclosed } = payload;
-    const handle = handleFor(pod, attempt);
     bytesWritten += ASSIGNMENT_BYTES + (enclosed === undefined ? 0 : sizeOf(content));
     const assignment = {
       revision,
@@ -118,16 +108,6 @@ export function appOf(
 /** Converts the policy's handle to the form that the sidecar receives. */
 export function handleOf({ handle, sources }: ReloadPolicySpec): Handle {
   return { ...handleToWire(handle), verify: verifyToWire(handle.verify, sources) };
-}
-
-/** Adds the header, unless the policy sets it already. */
-function withHeader(handle: Handle, name: string, value: string | null): Handle {
-  const headers = (handle['headers'] ?? []) as readonly {
-    readonly name: string;
-    readonly value: string;
-  }[];
-  if (value === null || headers.some((header) => header.name.toLowerCase() === name)) return handle;
-  return { ...handle, headers: [...headers, { name, value }] };
 }
 
 function verifyToWire(

@@ -41,8 +41,8 @@ export type RosterOptions = {
   readonly redact?: ((uid: string, because: string) => string) | undefined;
   /** A pod's report has changed, also by an assignment that was sent. Must not throw. */
   readonly onChange: (uid: string) => void;
-  /** Called once for each attempt that ended. `askedAt`: when this leader sent it. If `firedAt` is null, the app was not told to reload. */
-  readonly onAck?: ((pod: LinkPod, ack: Ack, askedAt: number | undefined) => void) | undefined;
+  /** Called once for each attempt that ended. If `firedAt` is null, the app was not told to reload. */
+  readonly onAck?: ((pod: LinkPod, ack: Ack) => void) | undefined;
 };
 
 export type Roster = ReturnType<typeof createRoster>;
@@ -323,11 +323,7 @@ function handleAck(pod: LinkPod, state: PodState, frame: Ack, context: FrameCont
   if (wasAwaited || isChanged) {
     logAck(log, pod, ack);
     counters?.acked(ack.outcome.kind === 'applied' ? ack.outcome.proof : 'refused');
-    onAck?.(
-      pod,
-      ack,
-      before.asked !== null && isSameTry(before.asked, ack) ? before.asked.at : undefined,
-    );
+    onAck?.(pod, ack);
   }
   if (isChanged) onChange(pod.uid);
 }

@@ -32,19 +32,6 @@ for (const frame of [hello, want, ack] satisfies FromSidecar[])
     assert.deepEqual(parseFrame(bytesOf(frame)), { kind: 'frame', frame });
   });
 
-test('of the steps in an ack, only those that we know are kept, and each is a whole number of ms', () => {
-  const withSteps = (stepsMs: unknown) => parseFrame(bytesOf({ ...ack, stepsMs }));
-  assert.deepEqual(withSteps({ assign: 3, dance: 1 }), {
-    kind: 'frame',
-    frame: { ...ack, stepsMs: { assign: 3 } },
-  });
-  for (const swap of [-1, 1e300, '3'])
-    assert.deepEqual(withSteps({ swap }), {
-      kind: 'unreadable',
-      because: 'unreadable frame: stepsMs.swap',
-    });
-});
-
 test('fields of a newer sidecar are passed over', () => {
   assert.deepEqual(parseFrame(bytesOf({ ...want, mood: 'good' })), { kind: 'frame', frame: want });
 });

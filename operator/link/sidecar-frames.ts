@@ -45,7 +45,6 @@ const MAX_MESSAGE_LENGTH = 1024;
 const nonNegativeInt = z.int().min(0);
 const safeText = z.string().transform((text) => escapedStart(text, MAX_MESSAGE_LENGTH));
 const agoMs = z.number().min(0);
-const stepMs = nonNegativeInt.optional();
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
 const revision = z.string().regex(/^[-.a-z0-9]{1,253}$/);
 const attempt = z.string().regex(/^[-.a-zA-Z0-9]{1,63}$/);
@@ -94,9 +93,6 @@ const ackSchema = z.object({
   running: sha256.nullable(),
   firedAt: z.number().nullable(),
   tookMs: z.number().min(0).nullable(),
-  stepsMs: z
-    .object({ assign: stepMs, swap: stepMs, fire: stepMs, verify: stepMs, back: stepMs })
-    .optional(),
 }) satisfies z.ZodType<Ack>;
 
 const gateAnswerSchema = z.object({

@@ -8,7 +8,7 @@ import type { ObserveContext } from '../observe/observe-context.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { FailedLog, PodsOnCandidate } from '../report/history/reload-status.ts';
 import type { ReportContext } from '../report/report-context.ts';
-import type { Replaced, Stage } from '../report/traces/spans.ts';
+import type { Stage } from '../report/traces/spans.ts';
 import { createExpiring } from '../../lib/limits/limiters.ts';
 
 /**
@@ -60,8 +60,6 @@ export function createLeaderCache(now: () => Millis) {
     failedLogs: new Map<string, FailedLog>(),
     /** The current stage of the rollout, for its trace. */
     stages: new Map<string, Stage | null>(),
-    /** The pods that the open wave has replaced, for its trace. */
-    replaced: new Map<string, Replaced | null>(),
   };
   return {
     /** The files of one revision of a policy. */

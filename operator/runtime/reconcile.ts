@@ -23,7 +23,7 @@ import { writeSets } from '../act/write-bounds.ts';
 import { removeFailed, restart } from '../act/restart.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import { editorOfRevision, type Reading } from '../../lib/sources/read.ts';
-import { noteReplaced, rolloutSpans, stageOf } from '../report/traces/spans.ts';
+import { rolloutSpans, stageOf } from '../report/traces/spans.ts';
 import { writeStableCopies } from './stable-copies.ts';
 import { withoutStaleRequests } from './stale-requests.ts';
 import { holdUnreadable } from './unreadable-state.ts';
@@ -98,7 +98,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
 }
 
 function trace(
-  { policy, situation, pods }: Observed,
+  { policy, situation }: Observed,
   planned: Plan,
   { traces, cache, reloads }: Context,
 ): void {
@@ -107,20 +107,16 @@ function trace(
   const reload = reloads.get(`${namespace}/${name}-${situation.progress?.rollout}`);
   const change = reload?.status?.change ?? reload?.spec.change;
   const stage = cache.stages.get(uid) ?? null;
-  const replaced = cache.replaced.get(uid) ?? null;
   traces.add(
     rolloutSpans({
       policy: policy.metadata,
       situation,
       after: planned.progress,
       stage,
-      replaced,
-      pods,
       change,
     }),
   );
   cache.stages.set(uid, stageOf(planned.progress, stage, situation.now));
-  cache.replaced.set(uid, noteReplaced(replaced, planned, situation));
 }
 
 /** Sends assignments to sidecars, or replaces pods. Returns when to try again if the API server refused, or null. */

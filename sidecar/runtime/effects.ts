@@ -18,8 +18,6 @@ import {
   type Assign,
   type FileEntry,
   inOrder,
-  type AttemptStep,
-  type StepsMs,
   type Want,
 } from '../../lib/protocol/protocol.ts';
 import { createQuote } from '../log/json-log.ts';
@@ -27,7 +25,6 @@ import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 import { discard, stage, receive, type Receiver } from '../files/staging.ts';
 import { areInPlace, swap } from '../files/swap.ts';
 import { type Effect, type WorkResult, type Work, failed } from '../state/work.ts';
-import { isSameTry } from '../decide/tries.ts';
 import type { PodContext, HandleContext } from '../handles/kind.ts';
 import { nullIfFails } from '../files/folder.ts';
 
@@ -224,51 +221,4 @@ function filesToRequest(
 function describeFileError(error: unknown): string {
   const reason = errorSummary(error);
   return error instanceof Error && 'syscall' in error ? (reason.split(', ')[0] ?? reason) : reason;
-}
-
-type Timing = {
-  readonly assign: Assign;
-  readonly step: AttemptStep;
-  readonly since: number;
-  readonly ended: StepsMs;
-};
-
-/**
- * Adds the duration of each step to the ack of a try, for traces. The returned function must get every effect, in order.
- * The times are only in memory, so a try that resumes after a restart has none. `now` is monotonic, in ms.
- */
-export function createStopwatch(now: () => number): (effect: Effect) => Effect {
-  let timing: Timing | null = null;
-  const stepsUntil = (at: number, { step, since, ended }: Timing): StepsMs => ({
-    ...ended,
-    [step]: Math.round(at - since),
-  });
-  const start = (work: Work): Timing | null => {
-    const since = now();
-    if (work.kind === 'stage') return { assign: work.assign, step: 'assign', since, ended: {} };
-    if (timing === null || timing.step === 'back' || timing.step === tracedStep(work))
-      return timing;
-    return { ...timing, step: tracedStep(work), since, ended: stepsUntil(since, timing) };
-  };
-  return (effect) => {
-    if (effect.do === 'work') timing = start(effect.work);
-    if (effect.do === 'abandon') timing = null;
-    if (effect.do !== 'ack' || timing === null) return effect;
-    const { ack } = effect;
-    // An ack for a former leader does not end the try.
-    if (
-      !isSameTry(timing.assign, ack) ||
-      (ack.outcome.kind === 'refused' && ack.outcome.seen !== undefined)
-    )
-      return effect;
-    const stepsMs = stepsUntil(now(), timing);
-    timing = null;
-    return { do: 'ack', ack: { ...ack, stepsMs } };
-  };
-}
-
-function tracedStep(work: Work): AttemptStep {
-  // Only a swap back to the last good files has `checked: false`.
-  if (work.kind === 'swap') return work.checked ? 'swap' : 'back';
-  return work.kind === 'fire' || work.kind === 'verify' ? work.kind : 'assign';
 }

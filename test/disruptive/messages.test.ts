@@ -4,13 +4,11 @@ import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import type { Audit } from '../../cli/show/history.ts';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
-import { linesOf } from '../support/containers.ts';
 import { createFleet } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { type Heard, type Listener, createListener } from '../support/listener.ts';
 import { applyOperator, SYSTEM } from '../support/operator.ts';
 import { plugin } from '../support/plugin.ts';
-import { createStartingFleet } from '../support/starting-fleet.ts';
 import { type Stage, story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
@@ -93,25 +91,8 @@ story('two rollouts are told, traced and audited', async (stage) => {
         30_000,
       );
       assert.deepEqual(
-        tree(listener).filter((line) => /rollout|wave|reload|AwaitingApproval/.test(line)),
-        [
-          `rollout ${namespace}/web`,
-          '  wave 1',
-          '    reload',
-          '    AwaitingApproval',
-          '  wave 2',
-          '    reload',
-        ],
-      );
-      const reloads = spans(listener).filter(({ name }) => name === 'reload');
-      for (const { spanId } of reloads)
-        assert.deepEqual(stepsOf(listener, spanId), ['assign', 'swap', 'fire', 'verify']);
-      const parents = fleet
-        .pods()
-        .flatMap((pod) => linesOf(pod, 'app').filter((line) => line.startsWith('traceparent ')));
-      assert.deepEqual(
-        new Set(parents),
-        new Set(reloads.map(({ traceId, spanId }) => `traceparent 00-${traceId}-${spanId}-01`)),
+        tree(listener).filter((line) => /rollout|wave|AwaitingApproval/.test(line)),
+        [`rollout ${namespace}/web`, '  wave 1', '    AwaitingApproval', '  wave 2'],
       );
     },
   );
@@ -226,30 +207,6 @@ story('two rollouts are told, traced and audited', async (stage) => {
   );
 });
 
-story(
-  'where pods are replaced, the trace has the steps of each',
-  async ({ namespace, cluster, operator, t }) => {
-    const listener = await createListener();
-    t.after(() => listener.close());
-    await applyOperator([], { env: tracesTo(listener) });
-    await operator.settle();
-    const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
-    await fleet.edit('2');
-    await until(
-      'the trace is whole',
-      () => spans(listener).some(({ name }) => name === `rollout ${fleet.namespace}/web`),
-      120_000,
-    );
-    const steps = ['evict', 'scheduled', 'started', 'ready'];
-    assert.deepEqual(
-      spans(listener).flatMap(({ name, spanId }) =>
-        name === 'replace' ? [stepsOf(listener, spanId)] : [],
-      ),
-      [steps, steps],
-    );
-  },
-);
-
 async function installWithReceivers(
   { operator, t }: Stage,
   listener: Listener,
@@ -330,7 +287,6 @@ function assertSigned({ headers, body }: Pick<Heard, 'headers' | 'body'>): void 
 }
 
 type Sent = {
-  readonly traceId: string;
   readonly spanId: string;
   readonly parentSpanId?: string;
   readonly name: string;
@@ -341,10 +297,6 @@ function spans(listener: Listener): readonly Sent[] {
   return listener
     .heard('/v1/traces')
     .flatMap(({ body }) => JSON.parse(body).resourceSpans[0].scopeSpans[0].spans as Sent[]);
-}
-
-function stepsOf(listener: Listener, spanId: string): readonly string[] {
-  return spans(listener).flatMap(({ name, parentSpanId }) => (parentSpanId === spanId ? name : []));
 }
 
 function tree(listener: Listener, above?: string, indent = ''): readonly string[] {

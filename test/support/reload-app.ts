@@ -28,8 +28,6 @@ const server = createServer((request, response) => {
   const answer = (status: number, body: string) => void response.writeHead(status).end(body);
   switch (`${request.method} ${request.url}`) {
     case 'POST /-/reload':
-      if (typeof request.headers.traceparent === 'string')
-        console.log(`traceparent ${request.headers.traceparent}`);
       return void reload().then(
         () => answer(200, 'taken\n'),
         (error: Error) => answer(500, `${error.message}\nand this is its second line\n`),

@@ -5,28 +5,15 @@ import { trace } from '../../../test/fleet/trace.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import type { Span } from './spans.ts';
 
-const HEALTHY = { answer: () => ({ tookMs: 40 }) };
 const refusing = (refusal: string) => ({
-  answer: ({ asked }: TargetPod) =>
-    asked?.revision === 'r2' ? { tookMs: 40, refusal } : { tookMs: 40 },
+  refusalOf: ({ asked }: TargetPod) => (asked?.revision === 'r2' ? refusal : undefined),
 });
 
 test('a rollout is one trace: its waves, with their gates, and the rollout above them', () => {
   const fleet = begun();
-  const spans = trace(fleet, 60, HEALTHY);
-  const wave = (reloads: number) => [
-    ...Array.from({ length: reloads }, () => '    reload'),
-    '    AwaitingMembers',
-    '    Baking',
-    '    gate smoke',
-  ];
-  assert.deepEqual(tree(spans), [
-    'rollout shop/web',
-    '  wave 1',
-    ...wave(1),
-    '  wave 2',
-    ...wave(3),
-  ]);
+  const spans = trace(fleet, 60);
+  const wave = ['    AwaitingMembers', '    Baking', '    gate smoke'];
+  assert.deepEqual(tree(spans), ['rollout shop/web', '  wave 1', ...wave, '  wave 2', ...wave]);
   assert.equal(new Set(spans.map(({ traceId }) => traceId)).size, 1);
   assert.equal(new Set(spans.map(({ spanId }) => spanId)).size, spans.length);
   assert.deepEqual(
@@ -42,7 +29,6 @@ test('a refusal is an error of the wave and of the rollout, and the way back has
   assert.deepEqual(tree(spans), [
     'rollout shop/web',
     '  wave 1',
-    '    reload',
     '    AwaitingMembers',
     '  way back',
   ]);
@@ -53,7 +39,6 @@ test('a refusal is an error of the wave and of the rollout, and the way back has
 test('each stage of a wave has a span, so that the time has a reason', () => {
   const fleet = begun();
   const spans = trace(fleet, 60, {
-    ...HEALTHY,
     happen: (second) => void (fleet.freeze = second > 2 && second < 22 ? 'incident 7' : null),
   });
   const hold = spans.find(({ name }) => name === 'Frozen');
@@ -66,22 +51,8 @@ test('each stage of a wave has a span, so that the time has a reason', () => {
 
 test('a fleet at rest has no spans', () => {
   const fleet = begun();
-  trace(fleet, 60, HEALTHY);
-  assert.deepEqual(trace(fleet, 60, HEALTHY), []);
-});
-
-test('a reload is part of its wave, or of the way back', () => {
-  const fleet = begun();
-  const spans = trace(fleet, 60, {
-    answer: ({ asked }) => ({
-      tookMs: 40,
-      ...(asked?.revision === 'r2' && fleet.progress?.waves.length === 2 && { refusal: 'no' }),
-    }),
-  });
-  const above = spans
-    .filter(({ name }) => name === 'reload')
-    .map(({ parentId }) => spans.find(({ spanId }) => spanId === parentId)?.name);
-  assert.deepEqual([...new Set(above)], ['wave 1', 'wave 2', 'way back']);
+  trace(fleet, 60);
+  assert.deepEqual(trace(fleet, 60), []);
 });
 
 /** On r1, and the sources say r2. */

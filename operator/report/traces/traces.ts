@@ -39,7 +39,7 @@ const SEND_INTERVAL_MS = 5_000;
 const TIMEOUT_MS = 10_000;
 /** The timeout for the last spans of a replica that stops. */
 const LAST_TIMEOUT_MS = 2_000;
-/** A large wave has about 500 spans, and several may end between two sends. */
+/** Limits the memory that spans use while the collector is down. */
 const MAX_BUFFERED_SPANS = 8_192;
 const BATCH_SIZE = 512;
 

@@ -65,8 +65,7 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
         leadership?.enqueueAll(namespace === operatorNamespace ? null : namespace),
     } satisfies Listener,
     linkChanged: (address: string) => leadership?.linkChanged(address),
-    acked: (pod: LinkPod, ack: Ack, askedAt: number | undefined) =>
-      leadership?.acked(pod, ack, askedAt),
+    acked: (pod: LinkPod, ack: Ack) => leadership?.acked(pod, ack),
     /** The bundle of CAs that pods should trust has changed. */
     caChanged: () => {
       caPublisher.forget();

@@ -28,7 +28,6 @@ import { createDetached } from '../../act/restart.ts';
 import { createRefusals } from '../../../lib/kube/kube-events.ts';
 import { createScales } from '../../../lib/kube/scales.ts';
 import type { SourceReader } from '../../../lib/sources/read.ts';
-import { reloadSpans } from '../../report/traces/spans.ts';
 import { policyWithUid, policiesIn, policyIn } from '../../../lib/policy/read-policy.ts';
 import type { Watches } from '../watches/watches.ts';
 import { createEpoch } from '../../link/epochs.ts';
@@ -171,8 +170,8 @@ export function createLeadership(options: LeadershipOptions) {
       podChanged(pod);
       epoch.checkPods();
     },
-    /** A sidecar has applied or refused a revision. This updates metrics and traces. `askedAt` is when the revision was sent. */
-    acked: ({ uid: address, namespace }: LinkPod, ack: Ack, askedAt: number | undefined) => {
+    /** A sidecar has applied or refused a revision. This updates metrics. */
+    acked: ({ uid: address, namespace }: LinkPod, ack: Ack) => {
       const { outcome, firedAt, tookMs } = ack;
       // The pod already had the files, or got them before the app started. That is not a reload.
       if (outcome.kind === 'applied' && firedAt === null) return;
@@ -189,14 +188,6 @@ export function createLeadership(options: LeadershipOptions) {
         isApplied ? outcome.proof : 'refused',
         tookMs,
       );
-      if (options.traces === null) return;
-      const { metadata, status } = cache.newest(policy);
-      const policyInfo = {
-        uid: metadata.uid,
-        waves: status?.waves ?? [],
-        pods: status?.pods?.total ?? 1,
-      };
-      options.traces.add(reloadSpans({ ...policyInfo, askedAt, pod, now: Date.now() }, ack));
     },
     end: async () => {
       epoch.stop();

@@ -24,7 +24,7 @@ import {
   type Metadata,
 } from '../../../lib/kube/client.ts';
 import { hasOptInLabel, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
-import { type Pod, type RawPod, stripPod, withScheduledAt } from '../../../lib/kube/pods.ts';
+import { type Pod, type RawPod, stripPod } from '../../../lib/kube/pods.ts';
 import { selects } from '../../../lib/kube/selector.ts';
 import {
   type RawTemplate,
@@ -89,8 +89,6 @@ export type WatchOptions = {
   readonly listener: Listener;
   readonly log: Log;
   readonly signal: AbortSignal;
-  /** Traces are on: pods are kept with the times that only traces need. */
-  readonly isTraced?: boolean;
 };
 
 /** Fields that are usually equal in all pods of a workload. */
@@ -121,7 +119,6 @@ export function watchObjects({
   listener,
   log,
   signal,
-  isTraced,
 }: WatchOptions) {
   const reflectors = createReflectors({ kube, log, signal });
   const concerned = createConcernedPolicies(() => policies);
@@ -156,11 +153,7 @@ export function watchObjects({
   const podsByUid = new Map<string, Pod>();
   const pods = reflectors.watch<RawPod, Pod>({
     ...inScopes(PODS),
-    strip: (raw, before) =>
-      intern(
-        isTraced ? withScheduledAt(stripPod(raw, before), raw) : stripPod(raw, before),
-        ...SHARED_FIELDS,
-      ),
+    strip: (raw, before) => intern(stripPod(raw, before), ...SHARED_FIELDS),
     onChange: (change) => {
       const { kind, object } = change;
       if (kind === 'removed') podsByUid.delete(object.uid);
