@@ -4,7 +4,7 @@ import type { Judge } from './judge.ts';
 
 /**
  * I4: the files of a pod are one revision, never a mix. Here: no file is taken for another, and what the app is told of is what is in place. That no
- * reader sees a mix on a real disk is proved in sidecar/files/placed-files.test.ts.
+ * reader sees a mix on a real disk is proved in sidecar/files/staging.test.ts.
  */
 export function filesAreWhole({ check, textOf }: Judge): Partial<Hooks> {
   return {

@@ -8,7 +8,7 @@ const QUOTED_CHANGE = /ConfigMap web, key app\.conf( [+-]\\"[^"]*")+/g;
 
 /**
  * I9: secret bytes, and digests by which they could be guessed, are in no log, event and status. Here: what the operator says, of whatever is kept as a
- * revision. What a sidecar says is proved in sidecar/log/quote.test.ts, and that argv, environment and core dumps have none of it, by how it is started.
+ * revision. What a sidecar says is proved in sidecar/log/json-log.test.ts, and that argv, environment and core dumps have none of it, by how it is started.
  */
 export function secretsStay({ broken }: Judge): Partial<Hooks> {
   return {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Epoch as Seen } from '../../../lib/protocol/protocol.ts';
-import { createEpoch } from '../../link/epochs.ts';
-import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
+import type { Epoch as Seen } from '../../lib/protocol/protocol.ts';
+import { createEpoch } from './epochs.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 
 const settled = () => new Promise(setImmediate);
 

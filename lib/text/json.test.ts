@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { atPath } from '../text/json.ts';
+import { atPath } from './json.ts';
 
 const value = { a: { b: [{ c: 1 }, { 'd e': null }], 'x.y': 2 }, length: 3 };
 

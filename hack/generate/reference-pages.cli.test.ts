@@ -6,7 +6,7 @@ import { commandsReference } from './reference-pages.ts';
 
 const FILE = 'docs/reference/kubectl-reload.md';
 const MARK =
-  '<!-- From here on made of the help: UPDATE=1 node --test hack/generate/cli-reference.test.ts -->\n';
+  '<!-- From here on made of the help: UPDATE=1 node --test hack/generate/reference-pages.cli.test.ts -->\n';
 
 test('docs/reference/kubectl-reload.md says of each command what its help says', () => {
   const [byHand = '', made = ''] = readFileSync(FILE, 'utf8').split(MARK);
