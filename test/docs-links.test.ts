@@ -6,6 +6,12 @@ import { anchorsOf, pages, wordsOf } from './support/pages.ts';
 
 /** Matches `plan.ts`, `decide/` and `test/api`, each in backticks. */
 const PATH_IN_CODE = /`([\w./-]+(?:\.ts|\.sh|\/)|(?:docs|hack|test)\/[\w./-]+)`/g;
+const DEVELOPER_PAGES = [
+  'ARCHITECTURE.md',
+  'CONTRIBUTING.md',
+  'docs/design/promises.md',
+  'docs/design/threats.md',
+];
 /** CONTRIBUTING.md tells the reader to create these files. */
 const EXAMPLE_KINDS = /\/(tcp|line)(\.test)?\.ts$/;
 
@@ -34,14 +40,14 @@ test('no page names a folder of the machine that it was written on', () => {
   assert.deepEqual(named, []);
 });
 
-test('every file and folder that ARCHITECTURE.md and CONTRIBUTING.md name exists', () => {
+test('every file and folder that a page for developers names exists', () => {
   const paths = globSync(
     '{charts,cli,crds,docs,examples,external,hack,lib,operator,profiles,sidecar,test}/**',
   ).map((path) => `/${path}`);
   // A page may leave out the first folders of a path.
   const exists = (name: string) =>
     paths.some((path) => path.endsWith(`/${name.replace(/\/$/, '')}`));
-  const missing = ['ARCHITECTURE.md', 'CONTRIBUTING.md'].flatMap((page) =>
+  const missing = DEVELOPER_PAGES.flatMap((page) =>
     [...readFileSync(page, 'utf8').matchAll(PATH_IN_CODE)]
       .map(({ 1: name = '' }) => name)
       .filter((name) => !EXAMPLE_KINDS.test(name) && !exists(name))
