@@ -24,7 +24,7 @@ test('docs/concepts/outages.md shows the settings that were played, and each of 
 
 test('README.md and docs/concepts/outages.md count them: four stop by default, and three with the settings of the page', () => {
   assert.match(readFileSync('README.md', 'utf8'), /our defaults stop four, and three need a gate/);
-  assert.match(page, /^Four of eight stop with our defaults\. Three need a gate/m);
+  assert.match(page, /^The default settings stop four of these eight outages\. Three need a gate/m);
   assert.equal(told.filter(({ byDefault }) => byDefault.isStopped).length, 4);
   assert.equal(told.filter(({ remedied }) => remedied?.isStopped).length, 3);
 });
