@@ -1,7 +1,7 @@
 version: 2
 updates:
   - package-ecosystem: npm
-    directory: /
+    directories: [/, /hack/site, /test/mutants]
     schedule: { interval: weekly }
     cooldown: { default-days: 7 }
     commit-message: { prefix: build, include: scope }

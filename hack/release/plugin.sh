@@ -2,16 +2,24 @@
 # plugin.sh SOURCE FOLDER: the kubectl plugin as one program that needs no Node, for each platform: FOLDER/linux-amd64 and so on.
 # FOLDER/packages.tsv gets the name, version and sha256 of what each has inside.
 set -euo pipefail
-BUN=1.5.0
+locked=$(realpath "$(dirname "$0")/bun")
 source=$(realpath "$1") out=$2
 rm -rf "$out"
 mkdir -p "$out"
 cd "$out"
 cp "$source" kubectl-reload.mjs
-fetch() { # fetch NAME: one bun of npm
+locked_field() { # locked_field NAME FIELD: a field of that package in the lockfile
+  node -p "require(process.argv[1]).packages['node_modules/@oven/$1'].$2" "$locked/package-lock.json"
+}
+BUN=$(locked_field bun-linux-x64 version)
+fetch() { # fetch NAME: Bun for one platform. `npm ci` would refuse other platforms, and keep no archive for the SBOM.
   [ -d "$1" ] || {
     mkdir "$1"
-    npm pack --silent "@oven/$1@$BUN" >/dev/null
+    integrity=$(npm pack --silent --json "@oven/$1@$BUN" | grep -o 'sha512-[^"]*')
+    [ "$integrity" = "$(locked_field "$1" integrity)" ] || {
+      echo "@oven/$1@$BUN does not match $locked/package-lock.json" >&2
+      exit 1
+    }
     tar xzf "oven-$1-$BUN.tgz" -C "$1" --strip-components=2 package/bin/bun
     chmod +x "$1/bun"
   }
@@ -24,7 +32,7 @@ while read -r platform bun target; do
   # bun would write the name of this folder into the program, and no two would be alike.
   # By default the program would run what a bunfig.toml in the user's current folder names, and read a .env there.
   "./$here/bun" build --compile --no-compile-autoload-bunfig --no-compile-autoload-dotenv --define __dirname='"/"' --define __filename='"/"' --target="$target" --compile-executable-path="$bun/bun" --outfile="$platform" kubectl-reload.mjs >/dev/null
-  printf '%s\t@oven/%s\t%s\t%s\n' "$platform" "$bun" $BUN "$(sha256sum "oven-$bun-$BUN.tgz" | cut -d' ' -f1)" >>packages.tsv
+  printf '%s\t@oven/%s\t%s\t%s\n' "$platform" "$bun" "$BUN" "$(sha256sum "oven-$bun-$BUN.tgz" | cut -d' ' -f1)" >>packages.tsv
 done <<'P'
 linux-amd64 bun-linux-x64 bun-linux-x64
 linux-arm64 bun-linux-aarch64 bun-linux-arm64

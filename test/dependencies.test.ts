@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { buildBundle } from '../hack/images/programs.ts';
+
+/** The clients for AWS, Kafka and RabbitMQ. */
+const EXTERNAL_PACKAGES = ['@aws-sdk/', '@smithy/', '@platformatic/', 'amqplib@'];
+
+async function findExternalPackages(...entries: readonly string[]): Promise<readonly string[]> {
+  const bundles = await Promise.all(entries.map((entry) => buildBundle(entry, 'esm')));
+  const bundled = bundles.flatMap(({ packages }) => packages);
+  return EXTERNAL_PACKAGES.filter((prefix) => bundled.some((name) => name.startsWith(prefix)));
+}
+
+test('the dependencies of external/ are in its own bundles, and not in those of the operator', async () => {
+  assert.deepEqual(
+    await findExternalPackages('external/main.ts', 'external/events/broker-thread.ts'),
+    EXTERNAL_PACKAGES,
+  );
+  assert.deepEqual(
+    await findExternalPackages('operator/main.ts', 'operator/webhook-main.ts', 'lib/preflight/schema-program.ts'),
+    [],
+  );
+});
+
+type Lockfile = { readonly packages: Record<string, { integrity?: string; resolved?: string }> };
+
+test('every locked package has a checksum, and names no registry', () => {
+  const files = globSync('**/package-lock.json', { exclude: ['dist', '**/node_modules'] });
+  assert.ok(files.length > 1);
+  for (const file of files) {
+    const { packages } = JSON.parse(readFileSync(file, 'utf8')) as Lockfile;
+    for (const [path, { integrity, resolved }] of Object.entries(packages)) {
+      if (path === '') continue;
+      assert.ok(integrity, `${file}: ${path}`);
+      assert.equal(resolved, undefined, `${file}: ${path}`);
+    }
+  }
+});
+
+test('every workflow action is pinned to a commit', () => {
+  const actions = globSync('.github/workflows/*').flatMap(
+    (file) => readFileSync(file, 'utf8').match(/(?<=uses: )\w\S+/g) ?? [],
+  );
+  assert.notDeepEqual(actions, []);
+  for (const action of actions) assert.match(action, /@[0-9a-f]{40}$/);
+});
