@@ -16,15 +16,13 @@ function exactlyOne<Kind extends string>(field: string, kinds: readonly Kind[]) 
 }
 
 const To = z.object({
-  configMap: objectRef('ConfigMap').optional().describe('A ConfigMap of the same namespace.'),
-  secret: objectRef('Secret')
-    .optional()
-    .describe('A Secret of the same namespace, of the type Opaque.'),
+  configMap: objectRef('ConfigMap').optional().describe('A ConfigMap in the same namespace.'),
+  secret: objectRef('Secret').optional().describe('An Opaque Secret in the same namespace.'),
 });
 
 const Webhook = z.object({
   secret: objectRef('Secret').describe(
-    'A Secret of the same namespace, with the key webhookSecret.',
+    'A Secret in the same namespace, with the key webhookSecret.',
   ),
   contains,
 });
@@ -33,7 +31,7 @@ const triggerKinds = ['webhook', ...Object.keys(BROKERS)] as const;
 const RefreshOn = ruled(
   z.object({
     webhook: Webhook.optional().describe(
-      'POST /look/NAMESPACE/NAME, signed by that Secret as GitHub, Gitea and MLflow sign.',
+      'Triggers a refresh on POST /look/NAMESPACE/NAME. Requests must be signed with this Secret, in the format used by GitHub, Gitea or MLflow.',
     ),
     ...fieldsOfKinds(BROKERS),
   }),
@@ -42,24 +40,26 @@ const RefreshOn = ruled(
 
 export type ExternalConfigSpec = z.output<typeof ExternalConfigSpec>;
 export const ExternalConfigSpec = z.object({
-  from: From.describe(`Where the config lives: exactly one of ${serverNames.join(', ')}.`),
+  from: From.describe(
+    `The server to copy config from. Specify exactly one of ${serverNames.join(', ')}.`,
+  ),
   to: ruled(To, exactlyOne('to', ['configMap', 'secret'])).describe(
-    'What it is copied into. The ExternalConfig makes the object, and never takes over one that is there already.',
+    'The object to copy config into. The ExternalConfig creates this object and never takes over an existing one.',
   ),
   refresh: durationField('refresh', { from: '1s', upTo: '24h' })
     .default('30s')
-    .describe('How often a server is asked that is not watched. A duration from 1s to 24h.'),
+    .describe('How often to poll a server that is not being watched. A duration from 1s to 24h.'),
   refreshOn: z
     .array(RefreshOn)
     .max(4)
     .optional()
     .describe(
-      'Webhooks and brokers that can start a refresh at once. The content of their messages never gets into the ConfigMap.',
+      'Webhooks and brokers that trigger an immediate refresh. Message content is never written to the ConfigMap.',
     ),
 });
 
 const Ready = conditionOf(
-  z.enum(['Ready']).describe('Whether the ConfigMap or Secret has what the server has.'),
+  z.enum(['Ready']).describe('Whether the ConfigMap or Secret is in sync with the server.'),
 );
 
 export type ExternalConfigStatus = z.output<typeof ExternalConfigStatus>;
@@ -68,13 +68,17 @@ export const ExternalConfigStatus = z.object({
     .string()
     .max(256)
     .optional()
-    .describe('What the server calls the content, such as a Git commit.'),
-  changedBy: z.string().max(256).optional().describe('Who changed it, where the server says so.'),
+    .describe('The version reported by the server, such as a Git commit.'),
+  changedBy: z
+    .string()
+    .max(256)
+    .optional()
+    .describe('Who made the change, if the server reports it.'),
   changedAt: time.optional().describe('When the ConfigMap or Secret was last written.'),
   conditions: mapOf('type', z.array(Ready).max(1))
     .optional()
     .describe(
-      'Ready, as kubectl wait, Argo CD, Flux and Helm read it. While it is False, the last content stays.',
+      'The Ready condition, for use by kubectl wait, Argo CD, Flux and Helm. While it is False, the last copied content is kept.',
     ),
 });
 
@@ -83,10 +87,10 @@ export const externalConfigKind: Kind = {
   plural: 'externalconfigs',
   shortName: 'xc',
   description:
-    'An ExternalConfig copies config from where it lives, such as Consul, into a ConfigMap or Secret, and keeps that up to date.',
+    'An ExternalConfig copies config from an external server, such as Consul, into a ConfigMap or Secret and keeps it up to date.',
   nameMax: 253,
-  spec: ExternalConfigSpec.describe('What is copied, from where, into what.'),
-  status: ExternalConfigStatus.describe('What was copied last.'),
+  spec: ExternalConfigSpec.describe('The source and destination of the copy.'),
+  status: ExternalConfigStatus.describe('The result of the most recent copy.'),
   columns: [
     { name: 'Ready', type: 'string', jsonPath: '.status.conditions[?(@.type=="Ready")].status' },
     { name: 'Reason', type: 'string', jsonPath: '.status.conditions[?(@.type=="Ready")].reason' },

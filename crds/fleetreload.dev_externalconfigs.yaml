@@ -38,7 +38,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
-          description: An ExternalConfig copies config from where it lives, such as Consul, into a ConfigMap or Secret, and keeps that up to date.
+          description: An ExternalConfig copies config from an external server, such as Consul, into a ConfigMap or Secret and keeps it up to date.
           type: object
           required:
             - spec
@@ -54,32 +54,32 @@ spec:
                   type: string
                   maxLength: 253
             spec:
-              description: What is copied, from where, into what.
+              description: The source and destination of the copy.
               type: object
               required:
                 - from
                 - to
               properties:
                 from:
-                  description: "Where the config lives: exactly one of http, consul, etcd, zookeeper, springCloudConfig, s3, gcs, appConfig, mlflow."
+                  description: The server to copy config from. Specify exactly one of http, consul, etcd, zookeeper, springCloudConfig, s3, gcs, appConfig, mlflow.
                   type: object
                   properties:
                     http:
-                      description: One file from a web server. With an ETag, only a changed file is sent again.
+                      description: Copies a file from a web server. If the server supports ETags, the file is only downloaded when it changes.
                       type: object
                       required:
                         - address
                         - file
                       properties:
                         address:
-                          description: Where the server is, such as https://config.example.com/shop/app.yaml.
+                          description: The address of the server, such as https://config.example.com/shop/app.yaml.
                           type: string
                           maxLength: 1024
                           x-kubernetes-validations:
                             - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/+,:=@]*)?(\\?[-A-Za-z0-9._~%/+,:=@&]*)?$")
                               message: address must be an http or https address without user and fragment, such as https://config.example.com/shop/app.yaml
                         file:
-                          description: The key in the ConfigMap or Secret that gets the content, such as app.yaml.
+                          description: The key in the ConfigMap or Secret to store the content under, such as app.yaml.
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -87,20 +87,20 @@ spec:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                               message: "file must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                         auth:
-                          description: "The login to send. The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com."
+                          description: The credentials to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
                           type: object
                           required:
                             - type
                             - secret
                           properties:
                             type:
-                              description: "Basic: a user and a password. Bearer: a token."
+                              description: The authentication scheme. Basic sends a username and password, and Bearer sends a token.
                               type: string
                               enum:
                                 - Basic
                                 - Bearer
                             secret:
-                              description: "A Secret of the ExternalConfig's namespace: with the keys username and password for Basic, and token for Bearer."
+                              description: A Secret in the ExternalConfig's namespace. It must contain the keys username and password for Basic, or token for Bearer.
                               type: object
                               required:
                                 - name
@@ -114,11 +114,11 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                         ca:
-                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                          description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
                           properties:
                             configMap:
-                              description: A ConfigMap of the ExternalConfig's namespace.
+                              description: A ConfigMap in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -132,7 +132,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -141,7 +141,7 @@ spec:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                       message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                             secret:
-                              description: A Secret of the ExternalConfig's namespace.
+                              description: A Secret in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -155,7 +155,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -167,18 +167,18 @@ spec:
                             - rule: has(self.configMap) != has(self.secret)
                               message: ca must be exactly one of configMap, secret
                         version:
-                          description: Where the answer says its version. Without it, the version is the ETag.
+                          description: Where to find the version in the response. Defaults to the ETag.
                           type: object
                           properties:
                             header:
-                              description: A header of the answer, such as X-Version.
+                              description: A response header, such as X-Version.
                               type: string
                               maxLength: 128
                               x-kubernetes-validations:
                                 - rule: self.matches("^[A-Za-z0-9-]+$")
                                   message: header must be the name of a header, such as X-Version
                             jsonPath:
-                              description: A path in the JSON of the answer, such as $.meta.version.
+                              description: A path in the JSON response, such as $.meta.version.
                               type: string
                               maxLength: 256
                               x-kubernetes-validations:
@@ -188,18 +188,18 @@ spec:
                             - rule: has(self.header) != has(self.jsonPath)
                               message: exactly one of header, jsonPath must be set
                         changedBy:
-                          description: Where the answer says who changed the file.
+                          description: Where to find the author of the change in the response.
                           type: object
                           properties:
                             header:
-                              description: A header of the answer, such as X-Version.
+                              description: A response header, such as X-Version.
                               type: string
                               maxLength: 128
                               x-kubernetes-validations:
                                 - rule: self.matches("^[A-Za-z0-9-]+$")
                                   message: header must be the name of a header, such as X-Version
                             jsonPath:
-                              description: A path in the JSON of the answer, such as $.meta.version.
+                              description: A path in the JSON response, such as $.meta.version.
                               type: string
                               maxLength: 256
                               x-kubernetes-validations:
@@ -209,40 +209,40 @@ spec:
                             - rule: has(self.header) != has(self.jsonPath)
                               message: exactly one of header, jsonPath must be set
                     consul:
-                      description: Keys of Consul. A change is known at once, by Consul's blocking queries.
+                      description: Copies keys from Consul. Changes are detected immediately through blocking queries.
                       type: object
                       required:
                         - address
                       properties:
                         address:
-                          description: Where the server is, such as https://consul:8501.
+                          description: The address of the server, such as https://consul:8501.
                           type: string
                           maxLength: 1024
                           x-kubernetes-validations:
                             - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
                               message: address must be an http or https address without user, query and fragment, such as https://consul:8501
                         key:
-                          description: One key, such as shop/app.yaml. It becomes app.yaml.
+                          description: A single key to copy. For example, shop/app.yaml is stored as app.yaml.
                           type: string
                           maxLength: 512
                           x-kubernetes-validations:
                             - rule: self.matches("[^/]$")
                               message: key must be a whole key, such as shop/app.yaml
                         prefix:
-                          description: All keys below it, such as shop/. What follows the prefix is the name, with . for each /.
+                          description: Copies all keys under this prefix, such as shop/. Each key is stored without the prefix, and with slashes replaced by dots.
                           type: string
                           maxLength: 512
                           x-kubernetes-validations:
                             - rule: self.matches("[^/]/$")
                               message: prefix must end in /, such as shop/
                         token:
-                          description: "The token to send. The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com."
+                          description: The token to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
                           type: object
                           required:
                             - secret
                           properties:
                             secret:
-                              description: A Secret of the ExternalConfig's namespace.
+                              description: A Secret in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -257,7 +257,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   minLength: 1
                                   maxLength: 253
@@ -265,11 +265,11 @@ spec:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                       message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                         ca:
-                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                          description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
                           properties:
                             configMap:
-                              description: A ConfigMap of the ExternalConfig's namespace.
+                              description: A ConfigMap in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -283,7 +283,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -292,7 +292,7 @@ spec:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                       message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                             secret:
-                              description: A Secret of the ExternalConfig's namespace.
+                              description: A Secret in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -306,7 +306,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -321,40 +321,40 @@ spec:
                         - rule: has(self.key) != has(self.prefix)
                           message: consul must have exactly one of key, prefix
                     etcd:
-                      description: Keys of etcd. A change is known at once, by a watch.
+                      description: Copies keys from etcd. Changes are detected immediately through a watch.
                       type: object
                       required:
                         - address
                       properties:
                         address:
-                          description: Where the server is, such as https://etcd:2379.
+                          description: The address of the server, such as https://etcd:2379.
                           type: string
                           maxLength: 1024
                           x-kubernetes-validations:
                             - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
                               message: address must be an http or https address without user, query and fragment, such as https://etcd:2379
                         key:
-                          description: One key, such as shop/app.yaml. It becomes app.yaml.
+                          description: A single key to copy. For example, shop/app.yaml is stored as app.yaml.
                           type: string
                           maxLength: 512
                           x-kubernetes-validations:
                             - rule: self.matches("[^/]$")
                               message: key must be a whole key, such as shop/app.yaml
                         prefix:
-                          description: All keys below it, such as shop/. What follows the prefix is the name, with . for each /.
+                          description: Copies all keys under this prefix, such as shop/. Each key is stored without the prefix, and with slashes replaced by dots.
                           type: string
                           maxLength: 512
                           x-kubernetes-validations:
                             - rule: self.matches("[^/]/$")
                               message: prefix must end in /, such as shop/
                         certificate:
-                          description: "The certificate to show, where the server asks for one. The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com."
+                          description: The client certificate to present if the server requests one. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
                           type: object
                           required:
                             - secret
                           properties:
                             secret:
-                              description: A Secret of the ExternalConfig's namespace, with the keys tls.crt and tls.key.
+                              description: A Secret in the ExternalConfig's namespace, with the keys tls.crt and tls.key.
                               type: object
                               required:
                                 - name
@@ -368,11 +368,11 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                         ca:
-                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                          description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
                           properties:
                             configMap:
-                              description: A ConfigMap of the ExternalConfig's namespace.
+                              description: A ConfigMap in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -386,7 +386,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -395,7 +395,7 @@ spec:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                       message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                             secret:
-                              description: A Secret of the ExternalConfig's namespace.
+                              description: A Secret in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -409,7 +409,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -424,40 +424,40 @@ spec:
                         - rule: has(self.key) != has(self.prefix)
                           message: etcd must have exactly one of key, prefix
                     zookeeper:
-                      description: Nodes of ZooKeeper. A change is known at once, by watches.
+                      description: Copies nodes from ZooKeeper. Changes are detected immediately through watches.
                       type: object
                       required:
                         - address
                       properties:
                         address:
-                          description: Where the server is, such as tcp://zookeeper:2181. With tls:// the connection is encrypted.
+                          description: The address of the server, such as tcp://zookeeper:2181. Use tls:// for an encrypted connection.
                           type: string
                           maxLength: 300
                           x-kubernetes-validations:
                             - rule: self.matches("^(tcp|tls)://[-A-Za-z0-9._:[\\]]+:[0-9]{1,5}$")
                               message: address must be tcp:// or tls:// with a host and a port, such as tcp://zookeeper:2181
                         key:
-                          description: One key, such as shop/app.yaml. It becomes app.yaml.
+                          description: A single key to copy. For example, shop/app.yaml is stored as app.yaml.
                           type: string
                           maxLength: 512
                           x-kubernetes-validations:
                             - rule: self.matches("[^/]$")
                               message: key must be a whole key, such as shop/app.yaml
                         prefix:
-                          description: All keys below it, such as shop/. What follows the prefix is the name, with . for each /.
+                          description: Copies all keys under this prefix, such as shop/. Each key is stored without the prefix, and with slashes replaced by dots.
                           type: string
                           maxLength: 512
                           x-kubernetes-validations:
                             - rule: self.matches("[^/]/$")
                               message: prefix must end in /, such as shop/
                         login:
-                          description: "The login. The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com."
+                          description: The credentials to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
                           type: object
                           required:
                             - secret
                           properties:
                             secret:
-                              description: With the keys username and password.
+                              description: A Secret with the keys username and password.
                               type: object
                               required:
                                 - name
@@ -471,11 +471,11 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                         ca:
-                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                          description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
                           properties:
                             configMap:
-                              description: A ConfigMap of the ExternalConfig's namespace.
+                              description: A ConfigMap in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -489,7 +489,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -498,7 +498,7 @@ spec:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                       message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                             secret:
-                              description: A Secret of the ExternalConfig's namespace.
+                              description: A Secret in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -512,7 +512,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -527,21 +527,21 @@ spec:
                         - rule: has(self.key) != has(self.prefix)
                           message: zookeeper must have exactly one of key, prefix
                     springCloudConfig:
-                      description: The properties of an application from a Spring Cloud Config Server, as one .properties file. The version is the server's Git commit.
+                      description: Copies an application's properties from a Spring Cloud Config Server, as one .properties file. The version is the server's Git commit.
                       type: object
                       required:
                         - address
                         - application
                       properties:
                         address:
-                          description: Where the server is, such as http://config-server:8888.
+                          description: The address of the server, such as http://config-server:8888.
                           type: string
                           maxLength: 1024
                           x-kubernetes-validations:
                             - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
                               message: address must be an http or https address without user, query and fragment, such as http://config-server:8888
                         application:
-                          description: spring.application.name, such as shop.
+                          description: The value of spring.application.name, such as shop.
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -549,7 +549,7 @@ spec:
                             - rule: self.matches("^[-A-Za-z0-9._,/]+$")
                               message: application must have letters, digits, -, _, ., / and , only
                         profile:
-                          description: Its profiles, such as production or production,eu.
+                          description: The application's profiles, such as production or production,eu.
                           type: string
                           default: default
                           minLength: 1
@@ -558,7 +558,7 @@ spec:
                             - rule: self.matches("^[-A-Za-z0-9._,/]+$")
                               message: profile must have letters, digits, -, _, ., / and , only
                         label:
-                          description: A branch, tag or commit. Without it, the server's default.
+                          description: A branch, tag or commit. If omitted, the server's default is used.
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -566,7 +566,7 @@ spec:
                             - rule: self.matches("^[-A-Za-z0-9._,/]+$")
                               message: label must have letters, digits, -, _, ., / and , only
                         file:
-                          description: The key in the ConfigMap or Secret that gets the content, such as application.properties.
+                          description: The key in the ConfigMap or Secret to store the content under, such as application.properties.
                           type: string
                           default: application.properties
                           minLength: 1
@@ -575,20 +575,20 @@ spec:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                               message: "file must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                         auth:
-                          description: "The login to send. The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com."
+                          description: The credentials to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
                           type: object
                           required:
                             - type
                             - secret
                           properties:
                             type:
-                              description: "Basic: a user and a password. Bearer: a token."
+                              description: The authentication scheme. Basic sends a username and password, and Bearer sends a token.
                               type: string
                               enum:
                                 - Basic
                                 - Bearer
                             secret:
-                              description: "A Secret of the ExternalConfig's namespace: with the keys username and password for Basic, and token for Bearer."
+                              description: A Secret in the ExternalConfig's namespace. It must contain the keys username and password for Basic, or token for Bearer.
                               type: object
                               required:
                                 - name
@@ -602,11 +602,11 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                         ca:
-                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                          description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
                           properties:
                             configMap:
-                              description: A ConfigMap of the ExternalConfig's namespace.
+                              description: A ConfigMap in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -620,7 +620,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -629,7 +629,7 @@ spec:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                       message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                             secret:
-                              description: A Secret of the ExternalConfig's namespace.
+                              description: A Secret in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -643,7 +643,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -655,7 +655,7 @@ spec:
                             - rule: has(self.configMap) != has(self.secret)
                               message: ca must be exactly one of configMap, secret
                     s3:
-                      description: One object of a bucket of S3, or of a compatible server such as MinIO. Only a changed object is sent again.
+                      description: Copies an object from S3 or a compatible server, such as MinIO. The object is only downloaded when it changes.
                       type: object
                       required:
                         - address
@@ -666,7 +666,7 @@ spec:
                         - credentials
                       properties:
                         address:
-                          description: Where the server is, such as https://s3.eu-central-1.amazonaws.com.
+                          description: The address of the server, such as https://s3.eu-central-1.amazonaws.com.
                           type: string
                           maxLength: 1024
                           x-kubernetes-validations:
@@ -680,11 +680,11 @@ spec:
                             - rule: self.matches("^[a-z0-9-]+$")
                               message: region must be the name of a region, such as eu-central-1
                         ca:
-                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                          description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
                           properties:
                             configMap:
-                              description: A ConfigMap of the ExternalConfig's namespace.
+                              description: A ConfigMap in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -698,7 +698,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -707,7 +707,7 @@ spec:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                       message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                             secret:
-                              description: A Secret of the ExternalConfig's namespace.
+                              description: A Secret in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -721,7 +721,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -745,7 +745,7 @@ spec:
                           minLength: 1
                           maxLength: 1024
                         file:
-                          description: The key in the ConfigMap or Secret that gets the content, such as app.yaml.
+                          description: The key in the ConfigMap or Secret to store the content under, such as app.yaml.
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -753,7 +753,7 @@ spec:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                               message: "file must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                         model:
-                          description: "For an object that is too large for a ConfigMap: the file is the model.json that handle.model reads, with address, size and sha256 of the object. The sidecar fetches it."
+                          description: For objects that are too large for a ConfigMap. Instead of the content, stores a model.json for handle.model with the object's address, size and SHA-256 digest. The sidecar downloads the object.
                           type: object
                           required:
                             - name
@@ -765,16 +765,16 @@ spec:
                               minLength: 1
                               maxLength: 128
                             path:
-                              description: Where the object belongs below the version's folder, such as 1/model.onnx.
+                              description: The path of the object relative to the version's directory, such as 1/model.onnx.
                               type: string
                               minLength: 1
                               maxLength: 256
                         credentials:
-                          description: "What requests are signed with: an access key, or a role. The Secret or ServiceAccount has to allow the server: its annotation fleetreload.dev/send-to is the origin of the address, such as https://s3.eu-central-1.amazonaws.com."
+                          description: The access key or role for signing requests. The Secret or ServiceAccount must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://s3.eu-central-1.amazonaws.com.
                           type: object
                           properties:
                             secret:
-                              description: With the keys accessKeyId and secretAccessKey.
+                              description: A Secret with the keys accessKeyId and secretAccessKey.
                               type: object
                               required:
                                 - name
@@ -788,7 +788,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                             serviceAccount:
-                              description: A ServiceAccount of the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. The chart's value externalConfig.awsServiceAccounts has to list it.
+                              description: A ServiceAccount in the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. It must be listed in the externalConfig.awsServiceAccounts Helm value.
                               type: object
                               required:
                                 - name
@@ -805,7 +805,7 @@ spec:
                             - rule: has(self.secret) != has(self.serviceAccount)
                               message: credentials must be exactly one of secret, serviceAccount
                     gcs:
-                      description: One object of a bucket of Google Cloud Storage, with an HMAC key. Only a changed object is sent again.
+                      description: Copies an object from Google Cloud Storage, using an HMAC key. The object is only downloaded when it changes.
                       type: object
                       required:
                         - bucket
@@ -814,7 +814,7 @@ spec:
                         - credentials
                       properties:
                         address:
-                          description: Where the server is, such as https://storage.googleapis.com.
+                          description: The address of the server, such as https://storage.googleapis.com.
                           type: string
                           default: https://storage.googleapis.com
                           maxLength: 1024
@@ -822,11 +822,11 @@ spec:
                             - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
                               message: address must be an http or https address without user, query and fragment, such as https://storage.googleapis.com
                         ca:
-                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                          description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
                           properties:
                             configMap:
-                              description: A ConfigMap of the ExternalConfig's namespace.
+                              description: A ConfigMap in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -840,7 +840,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -849,7 +849,7 @@ spec:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                       message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                             secret:
-                              description: A Secret of the ExternalConfig's namespace.
+                              description: A Secret in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -863,7 +863,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -887,7 +887,7 @@ spec:
                           minLength: 1
                           maxLength: 1024
                         file:
-                          description: The key in the ConfigMap or Secret that gets the content, such as app.yaml.
+                          description: The key in the ConfigMap or Secret to store the content under, such as app.yaml.
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -895,7 +895,7 @@ spec:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                               message: "file must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                         model:
-                          description: "For an object that is too large for a ConfigMap: the file is the model.json that handle.model reads, with address, size and sha256 of the object. The sidecar fetches it."
+                          description: For objects that are too large for a ConfigMap. Instead of the content, stores a model.json for handle.model with the object's address, size and SHA-256 digest. The sidecar downloads the object.
                           type: object
                           required:
                             - name
@@ -907,18 +907,18 @@ spec:
                               minLength: 1
                               maxLength: 128
                             path:
-                              description: Where the object belongs below the version's folder, such as 1/model.onnx.
+                              description: The path of the object relative to the version's directory, such as 1/model.onnx.
                               type: string
                               minLength: 1
                               maxLength: 256
                         credentials:
-                          description: "What requests are signed with. The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com."
+                          description: The access key for signing requests. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
                           type: object
                           required:
                             - secret
                           properties:
                             secret:
-                              description: With the keys accessKeyId and secretAccessKey.
+                              description: A Secret with the keys accessKeyId and secretAccessKey.
                               type: object
                               required:
                                 - name
@@ -932,7 +932,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                     appConfig:
-                      description: A configuration profile of AWS AppConfig, as it is deployed to an environment. It is asked no more often than AWS wants.
+                      description: Copies the AWS AppConfig configuration profile that is deployed to an environment. Polling respects the minimum interval set by AWS.
                       type: object
                       required:
                         - address
@@ -944,7 +944,7 @@ spec:
                         - credentials
                       properties:
                         address:
-                          description: Where the server is, such as https://appconfigdata.eu-central-1.amazonaws.com.
+                          description: The address of the server, such as https://appconfigdata.eu-central-1.amazonaws.com.
                           type: string
                           maxLength: 1024
                           x-kubernetes-validations:
@@ -958,22 +958,22 @@ spec:
                             - rule: self.matches("^[a-z0-9-]+$")
                               message: region must be the name of a region, such as eu-central-1
                         application:
-                          description: The name or the id of the application.
+                          description: The name or ID of the application.
                           type: string
                           minLength: 1
                           maxLength: 128
                         environment:
-                          description: The name or the id of the environment.
+                          description: The name or ID of the environment.
                           type: string
                           minLength: 1
                           maxLength: 128
                         profile:
-                          description: The name or the id of the configuration profile.
+                          description: The name or ID of the configuration profile.
                           type: string
                           minLength: 1
                           maxLength: 128
                         file:
-                          description: The key in the ConfigMap or Secret that gets the content, such as app.yaml.
+                          description: The key in the ConfigMap or Secret to store the content under, such as app.yaml.
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -981,11 +981,11 @@ spec:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                               message: "file must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                         credentials:
-                          description: "What requests are signed with: an access key, or a role. The Secret or ServiceAccount has to allow the server: its annotation fleetreload.dev/send-to is the origin of the address, such as https://s3.eu-central-1.amazonaws.com."
+                          description: The access key or role for signing requests. The Secret or ServiceAccount must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://s3.eu-central-1.amazonaws.com.
                           type: object
                           properties:
                             secret:
-                              description: With the keys accessKeyId and secretAccessKey.
+                              description: A Secret with the keys accessKeyId and secretAccessKey.
                               type: object
                               required:
                                 - name
@@ -999,7 +999,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                             serviceAccount:
-                              description: A ServiceAccount of the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. The chart's value externalConfig.awsServiceAccounts has to list it.
+                              description: A ServiceAccount in the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. It must be listed in the externalConfig.awsServiceAccounts Helm value.
                               type: object
                               required:
                                 - name
@@ -1016,11 +1016,11 @@ spec:
                             - rule: has(self.secret) != has(self.serviceAccount)
                               message: credentials must be exactly one of secret, serviceAccount
                         ca:
-                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                          description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
                           properties:
                             configMap:
-                              description: A ConfigMap of the ExternalConfig's namespace.
+                              description: A ConfigMap in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -1034,7 +1034,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -1043,7 +1043,7 @@ spec:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                       message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                             secret:
-                              description: A Secret of the ExternalConfig's namespace.
+                              description: A Secret in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -1057,7 +1057,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -1069,7 +1069,7 @@ spec:
                             - rule: has(self.configMap) != has(self.secret)
                               message: ca must be exactly one of configMap, secret
                     mlflow:
-                      description: Which version an alias of a registered model of MLflow means, as the model.json that handle.model reads.
+                      description: Resolves an alias of an MLflow registered model to a version, and stores it as a model.json for handle.model.
                       type: object
                       required:
                         - address
@@ -1077,7 +1077,7 @@ spec:
                         - alias
                       properties:
                         address:
-                          description: Where the server is, such as http://mlflow:5000.
+                          description: The address of the server, such as http://mlflow:5000.
                           type: string
                           maxLength: 1024
                           x-kubernetes-validations:
@@ -1094,7 +1094,7 @@ spec:
                           minLength: 1
                           maxLength: 256
                         file:
-                          description: The key in the ConfigMap or Secret that gets the content, such as model.json.
+                          description: The key in the ConfigMap or Secret to store the content under, such as model.json.
                           type: string
                           default: model.json
                           minLength: 1
@@ -1103,20 +1103,20 @@ spec:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                               message: "file must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                         auth:
-                          description: "The login to send. The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com."
+                          description: The credentials to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
                           type: object
                           required:
                             - type
                             - secret
                           properties:
                             type:
-                              description: "Basic: a user and a password. Bearer: a token."
+                              description: The authentication scheme. Basic sends a username and password, and Bearer sends a token.
                               type: string
                               enum:
                                 - Basic
                                 - Bearer
                             secret:
-                              description: "A Secret of the ExternalConfig's namespace: with the keys username and password for Basic, and token for Bearer."
+                              description: A Secret in the ExternalConfig's namespace. It must contain the keys username and password for Basic, or token for Bearer.
                               type: object
                               required:
                                 - name
@@ -1130,11 +1130,11 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                         ca:
-                          description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                          description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
                           properties:
                             configMap:
-                              description: A ConfigMap of the ExternalConfig's namespace.
+                              description: A ConfigMap in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -1148,7 +1148,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -1157,7 +1157,7 @@ spec:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                       message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                             secret:
-                              description: A Secret of the ExternalConfig's namespace.
+                              description: A Secret in the ExternalConfig's namespace.
                               type: object
                               required:
                                 - name
@@ -1171,7 +1171,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -1186,11 +1186,11 @@ spec:
                     - rule: "[has(self.http), has(self.consul), has(self.etcd), has(self.zookeeper), has(self.springCloudConfig), has(self.s3), has(self.gcs), has(self.appConfig), has(self.mlflow)].filter(given, given).size() == 1"
                       message: from must be exactly one of http, consul, etcd, zookeeper, springCloudConfig, s3, gcs, appConfig, mlflow
                 to:
-                  description: What it is copied into. The ExternalConfig makes the object, and never takes over one that is there already.
+                  description: The object to copy config into. The ExternalConfig creates this object and never takes over an existing one.
                   type: object
                   properties:
                     configMap:
-                      description: A ConfigMap of the same namespace.
+                      description: A ConfigMap in the same namespace.
                       type: object
                       required:
                         - name
@@ -1204,7 +1204,7 @@ spec:
                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                               message: "name must be an object's name: lower case letters, digits, - and ."
                     secret:
-                      description: A Secret of the same namespace, of the type Opaque.
+                      description: An Opaque Secret in the same namespace.
                       type: object
                       required:
                         - name
@@ -1221,7 +1221,7 @@ spec:
                     - rule: has(self.configMap) != has(self.secret)
                       message: to must be exactly one of configMap, secret
                 refresh:
-                  description: How often a server is asked that is not watched. A duration from 1s to 24h.
+                  description: How often to poll a server that is not being watched. A duration from 1s to 24h.
                   type: string
                   default: 30s
                   maxLength: 32
@@ -1229,20 +1229,20 @@ spec:
                     - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('24h')
                       message: refresh must be a duration such as 30s or 1h30m, from 1s to 24h
                 refreshOn:
-                  description: Webhooks and brokers that can start a refresh at once. The content of their messages never gets into the ConfigMap.
+                  description: Webhooks and brokers that trigger an immediate refresh. Message content is never written to the ConfigMap.
                   type: array
                   maxItems: 4
                   items:
                     type: object
                     properties:
                       webhook:
-                        description: POST /look/NAMESPACE/NAME, signed by that Secret as GitHub, Gitea and MLflow sign.
+                        description: Triggers a refresh on POST /look/NAMESPACE/NAME. Requests must be signed with this Secret, in the format used by GitHub, Gitea or MLflow.
                         type: object
                         required:
                           - secret
                         properties:
                           secret:
-                            description: A Secret of the same namespace, with the key webhookSecret.
+                            description: A Secret in the same namespace, with the key webhookSecret.
                             type: object
                             required:
                               - name
@@ -1256,19 +1256,19 @@ spec:
                                   - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                     message: "name must be an object's name: lower case letters, digits, - and ."
                           contains:
-                            description: Only messages with this text count, such as shop/app.yaml. Without it, all do.
+                            description: If set, only messages that contain this text trigger a refresh. For example, shop/app.yaml.
                             type: string
                             minLength: 1
                             maxLength: 256
                       kafka:
-                        description: A topic of Kafka.
+                        description: A Kafka topic.
                         type: object
                         required:
                           - address
                           - topic
                         properties:
                           address:
-                            description: Where the server is, such as tcp://kafka:9092. With tls:// the connection is encrypted.
+                            description: The address of the server, such as tcp://kafka:9092. Use tls:// for an encrypted connection.
                             type: string
                             maxLength: 300
                             x-kubernetes-validations:
@@ -1280,18 +1280,18 @@ spec:
                             minLength: 1
                             maxLength: 249
                           contains:
-                            description: Only messages with this text count, such as shop/app.yaml. Without it, all do.
+                            description: If set, only messages that contain this text trigger a refresh. For example, shop/app.yaml.
                             type: string
                             minLength: 1
                             maxLength: 256
                           login:
-                            description: "The login. The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com."
+                            description: The credentials to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
                             type: object
                             required:
                               - secret
                             properties:
                               secret:
-                                description: With the keys username and password.
+                                description: A Secret with the keys username and password.
                                 type: object
                                 required:
                                   - name
@@ -1305,7 +1305,7 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                           mechanism:
-                            description: How the login is sent.
+                            description: The SASL authentication mechanism.
                             type: string
                             enum:
                               - PLAIN
@@ -1313,13 +1313,13 @@ spec:
                               - SCRAM-SHA-512
                             default: SCRAM-SHA-512
                           certificate:
-                            description: "The certificate to show, where the server asks for one. The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com."
+                            description: The client certificate to present if the server requests one. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
                             type: object
                             required:
                               - secret
                             properties:
                               secret:
-                                description: A Secret of the ExternalConfig's namespace, with the keys tls.crt and tls.key.
+                                description: A Secret in the ExternalConfig's namespace, with the keys tls.crt and tls.key.
                                 type: object
                                 required:
                                   - name
@@ -1333,11 +1333,11 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                           ca:
-                            description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                            description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                             type: object
                             properties:
                               configMap:
-                                description: A ConfigMap of the ExternalConfig's namespace.
+                                description: A ConfigMap in the ExternalConfig's namespace.
                                 type: object
                                 required:
                                   - name
@@ -1351,7 +1351,7 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                                   key:
-                                    description: The key in it.
+                                    description: The key to select.
                                     type: string
                                     default: ca.crt
                                     minLength: 1
@@ -1360,7 +1360,7 @@ spec:
                                       - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                         message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                               secret:
-                                description: A Secret of the ExternalConfig's namespace.
+                                description: A Secret in the ExternalConfig's namespace.
                                 type: object
                                 required:
                                   - name
@@ -1374,7 +1374,7 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                                   key:
-                                    description: The key in it.
+                                    description: The key to select.
                                     type: string
                                     default: ca.crt
                                     minLength: 1
@@ -1386,14 +1386,14 @@ spec:
                               - rule: has(self.configMap) != has(self.secret)
                                 message: ca must be exactly one of configMap, secret
                       rabbitmq:
-                        description: An exchange of RabbitMQ, such as that of Spring Cloud Bus. A queue is created for it, and is deleted when the connection ends.
+                        description: A RabbitMQ exchange, such as the one used by Spring Cloud Bus. A temporary queue is created for the lifetime of the connection.
                         type: object
                         required:
                           - address
                           - exchange
                         properties:
                           address:
-                            description: Where the server is, such as tcp://rabbitmq:5672. With tls:// the connection is encrypted.
+                            description: The address of the server, such as tcp://rabbitmq:5672. Use tls:// for an encrypted connection.
                             type: string
                             maxLength: 300
                             x-kubernetes-validations:
@@ -1411,24 +1411,24 @@ spec:
                             minLength: 1
                             maxLength: 255
                           routingKey:
-                            description: "Selects the messages to receive. # stands for all."
+                            description: "Selects the messages to receive. # matches all messages."
                             type: string
                             default: "#"
                             minLength: 1
                             maxLength: 255
                           contains:
-                            description: Only messages with this text count, such as shop/app.yaml. Without it, all do.
+                            description: If set, only messages that contain this text trigger a refresh. For example, shop/app.yaml.
                             type: string
                             minLength: 1
                             maxLength: 256
                           login:
-                            description: "The login. The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com."
+                            description: The credentials to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
                             type: object
                             required:
                               - secret
                             properties:
                               secret:
-                                description: With the keys username and password.
+                                description: A Secret with the keys username and password.
                                 type: object
                                 required:
                                   - name
@@ -1442,11 +1442,11 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                           ca:
-                            description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                            description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                             type: object
                             properties:
                               configMap:
-                                description: A ConfigMap of the ExternalConfig's namespace.
+                                description: A ConfigMap in the ExternalConfig's namespace.
                                 type: object
                                 required:
                                   - name
@@ -1460,7 +1460,7 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                                   key:
-                                    description: The key in it.
+                                    description: The key to select.
                                     type: string
                                     default: ca.crt
                                     minLength: 1
@@ -1469,7 +1469,7 @@ spec:
                                       - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                         message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                               secret:
-                                description: A Secret of the ExternalConfig's namespace.
+                                description: A Secret in the ExternalConfig's namespace.
                                 type: object
                                 required:
                                   - name
@@ -1483,7 +1483,7 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                                   key:
-                                    description: The key in it.
+                                    description: The key to select.
                                     type: string
                                     default: ca.crt
                                     minLength: 1
@@ -1495,7 +1495,7 @@ spec:
                               - rule: has(self.configMap) != has(self.secret)
                                 message: ca must be exactly one of configMap, secret
                       sqs:
-                        description: "A queue of AWS SQS, with events of S3 or of SNS, or with messages of your own. It must be for this alone: what was read is deleted."
+                        description: An AWS SQS queue that receives S3 events, SNS events or your own messages. Use a dedicated queue, because messages are deleted after they are read.
                         type: object
                         required:
                           - queue
@@ -1517,11 +1517,11 @@ spec:
                               - rule: self.matches("^[a-z0-9-]+$")
                                 message: region must be the name of a region, such as eu-central-1
                           credentials:
-                            description: "What requests are signed with: an access key, or a role. The Secret or ServiceAccount has to allow the server: its annotation fleetreload.dev/send-to is the origin of the address, such as https://s3.eu-central-1.amazonaws.com."
+                            description: The access key or role for signing requests. The Secret or ServiceAccount must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://s3.eu-central-1.amazonaws.com.
                             type: object
                             properties:
                               secret:
-                                description: With the keys accessKeyId and secretAccessKey.
+                                description: A Secret with the keys accessKeyId and secretAccessKey.
                                 type: object
                                 required:
                                   - name
@@ -1535,7 +1535,7 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                               serviceAccount:
-                                description: A ServiceAccount of the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. The chart's value externalConfig.awsServiceAccounts has to list it.
+                                description: A ServiceAccount in the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. It must be listed in the externalConfig.awsServiceAccounts Helm value.
                                 type: object
                                 required:
                                   - name
@@ -1552,16 +1552,16 @@ spec:
                               - rule: has(self.secret) != has(self.serviceAccount)
                                 message: credentials must be exactly one of secret, serviceAccount
                           contains:
-                            description: Only messages with this text count, such as shop/app.yaml. Without it, all do.
+                            description: If set, only messages that contain this text trigger a refresh. For example, shop/app.yaml.
                             type: string
                             minLength: 1
                             maxLength: 256
                           ca:
-                            description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                            description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                             type: object
                             properties:
                               configMap:
-                                description: A ConfigMap of the ExternalConfig's namespace.
+                                description: A ConfigMap in the ExternalConfig's namespace.
                                 type: object
                                 required:
                                   - name
@@ -1575,7 +1575,7 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                                   key:
-                                    description: The key in it.
+                                    description: The key to select.
                                     type: string
                                     default: ca.crt
                                     minLength: 1
@@ -1584,7 +1584,7 @@ spec:
                                       - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                         message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                               secret:
-                                description: A Secret of the ExternalConfig's namespace.
+                                description: A Secret in the ExternalConfig's namespace.
                                 type: object
                                 required:
                                   - name
@@ -1598,7 +1598,7 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                                   key:
-                                    description: The key in it.
+                                    description: The key to select.
                                     type: string
                                     default: ca.crt
                                     minLength: 1
@@ -1613,15 +1613,15 @@ spec:
                       - rule: "[has(self.webhook), has(self.kafka), has(self.rabbitmq), has(self.sqs)].filter(given, given).size() == 1"
                         message: an entry of refreshOn must be exactly one of webhook, kafka, rabbitmq, sqs
             status:
-              description: What was copied last.
+              description: The result of the most recent copy.
               type: object
               properties:
                 version:
-                  description: What the server calls the content, such as a Git commit.
+                  description: The version reported by the server, such as a Git commit.
                   type: string
                   maxLength: 256
                 changedBy:
-                  description: Who changed it, where the server says so.
+                  description: Who made the change, if the server reports it.
                   type: string
                   maxLength: 256
                 changedAt:
@@ -1629,7 +1629,7 @@ spec:
                   type: string
                   format: date-time
                 conditions:
-                  description: Ready, as kubectl wait, Argo CD, Flux and Helm read it. While it is False, the last content stays.
+                  description: The Ready condition, for use by kubectl wait, Argo CD, Flux and Helm. While it is False, the last copied content is kept.
                   type: array
                   maxItems: 1
                   items:
@@ -1642,7 +1642,7 @@ spec:
                       - message
                     properties:
                       type:
-                        description: Whether the ConfigMap or Secret has what the server has.
+                        description: Whether the ConfigMap or Secret is in sync with the server.
                         type: string
                         enum:
                           - Ready
@@ -1658,11 +1658,11 @@ spec:
                         type: integer
                         minimum: 0
                       lastTransitionTime:
-                        description: When status changed last.
+                        description: When the status last changed.
                         type: string
                         format: date-time
                       reason:
-                        description: The reason in one word, for programs.
+                        description: A machine-readable reason for the status.
                         type: string
                         minLength: 1
                         maxLength: 64
@@ -1670,7 +1670,7 @@ spec:
                           - rule: self.matches("^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$")
                             message: reason must be one word
                       message:
-                        description: The reason in words, for people.
+                        description: A human-readable explanation of the status.
                         type: string
                         maxLength: 512
                   x-kubernetes-list-type: map

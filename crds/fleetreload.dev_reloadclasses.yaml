@@ -26,7 +26,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
-          description: A ReloadClass has the waves, gates and limits for all ReloadPolicies that name it in spec.className.
+          description: A ReloadClass defines waves, gates and limits for the ReloadPolicies that reference it in spec.className.
           type: object
           required:
             - spec
@@ -38,16 +38,16 @@ spec:
             metadata:
               type: object
             spec:
-              description: The fields that policies inherit. They mean the same as in a ReloadPolicy.
+              description: The fields that policies inherit. They have the same meaning as in a ReloadPolicy.
               type: object
               properties:
                 preflight:
-                  description: Checks of an edit before the first wave. They compare it with what is stable. An edit that fails reaches no pod.
+                  description: Checks that validate an edit, and compare it with the stable revision, before the first wave. An edit that fails them never reaches a pod.
                   type: object
                   default: {}
                   properties:
                     jsonSchema:
-                      description: What keys must look like. The error names the path that does not match.
+                      description: Schemas that keys must conform to. Errors include the path that does not match.
                       type: array
                       default: []
                       maxItems: 16
@@ -64,24 +64,24 @@ spec:
                             minLength: 1
                             maxLength: 253
                           key:
-                            description: JSON where the name ends in .json, else YAML.
+                            description: The key to validate. It is parsed as JSON if its name ends in .json, and as YAML otherwise.
                             type: string
                             minLength: 1
                             maxLength: 253
                           schema:
-                            description: A JSON Schema, of draft 2020-12 where its $schema names no other one. It must hold all that it refers to.
+                            description: A self-contained JSON Schema. Draft 2020-12 is assumed unless $schema specifies another draft.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                     command:
-                      description: The app's own checker, or a trial start, in a separate pod. Needs the chart's value jobGate, since the operator makes a Job for it.
+                      description: Runs the app's config checker, or starts the app, in a separate pod. Requires the jobGate Helm value, because the check runs as a Job.
                       type: object
                       properties:
                         container:
-                          description: "The container whose image, user, files and variables the check uses. Left out: the first container that reads a source."
+                          description: The container whose image, user, files and variables the check uses. Defaults to the first container that reads a source.
                           type: string
                           maxLength: 63
                         command:
-                          description: The app's own checker, such as [nginx, -t]. It must end with 0. It runs in no shell.
+                          description: A command that validates the config, such as [nginx, -t]. It must exit with status 0. It is not run in a shell.
                           type: array
                           minItems: 1
                           maxItems: 32
@@ -89,14 +89,14 @@ spec:
                             type: string
                             maxLength: 1024
                         staysUp:
-                          description: "In place of command: the app itself is started, and must run for this time. A duration from 1s to 10m."
+                          description: An alternative to command that starts the app itself and requires it to keep running for this long. A duration from 1s to 10m.
                           type: string
                           maxLength: 32
                           x-kubernetes-validations:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('10m')
                               message: staysUp must be a duration such as 30s or 1h30m, from 1s to 10m
                         timeout:
-                          description: How long the check may take, with the pull of its image. A duration from 1s to 1h.
+                          description: The time limit for the check, including the image pull. A duration from 1s to 1h.
                           type: string
                           default: 2m
                           maxLength: 32
@@ -107,7 +107,7 @@ spec:
                         - rule: has(self.command) != has(self.staysUp)
                           message: preflight.command must have exactly one of command and staysUp
                     maxGrowth:
-                      description: How much larger than in stable a key may be. With 50%, a key of 100 KB may grow to 150 KB. A key of up to 16 KiB may have any size.
+                      description: How much a key can grow relative to the stable revision. For example, 50% allows a 100 KB key to grow to 150 KB. Keys of up to 16 KiB are exempt.
                       type: string
                       default: 90%
                       maxLength: 6
@@ -115,7 +115,7 @@ spec:
                         - rule: self.matches("^[1-9][0-9]{0,4}%$")
                           message: maxGrowth must be a percent such as 50%, from 1% to 99999%
                     maxShrink:
-                      description: How much smaller than in stable a source may be, all of its keys together. With 50%, a source of 100 KB must keep 50 KB. With 100% there is no limit. A source of up to 1 KiB has no limit either.
+                      description: How much the total size of a source can shrink relative to the stable revision. For example, 50% allows a 100 KB source to shrink to 50 KB, and 100% disables the limit. Sources of up to 1 KiB are exempt.
                       type: string
                       default: 50%
                       maxLength: 4
@@ -123,7 +123,7 @@ spec:
                         - rule: self.matches("^([1-9][0-9]?|100)%$")
                           message: maxShrink must be a percent such as 50%, from 1% to 100%
                     allow:
-                      description: "What an edit may also do. Empty: make a key empty that has a value in stable, or remove all keys of a source that has several."
+                      description: Edits to allow that are otherwise rejected. Empty allows clearing a key that has a value in the stable revision, or removing all keys from a source that has several.
                       type: array
                       default: []
                       maxItems: 1
@@ -133,19 +133,19 @@ spec:
                           - Empty
                       x-kubernetes-list-type: set
                 trigger:
-                  description: How long a rollout waits after an edit, so that several edits become one rollout.
+                  description: How long to wait after an edit, so that several edits can be combined into one rollout.
                   type: object
                   default: {}
                   properties:
                     quiet:
-                      description: The rollout begins when there was no other edit for this time. A duration from 0s to 10m. Without it 0s where the policy has one source, and 2s where it has more.
+                      description: How long to wait for further edits before starting a rollout. Defaults to 0s if the policy has one source, and 2s otherwise. A duration from 0s to 10m.
                       type: string
                       maxLength: 32
                       x-kubernetes-validations:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('10m')
                           message: quiet must be a duration such as 30s or 1h30m, from 0s to 10m
                     maxWait:
-                      description: The rollout begins this long after the first edit at the latest, even if more edits come. A duration from 0s to 1h.
+                      description: The maximum delay between the first edit and the start of the rollout, even if edits keep arriving. A duration from 0s to 1h.
                       type: string
                       default: 30s
                       maxLength: 32
@@ -153,7 +153,7 @@ spec:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('1h')
                           message: maxWait must be a duration such as 30s or 1h30m, from 0s to 1h
                     minInterval:
-                      description: The least time between the starts of two rollouts. A duration from 0s to 24h.
+                      description: The minimum time between the starts of two rollouts. A duration from 0s to 24h.
                       type: string
                       default: 0s
                       maxLength: 32
@@ -161,7 +161,7 @@ spec:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('24h')
                           message: minInterval must be a duration such as 30s or 1h30m, from 0s to 24h
                     renewalInterval:
-                      description: Pods are replaced for what machines renew at most once in this time. A duration from 0s to 24h.
+                      description: The minimum time between pod replacements for automatically renewed Secrets. A duration from 0s to 24h.
                       type: string
                       default: 10m
                       maxLength: 32
@@ -172,7 +172,7 @@ spec:
                     - rule: '!has(self.quiet) || !self.quiet.matches("^([0-9]{1,5}(h|m|s|ms))+$") || !self.maxWait.matches("^([0-9]{1,5}(h|m|s|ms))+$") || duration(self.quiet) <= duration(self.maxWait)'
                       message: trigger.quiet must not be longer than trigger.maxWait
                 waves:
-                  description: How many pods have the edit in each wave. The next wave opens when the bake of the wave before is over and its gates passed. A wave with no more pods than the wave before has no bake of its own.
+                  description: The steps of a rollout. Each wave starts after the previous wave has finished baking and passed its gates. A wave that does not add any pods has no bake.
                   type: array
                   default:
                     - upTo: 1
@@ -189,14 +189,14 @@ spec:
                       - upTo
                     properties:
                       upTo:
-                        description: "How far the rollout reaches with this wave, counting the waves before it: a count of pods such as 1, or a share of all pods such as 10%, rounded up."
+                        description: The total number of pods to update by the end of this wave, including earlier waves. Can be a number, such as 1, or a percentage of all pods, such as 10%, rounded up.
                         maxLength: 32
                         x-kubernetes-int-or-string: true
                         x-kubernetes-validations:
                           - rule: 'type(self) == int ? self >= 1 && self <= 100000 : self in ["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]'
                             message: upTo must be a count from 1 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
                       bake:
-                        description: For how long the gates must hold after the wave's last pod applied. A duration from 0s to 24h.
+                        description: How long the gates must keep passing after the last pod in the wave is updated. A duration from 0s to 24h.
                         type: string
                         default: 30s
                         maxLength: 32
@@ -204,12 +204,12 @@ spec:
                           - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('24h')
                             message: bake must be a duration such as 30s or 1h30m, from 0s to 24h
                       approval:
-                        description: "Required: the wave opens only when a person has approved it on the Reload, by spec.approve. Also the first wave."
+                        description: If Required, the wave does not start until it is approved through spec.approve on the Reload. This also works for the first wave.
                         type: string
                         enum:
                           - Required
                       spread:
-                        description: "A label of nodes, such as topology.kubernetes.io/zone: the wave takes pods of its values in turn."
+                        description: A node label, such as topology.kubernetes.io/zone. The wave selects pods evenly across its values.
                         type: string
                         maxLength: 317
                         x-kubernetes-validations:
@@ -223,23 +223,23 @@ spec:
                     - rule: self.size() == 0 || self[self.size() - 1].upTo == '100%'
                       message: "waves: the last one must reach 100%"
                 gates:
-                  description: What is checked during each bake, before the next wave opens.
+                  description: The checks that must pass during each bake before the next wave starts.
                   type: object
                   default: {}
                   properties:
                     readiness:
-                      description: Every pod with the edit must stay Ready during the bake. Always on.
+                      description: Requires every updated pod to stay Ready during the bake. Always enabled.
                       type: object
                       default: {}
                       properties:
                         restarts:
-                          description: How often a pod's app containers, taken together, may start again between its ack and the end of the bake.
+                          description: The total number of times that a pod's app containers can restart between applying the revision and the end of the bake.
                           type: integer
                           default: 0
                           minimum: 0
                           maximum: 100
                     http:
-                      description: "Asked of every pod on the candidate while the wave bakes: the answer must be as expected."
+                      description: HTTP probes that every updated pod must pass while a wave is baking.
                       type: array
                       maxItems: 8
                       items:
@@ -260,30 +260,30 @@ spec:
                               - rule: "!(self in ['job', 'readiness', 'refusal'])"
                                 message: "name: job, readiness and refusal are the names of other gates"
                           port:
-                            description: The app's port, on the pod's own address.
+                            description: The port that the app listens on at the pod's IP address.
                             type: integer
                             minimum: 1
                             maximum: 65535
                           path:
-                            description: The path of the request, with its query if there is one, such as /health/config.
+                            description: The request path, including any query string, such as /health/config.
                             type: string
                             maxLength: 1024
                             x-kubernetes-validations:
                               - rule: self.matches("^/[\\x21-\\x7e]*$")
                                 message: path must begin with / and have no spaces, such as /health/config
                           scheme:
-                            description: "HTTPS: encrypted. The certificate is checked where ca is set, and else not, as by a kubelet probe."
+                            description: The scheme to connect with. With HTTPS, the certificate is only verified if ca is set.
                             type: string
                             enum:
                               - HTTP
                               - HTTPS
                             default: HTTP
                           ca:
-                            description: "The CA certificates, in PEM, that sign the certificate of the app. The name in its certificate is not checked: the app is asked by its address."
+                            description: PEM-encoded CA certificates for verifying the app's certificate. The hostname is not verified, because the app is reached by IP address.
                             type: object
                             properties:
                               configMap:
-                                description: A ConfigMap of the policy's namespace.
+                                description: A ConfigMap in the policy's namespace.
                                 type: object
                                 required:
                                   - name
@@ -297,7 +297,7 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                                   key:
-                                    description: The key in it.
+                                    description: The key to select.
                                     type: string
                                     default: ca.crt
                                     minLength: 1
@@ -306,7 +306,7 @@ spec:
                                       - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                         message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                               secret:
-                                description: A Secret of the policy's namespace.
+                                description: A Secret in the policy's namespace.
                                 type: object
                                 required:
                                   - name
@@ -320,7 +320,7 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                                   key:
-                                    description: The key in it.
+                                    description: The key to select.
                                     type: string
                                     default: ca.crt
                                     minLength: 1
@@ -332,20 +332,20 @@ spec:
                               - rule: has(self.configMap) != has(self.secret)
                                 message: ca must be exactly one of configMap, secret
                           auth:
-                            description: The login to send. Only the sidecar gets it. With a login, messages show only the status of a response, and not its body.
+                            description: The credentials to send. Only the sidecar has access to them. If set, messages include the response status but not the body.
                             type: object
                             required:
                               - type
                               - secret
                             properties:
                               type:
-                                description: "Basic: a user and a password. Bearer: a token."
+                                description: The authentication scheme. Basic sends a username and password, and Bearer sends a token.
                                 type: string
                                 enum:
                                   - Basic
                                   - Bearer
                               secret:
-                                description: "A Secret of the policy's namespace: with the keys username and password for Basic, and token for Bearer."
+                                description: A Secret in the policy's namespace. It must contain the keys username and password for Basic, or token for Bearer.
                                 type: object
                                 required:
                                   - name
@@ -359,11 +359,11 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                           expect:
-                            description: What a good answer looks like. Without it any 2xx is one.
+                            description: The criteria for a successful response. Defaults to any 2xx status.
                             type: object
                             properties:
                               status:
-                                description: The statuses of a good answer, such as [200, 204]. Without it every 2xx.
+                                description: The status codes that indicate success, such as [200, 204]. Defaults to any 2xx status.
                                 type: array
                                 minItems: 1
                                 maxItems: 16
@@ -373,14 +373,14 @@ spec:
                                   maximum: 599
                                 x-kubernetes-list-type: set
                               jsonPath:
-                                description: Where in the JSON answer the value is, such as $.status. Without it the whole body is the value, trimmed.
+                                description: The path to the value in a JSON response, such as $.status. Defaults to the whole body, with surrounding whitespace removed.
                                 type: string
                                 maxLength: 256
                                 x-kubernetes-validations:
                                   - rule: self.matches("^\\$(\\.[A-Za-z_][-A-Za-z0-9_]*|\\[[0-9]{1,9}\\]|\\['[^']+'\\])*$")
                                     message: jsonPath must be a path such as $.config.version or $.items[0]['a name']
                               matches:
-                                description: What the value must match, anywhere in it, such as ^(ok|warm)$. RE2.
+                                description: An RE2 regular expression that the value must match, such as ^(ok|warm)$. It is not anchored by default.
                                 type: string
                                 minLength: 1
                                 maxLength: 256
@@ -388,7 +388,7 @@ spec:
                                   - rule: "''.matches(self) in [true, false]"
                                     message: matches must be a regular expression in RE2's syntax, without look-around and back references
                           interval:
-                            description: How often the pods are asked. A duration from 1s to 10m.
+                            description: How often to probe the pods. A duration from 1s to 10m.
                             type: string
                             default: 10s
                             maxLength: 32
@@ -396,7 +396,7 @@ spec:
                               - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('10m')
                                 message: interval must be a duration such as 30s or 1h30m, from 1s to 10m
                           failures:
-                            description: After this number of rounds in a row with a wrong answer, the rollout fails.
+                            description: The number of consecutive failed rounds of probes after which the rollout fails.
                             type: integer
                             default: 3
                             minimum: 1
@@ -408,7 +408,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     metrics:
-                      description: Asked of Prometheus, or of any URL that answers JSON, while the wave bakes.
+                      description: Queries to run against Prometheus, or any URL that returns JSON, while a wave is baking.
                       type: array
                       maxItems: 8
                       items:
@@ -427,7 +427,7 @@ spec:
                               - rule: "!(self in ['job', 'readiness', 'refusal'])"
                                 message: "name: job, readiness and refusal are the names of other gates"
                           prometheus:
-                            description: What to ask Prometheus.
+                            description: The Prometheus query to run.
                             type: object
                             required:
                               - address
@@ -440,28 +440,28 @@ spec:
                                   - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
                                     message: address must be an http or https address without user, query and fragment, such as http://prometheus.monitoring:9090
                               query:
-                                description: 'PromQL, whose values must be within min and max. {{canary}} and {{control}} become expressions for the names of the pods on the candidate and on stable: max(queue_length{pod=~"{{canary}}"}).'
+                                description: A PromQL query whose results must be between min and max. {{canary}} and {{control}} expand to regular expressions that match the names of updated and stable pods, as in max(queue_length{pod=~"{{canary}}"}).
                                 type: string
                                 minLength: 1
                                 maxLength: 4096
                               errors:
-                                description: 'In place of query: a counter of errors, without rate(), such as sum(errors_total{pod=~"{{pods}}"}). It is asked for the canary and for stable, and compared as in gates.errors.'
+                                description: An error counter to use instead of query, without rate(), such as sum(errors_total{pod=~"{{pods}}"}). It is queried for both updated and stable pods, and compared as in gates.errors.
                                 type: string
                                 minLength: 1
                                 maxLength: 4096
                               requests:
-                                description: "With errors: the counter of all requests. Without it, errors per pod are compared."
+                                description: The counter of all requests, for use with errors. If omitted, errors per pod are compared.
                                 type: string
                                 minLength: 1
                                 maxLength: 4096
                               token:
-                                description: "The bearer token to ask with. The Secret has to say so itself: its annotation fleetreload.dev/prometheus is the server's origin, such as http://prometheus.monitoring:9090."
+                                description: The bearer token to send. The Secret must have a fleetreload.dev/prometheus annotation set to the server's origin, such as http://prometheus.monitoring:9090.
                                 type: object
                                 required:
                                   - secret
                                 properties:
                                   secret:
-                                    description: A Secret of the policy's own namespace.
+                                    description: A Secret in the policy's own namespace.
                                     type: object
                                     required:
                                       - name
@@ -476,7 +476,7 @@ spec:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                             message: "name must be an object's name: lower case letters, digits, - and ."
                                       key:
-                                        description: The key in it.
+                                        description: The key to select.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
@@ -484,13 +484,13 @@ spec:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                             message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                               basicAuth:
-                                description: A basic login, in place of token. Its Secret needs the same annotation.
+                                description: Basic authentication credentials, as an alternative to token. The Secret requires the same annotation.
                                 type: object
                                 required:
                                   - secret
                                 properties:
                                   secret:
-                                    description: It has the keys username and password.
+                                    description: A Secret with the keys username and password.
                                     type: object
                                     required:
                                       - name
@@ -504,7 +504,7 @@ spec:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                             message: "name must be an object's name: lower case letters, digits, - and ."
                               headers:
-                                description: More headers, such as a tenant's id.
+                                description: Additional request headers, such as a tenant ID.
                                 type: array
                                 maxItems: 4
                                 items:
@@ -520,14 +520,14 @@ spec:
                                         - rule: self.matches("^[-A-Za-z0-9]+$")
                                           message: name must be the name of a header, such as X-Scope-OrgID
                                     value:
-                                      description: A value that is no secret.
+                                      description: A literal value. Do not use this for secrets.
                                       type: string
                                       maxLength: 1024
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[ -~]+$")
                                           message: value must be one line of ASCII
                                     secret:
-                                      description: The Secret that has the value. It needs the same annotation as for token.
+                                      description: The Secret that contains the value. It requires the same annotation as the token Secret.
                                       type: object
                                       required:
                                         - name
@@ -542,7 +542,7 @@ spec:
                                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                               message: "name must be an object's name: lower case letters, digits, - and ."
                                         key:
-                                          description: The key in it.
+                                          description: The key to select.
                                           type: string
                                           minLength: 1
                                           maxLength: 253
@@ -556,13 +556,13 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - name
                               ca:
-                                description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                                description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                                 type: object
                                 required:
                                   - secret
                                 properties:
                                   secret:
-                                    description: A Secret of the policy's own namespace.
+                                    description: A Secret in the policy's own namespace.
                                     type: object
                                     required:
                                       - name
@@ -577,7 +577,7 @@ spec:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                             message: "name must be an object's name: lower case letters, digits, - and ."
                                       key:
-                                        description: The key in it.
+                                        description: The key to select.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
@@ -590,34 +590,34 @@ spec:
                               - rule: (!has(self.errors) || self.errors.contains('{{pods}}')) && (!has(self.requests) || self.requests.contains('{{pods}}'))
                                 message: 'prometheus: errors and requests must select their pods, such as pod=~"{{pods}}"'
                           json:
-                            description: "In place of prometheus: any URL that answers JSON."
+                            description: A URL that returns JSON, as an alternative to prometheus.
                             type: object
                             required:
                               - url
                               - jsonPath
                             properties:
                               url:
-                                description: The address for a GET. {{canary}} and {{control}} become the pods' names, with commas. {{from}} and {{to}} become the start of the bake and now, in seconds since 1970; {{fromTime}} and {{toTime}} in RFC 3339.
+                                description: The URL to send a GET request to. {{canary}} and {{control}} expand to comma-separated pod names. {{from}} and {{to}} expand to the start of the bake and the current time in Unix seconds, and {{fromTime}} and {{toTime}} to the same times in RFC 3339 format.
                                 type: string
                                 maxLength: 4096
                                 x-kubernetes-validations:
                                   - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+/[!-~]*$")
                                     message: url must be an http or https address with a path, without user and spaces
                               jsonPath:
-                                description: Where in the answer the number is, such as $.values[0]. Of a list, the last entry counts.
+                                description: The path to the number in the response, such as $.values[0]. For a list, the last entry is used.
                                 type: string
                                 maxLength: 256
                                 x-kubernetes-validations:
                                   - rule: self.matches("^\\$(\\.[A-Za-z_][-A-Za-z0-9_]*|\\[[0-9]{1,9}\\]|\\['[^']+'\\])*$")
                                     message: jsonPath must be a path such as $.config.version or $.items[0]['a name']
                               token:
-                                description: "The bearer token to ask with. The Secret has to say so itself: its annotation fleetreload.dev/prometheus is the server's origin, such as http://prometheus.monitoring:9090."
+                                description: The bearer token to send. The Secret must have a fleetreload.dev/prometheus annotation set to the server's origin, such as http://prometheus.monitoring:9090.
                                 type: object
                                 required:
                                   - secret
                                 properties:
                                   secret:
-                                    description: A Secret of the policy's own namespace.
+                                    description: A Secret in the policy's own namespace.
                                     type: object
                                     required:
                                       - name
@@ -632,7 +632,7 @@ spec:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                             message: "name must be an object's name: lower case letters, digits, - and ."
                                       key:
-                                        description: The key in it.
+                                        description: The key to select.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
@@ -640,13 +640,13 @@ spec:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                             message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                               basicAuth:
-                                description: A basic login, in place of token. Its Secret needs the same annotation.
+                                description: Basic authentication credentials, as an alternative to token. The Secret requires the same annotation.
                                 type: object
                                 required:
                                   - secret
                                 properties:
                                   secret:
-                                    description: It has the keys username and password.
+                                    description: A Secret with the keys username and password.
                                     type: object
                                     required:
                                       - name
@@ -660,7 +660,7 @@ spec:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                             message: "name must be an object's name: lower case letters, digits, - and ."
                               headers:
-                                description: More headers, such as a tenant's id.
+                                description: Additional request headers, such as a tenant ID.
                                 type: array
                                 maxItems: 4
                                 items:
@@ -676,14 +676,14 @@ spec:
                                         - rule: self.matches("^[-A-Za-z0-9]+$")
                                           message: name must be the name of a header, such as X-Scope-OrgID
                                     value:
-                                      description: A value that is no secret.
+                                      description: A literal value. Do not use this for secrets.
                                       type: string
                                       maxLength: 1024
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[ -~]+$")
                                           message: value must be one line of ASCII
                                     secret:
-                                      description: The Secret that has the value. It needs the same annotation as for token.
+                                      description: The Secret that contains the value. It requires the same annotation as the token Secret.
                                       type: object
                                       required:
                                         - name
@@ -698,7 +698,7 @@ spec:
                                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                               message: "name must be an object's name: lower case letters, digits, - and ."
                                         key:
-                                          description: The key in it.
+                                          description: The key to select.
                                           type: string
                                           minLength: 1
                                           maxLength: 253
@@ -712,13 +712,13 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - name
                               ca:
-                                description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                                description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                                 type: object
                                 required:
                                   - secret
                                 properties:
                                   secret:
-                                    description: A Secret of the policy's own namespace.
+                                    description: A Secret in the policy's own namespace.
                                     type: object
                                     required:
                                       - name
@@ -733,7 +733,7 @@ spec:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                             message: "name must be an object's name: lower case letters, digits, - and ."
                                       key:
-                                        description: The key in it.
+                                        description: The key to select.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
@@ -741,13 +741,13 @@ spec:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                             message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                           min:
-                            description: Every value of the answer must be at least this.
+                            description: The minimum allowed for each value in the result.
                             type: number
                           max:
-                            description: Every value of the answer must be at most this.
+                            description: The maximum allowed for each value in the result.
                             type: number
                           interval:
-                            description: How often it is asked. A duration from 1s to 10m.
+                            description: How often to run the query. A duration from 1s to 10m.
                             type: string
                             default: 15s
                             maxLength: 32
@@ -755,13 +755,13 @@ spec:
                               - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('10m')
                                 message: interval must be a duration such as 30s or 1h30m, from 1s to 10m
                           failures:
-                            description: After this number of answers in a row out of bounds, the rollout fails.
+                            description: The number of consecutive out-of-range results after which the rollout fails.
                             type: integer
                             default: 1
                             minimum: 1
                             maximum: 10
                           noData:
-                            description: "What an answer without values means. Pause: the wave waits, and says so."
+                            description: How to handle an empty result. With Pause, the wave waits and reports the reason.
                             type: string
                             enum:
                               - Pause
@@ -769,7 +769,7 @@ spec:
                               - Pass
                             default: Pause
                           dryRun:
-                            description: "To try a gate: its result is shown, and the rollout does not wait for it."
+                            description: If true, the result is reported but does not affect the rollout.
                             type: boolean
                             default: false
                         x-kubernetes-validations:
@@ -783,13 +783,13 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     job:
-                      description: "A smoke test: a Job that is run once in each bake and must succeed. The name of this gate is job."
+                      description: A smoke test that runs as a Job once per bake and must succeed. This gate is named job.
                       type: object
                       required:
                         - template
                       properties:
                         template:
-                          description: The pod of the Job, as in spec.template of a Job.
+                          description: The pod template for the Job.
                           type: object
                           required:
                             - spec
@@ -803,7 +803,7 @@ spec:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                         timeout:
-                          description: How long the Job may take. A duration from 10s to 24h.
+                          description: The time limit for the Job. A duration from 10s to 24h.
                           type: string
                           default: 10m
                           maxLength: 32
@@ -811,11 +811,11 @@ spec:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('10s') && duration(self) <= duration('24h')
                               message: timeout must be a duration such as 30s or 1h30m, from 10s to 24h
                     errors:
-                      description: Compares the errors, latency and work of pods on the candidate with stable or with before, from their counters and logs. It is on without this field.
+                      description: Compares the errors, latency and throughput of updated pods with stable pods, or with the period before the edit, using counters and logs. Enabled by default.
                       type: object
                       properties:
                         mode:
-                          description: "Report: the result is shown, and stops no rollout. Disabled: no log and no metrics page is read."
+                          description: Enforce stops a rollout that fails the gate. Report only shows the result. Disabled does not read any logs or metrics.
                           type: string
                           enum:
                             - Enforce
@@ -823,39 +823,39 @@ spec:
                             - Disabled
                           default: Enforce
                         counter:
-                          description: The app's own counters, in place of the usual counters and log formats.
+                          description: Custom counters to use instead of the well-known counters and log formats.
                           type: object
                           required:
                             - errors
                           properties:
                             errors:
-                              description: The counter of errors, such as orders_total{result="failed"}. Its series are added up.
+                              description: The counter of errors, such as orders_total{result="failed"}. Its series are summed.
                               type: string
                               maxLength: 200
                               x-kubernetes-validations:
                                 - rule: self.matches("^[A-Za-z_:][A-Za-z0-9_:]*(\\{\\w+=\"[^\"]*\"(, ?\\w+=\"[^\"]*\")*\\})?$")
                                   message: errors must be a counter's name, such as orders_total or orders_total{result="failed"}
                             requests:
-                              description: The counter of all requests. Without it, errors per second are compared.
+                              description: The counter of all requests. If omitted, errors per second are compared.
                               type: string
                               maxLength: 200
                               x-kubernetes-validations:
                                 - rule: self.matches("^[A-Za-z_:][A-Za-z0-9_:]*(\\{\\w+=\"[^\"]*\"(, ?\\w+=\"[^\"]*\")*\\})?$")
                                   message: requests must be a counter's name, such as orders_total or orders_total{result="failed"}
                             port:
-                              description: "The port of the metrics page. Without it: the annotation prometheus.io/port, or the port named metrics."
+                              description: The metrics port. Defaults to the prometheus.io/port annotation, or the port named metrics.
                               type: integer
                               minimum: 1
                               maximum: 65535
                             path:
-                              description: "The path of the metrics page. Without it: the annotation prometheus.io/path, or /metrics."
+                              description: The metrics path. Defaults to the prometheus.io/path annotation, or /metrics.
                               type: string
                               maxLength: 256
                               x-kubernetes-validations:
                                 - rule: self.matches("^/[!-~]*$")
                                   message: path must begin with /, such as /metrics
                         pattern:
-                          description: A log line that matches this RE2 expression is an error. It replaces the usual counters and log formats.
+                          description: An RE2 regular expression that matches error lines in the log. Used instead of the well-known counters and log formats.
                           type: string
                           minLength: 1
                           maxLength: 256
@@ -863,7 +863,7 @@ spec:
                             - rule: "''.matches(self) in [true, false]"
                               message: pattern must be a regular expression in RE2's syntax, without look-around and back references
                     refusal:
-                      description: Looks in the app's log for its own word that it has refused the config. The name of this gate is refusal.
+                      description: Searches the app's log for a message indicating that it rejected the config. This gate is named refusal.
                       type: object
                       required:
                         - container
@@ -890,7 +890,7 @@ spec:
                     - rule: "!has(self.http) || !has(self.metrics) || self.http.all(h, !self.metrics.exists(m, m.name == h.name))"
                       message: "gates: a name is there twice, in http and in metrics"
                 maxUnavailable:
-                  description: "Pods at once that are mid-reload, or stopped being Ready since the rollout began: a count, or a share of all pods, rounded down and at least 1."
+                  description: The maximum number of pods that can be unavailable at the same time, because they are being updated or became unready during the rollout. Can be a number or a percentage of all pods, rounded down to a minimum of 1.
                   default: 25%
                   maxLength: 32
                   x-kubernetes-int-or-string: true
@@ -898,7 +898,7 @@ spec:
                     - rule: 'type(self) == int ? self >= 1 && self <= 100000 : self in ["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]'
                       message: maxUnavailable must be a count from 1 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
                 maxFailures:
-                  description: "Pods that may fail before the rollout does: a count, or a share of all pods. With 0 the first failure rolls back."
+                  description: The number or percentage of pods that can fail without failing the rollout. If 0, the first failure fails the rollout.
                   default: 0
                   maxLength: 32
                   x-kubernetes-int-or-string: true
@@ -906,7 +906,7 @@ spec:
                     - rule: 'type(self) == int ? self >= 0 && self <= 100000 : self in ["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]'
                       message: maxFailures must be a count from 0 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
                 deadline:
-                  description: If nothing moves for this time, the rollout fails. The time does not count while a person, a freeze or a window holds the rollout. A duration from 10s to 720h.
+                  description: How long a rollout can go without making progress before it fails. Time spent waiting for a person, a freeze or a window does not count. A duration from 10s to 720h.
                   type: string
                   default: 1h
                   maxLength: 32
@@ -914,7 +914,7 @@ spec:
                     - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('10s') && duration(self) <= duration('720h')
                       message: deadline must be a duration such as 30s or 1h30m, from 10s to 720h
                 windows:
-                  description: "When rollouts may go forward. Outside of all windows they wait. A rollback needs no window. Without windows: always."
+                  description: The time windows during which rollouts can proceed. Rollbacks ignore windows. If omitted, rollouts can proceed at any time.
                   type: array
                   minItems: 1
                   maxItems: 16
@@ -925,7 +925,7 @@ spec:
                       - duration
                     properties:
                       cron:
-                        description: "When it opens: minute, hour, day of the month, month, day of the week. 0 2 * * 1-5 is 2 o'clock from Monday to Friday."
+                        description: "When the window opens, in cron format: minute, hour, day of month, month and day of week. For example, 0 2 * * 1-5 is 02:00 from Monday to Friday."
                         type: string
                         minLength: 1
                         maxLength: 128
@@ -933,14 +933,14 @@ spec:
                           - rule: self.matches("^[-0-9A-Za-z*/,#?]+( +[-0-9A-Za-z*/,#?]+){4}$")
                             message: "cron must be five fields: minute, hour, day of the month, month, day of the week, such as 0 2 * * 1-5"
                       duration:
-                        description: For how long it stays open. A duration from 1m to 168h.
+                        description: How long the window stays open. A duration from 1m to 168h.
                         type: string
                         maxLength: 32
                         x-kubernetes-validations:
                           - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1m') && duration(self) <= duration('168h')
                             message: duration must be a duration such as 30s or 1h30m, from 1m to 168h
                       timeZone:
-                        description: The time zone of cron, by its IANA name such as Europe/Berlin. It keeps summer time.
+                        description: The IANA time zone for cron, such as Europe/Berlin. Daylight saving time is taken into account.
                         type: string
                         default: UTC
                         minLength: 1
@@ -949,59 +949,59 @@ spec:
                           - rule: self.matches("^[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*$")
                             message: timeZone must be the name of a time zone such as Europe/Berlin
                 onFailure:
-                  description: "What happens when a rollout fails. Rollback: pods with the edit go back to stable. Pause: no pod goes back, and a person decides."
+                  description: What to do when a rollout fails. Rollback returns updated pods to the stable revision. Pause leaves them as they are and waits for your decision.
                   type: string
                   enum:
                     - Rollback
                     - Pause
                   default: Rollback
                 onNewRevision:
-                  description: "What an edit during a rollout does. Supersede: the rollout ends, and a new one begins. Finish: the new one begins when the old one has ended."
+                  description: How to handle an edit during a rollout. Supersede ends the current rollout and starts a new one. Finish waits for the current rollout to end first.
                   type: string
                   enum:
                     - Supersede
                     - Finish
                   default: Supersede
                 mode:
-                  description: "Observe: no pod is pinned, replaced or reloaded. The policy records what each edit did to the pods that started on it, and which wave would have stopped it. Enforce, or left out: edits are rolled out."
+                  description: Enforce (the default) rolls out edits. Observe does not pin, replace or reload any pods; it only records how each edit affected the pods that started with it, and which wave would have stopped it.
                   type: string
                   enum:
                     - Enforce
                     - Observe
                 releases:
-                  description: "Which new pod templates go in waves. WithConfig, or left out: a template that comes with an edit of the sources, or that changes env or args and no image. All: every template. None: Kubernetes rolls templates out at its own pace."
+                  description: Which pod template changes roll out in waves. WithConfig (the default) covers templates that come with a source edit, or that change env or args but not an image. All covers every template. None leaves template changes to Kubernetes.
                   type: string
                   enum:
                     - WithConfig
                     - All
                     - None
                 releaseBudget:
-                  description: "How long a release may take, such as 4m30s for Helm, which waits five minutes. The bakes of the default waves shrink to fit. Other waves never do. A duration from 1m to 24h. Left out: no limit."
+                  description: The target duration of a release, such as 4m30s to fit Helm's five-minute timeout. The bakes of the default waves are shortened to fit; custom waves are not. If omitted, there is no limit. A duration from 1m to 24h.
                   type: string
                   maxLength: 32
                   x-kubernetes-validations:
                     - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1m') && duration(self) <= duration('24h')
                       message: releaseBudget must be a duration such as 30s or 1h30m, from 1m to 24h
                 urgentEdits:
-                  description: "Allow, or left out: an edit skips its bakes if its source has a new value in the annotation fleetreload.dev/urgent. Forbid: the annotation is ignored."
+                  description: With Allow (the default), an edit skips its bakes if the fleetreload.dev/urgent annotation on its source has a new value. With Forbid, the annotation is ignored.
                   type: string
                   enum:
                     - Allow
                     - Forbid
                 repin:
-                  description: "For generated policies. Automatic, or left out: pods that started without a pin while the webhook was away are replaced in waves, one workload at a time, where a restart does no harm. Never: they stay until a person or an edit replaces them."
+                  description: How generated policies handle pods that started unpinned while the webhook was unavailable. Automatic (the default) replaces them in waves, one workload at a time, if they are safe to restart. Never leaves them until you or an edit replaces them.
                   type: string
                   enum:
                     - Automatic
                     - Never
                 revisionHistoryLimit:
-                  description: How many ended Reloads are kept of each outcome, such as Succeeded or Superseded, with the revisions that they name; and of requests. Besides, those of what is in quarantine.
+                  description: The number of finished Reloads to keep for each outcome, such as Succeeded or Superseded, along with their revisions. The same limit applies to requests. Reloads of quarantined revisions are kept in addition.
                   type: integer
                   default: 10
                   minimum: 0
                   maximum: 100
                 profiles:
-                  description: Profiles of programs, in addition to the built-in ones. They decide how the workloads of this class get their edits.
+                  description: Program profiles to use in addition to the built-in ones. Profiles determine how edits are delivered to workloads in this class.
                   type: array
                   maxItems: 32
                   items:
@@ -1015,7 +1015,7 @@ spec:
                         minLength: 1
                         maxLength: 63
                       images:
-                        description: Names of its images, without registry and tag. traefik also matches mirrored-traefik.
+                        description: The program's image names, without a registry or tag. For example, traefik also matches mirrored-traefik.
                         type: array
                         maxItems: 8
                         items:
@@ -1023,7 +1023,7 @@ spec:
                           minLength: 1
                           maxLength: 256
                       commands:
-                        description: Names of its executable. They are compared with the first word of a container's command.
+                        description: The program's executable names, which are matched against the first word of a container's command.
                         type: array
                         maxItems: 8
                         items:
@@ -1039,7 +1039,7 @@ spec:
                           minLength: 1
                           maxLength: 256
                       paths:
-                        description: Its config files and directories, if it has none of these flags. The main file comes first.
+                        description: The config files and directories that the program uses if none of pathFlags is set. List the main file first.
                         type: array
                         maxItems: 8
                         items:
@@ -1047,7 +1047,7 @@ spec:
                           minLength: 1
                           maxLength: 256
                       watches:
-                        description: The program rereads these paths by itself.
+                        description: Whether the program rereads these paths automatically.
                         type: boolean
                       http:
                         description: The program reloads on a POST request.
@@ -1057,19 +1057,19 @@ spec:
                           - path
                         properties:
                           port:
-                            description: The app's port, on the pod's own loopback.
+                            description: The port that the app listens on at localhost.
                             type: integer
                             minimum: 1
                             maximum: 65535
                           path:
-                            description: The path of the request, with its query if there is one, such as /-/reload.
+                            description: The request path, including any query string, such as /-/reload.
                             type: string
                             maxLength: 1024
                             x-kubernetes-validations:
                               - rule: self.matches("^/[\\x21-\\x7e]*$")
                                 message: path must begin with / and have no spaces, such as /-/reload
                           ifFlags:
-                            description: The endpoint exists only with all of these flags.
+                            description: Flags that must all be set for the endpoint to exist.
                             type: array
                             maxItems: 8
                             items:
@@ -1077,7 +1077,7 @@ spec:
                               minLength: 1
                               maxLength: 256
                           unlessFlags:
-                            description: Each of these flags may move or protect the endpoint, so it is not used.
+                            description: Flags that can move or restrict the endpoint. If any is set, the endpoint is not used.
                             type: array
                             maxItems: 8
                             items:
@@ -1085,14 +1085,14 @@ spec:
                               minLength: 1
                               maxLength: 256
                       signal:
-                        description: The program reloads on a signal. It is used only if the workload asks for the delivery Reload.
+                        description: The program reloads on a signal. It is used only if the workload requests the Reload delivery.
                         type: object
                         required:
                           - signal
                           - process
                         properties:
                           signal:
-                            description: The signal on which the program reloads.
+                            description: The signal that makes the program reload.
                             type: string
                             enum:
                               - SIGHUP
@@ -1105,7 +1105,7 @@ spec:
                             minLength: 1
                             maxLength: 15
                           renewsWorkers:
-                            description: The process replaces its workers if it accepts the config, which proves a reload.
+                            description: Whether the process replaces its workers when it accepts new config. This is used to confirm a reload.
                             type: boolean
                       refusals:
                         description: Phrases that the program logs when it refuses new config.
@@ -1116,7 +1116,7 @@ spec:
                           minLength: 1
                           maxLength: 256
                       check:
-                        description: A command that checks the config. {config} stands for the main file.
+                        description: A command that checks the config. {config} is replaced with the path of the main file.
                         type: array
                         maxItems: 16
                         items:
@@ -1124,31 +1124,31 @@ spec:
                           minLength: 1
                           maxLength: 256
                       counters:
-                        description: Where the gate errors finds its counters.
+                        description: The counters that the errors gate reads.
                         type: object
                         properties:
                           port:
-                            description: The port of its metrics page, if the pod names none.
+                            description: The metrics port, if the pod does not specify one.
                             type: integer
                             minimum: 1
                             maximum: 65535
                           path:
-                            description: The path of that page, if it is not /metrics.
+                            description: The metrics path. Defaults to /metrics.
                             type: string
                             maxLength: 256
                           requests:
-                            description: The counter of all requests or jobs, such as jobs_total. Usual names need no entry.
+                            description: The counter of all requests or jobs, such as jobs_total. Well-known counters are detected automatically.
                             type: string
                             maxLength: 200
                           errors:
-                            description: The counter of those that failed, such as jobs_total{result="failed"}. It needs requests.
+                            description: The counter of failed requests or jobs, such as jobs_total{result="failed"}. Requires requests.
                             type: string
                             maxLength: 200
                       holdsState:
-                        description: A restart loses data or sessions, so an only pod is not replaced for an edit.
+                        description: Whether a restart loses data or sessions. If true, a single replica is not replaced to apply an edit.
                         type: boolean
                       canRunTwice:
-                        description: Two pods can serve side by side, even if the workload has one replica.
+                        description: Whether two pods can serve side by side, even if the workload has one replica.
                         type: boolean
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:

@@ -53,7 +53,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
-          description: A ReloadPolicy says which sources go to which pods, how their app reloads, in which waves and behind which gates.
+          description: "A ReloadPolicy defines how config edits roll out to a set of pods: which sources to watch, how the app reloads, and which waves and gates to use."
           type: object
           required:
             - spec
@@ -75,7 +75,7 @@ spec:
                 - targets
               properties:
                 sources:
-                  description: "Up to 64 ConfigMaps and Secrets. One revision spans all of them: cert and config arrive together or not at all. Left out, with restart: those that the pods refer to."
+                  description: The ConfigMaps and Secrets to roll out, up to 64. A revision covers all of them, so a certificate and its config arrive together or not at all. With the restart handle, defaults to the objects that the pods reference.
                   type: array
                   default: []
                   maxItems: 64
@@ -89,7 +89,7 @@ spec:
                           - name
                         properties:
                           name:
-                            description: The ConfigMap's name. It also matches this name with a hash of kustomize.
+                            description: The ConfigMap's name. It also matches this name with a kustomize hash suffix.
                             type: string
                             minLength: 1
                             maxLength: 253
@@ -97,7 +97,7 @@ spec:
                               - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                 message: "name must be an object's name: lower case letters, digits, - and ."
                           keys:
-                            description: The keys that belong to the revision, such as [tls.crt, tls.key]. Without it, all of them.
+                            description: The keys to include in the revision, such as [tls.crt, tls.key]. Defaults to all keys.
                             type: array
                             minItems: 1
                             maxItems: 64
@@ -110,23 +110,23 @@ spec:
                                   message: "an entry of keys must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                             x-kubernetes-list-type: set
                           optional:
-                            description: Whether the source may be absent. An absent source has no files; one that is required and absent pauses the policy.
+                            description: Whether the source can be missing. A missing optional source contributes no files. A missing required source pauses the policy.
                             type: boolean
                             default: false
                           live:
-                            description: "With restart: the app reads the source again by itself. It is never pinned, and no pod is replaced for it."
+                            description: Whether the app rereads the source itself. If true, the source is never pinned and its edits do not replace pods. Applies to the restart handle.
                             type: boolean
                           together:
-                            description: All pods need the same content, such as a token by which they know each other. An edit of this source has no waves.
+                            description: Whether all pods must have the same content, such as a token that they use to authenticate each other. If true, edits to this source skip the waves.
                             type: boolean
                       secret:
-                        description: A Secret to watch. Its bytes never appear in a status, log, event or metric.
+                        description: A Secret to watch. Its content never appears in a status, log, event or metric.
                         type: object
                         required:
                           - name
                         properties:
                           name:
-                            description: The Secret's name. It also matches this name with a hash of kustomize.
+                            description: The Secret's name. It also matches this name with a kustomize hash suffix.
                             type: string
                             minLength: 1
                             maxLength: 253
@@ -134,7 +134,7 @@ spec:
                               - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                 message: "name must be an object's name: lower case letters, digits, - and ."
                           keys:
-                            description: The keys that belong to the revision, such as [tls.crt, tls.key]. Without it, all of them.
+                            description: The keys to include in the revision, such as [tls.crt, tls.key]. Defaults to all keys.
                             type: array
                             minItems: 1
                             maxItems: 64
@@ -147,14 +147,14 @@ spec:
                                   message: "an entry of keys must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                             x-kubernetes-list-type: set
                           optional:
-                            description: Whether the source may be absent. An absent source has no files; one that is required and absent pauses the policy.
+                            description: Whether the source can be missing. A missing optional source contributes no files. A missing required source pauses the policy.
                             type: boolean
                             default: false
                           live:
-                            description: "With restart: the app reads the source again by itself. It is never pinned, and no pod is replaced for it."
+                            description: Whether the app rereads the source itself. If true, the source is never pinned and its edits do not replace pods. Applies to the restart handle.
                             type: boolean
                           together:
-                            description: All pods need the same content, such as a token by which they know each other. An edit of this source has no waves.
+                            description: Whether all pods must have the same content, such as a token that they use to authenticate each other. If true, edits to this source skip the waves.
                             type: boolean
                     x-kubernetes-validations:
                       - rule: has(self.configMap) != has(self.secret)
@@ -165,7 +165,7 @@ spec:
                     - rule: self.filter(s, has(s.secret)).all(a, self.exists_one(b, has(b.secret) && a.secret.name == b.secret.name))
                       message: "sources: a secret is named twice; put its keys into one entry"
                 targets:
-                  description: The pods that get the config.
+                  description: The pods that receive the config.
                   type: object
                   properties:
                     workload:
@@ -208,7 +208,7 @@ spec:
                             - rule: self.all(key, key.size() <= 317 && key.matches("^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$"))
                               message: "matchLabels: a key must be a label's key such as app or example.com/app"
                         matchExpressions:
-                          description: Conditions on labels that a pod must meet, besides matchLabels.
+                          description: Label requirements that a pod must meet in addition to matchLabels.
                           type: array
                           maxItems: 16
                           items:
@@ -233,7 +233,7 @@ spec:
                                   - Exists
                                   - DoesNotExist
                               values:
-                                description: For In and NotIn at least one; for Exists and DoesNotExist none.
+                                description: The values to compare with. Must be non-empty for In and NotIn, and empty for Exists and DoesNotExist.
                                 type: array
                                 maxItems: 64
                                 items:
@@ -253,20 +253,20 @@ spec:
                     - rule: has(self.workload) != has(self.selector)
                       message: targets must have exactly one of workload and selector
                 className:
-                  description: "The ReloadClass that gives this policy its waves, gates and limits. The policy's own fields win. Left out: no class."
+                  description: The ReloadClass to inherit waves, gates and limits from. Fields set in the policy take precedence. If omitted, nothing is inherited.
                   type: string
                   minLength: 1
                   maxLength: 253
                 handle:
-                  description: "How the app of a pod gets another revision: exactly one of restart, signal, http, fileWatch, model. Left out: restart."
+                  description: How the app picks up a new revision. Specify exactly one of restart, signal, http, fileWatch, model. Defaults to restart.
                   type: object
                   properties:
                     restart:
-                      description: "The app reads its config only as it starts, from files or variables: pods are replaced in waves. Needs no sidecar."
+                      description: Replaces pods in waves, for apps that only read their files or environment variables at startup. Does not require the sidecar.
                       type: object
                       properties:
                         timeout:
-                          description: From the start of a new pod's first container until it must be Ready. A duration from 1s to 1h.
+                          description: How long a new pod has to become Ready after its first container starts. A duration from 1s to 1h.
                           type: string
                           default: 5m
                           maxLength: 32
@@ -274,13 +274,13 @@ spec:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('1h')
                               message: timeout must be a duration such as 30s or 1h30m, from 1s to 1h
                     signal:
-                      description: "The app reloads on a signal. The pod needs shareProcessNamespace: true."
+                      description: "Reloads the app by sending a signal. Requires shareProcessNamespace: true on the pod."
                       type: object
                       required:
                         - process
                       properties:
                         signal:
-                          description: The signal that the app reloads on.
+                          description: The signal that makes the app reload.
                           type: string
                           enum:
                             - SIGHUP
@@ -289,7 +289,7 @@ spec:
                             - SIGWINCH
                           default: SIGHUP
                         container:
-                          description: The container that the process runs in, such as nginx. Without it, the process is found by its name alone.
+                          description: The container that the process runs in, such as nginx. If omitted, the process is found by its name alone.
                           type: string
                           minLength: 1
                           maxLength: 63
@@ -297,31 +297,31 @@ spec:
                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
                               message: "container must be a container's name: lower case letters, digits and -"
                         process:
-                          description: "The name of the process, such as nginx: the oldest one of that name whose parent has another name. At most 15 bytes, as the kernel keeps it in /proc/PID/comm."
+                          description: The name of the process, such as nginx. The signal is sent to the oldest process with this name whose parent has a different name. Limited to 15 bytes, as in /proc/PID/comm.
                           type: string
                           minLength: 1
                           maxLength: 15
                     http:
-                      description: The app reloads on an HTTP request, sent on the pod's own loopback. Any answer that is not as expected is a refusal.
+                      description: Reloads the app by sending an HTTP request to localhost. An unexpected response counts as a refusal.
                       type: object
                       required:
                         - port
                         - path
                       properties:
                         port:
-                          description: The app's port, on the pod's own loopback.
+                          description: The port that the app listens on at localhost.
                           type: integer
                           minimum: 1
                           maximum: 65535
                         path:
-                          description: The path of the request, with its query if there is one, such as /-/reload.
+                          description: The request path, including any query string, such as /-/reload.
                           type: string
                           maxLength: 1024
                           x-kubernetes-validations:
                             - rule: self.matches("^/[\\x21-\\x7e]*$")
                               message: path must begin with / and have no spaces, such as /-/reload
                         method:
-                          description: The method of the request.
+                          description: The HTTP method.
                           type: string
                           enum:
                             - POST
@@ -329,7 +329,7 @@ spec:
                             - GET
                           default: POST
                         headers:
-                          description: Headers of the request.
+                          description: The request headers.
                           type: array
                           maxItems: 16
                           items:
@@ -347,7 +347,7 @@ spec:
                                   - rule: self.matches("^[-A-Za-z0-9!#$%&'*+.^_`|~]+$")
                                     message: name must be a header's name such as X-Reload
                               value:
-                                description: "The header's value. Not for secrets: everybody who reads the policy reads it."
+                                description: The header's value. Do not use this for secrets, because it is visible to anyone who can read the policy.
                                 type: string
                                 maxLength: 1024
                                 x-kubernetes-validations:
@@ -357,13 +357,13 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                         body:
-                          description: The file to send as the body, for an admin API that takes the config itself. Set Content-Type in headers.
+                          description: The file to send as the body, for an admin API that accepts the config directly. Set Content-Type in headers.
                           type: object
                           required:
                             - key
                           properties:
                             key:
-                              description: A key of a source, such as kong.json. Its value must be text, and a volume of the pod must have it.
+                              description: A key in one of the sources, such as kong.json. Its value must be text, and it must be in one of the pod's volumes.
                               type: string
                               minLength: 1
                               maxLength: 253
@@ -371,18 +371,18 @@ spec:
                                 - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                   message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                         scheme:
-                          description: "HTTPS: encrypted. The certificate is checked where ca is set, and else not, as by a kubelet probe."
+                          description: The scheme to connect with. With HTTPS, the certificate is only verified if ca is set.
                           type: string
                           enum:
                             - HTTP
                             - HTTPS
                           default: HTTP
                         ca:
-                          description: "The CA certificates, in PEM, that sign the certificate of the app. The name in its certificate is not checked: the app is asked by its address."
+                          description: PEM-encoded CA certificates for verifying the app's certificate. The hostname is not verified, because the app is reached by IP address.
                           type: object
                           properties:
                             configMap:
-                              description: A ConfigMap of the policy's namespace.
+                              description: A ConfigMap in the policy's namespace.
                               type: object
                               required:
                                 - name
@@ -396,7 +396,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -405,7 +405,7 @@ spec:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                       message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                             secret:
-                              description: A Secret of the policy's namespace.
+                              description: A Secret in the policy's namespace.
                               type: object
                               required:
                                 - name
@@ -419,7 +419,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: The key in it.
+                                  description: The key to select.
                                   type: string
                                   default: ca.crt
                                   minLength: 1
@@ -431,20 +431,20 @@ spec:
                             - rule: has(self.configMap) != has(self.secret)
                               message: ca must be exactly one of configMap, secret
                         auth:
-                          description: The login to send. Only the sidecar gets it. With a login, messages show only the status of a response, and not its body.
+                          description: The credentials to send. Only the sidecar has access to them. If set, messages include the response status but not the body.
                           type: object
                           required:
                             - type
                             - secret
                           properties:
                             type:
-                              description: "Basic: a user and a password. Bearer: a token."
+                              description: The authentication scheme. Basic sends a username and password, and Bearer sends a token.
                               type: string
                               enum:
                                 - Basic
                                 - Bearer
                             secret:
-                              description: "A Secret of the policy's namespace: with the keys username and password for Basic, and token for Bearer."
+                              description: A Secret in the policy's namespace. It must contain the keys username and password for Basic, or token for Bearer.
                               type: object
                               required:
                                 - name
@@ -458,11 +458,11 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "name must be an object's name: lower case letters, digits, - and ."
                         expect:
-                          description: What a good answer looks like. Without it any 2xx is one.
+                          description: The criteria for a successful response. Defaults to any 2xx status.
                           type: object
                           properties:
                             status:
-                              description: The statuses of a good answer, such as [200, 204]. Without it every 2xx.
+                              description: The status codes that indicate success, such as [200, 204]. Defaults to any 2xx status.
                               type: array
                               minItems: 1
                               maxItems: 16
@@ -472,14 +472,14 @@ spec:
                                 maximum: 599
                               x-kubernetes-list-type: set
                             jsonPath:
-                              description: Where in the JSON answer the value is, such as $.status. Without it the whole body is the value, trimmed.
+                              description: The path to the value in a JSON response, such as $.status. Defaults to the whole body, with surrounding whitespace removed.
                               type: string
                               maxLength: 256
                               x-kubernetes-validations:
                                 - rule: self.matches("^\\$(\\.[A-Za-z_][-A-Za-z0-9_]*|\\[[0-9]{1,9}\\]|\\['[^']+'\\])*$")
                                   message: jsonPath must be a path such as $.config.version or $.items[0]['a name']
                             matches:
-                              description: What the value must match, anywhere in it, such as ^(ok|warm)$. RE2.
+                              description: An RE2 regular expression that the value must match, such as ^(ok|warm)$. It is not anchored by default.
                               type: string
                               minLength: 1
                               maxLength: 256
@@ -492,17 +492,17 @@ spec:
                         - rule: "!has(self.body) || self.method != 'GET'"
                           message: handle.http.body needs the method POST or PUT
                     fileWatch:
-                      description: The app watches its files itself, so it gets no signal or request. verify.http checks whether it runs them. Without verify.http, readiness and the gates decide.
+                      description: For apps that watch their own files. No signal or request is sent. Use verify.http to confirm the reload; otherwise, only readiness and the gates are checked.
                       type: object
                     model:
-                      description: "A model server: it loads the new version beside the old one, proves it, and swaps. The old version serves until then."
+                      description: For model servers. Loads the new version alongside the old one, tests it, and then switches over. The old version keeps serving until the switch.
                       type: object
                       required:
                         - server
                         - port
                       properties:
                         server:
-                          description: "What the server speaks. Triton: clients ask for the model by its name, and the version behind it changes. V2, for MLServer and other servers with the repository API, and vLLM, for its LoRA adapters: clients ask for NAME-VERSION. TensorFlow: clients ask for the label stable. RayServe: its deployment changes itself. HTTP: the requests in steps."
+                          description: The type of model server. With Triton, clients request the model by name and the version behind it changes. With V2 (MLServer and other servers with the repository API) and vLLM (LoRA adapters), clients request NAME-VERSION. With TensorFlow, clients request the stable label. With RayServe, the deployment reconfigures itself. HTTP uses the requests defined in steps.
                           type: string
                           enum:
                             - Triton
@@ -512,7 +512,7 @@ spec:
                             - RayServe
                             - HTTP
                         port:
-                          description: The app's port, on the pod's own loopback.
+                          description: The port that the app listens on at localhost.
                           type: integer
                           minimum: 1
                           maximum: 65535
@@ -523,20 +523,20 @@ spec:
                           minimum: 1
                           maximum: 65535
                         steps:
-                          description: "For the server HTTP: a request for each step. {{name}}, {{version}} and {{uri}} stand for what the key says."
+                          description: The request to send for each step when server is HTTP. {{name}}, {{version}} and {{uri}} expand to the values in the model's key.
                           type: object
                           required:
                             - ready
                             - load
                           properties:
                             ready:
-                              description: "Whether a version is loaded: 2xx says so, and any other answer that it is not."
+                              description: Checks whether a version is loaded. Only a 2xx response means that it is.
                               type: object
                               required:
                                 - path
                               properties:
                                 method:
-                                  description: The method of the request.
+                                  description: The HTTP method.
                                   type: string
                                   enum:
                                     - GET
@@ -545,24 +545,24 @@ spec:
                                     - DELETE
                                   default: GET
                                 path:
-                                  description: The path of the request, with its query if there is one, such as /models/{{name}}/{{version}}.
+                                  description: The request path, including any query string, such as /models/{{name}}/{{version}}.
                                   type: string
                                   maxLength: 1024
                                   x-kubernetes-validations:
                                     - rule: self.matches("^/[\\x21-\\x7e]*$")
                                       message: path must begin with / and have no spaces, such as /models/{{name}}/{{version}}
                                 body:
-                                  description: 'JSON, such as {"name": "{{name}}", "from": "{{uri}}"}.'
+                                  description: 'The JSON request body, such as {"name": "{{name}}", "from": "{{uri}}"}.'
                                   type: string
                                   maxLength: 4096
                             load:
-                              description: Loads a version beside the others. The sidecar then waits until the request ready answers 2xx.
+                              description: Loads a version alongside the others. The sidecar then waits until the ready request returns 2xx.
                               type: object
                               required:
                                 - path
                               properties:
                                 method:
-                                  description: The method of the request.
+                                  description: The HTTP method.
                                   type: string
                                   enum:
                                     - GET
@@ -571,24 +571,24 @@ spec:
                                     - DELETE
                                   default: POST
                                 path:
-                                  description: The path of the request, with its query if there is one, such as /models/{{name}}/{{version}}.
+                                  description: The request path, including any query string, such as /models/{{name}}/{{version}}.
                                   type: string
                                   maxLength: 1024
                                   x-kubernetes-validations:
                                     - rule: self.matches("^/[\\x21-\\x7e]*$")
                                       message: path must begin with / and have no spaces, such as /models/{{name}}/{{version}}
                                 body:
-                                  description: 'JSON, such as {"name": "{{name}}", "from": "{{uri}}"}.'
+                                  description: 'The JSON request body, such as {"name": "{{name}}", "from": "{{uri}}"}.'
                                   type: string
                                   maxLength: 4096
                             swap:
-                              description: "Makes the new version answer clients. Left out: clients ask for a version."
+                              description: Switches clients to the new version. Omit this if clients request a specific version.
                               type: object
                               required:
                                 - path
                               properties:
                                 method:
-                                  description: The method of the request.
+                                  description: The HTTP method.
                                   type: string
                                   enum:
                                     - GET
@@ -597,24 +597,24 @@ spec:
                                     - DELETE
                                   default: POST
                                 path:
-                                  description: The path of the request, with its query if there is one, such as /models/{{name}}/{{version}}.
+                                  description: The request path, including any query string, such as /models/{{name}}/{{version}}.
                                   type: string
                                   maxLength: 1024
                                   x-kubernetes-validations:
                                     - rule: self.matches("^/[\\x21-\\x7e]*$")
                                       message: path must begin with / and have no spaces, such as /models/{{name}}/{{version}}
                                 body:
-                                  description: 'JSON, such as {"name": "{{name}}", "from": "{{uri}}"}.'
+                                  description: 'The JSON request body, such as {"name": "{{name}}", "from": "{{uri}}"}.'
                                   type: string
                                   maxLength: 4096
                             unload:
-                              description: Ends a version that nobody asks for any more.
+                              description: Unloads a version that is no longer in use.
                               type: object
                               required:
                                 - path
                               properties:
                                 method:
-                                  description: The method of the request.
+                                  description: The HTTP method.
                                   type: string
                                   enum:
                                     - GET
@@ -623,24 +623,24 @@ spec:
                                     - DELETE
                                   default: POST
                                 path:
-                                  description: The path of the request, with its query if there is one, such as /models/{{name}}/{{version}}.
+                                  description: The request path, including any query string, such as /models/{{name}}/{{version}}.
                                   type: string
                                   maxLength: 1024
                                   x-kubernetes-validations:
                                     - rule: self.matches("^/[\\x21-\\x7e]*$")
                                       message: path must begin with / and have no spaces, such as /models/{{name}}/{{version}}
                                 body:
-                                  description: 'JSON, such as {"name": "{{name}}", "from": "{{uri}}"}.'
+                                  description: 'The JSON request body, such as {"name": "{{name}}", "from": "{{uri}}"}.'
                                   type: string
                                   maxLength: 4096
                             infer:
-                              description: Where samples go, as its body.
+                              description: Runs inference, with each sample as the request body.
                               type: object
                               required:
                                 - path
                               properties:
                                 method:
-                                  description: The method of the request.
+                                  description: The HTTP method.
                                   type: string
                                   enum:
                                     - GET
@@ -649,18 +649,18 @@ spec:
                                     - DELETE
                                   default: POST
                                 path:
-                                  description: The path of the request, with its query if there is one, such as /models/{{name}}/{{version}}.
+                                  description: The request path, including any query string, such as /models/{{name}}/{{version}}.
                                   type: string
                                   maxLength: 1024
                                   x-kubernetes-validations:
                                     - rule: self.matches("^/[\\x21-\\x7e]*$")
                                       message: path must begin with / and have no spaces, such as /models/{{name}}/{{version}}
                                 body:
-                                  description: 'JSON, such as {"name": "{{name}}", "from": "{{uri}}"}.'
+                                  description: 'The JSON request body, such as {"name": "{{name}}", "from": "{{uri}}"}.'
                                   type: string
                                   maxLength: 4096
                         key:
-                          description: 'The key that names the model, such as {"name": "fraud", "version": "2"}.'
+                          description: 'The key that identifies the model, with a value such as {"name": "fraud", "version": "2"}.'
                           type: string
                           default: model.json
                           minLength: 1
@@ -669,7 +669,7 @@ spec:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                               message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                         samples:
-                          description: "Requests, as clients send them: each new version has to answer them before it serves. They warm it up, too."
+                          description: Sample client requests that each new version must handle before it serves traffic. They also warm it up.
                           type: array
                           maxItems: 8
                           items:
@@ -677,11 +677,11 @@ spec:
                             minLength: 1
                             maxLength: 16384
                         tolerance:
-                          description: "The old version is asked the samples, too, and a number in the answers may differ by so much; all else must be equal. Left out: answers are not compared."
+                          description: The maximum difference between numbers in the old and new versions' responses to the samples. Everything else must be identical. If omitted, responses are not compared.
                           type: number
                           minimum: 0
                         drain:
-                          description: "For how long the old version stays loaded after the swap: requests end, and going back needs no load. A duration from 1s to 1h."
+                          description: How long the old version stays loaded after the switch, so that in-flight requests can finish and a rollback does not need to load it again. A duration from 1s to 1h.
                           type: string
                           default: 30s
                           maxLength: 32
@@ -689,19 +689,19 @@ spec:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('1h')
                               message: drain must be a duration such as 30s or 1h30m, from 1s to 1h
                         fetch:
-                          description: "Lets the sidecar fetch the files that the key names, over HTTPS. Left out: the server has them."
+                          description: Configures the sidecar to download the model's files over HTTPS. If omitted, the server must already have access to them.
                           type: object
                           required:
                             - volume
                             - hosts
                           properties:
                             volume:
-                              description: A volume of the pod where the server finds its models, such as an emptyDir. Each version gets a folder NAME-VERSION there.
+                              description: The pod volume that the server loads models from, such as an emptyDir. Each version is stored in a NAME-VERSION directory.
                               type: string
                               minLength: 1
                               maxLength: 63
                             hosts:
-                              description: Hosts from which files may come, also by a redirect, such as models.example.com.
+                              description: The hosts that files can be downloaded from, including redirect targets, such as models.example.com.
                               type: array
                               minItems: 1
                               maxItems: 16
@@ -714,7 +714,7 @@ spec:
                                     message: an entry of hosts must be the name of a host, such as models.example.com
                               x-kubernetes-list-type: set
                             most:
-                              description: The most bytes that the files of one version may have together.
+                              description: The maximum total size of the files in one version.
                               type: string
                               default: 10Gi
                               maxLength: 8
@@ -722,11 +722,11 @@ spec:
                                 - rule: self.matches("^[1-9][0-9]{0,4}(Mi|Gi)$")
                                   message: most must be a size such as 500Mi or 20Gi
                             ca:
-                              description: "The CA certificates, in PEM, for the hosts. Left out: those that browsers trust."
+                              description: PEM-encoded CA certificates for the hosts. Defaults to the publicly trusted CAs.
                               type: object
                               properties:
                                 configMap:
-                                  description: A ConfigMap of the policy's namespace.
+                                  description: A ConfigMap in the policy's namespace.
                                   type: object
                                   required:
                                     - name
@@ -740,7 +740,7 @@ spec:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                           message: "name must be an object's name: lower case letters, digits, - and ."
                                     key:
-                                      description: The key in it.
+                                      description: The key to select.
                                       type: string
                                       default: ca.crt
                                       minLength: 1
@@ -749,7 +749,7 @@ spec:
                                         - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                           message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                                 secret:
-                                  description: A Secret of the policy's namespace.
+                                  description: A Secret in the policy's namespace.
                                   type: object
                                   required:
                                     - name
@@ -763,7 +763,7 @@ spec:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                           message: "name must be an object's name: lower case letters, digits, - and ."
                                     key:
-                                      description: The key in it.
+                                      description: The key to select.
                                       type: string
                                       default: ca.crt
                                       minLength: 1
@@ -775,20 +775,20 @@ spec:
                                 - rule: has(self.configMap) != has(self.secret)
                                   message: ca must be exactly one of configMap, secret
                             auth:
-                              description: The login to send to the host of a file. It goes to no other one.
+                              description: The credentials to send to a file's host. They are not sent to any other host.
                               type: object
                               required:
                                 - type
                                 - secret
                               properties:
                                 type:
-                                  description: "Basic: a user and a password. Bearer: a token."
+                                  description: The authentication scheme. Basic sends a username and password, and Bearer sends a token.
                                   type: string
                                   enum:
                                     - Basic
                                     - Bearer
                                 secret:
-                                  description: "A Secret of the policy's namespace: with the keys username and password for Basic, and token for Bearer."
+                                  description: A Secret in the policy's namespace. It must contain the keys username and password for Basic, or token for Bearer.
                                   type: object
                                   required:
                                     - name
@@ -802,19 +802,19 @@ spec:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                           message: "name must be an object's name: lower case letters, digits, - and ."
                             bucket:
-                              description: "For files in a private bucket of S3 or a compatible server: the key with which the sidecar signs each request."
+                              description: The access key that the sidecar uses to sign requests to a private S3 or S3-compatible bucket.
                               type: object
                               required:
                                 - secret
                               properties:
                                 region:
-                                  description: "The region, such as eu-central-1. For Google Cloud Storage: auto."
+                                  description: The region, such as eu-central-1. For Google Cloud Storage, use auto.
                                   type: string
                                   default: auto
                                   minLength: 1
                                   maxLength: 64
                                 secret:
-                                  description: A Secret of the policy's namespace, with the keys accessKeyId and secretAccessKey.
+                                  description: A Secret in the policy's namespace, with the keys accessKeyId and secretAccessKey.
                                   type: object
                                   required:
                                     - name
@@ -828,7 +828,7 @@ spec:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                           message: "name must be an object's name: lower case letters, digits, - and ."
                         unloadFirst:
-                          description: Unloads the old version before the new one is loaded, where memory is too small for both. Requests fail meanwhile.
+                          description: Unloads the old version before loading the new one, for servers without enough memory for both. Requests fail until the new version is loaded.
                           type: boolean
                           default: false
                       x-kubernetes-validations:
@@ -837,46 +837,46 @@ spec:
                         - rule: "!has(self.samples) || (self.server != 'RayServe' && (!has(self.steps) || has(self.steps.infer)))"
                           message: handle.model.samples goes not with RayServe, and with HTTP only where steps.infer says where they go
                     verify:
-                      description: How the app proves that it runs the revision. Without it an ack says Delivered, never Confirmed.
+                      description: How to confirm that the app is running the revision. If omitted, pods report Delivered instead of Confirmed.
                       type: object
                       properties:
                         workers:
-                          description: A master with workers, such as nginx or haproxy, shows new workers after the signal. Only with handle.signal.
+                          description: Checks that a master process, such as nginx or haproxy, starts new workers after the signal. Requires handle.signal.
                           type: string
                           enum:
                             - Renewed
                         http:
-                          description: The app says over HTTP what it runs. Asked until it is equal or the timeout is over.
+                          description: Polls an HTTP endpoint that reports the app's current config, until the response matches or the timeout expires.
                           type: object
                           required:
                             - port
                             - path
                           properties:
                             port:
-                              description: The app's port, on the pod's own loopback.
+                              description: The port that the app listens on at localhost.
                               type: integer
                               minimum: 1
                               maximum: 65535
                             path:
-                              description: The path of the request, with its query if there is one, such as /version.
+                              description: The request path, including any query string, such as /version.
                               type: string
                               maxLength: 1024
                               x-kubernetes-validations:
                                 - rule: self.matches("^/[\\x21-\\x7e]*$")
                                   message: path must begin with / and have no spaces, such as /version
                             jsonPath:
-                              description: Where in the JSON answer the value is, such as $.version. Without it the whole body is compared, trimmed.
+                              description: The path to the value in a JSON response, such as $.version. Defaults to the whole body, with surrounding whitespace removed.
                               type: string
                               maxLength: 256
                               x-kubernetes-validations:
                                 - rule: self.matches("^\\$(\\.[A-Za-z_][-A-Za-z0-9_]*|\\[[0-9]{1,9}\\]|\\['[^']+'\\])*$")
                                   message: jsonPath must be a path such as $.config.version or $.items[0]['a name']
                             equals:
-                              description: "What the answer must equal: the content of a file of the revision, or its name. Only with handle.http, whose call ends when the reload is done, expect alone is enough."
+                              description: "The expected response: either the content of a file in the revision, or the revision name. Can only be omitted if you set expect and use handle.http with an endpoint that returns after the reload is complete."
                               type: object
                               properties:
                                 source:
-                                  description: The name of one of spec.sources. Together with key.
+                                  description: The name of an entry in spec.sources. Requires key.
                                   type: string
                                   minLength: 1
                                   maxLength: 253
@@ -884,7 +884,7 @@ spec:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                       message: "source must be an object's name: lower case letters, digits, - and ."
                                 key:
-                                  description: "A key of that source: the answer must equal the content of that file, both trimmed. Together with source."
+                                  description: The key whose value the response must equal, ignoring surrounding whitespace. Requires source.
                                   type: string
                                   minLength: 1
                                   maxLength: 253
@@ -892,7 +892,7 @@ spec:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                       message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                                 revision:
-                                  description: The answer must equal the revision's name, as the app finds it in the file ..revision beside the data.
+                                  description: Requires the response to equal the revision name, which the app can read from the ..revision file next to its config.
                                   type: string
                                   enum:
                                     - Name
@@ -900,18 +900,18 @@ spec:
                                 - rule: "has(self.revision) ? !has(self.source) && !has(self.key) : has(self.source) && has(self.key)"
                                   message: equals must be either source with key, or revision
                             scheme:
-                              description: "HTTPS: encrypted. The certificate is checked where ca is set, and else not, as by a kubelet probe."
+                              description: The scheme to connect with. With HTTPS, the certificate is only verified if ca is set.
                               type: string
                               enum:
                                 - HTTP
                                 - HTTPS
                               default: HTTP
                             ca:
-                              description: "The CA certificates, in PEM, that sign the certificate of the app. The name in its certificate is not checked: the app is asked by its address."
+                              description: PEM-encoded CA certificates for verifying the app's certificate. The hostname is not verified, because the app is reached by IP address.
                               type: object
                               properties:
                                 configMap:
-                                  description: A ConfigMap of the policy's namespace.
+                                  description: A ConfigMap in the policy's namespace.
                                   type: object
                                   required:
                                     - name
@@ -925,7 +925,7 @@ spec:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                           message: "name must be an object's name: lower case letters, digits, - and ."
                                     key:
-                                      description: The key in it.
+                                      description: The key to select.
                                       type: string
                                       default: ca.crt
                                       minLength: 1
@@ -934,7 +934,7 @@ spec:
                                         - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                           message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                                 secret:
-                                  description: A Secret of the policy's namespace.
+                                  description: A Secret in the policy's namespace.
                                   type: object
                                   required:
                                     - name
@@ -948,7 +948,7 @@ spec:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                           message: "name must be an object's name: lower case letters, digits, - and ."
                                     key:
-                                      description: The key in it.
+                                      description: The key to select.
                                       type: string
                                       default: ca.crt
                                       minLength: 1
@@ -960,20 +960,20 @@ spec:
                                 - rule: has(self.configMap) != has(self.secret)
                                   message: ca must be exactly one of configMap, secret
                             auth:
-                              description: The login to send. Only the sidecar gets it. With a login, messages show only the status of a response, and not its body.
+                              description: The credentials to send. Only the sidecar has access to them. If set, messages include the response status but not the body.
                               type: object
                               required:
                                 - type
                                 - secret
                               properties:
                                 type:
-                                  description: "Basic: a user and a password. Bearer: a token."
+                                  description: The authentication scheme. Basic sends a username and password, and Bearer sends a token.
                                   type: string
                                   enum:
                                     - Basic
                                     - Bearer
                                 secret:
-                                  description: "A Secret of the policy's namespace: with the keys username and password for Basic, and token for Bearer."
+                                  description: A Secret in the policy's namespace. It must contain the keys username and password for Basic, or token for Bearer.
                                   type: object
                                   required:
                                     - name
@@ -987,11 +987,11 @@ spec:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                           message: "name must be an object's name: lower case letters, digits, - and ."
                             expect:
-                              description: What a good answer looks like. Without it any 2xx is one.
+                              description: The criteria for a successful response. Defaults to any 2xx status.
                               type: object
                               properties:
                                 status:
-                                  description: The statuses of a good answer, such as [200, 204]. Without it every 2xx.
+                                  description: The status codes that indicate success, such as [200, 204]. Defaults to any 2xx status.
                                   type: array
                                   minItems: 1
                                   maxItems: 16
@@ -1001,14 +1001,14 @@ spec:
                                     maximum: 599
                                   x-kubernetes-list-type: set
                                 jsonPath:
-                                  description: Where in the JSON answer the value is, such as $.status. Without it the whole body is the value, trimmed.
+                                  description: The path to the value in a JSON response, such as $.status. Defaults to the whole body, with surrounding whitespace removed.
                                   type: string
                                   maxLength: 256
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\$(\\.[A-Za-z_][-A-Za-z0-9_]*|\\[[0-9]{1,9}\\]|\\['[^']+'\\])*$")
                                       message: jsonPath must be a path such as $.config.version or $.items[0]['a name']
                                 matches:
-                                  description: What the value must match, anywhere in it, such as ^(ok|warm)$. RE2.
+                                  description: An RE2 regular expression that the value must match, such as ^(ok|warm)$. It is not anchored by default.
                                   type: string
                                   minLength: 1
                                   maxLength: 256
@@ -1024,7 +1024,7 @@ spec:
                         - rule: has(self.workers) != has(self.http)
                           message: verify must be exactly one of workers, http
                     timeout:
-                      description: How long one try in one pod may take, with the reload and verify. A duration from 1s to 10m.
+                      description: The time limit for each attempt on a pod, including the reload and verification. A duration from 1s to 10m.
                       type: string
                       default: 20s
                       maxLength: 32
@@ -1032,17 +1032,17 @@ spec:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('10m')
                           message: timeout must be a duration such as 30s or 1h30m, from 1s to 10m
                     retries:
-                      description: How often a pod tries again after a failed try.
+                      description: The number of times that a pod retries after a failed attempt.
                       type: integer
                       default: 1
                       minimum: 0
                       maximum: 10
                     restartOn:
-                      description: What the app reads only when it starts. An edit of these parts replaces pods. Any other edit reloads them.
+                      description: Config that the app only reads at startup. Editing it replaces the pods, while any other edit reloads them.
                       type: object
                       properties:
                         keys:
-                          description: Keys of the sources, such as listen.conf. A * stands for any characters, such as in listen.*.
+                          description: Source keys that require a restart, such as listen.conf. Use * as a wildcard, as in listen.*.
                           type: array
                           minItems: 1
                           maxItems: 64
@@ -1055,7 +1055,7 @@ spec:
                                 message: an entry of restartOn.keys must be a key of a source, such as listen.conf, with one * at most, such as listen.*
                           x-kubernetes-list-type: set
                         sources:
-                          description: "Whole sources, such as ConfigMap/web. The sidecar leaves their volumes alone. Needs variables: true."
+                          description: "Entire sources that require a restart, such as ConfigMap/web. The sidecar does not manage their volumes. Requires variables: true."
                           type: array
                           minItems: 1
                           maxItems: 64
@@ -1064,11 +1064,11 @@ spec:
                             maxLength: 263
                           x-kubernetes-list-type: set
                         variables:
-                          description: The keys from which the pods take variables, too. Without it, pods that do so get no sidecar.
+                          description: Whether keys that are used as environment variables also require a restart. Unless this is true, pods that use such keys do not get the sidecar.
                           type: boolean
                           default: false
                         timeout:
-                          description: From the start of a new pod's first container until it must be Ready. A duration from 1s to 1h.
+                          description: How long a new pod has to become Ready after its first container starts. A duration from 1s to 1h.
                           type: string
                           default: 5m
                           maxLength: 32
@@ -1090,11 +1090,11 @@ spec:
                     - rule: "!has(self.restartOn) || !has(self.restart)"
                       message: "handle.restartOn goes beside a handle that reloads: with handle.restart every edit replaces pods"
                 preflight:
-                  description: Checks of an edit before the first wave. They compare it with what is stable. An edit that fails reaches no pod.
+                  description: Checks that validate an edit, and compare it with the stable revision, before the first wave. An edit that fails them never reaches a pod.
                   type: object
                   properties:
                     jsonSchema:
-                      description: What keys must look like. The error names the path that does not match.
+                      description: Schemas that keys must conform to. Errors include the path that does not match.
                       type: array
                       maxItems: 16
                       items:
@@ -1110,24 +1110,24 @@ spec:
                             minLength: 1
                             maxLength: 253
                           key:
-                            description: JSON where the name ends in .json, else YAML.
+                            description: The key to validate. It is parsed as JSON if its name ends in .json, and as YAML otherwise.
                             type: string
                             minLength: 1
                             maxLength: 253
                           schema:
-                            description: A JSON Schema, of draft 2020-12 where its $schema names no other one. It must hold all that it refers to.
+                            description: A self-contained JSON Schema. Draft 2020-12 is assumed unless $schema specifies another draft.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                     command:
-                      description: The app's own checker, or a trial start, in a separate pod. Needs the chart's value jobGate, since the operator makes a Job for it.
+                      description: Runs the app's config checker, or starts the app, in a separate pod. Requires the jobGate Helm value, because the check runs as a Job.
                       type: object
                       properties:
                         container:
-                          description: "The container whose image, user, files and variables the check uses. Left out: the first container that reads a source."
+                          description: The container whose image, user, files and variables the check uses. Defaults to the first container that reads a source.
                           type: string
                           maxLength: 63
                         command:
-                          description: The app's own checker, such as [nginx, -t]. It must end with 0. It runs in no shell.
+                          description: A command that validates the config, such as [nginx, -t]. It must exit with status 0. It is not run in a shell.
                           type: array
                           minItems: 1
                           maxItems: 32
@@ -1135,14 +1135,14 @@ spec:
                             type: string
                             maxLength: 1024
                         staysUp:
-                          description: "In place of command: the app itself is started, and must run for this time. A duration from 1s to 10m."
+                          description: An alternative to command that starts the app itself and requires it to keep running for this long. A duration from 1s to 10m.
                           type: string
                           maxLength: 32
                           x-kubernetes-validations:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('10m')
                               message: staysUp must be a duration such as 30s or 1h30m, from 1s to 10m
                         timeout:
-                          description: How long the check may take, with the pull of its image. A duration from 1s to 1h.
+                          description: The time limit for the check, including the image pull. A duration from 1s to 1h.
                           type: string
                           default: 2m
                           maxLength: 32
@@ -1153,21 +1153,21 @@ spec:
                         - rule: has(self.command) != has(self.staysUp)
                           message: preflight.command must have exactly one of command and staysUp
                     maxGrowth:
-                      description: How much larger than in stable a key may be. With 50%, a key of 100 KB may grow to 150 KB. A key of up to 16 KiB may have any size.
+                      description: How much a key can grow relative to the stable revision. For example, 50% allows a 100 KB key to grow to 150 KB. Keys of up to 16 KiB are exempt.
                       type: string
                       maxLength: 6
                       x-kubernetes-validations:
                         - rule: self.matches("^[1-9][0-9]{0,4}%$")
                           message: maxGrowth must be a percent such as 50%, from 1% to 99999%
                     maxShrink:
-                      description: How much smaller than in stable a source may be, all of its keys together. With 50%, a source of 100 KB must keep 50 KB. With 100% there is no limit. A source of up to 1 KiB has no limit either.
+                      description: How much the total size of a source can shrink relative to the stable revision. For example, 50% allows a 100 KB source to shrink to 50 KB, and 100% disables the limit. Sources of up to 1 KiB are exempt.
                       type: string
                       maxLength: 4
                       x-kubernetes-validations:
                         - rule: self.matches("^([1-9][0-9]?|100)%$")
                           message: maxShrink must be a percent such as 50%, from 1% to 100%
                     allow:
-                      description: "What an edit may also do. Empty: make a key empty that has a value in stable, or remove all keys of a source that has several."
+                      description: Edits to allow that are otherwise rejected. Empty allows clearing a key that has a value in the stable revision, or removing all keys from a source that has several.
                       type: array
                       maxItems: 1
                       items:
@@ -1176,18 +1176,18 @@ spec:
                           - Empty
                       x-kubernetes-list-type: set
                 trigger:
-                  description: How long a rollout waits after an edit, so that several edits become one rollout.
+                  description: How long to wait after an edit, so that several edits can be combined into one rollout.
                   type: object
                   properties:
                     quiet:
-                      description: The rollout begins when there was no other edit for this time. A duration from 0s to 10m. Without it 0s where the policy has one source, and 2s where it has more.
+                      description: How long to wait for further edits before starting a rollout. Defaults to 0s if the policy has one source, and 2s otherwise. A duration from 0s to 10m.
                       type: string
                       maxLength: 32
                       x-kubernetes-validations:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('10m')
                           message: quiet must be a duration such as 30s or 1h30m, from 0s to 10m
                     maxWait:
-                      description: The rollout begins this long after the first edit at the latest, even if more edits come. A duration from 0s to 1h.
+                      description: The maximum delay between the first edit and the start of the rollout, even if edits keep arriving. A duration from 0s to 1h.
                       type: string
                       default: 30s
                       maxLength: 32
@@ -1195,7 +1195,7 @@ spec:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('1h')
                           message: maxWait must be a duration such as 30s or 1h30m, from 0s to 1h
                     minInterval:
-                      description: The least time between the starts of two rollouts. A duration from 0s to 24h.
+                      description: The minimum time between the starts of two rollouts. A duration from 0s to 24h.
                       type: string
                       default: 0s
                       maxLength: 32
@@ -1203,7 +1203,7 @@ spec:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('24h')
                           message: minInterval must be a duration such as 30s or 1h30m, from 0s to 24h
                     renewalInterval:
-                      description: Pods are replaced for what machines renew at most once in this time. A duration from 0s to 24h.
+                      description: The minimum time between pod replacements for automatically renewed Secrets. A duration from 0s to 24h.
                       type: string
                       default: 10m
                       maxLength: 32
@@ -1214,7 +1214,7 @@ spec:
                     - rule: '!has(self.quiet) || !self.quiet.matches("^([0-9]{1,5}(h|m|s|ms))+$") || !self.maxWait.matches("^([0-9]{1,5}(h|m|s|ms))+$") || duration(self.quiet) <= duration(self.maxWait)'
                       message: trigger.quiet must not be longer than trigger.maxWait
                 waves:
-                  description: How many pods have the edit in each wave. The next wave opens when the bake of the wave before is over and its gates passed. A wave with no more pods than the wave before has no bake of its own.
+                  description: The steps of a rollout. Each wave starts after the previous wave has finished baking and passed its gates. A wave that does not add any pods has no bake.
                   type: array
                   minItems: 1
                   maxItems: 16
@@ -1224,14 +1224,14 @@ spec:
                       - upTo
                     properties:
                       upTo:
-                        description: "How far the rollout reaches with this wave, counting the waves before it: a count of pods such as 1, or a share of all pods such as 10%, rounded up."
+                        description: The total number of pods to update by the end of this wave, including earlier waves. Can be a number, such as 1, or a percentage of all pods, such as 10%, rounded up.
                         maxLength: 32
                         x-kubernetes-int-or-string: true
                         x-kubernetes-validations:
                           - rule: 'type(self) == int ? self >= 1 && self <= 100000 : self in ["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]'
                             message: upTo must be a count from 1 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
                       bake:
-                        description: For how long the gates must hold after the wave's last pod applied. A duration from 0s to 24h.
+                        description: How long the gates must keep passing after the last pod in the wave is updated. A duration from 0s to 24h.
                         type: string
                         default: 30s
                         maxLength: 32
@@ -1239,12 +1239,12 @@ spec:
                           - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('24h')
                             message: bake must be a duration such as 30s or 1h30m, from 0s to 24h
                       approval:
-                        description: "Required: the wave opens only when a person has approved it on the Reload, by spec.approve. Also the first wave."
+                        description: If Required, the wave does not start until it is approved through spec.approve on the Reload. This also works for the first wave.
                         type: string
                         enum:
                           - Required
                       spread:
-                        description: "A label of nodes, such as topology.kubernetes.io/zone: the wave takes pods of its values in turn."
+                        description: A node label, such as topology.kubernetes.io/zone. The wave selects pods evenly across its values.
                         type: string
                         maxLength: 317
                         x-kubernetes-validations:
@@ -1258,21 +1258,21 @@ spec:
                     - rule: self.size() == 0 || self[self.size() - 1].upTo == '100%'
                       message: "waves: the last one must reach 100%"
                 gates:
-                  description: What is checked during each bake, before the next wave opens.
+                  description: The checks that must pass during each bake before the next wave starts.
                   type: object
                   properties:
                     readiness:
-                      description: Every pod with the edit must stay Ready during the bake. Always on.
+                      description: Requires every updated pod to stay Ready during the bake. Always enabled.
                       type: object
                       properties:
                         restarts:
-                          description: How often a pod's app containers, taken together, may start again between its ack and the end of the bake.
+                          description: The total number of times that a pod's app containers can restart between applying the revision and the end of the bake.
                           type: integer
                           default: 0
                           minimum: 0
                           maximum: 100
                     http:
-                      description: "Asked of every pod on the candidate while the wave bakes: the answer must be as expected."
+                      description: HTTP probes that every updated pod must pass while a wave is baking.
                       type: array
                       maxItems: 8
                       items:
@@ -1293,30 +1293,30 @@ spec:
                               - rule: "!(self in ['job', 'readiness', 'refusal'])"
                                 message: "name: job, readiness and refusal are the names of other gates"
                           port:
-                            description: The app's port, on the pod's own address.
+                            description: The port that the app listens on at the pod's IP address.
                             type: integer
                             minimum: 1
                             maximum: 65535
                           path:
-                            description: The path of the request, with its query if there is one, such as /health/config.
+                            description: The request path, including any query string, such as /health/config.
                             type: string
                             maxLength: 1024
                             x-kubernetes-validations:
                               - rule: self.matches("^/[\\x21-\\x7e]*$")
                                 message: path must begin with / and have no spaces, such as /health/config
                           scheme:
-                            description: "HTTPS: encrypted. The certificate is checked where ca is set, and else not, as by a kubelet probe."
+                            description: The scheme to connect with. With HTTPS, the certificate is only verified if ca is set.
                             type: string
                             enum:
                               - HTTP
                               - HTTPS
                             default: HTTP
                           ca:
-                            description: "The CA certificates, in PEM, that sign the certificate of the app. The name in its certificate is not checked: the app is asked by its address."
+                            description: PEM-encoded CA certificates for verifying the app's certificate. The hostname is not verified, because the app is reached by IP address.
                             type: object
                             properties:
                               configMap:
-                                description: A ConfigMap of the policy's namespace.
+                                description: A ConfigMap in the policy's namespace.
                                 type: object
                                 required:
                                   - name
@@ -1330,7 +1330,7 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                                   key:
-                                    description: The key in it.
+                                    description: The key to select.
                                     type: string
                                     default: ca.crt
                                     minLength: 1
@@ -1339,7 +1339,7 @@ spec:
                                       - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                         message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                               secret:
-                                description: A Secret of the policy's namespace.
+                                description: A Secret in the policy's namespace.
                                 type: object
                                 required:
                                   - name
@@ -1353,7 +1353,7 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                                   key:
-                                    description: The key in it.
+                                    description: The key to select.
                                     type: string
                                     default: ca.crt
                                     minLength: 1
@@ -1365,20 +1365,20 @@ spec:
                               - rule: has(self.configMap) != has(self.secret)
                                 message: ca must be exactly one of configMap, secret
                           auth:
-                            description: The login to send. Only the sidecar gets it. With a login, messages show only the status of a response, and not its body.
+                            description: The credentials to send. Only the sidecar has access to them. If set, messages include the response status but not the body.
                             type: object
                             required:
                               - type
                               - secret
                             properties:
                               type:
-                                description: "Basic: a user and a password. Bearer: a token."
+                                description: The authentication scheme. Basic sends a username and password, and Bearer sends a token.
                                 type: string
                                 enum:
                                   - Basic
                                   - Bearer
                               secret:
-                                description: "A Secret of the policy's namespace: with the keys username and password for Basic, and token for Bearer."
+                                description: A Secret in the policy's namespace. It must contain the keys username and password for Basic, or token for Bearer.
                                 type: object
                                 required:
                                   - name
@@ -1392,11 +1392,11 @@ spec:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                         message: "name must be an object's name: lower case letters, digits, - and ."
                           expect:
-                            description: What a good answer looks like. Without it any 2xx is one.
+                            description: The criteria for a successful response. Defaults to any 2xx status.
                             type: object
                             properties:
                               status:
-                                description: The statuses of a good answer, such as [200, 204]. Without it every 2xx.
+                                description: The status codes that indicate success, such as [200, 204]. Defaults to any 2xx status.
                                 type: array
                                 minItems: 1
                                 maxItems: 16
@@ -1406,14 +1406,14 @@ spec:
                                   maximum: 599
                                 x-kubernetes-list-type: set
                               jsonPath:
-                                description: Where in the JSON answer the value is, such as $.status. Without it the whole body is the value, trimmed.
+                                description: The path to the value in a JSON response, such as $.status. Defaults to the whole body, with surrounding whitespace removed.
                                 type: string
                                 maxLength: 256
                                 x-kubernetes-validations:
                                   - rule: self.matches("^\\$(\\.[A-Za-z_][-A-Za-z0-9_]*|\\[[0-9]{1,9}\\]|\\['[^']+'\\])*$")
                                     message: jsonPath must be a path such as $.config.version or $.items[0]['a name']
                               matches:
-                                description: What the value must match, anywhere in it, such as ^(ok|warm)$. RE2.
+                                description: An RE2 regular expression that the value must match, such as ^(ok|warm)$. It is not anchored by default.
                                 type: string
                                 minLength: 1
                                 maxLength: 256
@@ -1421,7 +1421,7 @@ spec:
                                   - rule: "''.matches(self) in [true, false]"
                                     message: matches must be a regular expression in RE2's syntax, without look-around and back references
                           interval:
-                            description: How often the pods are asked. A duration from 1s to 10m.
+                            description: How often to probe the pods. A duration from 1s to 10m.
                             type: string
                             default: 10s
                             maxLength: 32
@@ -1429,7 +1429,7 @@ spec:
                               - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('10m')
                                 message: interval must be a duration such as 30s or 1h30m, from 1s to 10m
                           failures:
-                            description: After this number of rounds in a row with a wrong answer, the rollout fails.
+                            description: The number of consecutive failed rounds of probes after which the rollout fails.
                             type: integer
                             default: 3
                             minimum: 1
@@ -1441,7 +1441,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     metrics:
-                      description: Asked of Prometheus, or of any URL that answers JSON, while the wave bakes.
+                      description: Queries to run against Prometheus, or any URL that returns JSON, while a wave is baking.
                       type: array
                       maxItems: 8
                       items:
@@ -1460,7 +1460,7 @@ spec:
                               - rule: "!(self in ['job', 'readiness', 'refusal'])"
                                 message: "name: job, readiness and refusal are the names of other gates"
                           prometheus:
-                            description: What to ask Prometheus.
+                            description: The Prometheus query to run.
                             type: object
                             required:
                               - address
@@ -1473,28 +1473,28 @@ spec:
                                   - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
                                     message: address must be an http or https address without user, query and fragment, such as http://prometheus.monitoring:9090
                               query:
-                                description: 'PromQL, whose values must be within min and max. {{canary}} and {{control}} become expressions for the names of the pods on the candidate and on stable: max(queue_length{pod=~"{{canary}}"}).'
+                                description: A PromQL query whose results must be between min and max. {{canary}} and {{control}} expand to regular expressions that match the names of updated and stable pods, as in max(queue_length{pod=~"{{canary}}"}).
                                 type: string
                                 minLength: 1
                                 maxLength: 4096
                               errors:
-                                description: 'In place of query: a counter of errors, without rate(), such as sum(errors_total{pod=~"{{pods}}"}). It is asked for the canary and for stable, and compared as in gates.errors.'
+                                description: An error counter to use instead of query, without rate(), such as sum(errors_total{pod=~"{{pods}}"}). It is queried for both updated and stable pods, and compared as in gates.errors.
                                 type: string
                                 minLength: 1
                                 maxLength: 4096
                               requests:
-                                description: "With errors: the counter of all requests. Without it, errors per pod are compared."
+                                description: The counter of all requests, for use with errors. If omitted, errors per pod are compared.
                                 type: string
                                 minLength: 1
                                 maxLength: 4096
                               token:
-                                description: "The bearer token to ask with. The Secret has to say so itself: its annotation fleetreload.dev/prometheus is the server's origin, such as http://prometheus.monitoring:9090."
+                                description: The bearer token to send. The Secret must have a fleetreload.dev/prometheus annotation set to the server's origin, such as http://prometheus.monitoring:9090.
                                 type: object
                                 required:
                                   - secret
                                 properties:
                                   secret:
-                                    description: A Secret of the policy's own namespace.
+                                    description: A Secret in the policy's own namespace.
                                     type: object
                                     required:
                                       - name
@@ -1509,7 +1509,7 @@ spec:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                             message: "name must be an object's name: lower case letters, digits, - and ."
                                       key:
-                                        description: The key in it.
+                                        description: The key to select.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
@@ -1517,13 +1517,13 @@ spec:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                             message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                               basicAuth:
-                                description: A basic login, in place of token. Its Secret needs the same annotation.
+                                description: Basic authentication credentials, as an alternative to token. The Secret requires the same annotation.
                                 type: object
                                 required:
                                   - secret
                                 properties:
                                   secret:
-                                    description: It has the keys username and password.
+                                    description: A Secret with the keys username and password.
                                     type: object
                                     required:
                                       - name
@@ -1537,7 +1537,7 @@ spec:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                             message: "name must be an object's name: lower case letters, digits, - and ."
                               headers:
-                                description: More headers, such as a tenant's id.
+                                description: Additional request headers, such as a tenant ID.
                                 type: array
                                 maxItems: 4
                                 items:
@@ -1553,14 +1553,14 @@ spec:
                                         - rule: self.matches("^[-A-Za-z0-9]+$")
                                           message: name must be the name of a header, such as X-Scope-OrgID
                                     value:
-                                      description: A value that is no secret.
+                                      description: A literal value. Do not use this for secrets.
                                       type: string
                                       maxLength: 1024
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[ -~]+$")
                                           message: value must be one line of ASCII
                                     secret:
-                                      description: The Secret that has the value. It needs the same annotation as for token.
+                                      description: The Secret that contains the value. It requires the same annotation as the token Secret.
                                       type: object
                                       required:
                                         - name
@@ -1575,7 +1575,7 @@ spec:
                                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                               message: "name must be an object's name: lower case letters, digits, - and ."
                                         key:
-                                          description: The key in it.
+                                          description: The key to select.
                                           type: string
                                           minLength: 1
                                           maxLength: 253
@@ -1589,13 +1589,13 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - name
                               ca:
-                                description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                                description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                                 type: object
                                 required:
                                   - secret
                                 properties:
                                   secret:
-                                    description: A Secret of the policy's own namespace.
+                                    description: A Secret in the policy's own namespace.
                                     type: object
                                     required:
                                       - name
@@ -1610,7 +1610,7 @@ spec:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                             message: "name must be an object's name: lower case letters, digits, - and ."
                                       key:
-                                        description: The key in it.
+                                        description: The key to select.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
@@ -1623,34 +1623,34 @@ spec:
                               - rule: (!has(self.errors) || self.errors.contains('{{pods}}')) && (!has(self.requests) || self.requests.contains('{{pods}}'))
                                 message: 'prometheus: errors and requests must select their pods, such as pod=~"{{pods}}"'
                           json:
-                            description: "In place of prometheus: any URL that answers JSON."
+                            description: A URL that returns JSON, as an alternative to prometheus.
                             type: object
                             required:
                               - url
                               - jsonPath
                             properties:
                               url:
-                                description: The address for a GET. {{canary}} and {{control}} become the pods' names, with commas. {{from}} and {{to}} become the start of the bake and now, in seconds since 1970; {{fromTime}} and {{toTime}} in RFC 3339.
+                                description: The URL to send a GET request to. {{canary}} and {{control}} expand to comma-separated pod names. {{from}} and {{to}} expand to the start of the bake and the current time in Unix seconds, and {{fromTime}} and {{toTime}} to the same times in RFC 3339 format.
                                 type: string
                                 maxLength: 4096
                                 x-kubernetes-validations:
                                   - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+/[!-~]*$")
                                     message: url must be an http or https address with a path, without user and spaces
                               jsonPath:
-                                description: Where in the answer the number is, such as $.values[0]. Of a list, the last entry counts.
+                                description: The path to the number in the response, such as $.values[0]. For a list, the last entry is used.
                                 type: string
                                 maxLength: 256
                                 x-kubernetes-validations:
                                   - rule: self.matches("^\\$(\\.[A-Za-z_][-A-Za-z0-9_]*|\\[[0-9]{1,9}\\]|\\['[^']+'\\])*$")
                                     message: jsonPath must be a path such as $.config.version or $.items[0]['a name']
                               token:
-                                description: "The bearer token to ask with. The Secret has to say so itself: its annotation fleetreload.dev/prometheus is the server's origin, such as http://prometheus.monitoring:9090."
+                                description: The bearer token to send. The Secret must have a fleetreload.dev/prometheus annotation set to the server's origin, such as http://prometheus.monitoring:9090.
                                 type: object
                                 required:
                                   - secret
                                 properties:
                                   secret:
-                                    description: A Secret of the policy's own namespace.
+                                    description: A Secret in the policy's own namespace.
                                     type: object
                                     required:
                                       - name
@@ -1665,7 +1665,7 @@ spec:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                             message: "name must be an object's name: lower case letters, digits, - and ."
                                       key:
-                                        description: The key in it.
+                                        description: The key to select.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
@@ -1673,13 +1673,13 @@ spec:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                             message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                               basicAuth:
-                                description: A basic login, in place of token. Its Secret needs the same annotation.
+                                description: Basic authentication credentials, as an alternative to token. The Secret requires the same annotation.
                                 type: object
                                 required:
                                   - secret
                                 properties:
                                   secret:
-                                    description: It has the keys username and password.
+                                    description: A Secret with the keys username and password.
                                     type: object
                                     required:
                                       - name
@@ -1693,7 +1693,7 @@ spec:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                             message: "name must be an object's name: lower case letters, digits, - and ."
                               headers:
-                                description: More headers, such as a tenant's id.
+                                description: Additional request headers, such as a tenant ID.
                                 type: array
                                 maxItems: 4
                                 items:
@@ -1709,14 +1709,14 @@ spec:
                                         - rule: self.matches("^[-A-Za-z0-9]+$")
                                           message: name must be the name of a header, such as X-Scope-OrgID
                                     value:
-                                      description: A value that is no secret.
+                                      description: A literal value. Do not use this for secrets.
                                       type: string
                                       maxLength: 1024
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[ -~]+$")
                                           message: value must be one line of ASCII
                                     secret:
-                                      description: The Secret that has the value. It needs the same annotation as for token.
+                                      description: The Secret that contains the value. It requires the same annotation as the token Secret.
                                       type: object
                                       required:
                                         - name
@@ -1731,7 +1731,7 @@ spec:
                                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                               message: "name must be an object's name: lower case letters, digits, - and ."
                                         key:
-                                          description: The key in it.
+                                          description: The key to select.
                                           type: string
                                           minLength: 1
                                           maxLength: 253
@@ -1745,13 +1745,13 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - name
                               ca:
-                                description: The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.
+                                description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                                 type: object
                                 required:
                                   - secret
                                 properties:
                                   secret:
-                                    description: A Secret of the policy's own namespace.
+                                    description: A Secret in the policy's own namespace.
                                     type: object
                                     required:
                                       - name
@@ -1766,7 +1766,7 @@ spec:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                             message: "name must be an object's name: lower case letters, digits, - and ."
                                       key:
-                                        description: The key in it.
+                                        description: The key to select.
                                         type: string
                                         minLength: 1
                                         maxLength: 253
@@ -1774,13 +1774,13 @@ spec:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                             message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                           min:
-                            description: Every value of the answer must be at least this.
+                            description: The minimum allowed for each value in the result.
                             type: number
                           max:
-                            description: Every value of the answer must be at most this.
+                            description: The maximum allowed for each value in the result.
                             type: number
                           interval:
-                            description: How often it is asked. A duration from 1s to 10m.
+                            description: How often to run the query. A duration from 1s to 10m.
                             type: string
                             default: 15s
                             maxLength: 32
@@ -1788,13 +1788,13 @@ spec:
                               - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('10m')
                                 message: interval must be a duration such as 30s or 1h30m, from 1s to 10m
                           failures:
-                            description: After this number of answers in a row out of bounds, the rollout fails.
+                            description: The number of consecutive out-of-range results after which the rollout fails.
                             type: integer
                             default: 1
                             minimum: 1
                             maximum: 10
                           noData:
-                            description: "What an answer without values means. Pause: the wave waits, and says so."
+                            description: How to handle an empty result. With Pause, the wave waits and reports the reason.
                             type: string
                             enum:
                               - Pause
@@ -1802,7 +1802,7 @@ spec:
                               - Pass
                             default: Pause
                           dryRun:
-                            description: "To try a gate: its result is shown, and the rollout does not wait for it."
+                            description: If true, the result is reported but does not affect the rollout.
                             type: boolean
                             default: false
                         x-kubernetes-validations:
@@ -1816,13 +1816,13 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     job:
-                      description: "A smoke test: a Job that is run once in each bake and must succeed. The name of this gate is job."
+                      description: A smoke test that runs as a Job once per bake and must succeed. This gate is named job.
                       type: object
                       required:
                         - template
                       properties:
                         template:
-                          description: The pod of the Job, as in spec.template of a Job.
+                          description: The pod template for the Job.
                           type: object
                           required:
                             - spec
@@ -1836,7 +1836,7 @@ spec:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                         timeout:
-                          description: How long the Job may take. A duration from 10s to 24h.
+                          description: The time limit for the Job. A duration from 10s to 24h.
                           type: string
                           default: 10m
                           maxLength: 32
@@ -1844,11 +1844,11 @@ spec:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('10s') && duration(self) <= duration('24h')
                               message: timeout must be a duration such as 30s or 1h30m, from 10s to 24h
                     errors:
-                      description: Compares the errors, latency and work of pods on the candidate with stable or with before, from their counters and logs. It is on without this field.
+                      description: Compares the errors, latency and throughput of updated pods with stable pods, or with the period before the edit, using counters and logs. Enabled by default.
                       type: object
                       properties:
                         mode:
-                          description: "Report: the result is shown, and stops no rollout. Disabled: no log and no metrics page is read."
+                          description: Enforce stops a rollout that fails the gate. Report only shows the result. Disabled does not read any logs or metrics.
                           type: string
                           enum:
                             - Enforce
@@ -1856,39 +1856,39 @@ spec:
                             - Disabled
                           default: Enforce
                         counter:
-                          description: The app's own counters, in place of the usual counters and log formats.
+                          description: Custom counters to use instead of the well-known counters and log formats.
                           type: object
                           required:
                             - errors
                           properties:
                             errors:
-                              description: The counter of errors, such as orders_total{result="failed"}. Its series are added up.
+                              description: The counter of errors, such as orders_total{result="failed"}. Its series are summed.
                               type: string
                               maxLength: 200
                               x-kubernetes-validations:
                                 - rule: self.matches("^[A-Za-z_:][A-Za-z0-9_:]*(\\{\\w+=\"[^\"]*\"(, ?\\w+=\"[^\"]*\")*\\})?$")
                                   message: errors must be a counter's name, such as orders_total or orders_total{result="failed"}
                             requests:
-                              description: The counter of all requests. Without it, errors per second are compared.
+                              description: The counter of all requests. If omitted, errors per second are compared.
                               type: string
                               maxLength: 200
                               x-kubernetes-validations:
                                 - rule: self.matches("^[A-Za-z_:][A-Za-z0-9_:]*(\\{\\w+=\"[^\"]*\"(, ?\\w+=\"[^\"]*\")*\\})?$")
                                   message: requests must be a counter's name, such as orders_total or orders_total{result="failed"}
                             port:
-                              description: "The port of the metrics page. Without it: the annotation prometheus.io/port, or the port named metrics."
+                              description: The metrics port. Defaults to the prometheus.io/port annotation, or the port named metrics.
                               type: integer
                               minimum: 1
                               maximum: 65535
                             path:
-                              description: "The path of the metrics page. Without it: the annotation prometheus.io/path, or /metrics."
+                              description: The metrics path. Defaults to the prometheus.io/path annotation, or /metrics.
                               type: string
                               maxLength: 256
                               x-kubernetes-validations:
                                 - rule: self.matches("^/[!-~]*$")
                                   message: path must begin with /, such as /metrics
                         pattern:
-                          description: A log line that matches this RE2 expression is an error. It replaces the usual counters and log formats.
+                          description: An RE2 regular expression that matches error lines in the log. Used instead of the well-known counters and log formats.
                           type: string
                           minLength: 1
                           maxLength: 256
@@ -1896,7 +1896,7 @@ spec:
                             - rule: "''.matches(self) in [true, false]"
                               message: pattern must be a regular expression in RE2's syntax, without look-around and back references
                     refusal:
-                      description: Looks in the app's log for its own word that it has refused the config. The name of this gate is refusal.
+                      description: Searches the app's log for a message indicating that it rejected the config. This gate is named refusal.
                       type: object
                       required:
                         - container
@@ -1923,28 +1923,28 @@ spec:
                     - rule: "!has(self.http) || !has(self.metrics) || self.http.all(h, !self.metrics.exists(m, m.name == h.name))"
                       message: "gates: a name is there twice, in http and in metrics"
                 maxUnavailable:
-                  description: "Pods at once that are mid-reload, or stopped being Ready since the rollout began: a count, or a share of all pods, rounded down and at least 1."
+                  description: The maximum number of pods that can be unavailable at the same time, because they are being updated or became unready during the rollout. Can be a number or a percentage of all pods, rounded down to a minimum of 1.
                   maxLength: 32
                   x-kubernetes-int-or-string: true
                   x-kubernetes-validations:
                     - rule: 'type(self) == int ? self >= 1 && self <= 100000 : self in ["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]'
                       message: maxUnavailable must be a count from 1 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
                 maxFailures:
-                  description: "Pods that may fail before the rollout does: a count, or a share of all pods. With 0 the first failure rolls back."
+                  description: The number or percentage of pods that can fail without failing the rollout. If 0, the first failure fails the rollout.
                   maxLength: 32
                   x-kubernetes-int-or-string: true
                   x-kubernetes-validations:
                     - rule: 'type(self) == int ? self >= 0 && self <= 100000 : self in ["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]'
                       message: maxFailures must be a count from 0 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
                 deadline:
-                  description: If nothing moves for this time, the rollout fails. The time does not count while a person, a freeze or a window holds the rollout. A duration from 10s to 720h.
+                  description: How long a rollout can go without making progress before it fails. Time spent waiting for a person, a freeze or a window does not count. A duration from 10s to 720h.
                   type: string
                   maxLength: 32
                   x-kubernetes-validations:
                     - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('10s') && duration(self) <= duration('720h')
                       message: deadline must be a duration such as 30s or 1h30m, from 10s to 720h
                 windows:
-                  description: "When rollouts may go forward. Outside of all windows they wait. A rollback needs no window. Without windows: always."
+                  description: The time windows during which rollouts can proceed. Rollbacks ignore windows. If omitted, rollouts can proceed at any time.
                   type: array
                   minItems: 1
                   maxItems: 16
@@ -1955,7 +1955,7 @@ spec:
                       - duration
                     properties:
                       cron:
-                        description: "When it opens: minute, hour, day of the month, month, day of the week. 0 2 * * 1-5 is 2 o'clock from Monday to Friday."
+                        description: "When the window opens, in cron format: minute, hour, day of month, month and day of week. For example, 0 2 * * 1-5 is 02:00 from Monday to Friday."
                         type: string
                         minLength: 1
                         maxLength: 128
@@ -1963,14 +1963,14 @@ spec:
                           - rule: self.matches("^[-0-9A-Za-z*/,#?]+( +[-0-9A-Za-z*/,#?]+){4}$")
                             message: "cron must be five fields: minute, hour, day of the month, month, day of the week, such as 0 2 * * 1-5"
                       duration:
-                        description: For how long it stays open. A duration from 1m to 168h.
+                        description: How long the window stays open. A duration from 1m to 168h.
                         type: string
                         maxLength: 32
                         x-kubernetes-validations:
                           - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1m') && duration(self) <= duration('168h')
                             message: duration must be a duration such as 30s or 1h30m, from 1m to 168h
                       timeZone:
-                        description: The time zone of cron, by its IANA name such as Europe/Berlin. It keeps summer time.
+                        description: The IANA time zone for cron, such as Europe/Berlin. Daylight saving time is taken into account.
                         type: string
                         default: UTC
                         minLength: 1
@@ -1979,66 +1979,66 @@ spec:
                           - rule: self.matches("^[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*$")
                             message: timeZone must be the name of a time zone such as Europe/Berlin
                 onFailure:
-                  description: "What happens when a rollout fails. Rollback: pods with the edit go back to stable. Pause: no pod goes back, and a person decides."
+                  description: What to do when a rollout fails. Rollback returns updated pods to the stable revision. Pause leaves them as they are and waits for your decision.
                   type: string
                   enum:
                     - Rollback
                     - Pause
                 onNewRevision:
-                  description: "What an edit during a rollout does. Supersede: the rollout ends, and a new one begins. Finish: the new one begins when the old one has ended."
+                  description: How to handle an edit during a rollout. Supersede ends the current rollout and starts a new one. Finish waits for the current rollout to end first.
                   type: string
                   enum:
                     - Supersede
                     - Finish
                 mode:
-                  description: "Observe: no pod is pinned, replaced or reloaded. The policy records what each edit did to the pods that started on it, and which wave would have stopped it. Enforce, or left out: edits are rolled out."
+                  description: Enforce (the default) rolls out edits. Observe does not pin, replace or reload any pods; it only records how each edit affected the pods that started with it, and which wave would have stopped it.
                   type: string
                   enum:
                     - Enforce
                     - Observe
                 releases:
-                  description: "Which new pod templates go in waves. WithConfig, or left out: a template that comes with an edit of the sources, or that changes env or args and no image. All: every template. None: Kubernetes rolls templates out at its own pace."
+                  description: Which pod template changes roll out in waves. WithConfig (the default) covers templates that come with a source edit, or that change env or args but not an image. All covers every template. None leaves template changes to Kubernetes.
                   type: string
                   enum:
                     - WithConfig
                     - All
                     - None
                 releaseBudget:
-                  description: "How long a release may take, such as 4m30s for Helm, which waits five minutes. The bakes of the default waves shrink to fit. Other waves never do. A duration from 1m to 24h. Left out: no limit."
+                  description: The target duration of a release, such as 4m30s to fit Helm's five-minute timeout. The bakes of the default waves are shortened to fit; custom waves are not. If omitted, there is no limit. A duration from 1m to 24h.
                   type: string
                   maxLength: 32
                   x-kubernetes-validations:
                     - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1m') && duration(self) <= duration('24h')
                       message: releaseBudget must be a duration such as 30s or 1h30m, from 1m to 24h
                 urgentEdits:
-                  description: "Allow, or left out: an edit skips its bakes if its source has a new value in the annotation fleetreload.dev/urgent. Forbid: the annotation is ignored."
+                  description: With Allow (the default), an edit skips its bakes if the fleetreload.dev/urgent annotation on its source has a new value. With Forbid, the annotation is ignored.
                   type: string
                   enum:
                     - Allow
                     - Forbid
                 repin:
-                  description: "For generated policies. Automatic, or left out: pods that started without a pin while the webhook was away are replaced in waves, one workload at a time, where a restart does no harm. Never: they stay until a person or an edit replaces them."
+                  description: How generated policies handle pods that started unpinned while the webhook was unavailable. Automatic (the default) replaces them in waves, one workload at a time, if they are safe to restart. Never leaves them until you or an edit replaces them.
                   type: string
                   enum:
                     - Automatic
                     - Never
                 change:
-                  description: "A name for the present content of the sources, such as a checksum or a commit. Let your renderer write it: Argo CD, Flux and Helm then wait for the verdict on this edit, and cannot take the one before. If a source has the annotation fleetreload.dev/change, they also wait until it has the same value."
+                  description: An identifier for the current content of the sources, such as a checksum or commit. Set it from your templating tool so that Argo CD, Flux and Helm wait for the result of this edit instead of reading the previous result. If a source has the fleetreload.dev/change annotation, they also wait until its value matches.
                   type: string
                   minLength: 1
                   maxLength: 128
                 paused:
-                  description: "Pause: no other pod gets an edit, and no wave opens."
+                  description: Pauses rollouts, so that no new waves start and no more pods receive an edit.
                   type: boolean
                   default: false
                 leave:
-                  description: Take the pods out of Fleet Reload. As soon as the sources say what is stable, pods are replaced in waves by pods that read the live objects, and then what the operator kept is deleted. `kubectl reload leave` sets it, and deletes the policy at the end.
+                  description: Stops managing the pods. Once the sources match the stable revision, the pods are replaced in waves with pods that read the sources directly, and the operator deletes its copies. `kubectl reload leave` sets this field and deletes the policy afterwards.
                   type: boolean
                 pin:
-                  description: "With restart: replace pods that read the live objects, in waves, by pods that have a pin. Such pods are older than their policy, or came while the webhook did not answer. `kubectl reload pin` sets it, and takes it out at the end."
+                  description: Replaces unpinned pods with pinned pods, in waves. Pods are unpinned if they predate the policy or were created while the webhook was unavailable. Applies to the restart handle. `kubectl reload pin` sets this field and removes it afterwards.
                   type: boolean
                 revisionHistoryLimit:
-                  description: How many ended Reloads are kept of each outcome, such as Succeeded or Superseded, with the revisions that they name; and of requests. Besides, those of what is in quarantine.
+                  description: The number of finished Reloads to keep for each outcome, such as Succeeded or Superseded, along with their revisions. The same limit applies to requests. Reloads of quarantined revisions are kept in addition.
                   type: integer
                   minimum: 0
                   maximum: 100
@@ -2050,13 +2050,13 @@ spec:
                 - rule: "!has(self.handle) || has(self.handle.restart) || !self.sources.exists(s, (has(s.configMap) && has(s.configMap.live) && s.configMap.live) || (has(s.secret) && has(s.secret.live) && s.secret.live))"
                   message: "sources: live is for a policy that replaces pods (restart): with another handle the sidecar brings the files"
             status:
-              description: The progress of rollouts. The operator writes it, and keeps no other state.
+              description: The observed state of the policy and its rollouts. Populated by the operator.
               type: object
               default:
                 observedGeneration: 0
               properties:
                 observedGeneration:
-                  description: The generation of the spec that this status was made from.
+                  description: The generation of the spec that this status is based on.
                   type: integer
                   minimum: 0
                 change:
@@ -2065,7 +2065,7 @@ spec:
                   minLength: 1
                   maxLength: 128
                 conditions:
-                  description: Ready, Reconciling and Stalled, as kubectl wait, Argo CD, Flux and Helm read them, and Protected.
+                  description: The Ready, Reconciling, Stalled and Protected conditions. The first three are for use by kubectl wait, Argo CD, Flux and Helm.
                   type: array
                   maxItems: 8
                   items:
@@ -2078,7 +2078,7 @@ spec:
                       - message
                     properties:
                       type:
-                        description: "Ready: every pod runs the present content of all that it reads, and pods do not fail. It is Unknown if that cannot be known. Reconciling: under way, or paused. Stalled: a person must look. Protected: a bad edit would be stopped. If not, the message says what is missing."
+                        description: "The condition type. Ready: every pod is running the current content of its sources and no pods are failing; Unknown if this cannot be determined. Reconciling: a rollout is in progress or paused. Stalled: manual intervention is required. Protected: a bad edit would be stopped; if False, the message describes the gap."
                         type: string
                         enum:
                           - Ready
@@ -2097,11 +2097,11 @@ spec:
                         type: integer
                         minimum: 0
                       lastTransitionTime:
-                        description: When status changed last.
+                        description: When the status last changed.
                         type: string
                         format: date-time
                       reason:
-                        description: The reason in one word, for programs.
+                        description: A machine-readable reason for the status.
                         type: string
                         minLength: 1
                         maxLength: 64
@@ -2109,14 +2109,14 @@ spec:
                           - rule: self.matches("^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$")
                             message: reason must be one word
                       message:
-                        description: The reason in words, for people.
+                        description: A human-readable explanation of the status.
                         type: string
                         maxLength: 512
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
                 phase:
-                  description: "Healthy: all pods run what the sources say. Progressing: a rollout is under way. Paused: a person, a window or another policy has to act, and pods do not fail. Degraded: a rollout failed, or pods fail now."
+                  description: "A summary of the policy's state. Healthy: no rollout is pending and no pods are known to be failing. Progressing: a rollout is in progress. Paused: the policy is waiting for a person, a window or another policy, and no pods are failing. Degraded: a rollout has failed, or pods are failing."
                   type: string
                   enum:
                     - Healthy
@@ -2124,11 +2124,11 @@ spec:
                     - Paused
                     - Degraded
                 message:
-                  description: Why this phase, such as "wave 1 of 3 bakes".
+                  description: A human-readable explanation of the phase.
                   type: string
                   maxLength: 512
                 reasons:
-                  description: The same as codes with their fields, the most important one first.
+                  description: Machine-readable reasons for the phase, most important first.
                   type: array
                   maxItems: 8
                   items:
@@ -2137,50 +2137,50 @@ spec:
                       - reason
                     properties:
                       reason:
-                        description: "The code, such as AwaitingApproval: docs/reference/conditions.md lists them."
+                        description: The reason code, such as AwaitingApproval. For a list, see docs/reference/conditions.md.
                         type: string
                         maxLength: 64
                       revision:
-                        description: The revision that the reason is about.
+                        description: The revision that the reason refers to.
                         type: string
                         maxLength: 64
                       wave:
-                        description: The wave that it is about; the first one is 1.
+                        description: The wave that the reason refers to, starting from 1.
                         type: integer
                         minimum: 0
                       waves:
-                        description: How many waves there are.
+                        description: The total number of waves.
                         type: integer
                         minimum: 0
                       rollout:
-                        description: The rollout that it is about.
+                        description: The rollout that the reason refers to.
                         type: integer
                         minimum: 0
                       names:
-                        description: "Pods, gates, controllers or budgets that it is about: four of them at most, except for gates."
+                        description: The pods, gates, controllers or budgets that the reason refers to. Limited to four, except for gates.
                         type: array
                         maxItems: 20
                         items:
                           type: string
                           maxLength: 300
                       by:
-                        description: The person who caused it.
+                        description: The user who caused this state.
                         type: string
                         maxLength: 253
                       at:
-                        description: When it ends.
+                        description: When this state ends.
                         type: string
                         maxLength: 64
                       limit:
-                        description: The limit that is reached, as the policy says it.
+                        description: The limit that was reached, as written in the policy.
                         type: string
                         maxLength: 64
                       text:
-                        description: What a person, an app or an API said.
+                        description: Text provided by a user, an app or an API.
                         type: string
                         maxLength: 512
                 stableRevision:
-                  description: The last revision that passed its last gate.
+                  description: The most recent revision to have passed all gates.
                   type: string
                   maxLength: 16
                   x-kubernetes-validations:
@@ -2194,19 +2194,19 @@ spec:
                     - rule: self.matches("^[0-9a-f]{16}$")
                       message: "candidateRevision must be a revision's name: 16 hex digits"
                 sourceRevision:
-                  description: The revision of the sources, as they were read last.
+                  description: The most recently observed revision of the sources.
                   type: string
                   maxLength: 16
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
                       message: "sourceRevision must be a revision's name: 16 hex digits"
                 rollout:
-                  description: Rollouts so far; the last one is the Reload <policy>-<rollout>. Recorded before that Reload is made.
+                  description: The number of rollouts so far. The latest is recorded in the Reload <policy>-<rollout>, which is created after this field is updated.
                   type: integer
                   minimum: 0
                   maximum: 999999999
                 outcome:
-                  description: How the last rollout ended. Absent while it runs, and while its pods return to stable.
+                  description: How the last rollout ended. Absent while it is in progress or rolling back.
                   type: string
                   enum:
                     - Succeeded
@@ -2215,7 +2215,7 @@ spec:
                     - Superseded
                     - Aborted
                 wave:
-                  description: The wave of the rollout that is open, or was open last; the first one is 1. Absent while none was.
+                  description: The current or most recent wave, starting from 1. Absent until a wave has started.
                   type: integer
                   minimum: 1
                 startedAt:
@@ -2223,11 +2223,11 @@ spec:
                   type: string
                   format: date-time
                 bakeStartedAt:
-                  description: When the open wave's last pod had applied and was Ready.
+                  description: When the last pod in the current wave had applied the revision and was Ready.
                   type: string
                   format: date-time
                 waves:
-                  description: The waves that the rollout has opened, first to last.
+                  description: The waves that the rollout has started, in order.
                   type: array
                   maxItems: 16
                   items:
@@ -2238,11 +2238,11 @@ spec:
                       - openedAt
                     properties:
                       upTo:
-                        description: "How far the wave reached, as the policy said then: a count such as 1, or a share such as 10%."
+                        description: The size of the wave as specified in the policy at the time, such as 1 or 10%.
                         type: string
                         maxLength: 6
                       pods:
-                        description: How many pods it reached, counting the waves before it.
+                        description: The number of pods that the wave reached, including earlier waves.
                         type: integer
                         minimum: 0
                       openedAt:
@@ -2254,15 +2254,15 @@ spec:
                         type: string
                         format: date-time
                       gates:
-                        description: What the gates saw in its bake, or why they did not judge it.
+                        description: What the gates measured during the bake, or why they could not evaluate it.
                         type: string
                         maxLength: 180
                       approvedBy:
-                        description: Who let it open, cut to 128 characters. Absent where nobody had to.
+                        description: Who approved the wave, truncated to 128 characters. Absent if no approval was required.
                         type: string
                         maxLength: 128
                 undone:
-                  description: The revision that the sources had when a person chose another revision. It is ignored until the sources change.
+                  description: The revision that the sources had when a user selected a different revision. It is ignored until the sources change.
                   type: string
                   maxLength: 16
                   x-kubernetes-validations:
@@ -2280,11 +2280,11 @@ spec:
                       - message
                     properties:
                       name:
-                        description: The name of the gate; that of the job is job.
+                        description: The name of the gate. The Job gate is named job.
                         type: string
                         maxLength: 63
                       verdict:
-                        description: "The result. NotJudged: it had no data, or is a dry run, and does not hold the wave. Wait: not known yet. Unknown: it could not be measured. Pause: it cannot be measured until a person fixes something."
+                        description: "The result. NotJudged: the gate had no data or is a dry run, and does not block the wave. Wait: the result is not known yet. Unknown: it could not be measured. Pause: it cannot be measured without manual intervention."
                         type: string
                         enum:
                           - Pass
@@ -2298,7 +2298,7 @@ spec:
                         type: string
                         maxLength: 180
                       rates:
-                        description: "For a gate that compares errors: the error rates of its last intervals, oldest first."
+                        description: The error rates in recent intervals, oldest first. Only set for gates that compare errors.
                         type: object
                         required:
                           - unit
@@ -2306,25 +2306,25 @@ spec:
                           - stable
                         properties:
                           unit:
-                            description: Percent of the requests, or errors per pod and minute.
+                            description: "The unit of the rates: a percentage of requests, or errors per pod per minute."
                             type: string
                             enum:
                               - "%"
                               - per pod and minute
                           canary:
-                            description: Of pods on the candidate.
+                            description: The error rates of pods on the candidate revision.
                             type: array
                             maxItems: 12
                             items:
                               type: number
                           stable:
-                            description: Of pods on stable.
+                            description: The error rates of pods on the stable revision.
                             type: array
                             maxItems: 12
                             items:
                               type: number
                 revisions:
-                  description: What the stable and the candidate revision are made of.
+                  description: The sources in the stable and candidate revisions.
                   type: array
                   maxItems: 4
                   items:
@@ -2341,7 +2341,7 @@ spec:
                           - rule: self.matches("^[0-9a-f]{16}$")
                             message: "name must be a revision's name: 16 hex digits"
                       sources:
-                        description: What it is made of, in the order of spec.sources.
+                        description: The sources in the revision, in the order of spec.sources.
                         type: array
                         maxItems: 64
                         items:
@@ -2361,14 +2361,14 @@ spec:
                               type: string
                               maxLength: 253
                             digest:
-                              description: "Names the content: the object <source>-<digest> holds it. That of a Secret is keyed. Absent where an optional source was not there."
+                              description: The digest of the content, which is stored in the object <source>-<digest>. For a Secret, this is a keyed hash. Absent if an optional source did not exist.
                               type: string
                               maxLength: 16
                               x-kubernetes-validations:
                                 - rule: self.matches("^[0-9a-f]{16}$")
                                   message: digest must be 16 hex digits
                 quarantined:
-                  description: "Revisions that failed a gate: never assigned again while their content stays the same."
+                  description: Revisions that have failed and are being kept away from pods.
                   type: array
                   maxItems: 20
                   items:
@@ -2391,27 +2391,27 @@ spec:
                         type: string
                         format: date-time
                       reason:
-                        description: Why it failed, as a code, such as MemberRefused.
+                        description: A machine-readable reason for the failure, such as MemberRefused.
                         type: string
                         maxLength: 64
                       message:
-                        description: Why it failed, in words. The messages of older entries are shortened.
+                        description: A human-readable explanation of the failure. Messages in older entries are truncated.
                         type: string
                         maxLength: 180
                       rollout:
-                        description: "The rollout in which it failed: on its Reload the quarantine can be lifted, by spec.retry."
+                        description: The rollout in which the revision failed. To lift the quarantine, set spec.retry on that rollout's Reload.
                         type: integer
                         minimum: 1
                         maximum: 999999999
                       specs:
-                        description: A digest of the pod specs with which it failed. A new template with another spec tries it again.
+                        description: A digest of the pod specs that the revision failed with. The revision is retried if the pod spec changes.
                         type: string
                         maxLength: 64
                       isFinal:
-                        description: It was a second try. There is no third one by itself.
+                        description: Whether this was the second attempt, after which there is no automatic retry.
                         type: boolean
                 pods:
-                  description: Counts of pods. They are at most 10 s old.
+                  description: Pod counts, which can be up to 10 seconds old.
                   type: object
                   required:
                     - total
@@ -2424,55 +2424,55 @@ spec:
                     - ready
                   properties:
                     total:
-                      description: "Selected pods that can serve: also detached ones, and terminating ones that are still Ready."
+                      description: The number of selected pods that can serve, including detached pods and terminating pods that are still Ready.
                       type: integer
                       minimum: 0
                     protected:
-                      description: Those on which a bad edit would be stopped.
+                      description: The number of pods that are protected from bad edits.
                       type: integer
                       minimum: 0
                     failing:
-                      description: Those that crash again and again, or stopped being Ready.
+                      description: The number of pods that are crashing repeatedly or are no longer Ready.
                       type: integer
                       minimum: 0
                     managed:
-                      description: "Those that take part and stay: they have the sidecar, or the policy can replace them. A rollout never waits for the others."
+                      description: The number of pods that take part in rollouts, because they have the sidecar or the policy can replace them. Rollouts never wait for other pods.
                       type: integer
                       minimum: 0
                     connected:
-                      description: Those whose sidecar is connected.
+                      description: The number of pods whose sidecar is connected.
                       type: integer
                       minimum: 0
                     assigned:
-                      description: Those to which the candidate is assigned, or stable between rollouts.
+                      description: The number of pods that are assigned the candidate revision, or the stable revision between rollouts.
                       type: integer
                       minimum: 0
                     applied:
-                      description: Those that applied what is assigned.
+                      description: The number of pods that have applied their assigned revision.
                       type: integer
                       minimum: 0
                     confirmed:
-                      description: "Those that applied it with proof: handle.verify passed, or they started on it and became Ready."
+                      description: The number of pods that are confirmed to be running their assigned revision, because handle.verify passed or they started with it and became Ready.
                       type: integer
                       minimum: 0
                     unknown:
-                      description: "Those that read the live objects and started before the last edit of them: whether they run it is not known."
+                      description: The number of pods whose revision is unknown, because they read the sources directly and started before the last edit.
                       type: integer
                       minimum: 0
                     refused:
-                      description: Those that refused the candidate.
+                      description: The number of pods that refused the candidate.
                       type: integer
                       minimum: 0
                     ready:
-                      description: Those whose app containers are all ready.
+                      description: The number of pods whose app containers are all ready.
                       type: integer
                       minimum: 0
                 protected:
-                  description: pods.protected of pods.total, such as 27/27.
+                  description: The number of protected pods out of the total, such as 27/27.
                   type: string
                   maxLength: 64
                 deliveries:
-                  description: "For a generated policy: how an edit of each source reaches the pods."
+                  description: How edits to each source reach the pods. Only set for generated policies.
                   type: array
                   maxItems: 64
                   items:
@@ -2491,11 +2491,11 @@ spec:
                         type: string
                         maxLength: 16
                       reason:
-                        description: A code for the reason. kubectl reload status explains it.
+                        description: A code that indicates why this delivery was chosen. For an explanation, run kubectl reload status.
                         type: string
                         maxLength: 32
                 observedSources:
-                  description: The version of each source that was read last, in the order of spec.sources.
+                  description: The most recently observed version of each source, in the order of spec.sources.
                   type: array
                   maxItems: 64
                   items:
@@ -2516,7 +2516,7 @@ spec:
                         type: string
                         maxLength: 253
                       resourceVersion:
-                        description: "The resourceVersion that was read last: tells whether an edit has been seen."
+                        description: The most recently observed resourceVersion. Use it to check whether the operator has seen an edit.
                         type: string
                         maxLength: 64
                 offenders:
@@ -2534,13 +2534,13 @@ spec:
                         type: string
                         maxLength: 253
                       message:
-                        description: What it answered, or what was seen.
+                        description: The error that the pod reported or the operator observed.
                         type: string
                         maxLength: 180
                       isFailing:
-                        description: The pod fails now. Otherwise it refused a revision.
+                        description: Whether the pod is currently failing, as opposed to having refused a revision.
                         type: boolean
                 memory:
-                  description: "What the operator remembers between reconciles. It is no API: any version may change it."
+                  description: Internal operator state. This is not part of the API and can change in any version.
                   type: object
                   x-kubernetes-preserve-unknown-fields: true

@@ -24,11 +24,11 @@ export function address(example: string, allowsQuery = false) {
   return ruled(
     z.string().max(1024),
     matches(allowsQuery ? ADDRESS_WITH_QUERY : ADDRESS, message),
-  ).describe(`Where the server is, such as ${example}.`);
+  ).describe(`The address of the server, such as ${example}.`);
 }
 
 export function port() {
-  return z.int().min(1).max(65_535).describe("The app's port, on the pod's own loopback.");
+  return z.int().min(1).max(65_535).describe('The port that the app listens on at localhost.');
 }
 
 export function httpPath(example: string) {
@@ -36,14 +36,12 @@ export function httpPath(example: string) {
     z.string().max(1024),
     matches(/^\/[\x21-\x7e]*$/, 'path must begin with / and have no spaces, such as ' + example),
   );
-  return path.describe(
-    `The path of the request, with its query if there is one, such as ${example}.`,
-  );
+  return path.describe(`The request path, including any query string, such as ${example}.`);
 }
 
 function caKeyRef(kind: string) {
   return objectRef(kind).extend({
-    key: dataKey('key').default('ca.crt').describe('The key in it.'),
+    key: dataKey('key').default('ca.crt').describe('The key to select.'),
   });
 }
 
@@ -53,8 +51,8 @@ export function caIn(namespaceOwner: string) {
     z.object({
       configMap: caKeyRef('ConfigMap')
         .optional()
-        .describe(`A ConfigMap of ${namespaceOwner} namespace.`),
-      secret: caKeyRef('Secret').optional().describe(`A Secret of ${namespaceOwner} namespace.`),
+        .describe(`A ConfigMap in ${namespaceOwner} namespace.`),
+      secret: caKeyRef('Secret').optional().describe(`A Secret in ${namespaceOwner} namespace.`),
     }),
     exactlyOneOf(['configMap', 'secret'], 'ca must be exactly one of configMap, secret'),
   );
@@ -62,9 +60,13 @@ export function caIn(namespaceOwner: string) {
 
 export function authIn(namespaceOwner: string) {
   return z.object({
-    type: z.enum(LOGINS).describe('Basic: a user and a password. Bearer: a token.'),
+    type: z
+      .enum(LOGINS)
+      .describe(
+        'The authentication scheme. Basic sends a username and password, and Bearer sends a token.',
+      ),
     secret: objectRef('Secret').describe(
-      `A Secret of ${namespaceOwner} namespace: with the keys username and password for Basic, and token for Bearer.`,
+      `A Secret in ${namespaceOwner} namespace. It must contain the keys username and password for Basic, or token for Bearer.`,
     ),
   });
 }
@@ -72,15 +74,19 @@ export function authIn(namespaceOwner: string) {
 const Expect = z.object({
   status: setOf(z.array(z.int().min(200).max(599)).min(1).max(16))
     .optional()
-    .describe('The statuses of a good answer, such as [200, 204]. Without it every 2xx.'),
+    .describe(
+      'The status codes that indicate success, such as [200, 204]. Defaults to any 2xx status.',
+    ),
   jsonPath: jsonPath
     .optional()
     .describe(
-      'Where in the JSON answer the value is, such as $.status. Without it the whole body is the value, trimmed.',
+      'The path to the value in a JSON response, such as $.status. Defaults to the whole body, with surrounding whitespace removed.',
     ),
   matches: expression('matches')
     .optional()
-    .describe('What the value must match, anywhere in it, such as ^(ok|warm)$. RE2.'),
+    .describe(
+      'An RE2 regular expression that the value must match, such as ^(ok|warm)$. It is not anchored by default.',
+    ),
 });
 
 /** The fields that `handle.http`, `verify.http` and `gates.http` share. */
@@ -89,19 +95,21 @@ export const access = {
     .enum(SCHEMES)
     .default('HTTP')
     .describe(
-      'HTTPS: encrypted. The certificate is checked where ca is set, and else not, as by a kubelet probe.',
+      'The scheme to connect with. With HTTPS, the certificate is only verified if ca is set.',
     ),
   ca: caIn("the policy's")
     .optional()
     .describe(
-      'The CA certificates, in PEM, that sign the certificate of the app. The name in its certificate is not checked: the app is asked by its address.',
+      "PEM-encoded CA certificates for verifying the app's certificate. The hostname is not verified, because the app is reached by IP address.",
     ),
   auth: authIn("the policy's")
     .optional()
     .describe(
-      'The login to send. Only the sidecar gets it. With a login, messages show only the status of a response, and not its body.',
+      'The credentials to send. Only the sidecar has access to them. If set, messages include the response status but not the body.',
     ),
-  expect: Expect.optional().describe('What a good answer looks like. Without it any 2xx is one.'),
+  expect: Expect.optional().describe(
+    'The criteria for a successful response. Defaults to any 2xx status.',
+  ),
 };
 
 export const caNeedsHttps: Rule<{ readonly scheme: string; readonly ca?: unknown }> = {

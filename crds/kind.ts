@@ -120,7 +120,7 @@ const Condition = conditionOf(
   z
     .enum(['Ready', 'Reconciling', 'Stalled', 'Protected'])
     .describe(
-      'Ready: every pod runs the present content of all that it reads, and pods do not fail. It is Unknown if that cannot be known. Reconciling: under way, or paused. Stalled: a person must look. Protected: a bad edit would be stopped. If not, the message says what is missing.',
+      'The condition type. Ready: every pod is running the current content of its sources and no pods are failing; Unknown if this cannot be determined. Reconciling: a rollout is in progress or paused. Stalled: manual intervention is required. Protected: a bad edit would be stopped; if False, the message describes the gap.',
     ),
 );
 
@@ -136,11 +136,11 @@ export function conditionOf<Type extends z.ZodType<string>>(type: Type) {
       .min(0)
       .optional()
       .describe('The generation of the spec that this condition describes.'),
-    lastTransitionTime: time.describe('When status changed last.'),
+    lastTransitionTime: time.describe('When the status last changed.'),
     reason: ruled(
       z.string().min(1).max(64),
       matches(/^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$/, 'reason must be one word'),
-    ).describe('The reason in one word, for programs.'),
-    message: messageField(MESSAGE_MAX).describe('The reason in words, for people.'),
+    ).describe('A machine-readable reason for the status.'),
+    message: messageField(MESSAGE_MAX).describe('A human-readable explanation of the status.'),
   });
 }

@@ -24,7 +24,7 @@ export function objectRef(kind: string) {
 
 /** A reference to one key of a Secret. */
 export const secretKeyRef = objectRef('Secret').extend({
-  key: dataKey('key').describe('The key in it.'),
+  key: dataKey('key').describe('The key to select.'),
 });
 
 export function containerName(field: string) {
@@ -96,7 +96,9 @@ const Expression = z.object({
     .describe('How the label is compared with values.'),
   values: setOf(z.array(labelValue('values')).max(64))
     .optional()
-    .describe('For In and NotIn at least one; for Exists and DoesNotExist none.'),
+    .describe(
+      'The values to compare with. Must be non-empty for In and NotIn, and empty for Exists and DoesNotExist.',
+    ),
 });
 
 const valuesFitOperator: Rule<Expression> = {
@@ -116,7 +118,7 @@ export const Selector = ruled(
       .array(ruled(Expression, valuesFitOperator))
       .max(16)
       .optional()
-      .describe('Conditions on labels that a pod must meet, besides matchLabels.'),
+      .describe('Label requirements that a pod must meet in addition to matchLabels.'),
   }),
   {
     cel: '(has(self.matchLabels) && size(self.matchLabels) > 0) || (has(self.matchExpressions) && size(self.matchExpressions) > 0)',

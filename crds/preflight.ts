@@ -9,12 +9,18 @@ const ALLOWABLE_CHANGES = ['Empty'] as const;
 
 const KeySchema = z.object({
   source: z.string().min(1).max(253).describe('The name of the ConfigMap or Secret.'),
-  key: z.string().min(1).max(253).describe('JSON where the name ends in .json, else YAML.'),
+  key: z
+    .string()
+    .min(1)
+    .max(253)
+    .describe(
+      'The key to validate. It is parsed as JSON if its name ends in .json, and as YAML otherwise.',
+    ),
   schema: z
     .looseObject({})
     .meta({ 'x-kubernetes-preserve-unknown-fields': true })
     .describe(
-      'A JSON Schema, of draft 2020-12 where its $schema names no other one. It must hold all that it refers to.',
+      'A self-contained JSON Schema. Draft 2020-12 is assumed unless $schema specifies another draft.',
     ),
 });
 
@@ -26,7 +32,7 @@ const Checker = ruled(
       .max(63)
       .optional()
       .describe(
-        'The container whose image, user, files and variables the check uses. Left out: the first container that reads a source.',
+        'The container whose image, user, files and variables the check uses. Defaults to the first container that reads a source.',
       ),
     command: z
       .array(z.string().max(1024))
@@ -34,17 +40,17 @@ const Checker = ruled(
       .max(32)
       .optional()
       .describe(
-        "The app's own checker, such as [nginx, -t]. It must end with 0. It runs in no shell.",
+        'A command that validates the config, such as [nginx, -t]. It must exit with status 0. It is not run in a shell.',
       ),
     staysUp: durationField('staysUp', { from: '1s', upTo: '10m' })
       .optional()
       .describe(
-        'In place of command: the app itself is started, and must run for this time. A duration from 1s to 10m.',
+        'An alternative to command that starts the app itself and requires it to keep running for this long. A duration from 1s to 10m.',
       ),
     timeout: durationField('timeout', { from: '1s', upTo: '1h' })
       .default('2m')
       .describe(
-        'How long the check may take, with the pull of its image. A duration from 1s to 1h.',
+        'The time limit for the check, including the image pull. A duration from 1s to 1h.',
       ),
   }),
   exactlyOneOf(
@@ -59,9 +65,9 @@ export const Preflight = z.object({
     .array(KeySchema)
     .max(16)
     .default([])
-    .describe('What keys must look like. The error names the path that does not match.'),
+    .describe('Schemas that keys must conform to. Errors include the path that does not match.'),
   command: Checker.optional().describe(
-    "The app's own checker, or a trial start, in a separate pod. Needs the chart's value jobGate, since the operator makes a Job for it.",
+    "Runs the app's config checker, or starts the app, in a separate pod. Requires the jobGate Helm value, because the check runs as a Job.",
   ),
   maxGrowth: ruled(
     z.string().max(6),
@@ -69,7 +75,7 @@ export const Preflight = z.object({
   )
     .default('90%')
     .describe(
-      'How much larger than in stable a key may be. With 50%, a key of 100 KB may grow to 150 KB. A key of up to 16 KiB may have any size.',
+      'How much a key can grow relative to the stable revision. For example, 50% allows a 100 KB key to grow to 150 KB. Keys of up to 16 KiB are exempt.',
     ),
   maxShrink: ruled(
     z.string().max(4),
@@ -77,11 +83,11 @@ export const Preflight = z.object({
   )
     .default('50%')
     .describe(
-      'How much smaller than in stable a source may be, all of its keys together. With 50%, a source of 100 KB must keep 50 KB. With 100% there is no limit. A source of up to 1 KiB has no limit either.',
+      'How much the total size of a source can shrink relative to the stable revision. For example, 50% allows a 100 KB source to shrink to 50 KB, and 100% disables the limit. Sources of up to 1 KiB are exempt.',
     ),
   allow: setOf(z.array(z.enum(ALLOWABLE_CHANGES)).max(ALLOWABLE_CHANGES.length))
     .default([])
     .describe(
-      'What an edit may also do. Empty: make a key empty that has a value in stable, or remove all keys of a source that has several.',
+      'Edits to allow that are otherwise rejected. Empty allows clearing a key that has a value in the stable revision, or removing all keys from a source that has several.',
     ),
 });

@@ -9,37 +9,41 @@ const texts = (max: number) => z.array(z.string().min(1).max(256)).max(max);
 const HttpReload = z.object({
   port: port(),
   path: httpPath('/-/reload'),
-  ifFlags: texts(8).optional().describe('The endpoint exists only with all of these flags.'),
+  ifFlags: texts(8).optional().describe('Flags that must all be set for the endpoint to exist.'),
   unlessFlags: texts(8)
     .optional()
-    .describe('Each of these flags may move or protect the endpoint, so it is not used.'),
+    .describe(
+      'Flags that can move or restrict the endpoint. If any is set, the endpoint is not used.',
+    ),
 });
 
 const SignalReload = z.object({
-  signal: z.enum(SIGNALS).describe('The signal on which the program reloads.'),
+  signal: z.enum(SIGNALS).describe('The signal that makes the program reload.'),
   process: z.string().min(1).max(15).describe('The name of the process, such as nginx.'),
   renewsWorkers: z
     .boolean()
     .optional()
-    .describe('The process replaces its workers if it accepts the config, which proves a reload.'),
+    .describe(
+      'Whether the process replaces its workers when it accepts new config. This is used to confirm a reload.',
+    ),
 });
 
 const Counters = z.object({
-  port: port().optional().describe('The port of its metrics page, if the pod names none.'),
-  path: z.string().max(256).optional().describe('The path of that page, if it is not /metrics.'),
+  port: port().optional().describe('The metrics port, if the pod does not specify one.'),
+  path: z.string().max(256).optional().describe('The metrics path. Defaults to /metrics.'),
   requests: z
     .string()
     .max(200)
     .optional()
     .describe(
-      'The counter of all requests or jobs, such as jobs_total. Usual names need no entry.',
+      'The counter of all requests or jobs, such as jobs_total. Well-known counters are detected automatically.',
     ),
   errors: z
     .string()
     .max(200)
     .optional()
     .describe(
-      'The counter of those that failed, such as jobs_total{result="failed"}. It needs requests.',
+      'The counter of failed requests or jobs, such as jobs_total{result="failed"}. Requires requests.',
     ),
 });
 
@@ -53,12 +57,12 @@ export const Profile = z.object({
   images: texts(8)
     .optional()
     .describe(
-      'Names of its images, without registry and tag. traefik also matches mirrored-traefik.',
+      "The program's image names, without a registry or tag. For example, traefik also matches mirrored-traefik.",
     ),
   commands: texts(8)
     .optional()
     .describe(
-      "Names of its executable. They are compared with the first word of a container's command.",
+      "The program's executable names, which are matched against the first word of a container's command.",
     ),
   pathFlags: texts(8)
     .optional()
@@ -66,26 +70,33 @@ export const Profile = z.object({
   paths: texts(8)
     .optional()
     .describe(
-      'Its config files and directories, if it has none of these flags. The main file comes first.',
+      'The config files and directories that the program uses if none of pathFlags is set. List the main file first.',
     ),
-  watches: z.boolean().optional().describe('The program rereads these paths by itself.'),
+  watches: z
+    .boolean()
+    .optional()
+    .describe('Whether the program rereads these paths automatically.'),
   http: HttpReload.optional().describe('The program reloads on a POST request.'),
   signal: SignalReload.optional().describe(
-    'The program reloads on a signal. It is used only if the workload asks for the delivery Reload.',
+    'The program reloads on a signal. It is used only if the workload requests the Reload delivery.',
   ),
   refusals: texts(8)
     .optional()
     .describe('Phrases that the program logs when it refuses new config.'),
   check: texts(16)
     .optional()
-    .describe('A command that checks the config. {config} stands for the main file.'),
-  counters: Counters.optional().describe('Where the gate errors finds its counters.'),
+    .describe(
+      'A command that checks the config. {config} is replaced with the path of the main file.',
+    ),
+  counters: Counters.optional().describe('The counters that the errors gate reads.'),
   holdsState: z
     .boolean()
     .optional()
-    .describe('A restart loses data or sessions, so an only pod is not replaced for an edit.'),
+    .describe(
+      'Whether a restart loses data or sessions. If true, a single replica is not replaced to apply an edit.',
+    ),
   canRunTwice: z
     .boolean()
     .optional()
-    .describe('Two pods can serve side by side, even if the workload has one replica.'),
+    .describe('Whether two pods can serve side by side, even if the workload has one replica.'),
 });

@@ -25,59 +25,69 @@ const shortText = z.string().max(64);
 
 const PodCounts = z.object({
   total: count().describe(
-    'Selected pods that can serve: also detached ones, and terminating ones that are still Ready.',
+    'The number of selected pods that can serve, including detached pods and terminating pods that are still Ready.',
   ),
-  protected: count().optional().describe('Those on which a bad edit would be stopped.'),
-  failing: count().optional().describe('Those that crash again and again, or stopped being Ready.'),
+  protected: count().optional().describe('The number of pods that are protected from bad edits.'),
+  failing: count()
+    .optional()
+    .describe('The number of pods that are crashing repeatedly or are no longer Ready.'),
   managed: count().describe(
-    'Those that take part and stay: they have the sidecar, or the policy can replace them. A rollout never waits for the others.',
+    'The number of pods that take part in rollouts, because they have the sidecar or the policy can replace them. Rollouts never wait for other pods.',
   ),
-  connected: count().describe('Those whose sidecar is connected.'),
+  connected: count().describe('The number of pods whose sidecar is connected.'),
   assigned: count().describe(
-    'Those to which the candidate is assigned, or stable between rollouts.',
+    'The number of pods that are assigned the candidate revision, or the stable revision between rollouts.',
   ),
-  applied: count().describe('Those that applied what is assigned.'),
+  applied: count().describe('The number of pods that have applied their assigned revision.'),
   confirmed: count().describe(
-    'Those that applied it with proof: handle.verify passed, or they started on it and became Ready.',
+    'The number of pods that are confirmed to be running their assigned revision, because handle.verify passed or they started with it and became Ready.',
   ),
   unknown: count()
     .optional()
     .describe(
-      'Those that read the live objects and started before the last edit of them: whether they run it is not known.',
+      'The number of pods whose revision is unknown, because they read the sources directly and started before the last edit.',
     ),
-  refused: count().describe('Those that refused the candidate.'),
-  ready: count().describe('Those whose app containers are all ready.'),
+  refused: count().describe('The number of pods that refused the candidate.'),
+  ready: count().describe('The number of pods whose app containers are all ready.'),
 });
 
 const Revision = z.object({
   name: revisionName('name').describe("The revision's name."),
-  sources: RevisionSources.describe('What it is made of, in the order of spec.sources.'),
+  sources: RevisionSources.describe('The sources in the revision, in the order of spec.sources.'),
 });
 
 const Quarantined = z.object({
   revision: revisionName('revision').describe('The revision that failed a gate.'),
   at: time.describe('When it failed.'),
-  reason: shortText.describe('Why it failed, as a code, such as MemberRefused.'),
+  reason: shortText.describe('A machine-readable reason for the failure, such as MemberRefused.'),
   message: messageField(LISTED_MESSAGE_MAX).describe(
-    'Why it failed, in words. The messages of older entries are shortened.',
+    'A human-readable explanation of the failure. Messages in older entries are truncated.',
   ),
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()
     .describe(
-      'The rollout in which it failed: on its Reload the quarantine can be lifted, by spec.retry.',
+      "The rollout in which the revision failed. To lift the quarantine, set spec.retry on that rollout's Reload.",
     ),
   specs: shortText
     .optional()
     .describe(
-      'A digest of the pod specs with which it failed. A new template with another spec tries it again.',
+      'A digest of the pod specs that the revision failed with. The revision is retried if the pod spec changes.',
     ),
-  isFinal: z.boolean().optional().describe('It was a second try. There is no third one by itself.'),
+  isFinal: z
+    .boolean()
+    .optional()
+    .describe('Whether this was the second attempt, after which there is no automatic retry.'),
 });
 
 const SourceDelivery = z.object({
   source: z.string().max(263).describe('The source, such as ConfigMap/web.'),
   delivery: z.string().max(16).describe('Watch, Reload, Restart, NextStart or Live.'),
-  reason: z.string().max(32).describe('A code for the reason. kubectl reload status explains it.'),
+  reason: z
+    .string()
+    .max(32)
+    .describe(
+      'A code that indicates why this delivery was chosen. For an explanation, run kubectl reload status.',
+    ),
 });
 
 const ObservedSource = z.object({
@@ -86,55 +96,68 @@ const ObservedSource = z.object({
   resourceVersion: z
     .string()
     .max(64)
-    .describe('The resourceVersion that was read last: tells whether an edit has been seen.'),
+    .describe(
+      'The most recently observed resourceVersion. Use it to check whether the operator has seen an edit.',
+    ),
 });
 
 const Offender = z.object({
   member: z.string().max(253).describe("The pod's name."),
-  message: messageField(LISTED_MESSAGE_MAX).describe('What it answered, or what was seen.'),
-  isFailing: z.boolean().optional().describe('The pod fails now. Otherwise it refused a revision.'),
+  message: messageField(LISTED_MESSAGE_MAX).describe(
+    'The error that the pod reported or the operator observed.',
+  ),
+  isFailing: z
+    .boolean()
+    .optional()
+    .describe('Whether the pod is currently failing, as opposed to having refused a revision.'),
 });
 
 const Reason = z.object({
   reason: shortText.describe(
-    'The code, such as AwaitingApproval: docs/reference/conditions.md lists them.',
+    'The reason code, such as AwaitingApproval. For a list, see docs/reference/conditions.md.',
   ),
-  revision: shortText.optional().describe('The revision that the reason is about.'),
-  wave: count().optional().describe('The wave that it is about; the first one is 1.'),
-  waves: count().optional().describe('How many waves there are.'),
-  rollout: count().optional().describe('The rollout that it is about.'),
+  revision: shortText.optional().describe('The revision that the reason refers to.'),
+  wave: count().optional().describe('The wave that the reason refers to, starting from 1.'),
+  waves: count().optional().describe('The total number of waves.'),
+  rollout: count().optional().describe('The rollout that the reason refers to.'),
   names: z
     .array(z.string().max(300))
     .max(20)
     .optional()
     .describe(
-      'Pods, gates, controllers or budgets that it is about: four of them at most, except for gates.',
+      'The pods, gates, controllers or budgets that the reason refers to. Limited to four, except for gates.',
     ),
-  by: z.string().max(BY_MAX).optional().describe('The person who caused it.'),
-  at: shortText.optional().describe('When it ends.'),
-  limit: shortText.optional().describe('The limit that is reached, as the policy says it.'),
-  text: messageField(MESSAGE_MAX).optional().describe('What a person, an app or an API said.'),
+  by: z.string().max(BY_MAX).optional().describe('The user who caused this state.'),
+  at: shortText.optional().describe('When this state ends.'),
+  limit: shortText.optional().describe('The limit that was reached, as written in the policy.'),
+  text: messageField(MESSAGE_MAX).optional().describe('Text provided by a user, an app or an API.'),
 });
 
 const Gate = z.object({
-  name: z.string().max(63).describe('The name of the gate; that of the job is job.'),
+  name: z.string().max(63).describe('The name of the gate. The Job gate is named job.'),
   verdict: z
     .enum(['Pass', 'NotJudged', 'Wait', 'Fail', 'Unknown', 'Pause'])
     .describe(
-      'The result. NotJudged: it had no data, or is a dry run, and does not hold the wave. Wait: not known yet. Unknown: it could not be measured. Pause: it cannot be measured until a person fixes something.',
+      'The result. NotJudged: the gate had no data or is a dry run, and does not block the wave. Wait: the result is not known yet. Unknown: it could not be measured. Pause: it cannot be measured without manual intervention.',
     ),
   message: messageField(LISTED_MESSAGE_MAX).describe('What was measured.'),
   rates: z
     .object({
       unit: z
         .enum(['%', 'per pod and minute'])
-        .describe('Percent of the requests, or errors per pod and minute.'),
-      canary: z.array(z.number()).max(12).describe('Of pods on the candidate.'),
-      stable: z.array(z.number()).max(12).describe('Of pods on stable.'),
+        .describe('The unit of the rates: a percentage of requests, or errors per pod per minute.'),
+      canary: z
+        .array(z.number())
+        .max(12)
+        .describe('The error rates of pods on the candidate revision.'),
+      stable: z
+        .array(z.number())
+        .max(12)
+        .describe('The error rates of pods on the stable revision.'),
     })
     .optional()
     .describe(
-      'For a gate that compares errors: the error rates of its last intervals, oldest first.',
+      'The error rates in recent intervals, oldest first. Only set for gates that compare errors.',
     ),
 });
 
@@ -143,58 +166,56 @@ export type ReloadPolicyStatus = z.output<typeof ReloadPolicyStatus>;
 export const ReloadPolicyStatus = z.object({
   observedGeneration: count()
     .optional()
-    .describe('The generation of the spec that this status was made from.'),
+    .describe('The generation of the spec that this status is based on.'),
   change: changeName.optional().describe('The spec.change of that generation.'),
   conditions: Conditions.optional().describe(
-    'Ready, Reconciling and Stalled, as kubectl wait, Argo CD, Flux and Helm read them, and Protected.',
+    'The Ready, Reconciling, Stalled and Protected conditions. The first three are for use by kubectl wait, Argo CD, Flux and Helm.',
   ),
   phase: z
     .enum(['Healthy', 'Progressing', 'Paused', 'Degraded'])
     .optional()
     .describe(
-      'Healthy: all pods run what the sources say. Progressing: a rollout is under way. Paused: a person, a window or another policy has to act, and pods do not fail. Degraded: a rollout failed, or pods fail now.',
+      "A summary of the policy's state. Healthy: no rollout is pending and no pods are known to be failing. Progressing: a rollout is in progress. Paused: the policy is waiting for a person, a window or another policy, and no pods are failing. Degraded: a rollout has failed, or pods are failing.",
     ),
   message: messageField(MESSAGE_MAX)
     .optional()
-    .describe('Why this phase, such as "wave 1 of 3 bakes".'),
+    .describe('A human-readable explanation of the phase.'),
   reasons: z
     .array(Reason)
     .max(8)
     .optional()
-    .describe('The same as codes with their fields, the most important one first.'),
+    .describe('Machine-readable reasons for the phase, most important first.'),
   stableRevision: revisionName('stableRevision')
     .optional()
-    .describe('The last revision that passed its last gate.'),
+    .describe('The most recent revision to have passed all gates.'),
   candidateRevision: revisionName('candidateRevision')
     .optional()
     .describe('The revision that is rolling out. Absent between rollouts.'),
   sourceRevision: revisionName('sourceRevision')
     .optional()
-    .describe('The revision of the sources, as they were read last.'),
+    .describe('The most recently observed revision of the sources.'),
   rollout: rolloutNumber({ atLeast: 0 })
     .optional()
     .describe(
-      'Rollouts so far; the last one is the Reload <policy>-<rollout>. Recorded before that Reload is made.',
+      'The number of rollouts so far. The latest is recorded in the Reload <policy>-<rollout>, which is created after this field is updated.',
     ),
   outcome: Outcome.optional().describe(
-    'How the last rollout ended. Absent while it runs, and while its pods return to stable.',
+    'How the last rollout ended. Absent while it is in progress or rolling back.',
   ),
   wave: z
     .int()
     .min(1)
     .optional()
-    .describe(
-      'The wave of the rollout that is open, or was open last; the first one is 1. Absent while none was.',
-    ),
+    .describe('The current or most recent wave, starting from 1. Absent until a wave has started.'),
   startedAt: time.optional().describe('When the rollout began.'),
   bakeStartedAt: time
     .optional()
-    .describe("When the open wave's last pod had applied and was Ready."),
-  waves: WaveRecords.optional().describe('The waves that the rollout has opened, first to last.'),
+    .describe('When the last pod in the current wave had applied the revision and was Ready.'),
+  waves: WaveRecords.optional().describe('The waves that the rollout has started, in order.'),
   undone: revisionName('undone')
     .optional()
     .describe(
-      'The revision that the sources had when a person chose another revision. It is ignored until the sources change.',
+      'The revision that the sources had when a user selected a different revision. It is ignored until the sources change.',
     ),
   gates: z
     .array(Gate)
@@ -207,33 +228,33 @@ export const ReloadPolicyStatus = z.object({
     .array(Revision)
     .max(4)
     .optional()
-    .describe('What the stable and the candidate revision are made of.'),
+    .describe('The sources in the stable and candidate revisions.'),
   quarantined: z
     .array(Quarantined)
     .max(QUARANTINED_MAX)
     .optional()
-    .describe(
-      'Revisions that failed a gate: never assigned again while their content stays the same.',
-    ),
-  pods: PodCounts.optional().describe('Counts of pods. They are at most 10 s old.'),
-  protected: shortText.optional().describe('pods.protected of pods.total, such as 27/27.'),
+    .describe('Revisions that have failed and are being kept away from pods.'),
+  pods: PodCounts.optional().describe('Pod counts, which can be up to 10 seconds old.'),
+  protected: shortText
+    .optional()
+    .describe('The number of protected pods out of the total, such as 27/27.'),
   deliveries: z
     .array(SourceDelivery)
     .max(SOURCES_MAX)
     .optional()
-    .describe('For a generated policy: how an edit of each source reaches the pods.'),
+    .describe('How edits to each source reach the pods. Only set for generated policies.'),
   observedSources: z
     .array(ObservedSource)
     .max(SOURCES_MAX)
     .optional()
-    .describe('The version of each source that was read last, in the order of spec.sources.'),
+    .describe('The most recently observed version of each source, in the order of spec.sources.'),
   offenders: z
     .array(Offender)
     .max(OFFENDERS_MAX)
     .optional()
     .describe('Up to 20 pods that refused or failed.'),
   memory: UncheckedMemory.optional().describe(
-    'What the operator remembers between reconciles. It is no API: any version may change it.',
+    'Internal operator state. This is not part of the API and can change in any version.',
   ),
 });
 

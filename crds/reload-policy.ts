@@ -41,113 +41,113 @@ export const DEFAULT_WAVES = [
 
 const SpecFields = z.object({
   sources: Sources.default([]).describe(
-    'Up to 64 ConfigMaps and Secrets. One revision spans all of them: cert and config arrive together or not at all. Left out, with restart: those that the pods refer to.',
+    'The ConfigMaps and Secrets to roll out, up to 64. A revision covers all of them, so a certificate and its config arrive together or not at all. With the restart handle, defaults to the objects that the pods reference.',
   ),
-  targets: Targets.describe('The pods that get the config.'),
+  targets: Targets.describe('The pods that receive the config.'),
   className: z
     .string()
     .min(1)
     .max(253)
     .optional()
     .describe(
-      "The ReloadClass that gives this policy its waves, gates and limits. The policy's own fields win. Left out: no class.",
+      'The ReloadClass to inherit waves, gates and limits from. Fields set in the policy take precedence. If omitted, nothing is inherited.',
     ),
   handle: Handle.prefault({ restart: {} })
     .meta({ [UNWRITTEN]: true })
     .describe(
-      `How the app of a pod gets another revision: exactly one of restart, ${Object.keys(HANDLES).join(', ')}. Left out: restart.`,
+      `How the app picks up a new revision. Specify exactly one of restart, ${Object.keys(HANDLES).join(', ')}. Defaults to restart.`,
     ),
   preflight: Preflight.prefault({}).describe(
-    'Checks of an edit before the first wave. They compare it with what is stable. An edit that fails reaches no pod.',
+    'Checks that validate an edit, and compare it with the stable revision, before the first wave. An edit that fails them never reaches a pod.',
   ),
   trigger: Trigger.prefault({}).describe(
-    'How long a rollout waits after an edit, so that several edits become one rollout.',
+    'How long to wait after an edit, so that several edits can be combined into one rollout.',
   ),
   waves: Waves.prefault(DEFAULT_WAVES).describe(
-    'How many pods have the edit in each wave. The next wave opens when the bake of the wave before is over and its gates passed. A wave with no more pods than the wave before has no bake of its own.',
+    'The steps of a rollout. Each wave starts after the previous wave has finished baking and passed its gates. A wave that does not add any pods has no bake.',
   ),
   gates: Gates.prefault({}).describe(
-    'What is checked during each bake, before the next wave opens.',
+    'The checks that must pass during each bake before the next wave starts.',
   ),
   maxUnavailable: shareField('maxUnavailable', { atLeast: 1 })
     .default('25%')
     .describe(
-      'Pods at once that are mid-reload, or stopped being Ready since the rollout began: a count, or a share of all pods, rounded down and at least 1.',
+      'The maximum number of pods that can be unavailable at the same time, because they are being updated or became unready during the rollout. Can be a number or a percentage of all pods, rounded down to a minimum of 1.',
     ),
   maxFailures: shareField('maxFailures', { atLeast: 0 })
     .default(0)
     .describe(
-      'Pods that may fail before the rollout does: a count, or a share of all pods. With 0 the first failure rolls back.',
+      'The number or percentage of pods that can fail without failing the rollout. If 0, the first failure fails the rollout.',
     ),
   deadline: durationField('deadline', { from: '10s', upTo: '720h' })
     .default('1h')
     .describe(
-      'If nothing moves for this time, the rollout fails. The time does not count while a person, a freeze or a window holds the rollout. A duration from 10s to 720h.',
+      'How long a rollout can go without making progress before it fails. Time spent waiting for a person, a freeze or a window does not count. A duration from 10s to 720h.',
     ),
   windows: Windows.optional().describe(
-    'When rollouts may go forward. Outside of all windows they wait. A rollback needs no window. Without windows: always.',
+    'The time windows during which rollouts can proceed. Rollbacks ignore windows. If omitted, rollouts can proceed at any time.',
   ),
   onFailure: z
     .enum(['Rollback', 'Pause'])
     .default('Rollback')
     .describe(
-      'What happens when a rollout fails. Rollback: pods with the edit go back to stable. Pause: no pod goes back, and a person decides.',
+      'What to do when a rollout fails. Rollback returns updated pods to the stable revision. Pause leaves them as they are and waits for your decision.',
     ),
   onNewRevision: z
     .enum(['Supersede', 'Finish'])
     .default('Supersede')
     .describe(
-      'What an edit during a rollout does. Supersede: the rollout ends, and a new one begins. Finish: the new one begins when the old one has ended.',
+      'How to handle an edit during a rollout. Supersede ends the current rollout and starts a new one. Finish waits for the current rollout to end first.',
     ),
   mode: z
     .enum(['Enforce', 'Observe'])
     .optional()
     .describe(
-      'Observe: no pod is pinned, replaced or reloaded. The policy records what each edit did to the pods that started on it, and which wave would have stopped it. Enforce, or left out: edits are rolled out.',
+      'Enforce (the default) rolls out edits. Observe does not pin, replace or reload any pods; it only records how each edit affected the pods that started with it, and which wave would have stopped it.',
     ),
   releases: z
     .enum(['WithConfig', 'All', 'None'])
     .optional()
     .describe(
-      'Which new pod templates go in waves. WithConfig, or left out: a template that comes with an edit of the sources, or that changes env or args and no image. All: every template. None: Kubernetes rolls templates out at its own pace.',
+      'Which pod template changes roll out in waves. WithConfig (the default) covers templates that come with a source edit, or that change env or args but not an image. All covers every template. None leaves template changes to Kubernetes.',
     ),
   releaseBudget: durationField('releaseBudget', { from: '1m', upTo: '24h' })
     .optional()
     .describe(
-      'How long a release may take, such as 4m30s for Helm, which waits five minutes. The bakes of the default waves shrink to fit. Other waves never do. A duration from 1m to 24h. Left out: no limit.',
+      "The target duration of a release, such as 4m30s to fit Helm's five-minute timeout. The bakes of the default waves are shortened to fit; custom waves are not. If omitted, there is no limit. A duration from 1m to 24h.",
     ),
   urgentEdits: z
     .enum(['Allow', 'Forbid'])
     .optional()
     .describe(
-      `Allow, or left out: an edit skips its bakes if its source has a new value in the annotation ${URGENT}. Forbid: the annotation is ignored.`,
+      `With Allow (the default), an edit skips its bakes if the ${URGENT} annotation on its source has a new value. With Forbid, the annotation is ignored.`,
     ),
   repin: z
     .enum(['Automatic', 'Never'])
     .optional()
     .describe(
-      'For generated policies. Automatic, or left out: pods that started without a pin while the webhook was away are replaced in waves, one workload at a time, where a restart does no harm. Never: they stay until a person or an edit replaces them.',
+      'How generated policies handle pods that started unpinned while the webhook was unavailable. Automatic (the default) replaces them in waves, one workload at a time, if they are safe to restart. Never leaves them until you or an edit replaces them.',
     ),
   change: changeName
     .optional()
     .describe(
-      `A name for the present content of the sources, such as a checksum or a commit. Let your renderer write it: Argo CD, Flux and Helm then wait for the verdict on this edit, and cannot take the one before. If a source has the annotation ${CHANGE}, they also wait until it has the same value.`,
+      `An identifier for the current content of the sources, such as a checksum or commit. Set it from your templating tool so that Argo CD, Flux and Helm wait for the result of this edit instead of reading the previous result. If a source has the ${CHANGE} annotation, they also wait until its value matches.`,
     ),
   paused: z
     .boolean()
     .default(false)
-    .describe('Pause: no other pod gets an edit, and no wave opens.'),
+    .describe('Pauses rollouts, so that no new waves start and no more pods receive an edit.'),
   leave: z
     .boolean()
     .optional()
     .describe(
-      'Take the pods out of Fleet Reload. As soon as the sources say what is stable, pods are replaced in waves by pods that read the live objects, and then what the operator kept is deleted. `kubectl reload leave` sets it, and deletes the policy at the end.',
+      'Stops managing the pods. Once the sources match the stable revision, the pods are replaced in waves with pods that read the sources directly, and the operator deletes its copies. `kubectl reload leave` sets this field and deletes the policy afterwards.',
     ),
   pin: z
     .boolean()
     .optional()
     .describe(
-      'With restart: replace pods that read the live objects, in waves, by pods that have a pin. Such pods are older than their policy, or came while the webhook did not answer. `kubectl reload pin` sets it, and takes it out at the end.',
+      'Replaces unpinned pods with pinned pods, in waves. Pods are unpinned if they predate the policy or were created while the webhook was unavailable. Applies to the restart handle. `kubectl reload pin` sets this field and removes it afterwards.',
     ),
   revisionHistoryLimit: z
     .int()
@@ -155,7 +155,7 @@ const SpecFields = z.object({
     .max(100)
     .default(10)
     .describe(
-      'How many ended Reloads are kept of each outcome, such as Succeeded or Superseded, with the revisions that they name; and of requests. Besides, those of what is in quarantine.',
+      'The number of finished Reloads to keep for each outcome, such as Succeeded or Superseded, along with their revisions. The same limit applies to requests. Reloads of quarantined revisions are kept in addition.',
     ),
 });
 
@@ -223,7 +223,7 @@ export const ReloadClassSpec = InheritedFields.extend({
   profiles: mapOf('name', z.array(Profile).max(32))
     .optional()
     .describe(
-      'Profiles of programs, in addition to the built-in ones. They decide how the workloads of this class get their edits.',
+      'Program profiles to use in addition to the built-in ones. Profiles determine how edits are delivered to workloads in this class.',
     ),
 });
 
@@ -236,9 +236,9 @@ export const reloadClassKind: Kind = {
   shortName: 'rlc',
   scope: 'Cluster',
   description:
-    'A ReloadClass has the waves, gates and limits for all ReloadPolicies that name it in spec.className.',
+    'A ReloadClass defines waves, gates and limits for the ReloadPolicies that reference it in spec.className.',
   spec: ReloadClassSpec.describe(
-    'The fields that policies inherit. They mean the same as in a ReloadPolicy.',
+    'The fields that policies inherit. They have the same meaning as in a ReloadPolicy.',
   ),
   columns: [
     { name: 'Mode', type: 'string', jsonPath: '.spec.mode' },
@@ -251,7 +251,7 @@ export const reloadPolicyKind: Kind = {
   plural: 'reloadpolicies',
   shortName: 'rp',
   description:
-    'A ReloadPolicy says which sources go to which pods, how their app reloads, in which waves and behind which gates.',
+    'A ReloadPolicy defines how config edits roll out to a set of pods: which sources to watch, how the app reloads, and which waves and gates to use.',
   // The policy's name is used as a label value.
   nameMax: 63,
   spec: ReloadPolicySpec.describe('The desired behaviour.'),
@@ -263,7 +263,7 @@ export const reloadPolicyKind: Kind = {
   ],
   // Without this default, kstatus would report a new policy as ready before the operator has seen it.
   status: ReloadPolicyStatus.default({ observedGeneration: 0 }).describe(
-    'The progress of rollouts. The operator writes it, and keeps no other state.',
+    'The observed state of the policy and its rollouts. Populated by the operator.',
   ),
   columns: [
     { name: 'Phase', type: 'string', jsonPath: '.status.phase' },

@@ -93,33 +93,33 @@ export const ReloadSpec = ruled(
   z.object({
     policy: objectName('policy').describe('The name of the policy, in the same namespace.'),
     revision: revisionName('revision').describe(
-      'The revision that was rolled out. In a request: the revision that the pods should get.',
+      'The revision that was rolled out or, in a request, the revision to roll out.',
     ),
     rollout: rolloutNumber({ atLeast: 1 })
       .optional()
       .describe(
-        'The number of the rollout that the Reload records, <policy>-<rollout>. Only the operator sets it. A request has none.',
+        'The number of the rollout that this Reload records, as in <policy>-<rollout>. Set by the operator. Must be omitted in a request.',
       ),
     from: revisionName('from')
       .optional()
-      .describe('The stable revision that it came from. Absent for a first one.'),
+      .describe('The revision that was stable when the rollout started, if there was one.'),
     fromSources: RevisionSources.optional().describe(
-      'The sources of that revision. They are needed to go back to it.',
+      'The sources of the previous stable revision, which are needed to restore it.',
     ),
     sources: RevisionSources.optional().describe(
-      'The sources of the revision. A request leaves this field out.',
+      'The sources of the revision. Must be omitted in a request.',
     ),
     change: changeName
       .optional()
-      .describe("The name of the edit: the policy's spec.change when the rollout began."),
+      .describe("The value of the policy's spec.change when the rollout started."),
     changedBy: z
       .string()
       .max(253)
       .optional()
-      .describe(
-        'Who changed the source: the field manager of the edit, such as kubectl-client-side-apply.',
-      ),
-    because: messageField(MESSAGE_MAX).describe('Why it was begun, such as "the sources changed".'),
+      .describe('The field manager that edited the source, such as kubectl-client-side-apply.'),
+    because: messageField(MESSAGE_MAX).describe(
+      'Why the rollout was started, such as "the sources changed".',
+    ),
     by: by.optional(),
     ...actions,
   }),
@@ -131,9 +131,9 @@ export const ReloadSpec = ruled(
 const RECEIVERS_MAX = 64;
 
 const PodCounts = z.object({
-  asked: z.int().min(0).describe('Pods to which the revision was assigned.'),
-  applied: z.int().min(0).describe('Those that applied it.'),
-  refused: z.int().min(0).describe('Those that refused it.'),
+  asked: z.int().min(0).describe('The number of pods that were assigned the revision.'),
+  applied: z.int().min(0).describe('The number of pods that applied the revision.'),
+  refused: z.int().min(0).describe('The number of pods that refused the revision.'),
 });
 
 /** The maximum length of a list of pod names. This limit keeps a Reload at a few KB. */
@@ -148,7 +148,9 @@ const Pods = z.object({
     .int()
     .min(1)
     .optional()
-    .describe('How many more there were. Absent where all are named.'),
+    .describe(
+      'The number of additional pods that are not listed. Absent if the lists are complete.',
+    ),
 });
 
 /** The maximum number of pod templates in a status, for all workloads of the policy together. */
@@ -171,36 +173,38 @@ const RequestResult = z.object({
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()
     .describe(
-      'The rollout that it became: the Reload <policy>-<rollout>. Absent where it became none.',
+      'The rollout that the request started, recorded in the Reload <policy>-<rollout>. Absent if it did not start one.',
     ),
   reason: messageField(LISTED_MESSAGE_MAX)
     .optional()
     .describe(
-      'For retry: the reason in the request that was answered. A different reason is a new request.',
+      'The reason given in the retry request that was handled. Changing the reason creates a new request.',
     ),
-  at: time.describe('When it was answered.'),
+  at: time.describe('When the request was handled.'),
 });
 
 export type ReloadStatus = z.output<typeof ReloadStatus>;
 export const ReloadStatus = z.object({
   outcome: Outcome.optional().describe(
-    'How the rollout ended. Absent while it runs, and while its pods return to stable.',
+    'How the rollout ended. Absent while it is in progress or rolling back.',
   ),
-  message: messageField(MESSAGE_MAX).optional().describe('Why it ended so, or what it waits for.'),
+  message: messageField(MESSAGE_MAX)
+    .optional()
+    .describe('An explanation of the outcome, or of what the rollout is waiting for.'),
   change: changeName
     .optional()
     .describe(
-      'The name of the edit, if the policy got it only after the rollout began. It replaces spec.change.',
+      "The value of the policy's spec.change, if it was set after the rollout started. Takes precedence over spec.change.",
     ),
   awaitsApproval: z
     .int()
     .min(0)
     .optional()
-    .describe('The wave that waits for approval. 0, or absent: none does.'),
-  startedAt: time.optional().describe('When it began.'),
-  finishedAt: time.optional().describe('When it ended.'),
-  waves: WaveRecords.optional().describe('The waves that it opened, first to last.'),
-  podCounts: PodCounts.optional().describe('Counts of pods.'),
+    .describe('The wave that is waiting for approval. Zero or absent if there is none.'),
+  startedAt: time.optional().describe('When the rollout started.'),
+  finishedAt: time.optional().describe('When the rollout finished.'),
+  waves: WaveRecords.optional().describe('The waves that the rollout started, in order.'),
+  podCounts: PodCounts.optional().describe('Pod counts for the rollout.'),
   pods: Pods.optional().describe(
     'The pods that had the revision when its rollout succeeded, failed or was superseded. Absent if the leader changed at that moment.',
   ),
@@ -211,39 +215,39 @@ export const ReloadStatus = z.object({
       lines: z
         .array(messageField(MESSAGE_MAX))
         .max(LOG_LINES_MAX)
-        .describe('Its last lines, oldest first.'),
+        .describe('The last log lines, oldest first.'),
     })
     .optional()
     .describe(
-      'The end of the log of a container that failed on the revision. Absent if the pod can know a Secret, or its log may not be read.',
+      'The end of the log from a container that failed with the revision. Absent if the pod has access to a Secret or the operator is not allowed to read its log.',
     ),
   undoneIn: rolloutNumber({ atLeast: 1 })
     .optional()
-    .describe('The later rollout that took this revision back after it had succeeded.'),
+    .describe('The later rollout that undid this revision after it had succeeded.'),
   historyLimit: z
     .int()
     .min(0)
     .optional()
     .describe(
-      "The policy's revisionHistoryLimit as the rollout ended. The audit knows by it which older records were collected.",
+      "The policy's revisionHistoryLimit when the rollout finished. The audit uses it to determine which older records were garbage collected.",
     ),
   digest: sha256()
     .optional()
     .describe(
-      'The SHA-256 of this record, written as the rollout ended. `kubectl reload history --audit` checks it.',
+      'The SHA-256 of this record, written when the rollout finished. `kubectl reload history --audit` verifies it.',
     ),
   previous: sha256()
     .optional()
-    .describe('The digest of the record of the rollout before. Absent where that was not there.'),
+    .describe("The digest of the previous rollout's record, if that record existed."),
   heard: AcknowledgedActions.optional().describe(
-    'The results of abort, pause, promote and approve, until the rollout ended.',
+    'The results of abort, pause, promote and approve actions during the rollout.',
   ),
   templates: z
     .array(Template)
     .max(TEMPLATES_MAX)
     .optional()
     .describe(
-      'The templates that the revision came with: their pods start with it. Absent for an edit that came alone.',
+      'The pod templates that were released with the revision, and whose pods start with it. Absent for a config-only edit.',
     ),
   answer: RequestResult.optional().describe('The result of a request, or of retry.'),
   messages: z
@@ -251,7 +255,7 @@ export const ReloadStatus = z.object({
     .meta({ maxProperties: RECEIVERS_MAX })
     .optional()
     .describe(
-      "For each receiver in the chart's value messages: how far it has been notified about the rollout. Due: it has got no message yet.",
+      'The notification progress for each receiver in the messages Helm value. Due means that no message has been delivered yet.',
     ),
 });
 
@@ -260,12 +264,12 @@ export const reloadKind: Kind = {
   plural: 'reloads',
   shortName: 'rl',
   description:
-    'A Reload is the record of one rollout of a policy, and takes the actions for that rollout. The operator makes it, named <policy>-<n>. One that a person makes, with generateName, is a request: the pods should get that revision, or try it again.',
+    'A Reload records one rollout of a policy and accepts actions for that rollout. The operator creates it with the name <policy>-<n>. You can also create a Reload, using generateName, to request that a revision be rolled out or retried.',
   // This is Kubernetes' own limit. Stating it lowers the estimated cost of the CEL rules on the name.
   nameMax: 253,
   rules: RELOAD_RULES,
   spec: ReloadSpec.describe('What was rolled out, and why. Only the actions can be changed.'),
-  status: ReloadStatus.describe('The result.'),
+  status: ReloadStatus.describe('The progress and result of the rollout.'),
   columns: [
     { name: 'Policy', type: 'string', jsonPath: '.spec.policy' },
     { name: 'Revision', type: 'string', jsonPath: '.spec.revision' },

@@ -16,14 +16,14 @@ export const by = z
   .min(1)
   .max(BY_MAX)
   .describe(
-    'Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.',
+    'Your username. Any other name is rejected. If omitted, the field manager of the request is recorded.',
   );
 
 const authorFields = {
   by: by.optional(),
   reason: messageField(LISTED_MESSAGE_MAX)
     .optional()
-    .describe('Why you do this, in your own words.'),
+    .describe('A free-form explanation of the action.'),
 };
 const wave = () => z.int().min(1).max(WAVES_MAX);
 
@@ -33,42 +33,40 @@ export const actions = {
     .object(authorFields)
     .optional()
     .describe(
-      'End the rollout: pods with the edit go back to stable, and the edit is in quarantine.',
+      'Aborts the rollout. Updated pods return to the stable revision, and the edit is quarantined.',
     ),
   pause: z
     .object(authorFields)
     .optional()
     .describe(
-      'Hold the rollout: no other pod gets the edit, and no wave opens. Remove the field to resume.',
+      'Pauses the rollout, so that no new waves start and no more pods receive the edit. Remove this field to resume.',
     ),
   promote: z
     .object({
       wave: wave()
         .optional()
-        .describe(
-          'The last wave to open this way. The first wave is 1. Without it, all waves open.',
-        ),
+        .describe('The last wave to promote, starting from 1. Defaults to all waves.'),
       ...authorFields,
     })
     .optional()
-    .describe('Open waves without waiting for bake, gates or approvals.'),
+    .describe('Starts waves without waiting for bakes, gates or approvals.'),
   approve: z
     .object({
-      wave: wave().describe('The wave that may open; the first one is 1.'),
+      wave: wave().describe('The wave to approve, starting from 1.'),
       ...authorFields,
     })
     .optional()
-    .describe('Let a wave open that needs approval.'),
+    .describe('Approves a wave that requires approval.'),
   retry: z
     .object({
       by: by.optional(),
       reason: messageField(LISTED_MESSAGE_MAX)
         .min(1)
-        .describe('Why the edit should succeed now, in your own words.'),
+        .describe('A free-form explanation of why the edit should now succeed.'),
     })
     .optional()
     .describe(
-      'Lift the quarantine of the revision that failed in this rollout. If the sources still have that content, it is rolled out again.',
+      'Lifts the quarantine of the revision that failed in this rollout. If the sources still have that content, it is rolled out again.',
     ),
 } as const;
 
@@ -107,7 +105,7 @@ const RevisionSource = z.object({
   digest: ruled(z.string().max(16), matches(HEX_16, 'digest must be 16 hex digits'))
     .optional()
     .describe(
-      'Names the content: the object <source>-<digest> holds it. That of a Secret is keyed. Absent where an optional source was not there.',
+      'The digest of the content, which is stored in the object <source>-<digest>. For a Secret, this is a keyed hash. Absent if an optional source did not exist.',
     ),
 });
 
@@ -136,22 +134,25 @@ const WaveRecord = z.object({
   upTo: z
     .string()
     .max(6)
-    .describe(
-      'How far the wave reached, as the policy said then: a count such as 1, or a share such as 10%.',
-    ),
-  pods: z.int().min(0).describe('How many pods it reached, counting the waves before it.'),
+    .describe('The size of the wave as specified in the policy at the time, such as 1 or 10%.'),
+  pods: z
+    .int()
+    .min(0)
+    .describe('The number of pods that the wave reached, including earlier waves.'),
   openedAt: time.describe('When the wave opened.'),
   passedAt: time.optional().describe('When its bake ended without a failure.'),
   gates: z
     .string()
     .max(180)
     .optional()
-    .describe('What the gates saw in its bake, or why they did not judge it.'),
+    .describe('What the gates measured during the bake, or why they could not evaluate it.'),
   approvedBy: z
     .string()
     .max(APPROVED_BY_MAX)
     .optional()
-    .describe('Who let it open, cut to 128 characters. Absent where nobody had to.'),
+    .describe(
+      'Who approved the wave, truncated to 128 characters. Absent if no approval was required.',
+    ),
 });
 
 /** The waves that a rollout has opened, first to last. */

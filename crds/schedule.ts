@@ -34,23 +34,23 @@ export function shareField(field: string, { atLeast }: { readonly atLeast: 0 | 1
 type Wave = z.output<typeof Wave>;
 const Wave = z.object({
   upTo: shareField('upTo', { atLeast: 1 }).describe(
-    'How far the rollout reaches with this wave, counting the waves before it: a count of pods such as 1, or a share of all pods such as 10%, rounded up.',
+    'The total number of pods to update by the end of this wave, including earlier waves. Can be a number, such as 1, or a percentage of all pods, such as 10%, rounded up.',
   ),
   bake: durationField('bake', { from: '0s', upTo: '24h' })
     .default('30s')
     .describe(
-      "For how long the gates must hold after the wave's last pod applied. A duration from 0s to 24h.",
+      'How long the gates must keep passing after the last pod in the wave is updated. A duration from 0s to 24h.',
     ),
   approval: z
     .enum(['Required'])
     .optional()
     .describe(
-      'Required: the wave opens only when a person has approved it on the Reload, by spec.approve. Also the first wave.',
+      'If Required, the wave does not start until it is approved through spec.approve on the Reload. This also works for the first wave.',
     ),
   spread: labelKey('spread', 'topology.kubernetes.io/zone')
     .optional()
     .describe(
-      'A label of nodes, such as topology.kubernetes.io/zone: the wave takes pods of its values in turn.',
+      'A node label, such as topology.kubernetes.io/zone. The wave selects pods evenly across its values.',
     ),
 });
 
@@ -94,20 +94,20 @@ const TriggerFields = z.object({
   quiet: durationField('quiet', { from: '0s', upTo: '10m' })
     .optional()
     .describe(
-      'The rollout begins when there was no other edit for this time. A duration from 0s to 10m. Without it 0s where the policy has one source, and 2s where it has more.',
+      'How long to wait for further edits before starting a rollout. Defaults to 0s if the policy has one source, and 2s otherwise. A duration from 0s to 10m.',
     ),
   maxWait: durationField('maxWait', { from: '0s', upTo: '1h' })
     .default('30s')
     .describe(
-      'The rollout begins this long after the first edit at the latest, even if more edits come. A duration from 0s to 1h.',
+      'The maximum delay between the first edit and the start of the rollout, even if edits keep arriving. A duration from 0s to 1h.',
     ),
   minInterval: durationField('minInterval', { from: '0s', upTo: '24h' })
     .default('0s')
-    .describe('The least time between the starts of two rollouts. A duration from 0s to 24h.'),
+    .describe('The minimum time between the starts of two rollouts. A duration from 0s to 24h.'),
   renewalInterval: durationField('renewalInterval', { from: '0s', upTo: '24h' })
     .default('10m')
     .describe(
-      'Pods are replaced for what machines renew at most once in this time. A duration from 0s to 24h.',
+      'The minimum time between pod replacements for automatically renewed Secrets. A duration from 0s to 24h.',
     ),
 });
 
@@ -136,10 +136,10 @@ const Window = z.object({
       'cron must be five fields: minute, hour, day of the month, month, day of the week, such as 0 2 * * 1-5',
     ),
   ).describe(
-    "When it opens: minute, hour, day of the month, month, day of the week. 0 2 * * 1-5 is 2 o'clock from Monday to Friday.",
+    'When the window opens, in cron format: minute, hour, day of month, month and day of week. For example, 0 2 * * 1-5 is 02:00 from Monday to Friday.',
   ),
   duration: durationField('duration', { from: '1m', upTo: '168h' }).describe(
-    'For how long it stays open. A duration from 1m to 168h.',
+    'How long the window stays open. A duration from 1m to 168h.',
   ),
   timeZone: ruled(
     z.string().min(1).max(64),
@@ -147,7 +147,7 @@ const Window = z.object({
   )
     .default('UTC')
     .describe(
-      'The time zone of cron, by its IANA name such as Europe/Berlin. It keeps summer time.',
+      'The IANA time zone for cron, such as Europe/Berlin. Daylight saving time is taken into account.',
     ),
 });
 

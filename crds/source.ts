@@ -7,32 +7,32 @@ import { exactlyOneOf, isUnique, type Rule, ruled, setOf } from './rule.ts';
 const keys = setOf(z.array(dataKey('an entry of keys')).min(1).max(64))
   .optional()
   .describe(
-    'The keys that belong to the revision, such as [tls.crt, tls.key]. Without it, all of them.',
+    'The keys to include in the revision, such as [tls.crt, tls.key]. Defaults to all keys.',
   );
 const optional = z
   .boolean()
   .default(false)
   .describe(
-    'Whether the source may be absent. An absent source has no files; one that is required and absent pauses the policy.',
+    'Whether the source can be missing. A missing optional source contributes no files. A missing required source pauses the policy.',
   );
 
 const live = z
   .boolean()
   .optional()
   .describe(
-    'With restart: the app reads the source again by itself. It is never pinned, and no pod is replaced for it.',
+    'Whether the app rereads the source itself. If true, the source is never pinned and its edits do not replace pods. Applies to the restart handle.',
   );
 
 const together = z
   .boolean()
   .optional()
   .describe(
-    'All pods need the same content, such as a token by which they know each other. An edit of this source has no waves.',
+    'Whether all pods must have the same content, such as a token that they use to authenticate each other. If true, edits to this source skip the waves.',
   );
 
 function sourceOfKind(kind: 'ConfigMap' | 'Secret') {
   const name = objectName('name').describe(
-    `The ${kind}'s name. It also matches this name with a hash of kustomize.`,
+    `The ${kind}'s name. It also matches this name with a kustomize hash suffix.`,
   );
   return z.object({ name, keys, optional, live, together });
 }
@@ -42,7 +42,7 @@ const SourceEntry = z.object({
   configMap: sourceOfKind('ConfigMap').optional().describe('A ConfigMap to watch.'),
   secret: sourceOfKind('Secret')
     .optional()
-    .describe('A Secret to watch. Its bytes never appear in a status, log, event or metric.'),
+    .describe('A Secret to watch. Its content never appears in a status, log, event or metric.'),
 });
 
 /** One ConfigMap or Secret that a policy watches. */

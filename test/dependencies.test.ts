@@ -18,7 +18,11 @@ test('the dependencies of external/ are in its own bundles, and not in those of 
     EXTERNAL_PACKAGES,
   );
   assert.deepEqual(
-    await findExternalPackages('operator/main.ts', 'operator/webhook-main.ts', 'lib/preflight/schema-program.ts'),
+    await findExternalPackages(
+      'operator/main.ts',
+      'operator/webhook-main.ts',
+      'lib/preflight/schema-program.ts',
+    ),
     [],
   );
 });

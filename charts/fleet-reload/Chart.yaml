@@ -4,7 +4,7 @@ description: An edit to a ConfigMap or Secret reaches running pods in canary wav
 type: application
 version: 0.1.0
 appVersion: 0.1.0
-# The first with ValidatingAdmissionPolicy for everybody. Native sidecars are on by default since 1.29.
+# The first version in which ValidatingAdmissionPolicy is generally available. Native sidecars have been enabled by default since 1.29.
 kubeVersion: ">=1.30.0-0"
 keywords: [configmap, secret, reload, canary, rollout]
 # Artifact Hub reads the licence from the file LICENSE, which `make release` puts into the chart.

@@ -1,170 +1,170 @@
-# Every value, with its default. README.md is made from the comments here (`make generate`), values.schema.json refuses what is none.
+# Default values. `make generate` builds README.md from these comments, and values.schema.json rejects unknown keys.
 
-# What runs. No registry has the images yet: `make images` writes archives for yours.
+# The images are not published yet. Run `make images` to build archives that you can push to your registry.
 image:
   # The operator's image.
   repository: localhost/fleet-reload-operator
-  # Its tag. Empty: the chart's appVersion.
+  # The image tag. If empty, the chart's appVersion is used.
   tag: dev
-  # Its digest, sha256:…, which wins over the tag.
+  # The image digest (sha256:…). Takes precedence over the tag.
   digest: ""
-  # When the kubelet pulls it.
+  # The image pull policy.
   pullPolicy: IfNotPresent
 sidecar:
-  # What injection puts into pods: of the same release as the operator.
+  # The image that is injected into pods. Use the same version as the operator.
   image:
     # The sidecar's image.
     repository: localhost/fleet-reload-sidecar
-    # Its tag. Empty: the chart's appVersion.
+    # The image tag. If empty, the chart's appVersion is used.
     tag: dev
-    # Its digest, sha256:…, which wins over the tag.
+    # The image digest (sha256:…). Takes precedence over the tag.
     digest: ""
-# Secrets with the credentials of a registry, such as [{name: regcred}]. For the operator; injected pods need their own.
-# The namespace that `helm test` makes has none of them: where images can only be pulled with them, it cannot pass.
+# Image pull Secrets for the operator, such as [{name: regcred}]. Injected pods need their own.
+# These Secrets are not available in the namespace that `helm test` creates, so the test fails if the images require them.
 imagePullSecrets: []
 
-# One leads, the others take over: at once when its container has ended, else within lease.duration. Neither start nor change of the leader reloads any pod.
+# The number of operator replicas. A standby takes over immediately if the leader's container exits, and otherwise within lease.duration. Starting or changing the leader does not reload any pods.
 replicas: 2
-# debug, info, warn or error.
+# The log level: debug, info, warn or error.
 logLevel: info
 link:
-  # TLS groups by which sidecars and operator agree on a key, the preferred first. With X25519MLKEM768:X25519 what is recorded stays secret from later quantum computers, for 7 KB of memory a pod.
+  # TLS key exchange groups for sidecar connections, in order of preference. X25519MLKEM768:X25519 adds post-quantum protection and uses 7 KB more memory per pod.
   groups: X25519:P-256
 lease:
-  # After so long without a renewal another replica takes over.
+  # How long a standby waits after the last renewal before it takes over.
   duration: 15s
-  # A leader that could not renew for so long stops leading.
+  # How long the leader keeps trying to renew the Lease before it steps down.
   renewDeadline: 10s
-  # Between two tries to take or renew the Lease.
+  # The interval between attempts to acquire or renew the Lease.
   retryPeriod: 2s
 
-# The namespaces with policies, such as [shop, blog]: the operator gets a Role in each, sees no other, and has no ClusterRole on what is in a
-# namespace. They must be there already. Empty: all namespaces. See docs/operations/install.md for what such an operator cannot do.
+# Restricts the operator to these existing namespaces, such as [shop, blog]. It gets a Role in each one instead of cluster-wide access to
+# namespaced resources. If empty, it watches all namespaces. For the limitations, see docs/operations/install.md.
 namespaces: []
 secrets:
-  # Lets policies name Secrets, as sources and for metrics gates. The operator can then read and write Secrets where it has policies.
+  # Allows policies to use Secrets as sources and in metrics gates. This gives the operator access to Secrets in the namespaces that it watches.
   enabled: true
-  # Only the Secrets of these namespaces. Empty: of all that have policies.
+  # Restricts Secret access to these namespaces. If empty, all watched namespaces are included.
   namespaces: []
 
-# The operator's copies of a ConfigMap have its labels, except those by which a known tool would prune or load them. Copies of a Secret have none of its labels. This list changes that: `team` is always copied, `team=shop` is added, and `team-` is never copied.
+# Overrides the labels on the operator's copies: `team` always copies that label, `team=shop` adds it, and `team-` never copies it. By default, ConfigMap copies keep all labels except those that would make a known tool prune or load them, and Secret copies keep none.
 copyLabels: []
 
-# Lets the operator make Jobs for gates.job and preflight.command. Whoever may write a ReloadPolicy may then run any pod in that policy's namespace, but none with access to its node.
+# Allows the operator to create Jobs for gates.job and preflight.command. Anyone who can write a ReloadPolicy can then run arbitrary pods in its namespace, but without access to the node.
 jobGate: false
-# Lets the operator read the logs of pods where it has policies. The gate `errors` counts their lines, and the reason for a refused edit quotes the app's error.
+# Allows the operator to read pod logs in the namespaces that it watches. Logs are used by the `errors` and `refusal` gates, and to quote the app's error when an edit is refused.
 podLogs: true
 
 injection:
-  # Of the webhook, the program that the API server asks about new pods. They run on different nodes where they can.
+  # The number of admission webhook replicas. They are spread across nodes where possible.
   replicas: 2
-  # Its bounds: whoever floods the webhook uses up these, and nothing of the operator.
+  # Resource requests and limits for the webhook. It runs separately, so flooding it does not use the operator's resources.
   resources:
     requests: { cpu: 25m, memory: 96Mi }
     limits: { cpu: 500m, memory: 256Mi }
-  # Ignore: a pod that we cannot answer for starts without the sidecar, is counted, and named. Fail: it does not start until we can.
+  # What happens to new pods while the webhook is unavailable. With Ignore, they start unprotected and are reported. With Fail, they are not created.
   failurePolicy: Ignore
   certManager:
-    # cert-manager signs what the webhook is served by, and tells the API server its CA. Otherwise the operator does both.
+    # Uses cert-manager instead of the operator to issue the webhook's certificate and inject its CA bundle.
     enabled: false
-    # Who signs, such as {kind: ClusterIssuer, name: internal}. Empty: a self-signing Issuer that the chart makes.
+    # The issuer to use, such as {kind: ClusterIssuer, name: internal}. If empty, the chart creates a self-signed Issuer.
     issuerRef: {}
 
-  # A ConfigMap in the operator's namespace whose ca.crt signed the certificate that your API server shows webhooks: then nobody else is answered. See docs/operations/certificates.md.
+  # A ConfigMap in the operator's namespace whose ca.crt verifies the API server's client certificate. If set, the webhook rejects all other clients. See docs/operations/certificates.md.
   clientCa: ""
 
 externalConfig:
-  # Runs a program of its own that copies config from Consul, etcd, Spring Cloud Config, S3 or a web server into ConfigMaps and, with secrets.enabled, into Secrets. See docs/guides/external-config.md.
+  # Runs a separate controller that copies config from Consul, etcd, Spring Cloud Config, S3 or a web server into ConfigMaps and, with secrets.enabled, into Secrets. See docs/guides/external-config.md.
   enabled: false
-  # What ExternalConfigs may ask beside public addresses and Services of their own namespace, such as [consul.infra.svc, 10.20.0.0/16].
+  # Servers that ExternalConfigs can connect to in addition to public addresses and Services in their own namespace, such as [consul.infra.svc, 10.20.0.0/16].
   allow: []
-  # The ServiceAccounts whose AWS roles ExternalConfigs of the same namespace may use, such as [{namespace: shop, name: config-reader}]. See docs/guides/external-config.md.
+  # The ServiceAccounts whose AWS roles ExternalConfigs in the same namespace can use, such as [{namespace: shop, name: config-reader}]. See docs/guides/external-config.md.
   awsServiceAccounts: []
-  # Its bounds.
+  # Resource requests and limits for the ExternalConfig controller.
   resources:
     requests: { cpu: 10m, memory: 96Mi }
     limits: { memory: 512Mi }
 
 messages:
-  # What messages call this cluster, where one channel has several.
+  # The cluster name to show in notifications. Useful if several clusters share a channel.
   cluster: ""
-  # Who is told of rollouts, such as [{name: team, kind: Slack, secret: slack-team}]. The Secret, in the operator's namespace, has the keys url and key. See docs/operations/messages.md.
+  # Where to send rollout notifications, such as [{name: team, kind: Slack, secret: slack-team}]. The Secret must be in the operator's namespace, and contains url and an optional signing key. See docs/operations/messages.md.
   receivers: []
 
 defaultClass:
-  # Creates the ReloadClass default. Policies of protected namespaces use it, unless an annotation names another class. It stays after an uninstall.
+  # Creates the ReloadClass named default, which generated policies use unless an annotation selects another class. It is kept after an uninstall.
   create: true
-  # Its spec, such as {mode: Observe}. See docs/guides/protect.md.
+  # The spec of the default class, such as {mode: Observe}. See docs/guides/protect.md.
   spec: { releaseBudget: 4m30s }
 
 crds:
-  # The definitions of ReloadPolicy, ReloadClass and Reload come, and are upgraded, with the release.
+  # Installs and upgrades the CRDs as part of the release.
   install: true
-  # They stay when the release is uninstalled, and with them all policies. false: all policies and Reloads are deleted with them.
+  # Keeps the CRDs after an uninstall. If false, uninstalling also deletes all policies and Reloads.
   keep: true
 
 roles:
-  # Aggregates our kinds to the roles view, edit and admin, and makes a role for who approves, pauses, promotes, aborts and retries. The role edit cannot approve or promote. Lets every user read ReloadClasses.
+  # Adds Fleet Reload resources to the view, edit and admin roles, and creates a role for approving, pausing, promoting, aborting and retrying rollouts. The edit role cannot approve or promote. Also allows all users to read ReloadClasses.
   create: true
 
 serviceAccount:
-  # An account that is there already. Empty: the chart makes one.
+  # An existing ServiceAccount to use. If empty, the chart creates one.
   name: ""
-  # Annotations of the one that is made.
+  # Annotations for the ServiceAccount that the chart creates.
   annotations: {}
 
-# 10,000 sidecars over TLS take about three quarters of the memory.
+# Resource requests and limits for the operator. 10,000 connected sidecars use about three quarters of the default memory limit.
 resources:
   requests: { cpu: 50m, memory: 128Mi }
   limits: { memory: 1Gi }
-# More of its environment, such as [{name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://otel-collector.monitoring:4318"}]. See docs/operations/traces.md.
+# Additional environment variables for the operator, such as [{name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://otel-collector.monitoring:4318"}]. See docs/operations/traces.md.
 env: []
-# A PriorityClass, such as system-cluster-critical. Empty: the chart's own, which is scheduled before apps and preempts no pod.
+# The PriorityClass to use, such as system-cluster-critical. If empty, the chart creates a non-preempting class that is scheduled ahead of apps.
 priorityClassName: ""
-# Labels of the nodes that it may run on.
+# The node selector for Fleet Reload's pods.
 nodeSelector: {}
-# Taints that it tolerates.
+# Tolerations for Fleet Reload's pods.
 tolerations: []
-# Replaces the default, which keeps replicas on different nodes where it can.
+# Affinity rules. These replace the default, which spreads replicas across nodes where possible.
 affinity: {}
-# Annotations of its pods.
+# Additional pod annotations.
 podAnnotations: {}
-# Labels of its pods, beside the chart's.
+# Additional pod labels.
 podLabels: {}
 podDisruptionBudget:
-  # A drain leaves one replica of the operator and one of the webhook, so that neither an edit nor a new pod waits. Not made for one replica, which could never be drained.
+  # Keeps one operator replica and one webhook replica running during a node drain. No budget is created for a single replica, because it would block the drain.
   enabled: true
 
 networkPolicy:
-  # Into the operator: the link, the port of Prometheus, and what the webhook asks. Into the webhook: its port, and that of Prometheus.
+  # Restricts ingress to the operator's sidecar, metrics and slot ports, and to the webhook's admission and metrics ports.
   enabled: true
 
 metrics:
-  # A Secret in the operator's namespace whose key token Prometheus has to send as its bearer token. Empty: every pod that reaches port 9090 may read the names of all policies.
+  # A Secret in the operator's namespace whose `token` key Prometheus must send as a bearer token. If empty, any pod that can reach port 9090 can read the names of all policies.
   tokenSecret: ""
 
 serviceMonitor:
-  # For the Prometheus Operator: /metrics of every replica of the operator and of the webhook.
+  # Creates a Prometheus Operator ServiceMonitor for all operator and webhook replicas.
   enabled: false
-  # How often it is asked.
+  # The scrape interval.
   interval: 30s
-  # Labels by which your Prometheus finds it, such as {release: prometheus}.
+  # Labels that match your ServiceMonitor selector, such as {release: prometheus}.
   labels: {}
 
 prometheusRule:
-  # For the Prometheus Operator: alerts, each with a section in docs/operations/troubleshooting.md.
+  # Creates a PrometheusRule with alerts. Each alert has a runbook in docs/operations/troubleshooting.md.
   enabled: false
-  # Labels by which your Prometheus finds it, such as {release: prometheus}.
+  # Labels that match your rule selector, such as {release: prometheus}.
   labels: {}
-  # What Prometheus calls the operator's metrics. Empty: the name of our Service for them, as a ServiceMonitor has it.
+  # The Prometheus job name of the operator's metrics. If empty, the name of the metrics Service is used, which matches the ServiceMonitor.
   job: ""
   # The URL of your copy of the troubleshooting page. Each alert links to its section there.
   runbooks: docs/operations/troubleshooting.md
 
 dashboard:
-  # A ConfigMap with a dashboard, which Grafana's sidecar takes up.
+  # Creates a ConfigMap with a dashboard for the Grafana sidecar to load.
   enabled: false
-  # Labels by which that sidecar finds it.
+  # Labels that the Grafana sidecar selects on.
   labels: { grafana_dashboard: "1" }
-  # Annotations, such as the folder that it goes into.
+  # Annotations for the ConfigMap, for example to set the Grafana folder.
   annotations: {}

@@ -14,46 +14,48 @@ function socketAddress(example: string) {
   return ruled(
     z.string().max(300),
     matches(/^(tcp|tls):\/\/[-A-Za-z0-9._:[\]]+:[0-9]{1,5}$/, message),
-  ).describe(`Where the server is, such as ${example}. With tls:// the connection is encrypted.`);
+  ).describe(
+    `The address of the server, such as ${example}. Use tls:// for an encrypted connection.`,
+  );
 }
 
 const NAMESPACE_OWNER = "the ExternalConfig's";
 const SEND_TO_NOTE =
-  'The Secret has to say so itself: its annotation fleetreload.dev/send-to is the origin of address, such as https://config.example.com.';
+  "The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.";
 
 const ca = caIn(NAMESPACE_OWNER)
   .optional()
   .describe(
-    'The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.',
+    'PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.',
   );
 
 export const auth = authIn(NAMESPACE_OWNER)
   .optional()
-  .describe(`The login to send. ${SEND_TO_NOTE}`);
+  .describe(`The credentials to send. ${SEND_TO_NOTE}`);
 
 const token = z
-  .object({ secret: secretKeyRef.describe(`A Secret of ${NAMESPACE_OWNER} namespace.`) })
+  .object({ secret: secretKeyRef.describe(`A Secret in ${NAMESPACE_OWNER} namespace.`) })
   .optional()
   .describe(`The token to send. ${SEND_TO_NOTE}`);
 
 export const password = z
-  .object({ secret: objectRef('Secret').describe('With the keys username and password.') })
+  .object({ secret: objectRef('Secret').describe('A Secret with the keys username and password.') })
   .optional()
-  .describe(`The login. ${SEND_TO_NOTE}`);
+  .describe(`The credentials to send. ${SEND_TO_NOTE}`);
 
 const certificate = z
   .object({
     secret: objectRef('Secret').describe(
-      `A Secret of ${NAMESPACE_OWNER} namespace, with the keys tls.crt and tls.key.`,
+      `A Secret in ${NAMESPACE_OWNER} namespace, with the keys tls.crt and tls.key.`,
     ),
   })
   .optional()
-  .describe(`The certificate to show, where the server asks for one. ${SEND_TO_NOTE}`);
+  .describe(`The client certificate to present if the server requests one. ${SEND_TO_NOTE}`);
 
 /** The key of the ConfigMap or Secret that receives a whole file. */
 function fileKey(example: string) {
   return dataKey('file').describe(
-    `The key in the ConfigMap or Secret that gets the content, such as ${example}.`,
+    `The key in the ConfigMap or Secret to store the content under, such as ${example}.`,
   );
 }
 
@@ -64,11 +66,11 @@ const treeFields = {
     matches(/[^/]$/, 'key must be a whole key, such as shop/app.yaml'),
   )
     .optional()
-    .describe('One key, such as shop/app.yaml. It becomes app.yaml.'),
+    .describe('A single key to copy. For example, shop/app.yaml is stored as app.yaml.'),
   prefix: ruled(z.string().max(512), matches(/[^/]\/$/, 'prefix must end in /, such as shop/'))
     .optional()
     .describe(
-      'All keys below it, such as shop/. What follows the prefix is the name, with . for each /.',
+      'Copies all keys under this prefix, such as shop/. Each key is stored without the prefix, and with slashes replaced by dots.',
     ),
 };
 
@@ -83,15 +85,17 @@ export const region = ruled(
   matches(/^[a-z0-9-]+$/, 'region must be the name of a region, such as eu-central-1'),
 ).describe('The region, such as eu-central-1.');
 
-const secretWithKeys = objectRef('Secret').describe(`With the keys ${SIGNING_KEYS.join(' and ')}.`);
+const secretWithKeys = objectRef('Secret').describe(
+  `A Secret with the keys ${SIGNING_KEYS.join(' and ')}.`,
+);
 
 /** Credentials for servers that do not support AWS roles. */
 const accessKey = z
   .object({ secret: secretWithKeys })
-  .describe(`What requests are signed with. ${SEND_TO_NOTE}`);
+  .describe(`The access key for signing requests. ${SEND_TO_NOTE}`);
 
 const serviceAccount = objectRef('ServiceAccount').describe(
-  "A ServiceAccount of the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. The chart's value externalConfig.awsServiceAccounts has to list it.",
+  'A ServiceAccount in the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. It must be listed in the externalConfig.awsServiceAccounts Helm value.',
 );
 
 const credentials = ruled(
@@ -101,7 +105,7 @@ const credentials = ruled(
     'credentials must be exactly one of secret, serviceAccount',
   ),
 ).describe(
-  'What requests are signed with: an access key, or a role. The Secret or ServiceAccount has to allow the server: its annotation fleetreload.dev/send-to is the origin of the address, such as https://s3.eu-central-1.amazonaws.com.',
+  "The access key or role for signing requests. The Secret or ServiceAccount must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://s3.eu-central-1.amazonaws.com.",
 );
 
 export type AwsCredentials = z.output<typeof credentials>;
@@ -112,7 +116,7 @@ export const Model = z.object({
     .string()
     .min(1)
     .max(256)
-    .describe("Where the object belongs below the version's folder, such as 1/model.onnx."),
+    .describe("The path of the object relative to the version's directory, such as 1/model.onnx."),
 });
 
 /** The fields that all kinds of buckets share. `ownFields` has the additional fields of one kind. */
@@ -129,7 +133,7 @@ function objectFields<OwnFields extends z.ZodRawShape, Credentials extends z.Zod
     key: z.string().min(1).max(1024).describe("The object's key, such as shop/app.yaml."),
     file: fileKey('app.yaml'),
     model: Model.optional().describe(
-      'For an object that is too large for a ConfigMap: the file is the model.json that handle.model reads, with address, size and sha256 of the object. The sidecar fetches it.',
+      "For objects that are too large for a ConfigMap. Instead of the content, stores a model.json for handle.model with the object's address, size and SHA-256 digest. The sidecar downloads the object.",
     ),
     credentials: signedWith,
   });
@@ -141,7 +145,9 @@ export const contains = z
   .min(1)
   .max(256)
   .optional()
-  .describe('Only messages with this text count, such as shop/app.yaml. Without it, all do.');
+  .describe(
+    'If set, only messages that contain this text trigger a refresh. For example, shop/app.yaml.',
+  );
 
 /** The place in an HTTP response where a value is found. */
 export const ResponseField = ruled(
@@ -151,30 +157,31 @@ export const ResponseField = ruled(
       matches(/^[A-Za-z0-9-]+$/, 'header must be the name of a header, such as X-Version'),
     )
       .optional()
-      .describe('A header of the answer, such as X-Version.'),
-    jsonPath: jsonPath
-      .optional()
-      .describe('A path in the JSON of the answer, such as $.meta.version.'),
+      .describe('A response header, such as X-Version.'),
+    jsonPath: jsonPath.optional().describe('A path in the JSON response, such as $.meta.version.'),
   }),
   exactlyOneOf(['header', 'jsonPath'], 'exactly one of header, jsonPath must be set'),
 );
 
 const http = {
-  describe: 'One file from a web server. With an ETag, only a changed file is sent again.',
+  describe:
+    'Copies a file from a web server. If the server supports ETags, the file is only downloaded when it changes.',
   schema: z.object({
     address: address('https://config.example.com/shop/app.yaml', true),
     file: fileKey('app.yaml'),
     auth,
     ca,
     version: ResponseField.optional().describe(
-      'Where the answer says its version. Without it, the version is the ETag.',
+      'Where to find the version in the response. Defaults to the ETag.',
     ),
-    changedBy: ResponseField.optional().describe('Where the answer says who changed the file.'),
+    changedBy: ResponseField.optional().describe(
+      'Where to find the author of the change in the response.',
+    ),
   }),
 };
 
 const consul = {
-  describe: "Keys of Consul. A change is known at once, by Consul's blocking queries.",
+  describe: 'Copies keys from Consul. Changes are detected immediately through blocking queries.',
   schema: ruled(
     z.object({ address: address('https://consul:8501'), ...treeFields, token, ca }),
     keyOrPrefix('consul'),
@@ -182,7 +189,7 @@ const consul = {
 };
 
 const etcd = {
-  describe: 'Keys of etcd. A change is known at once, by a watch.',
+  describe: 'Copies keys from etcd. Changes are detected immediately through a watch.',
   schema: ruled(
     z.object({ address: address('https://etcd:2379'), ...treeFields, certificate, ca }),
     keyOrPrefix('etcd'),
@@ -190,7 +197,7 @@ const etcd = {
 };
 
 const zookeeper = {
-  describe: 'Nodes of ZooKeeper. A change is known at once, by watches.',
+  describe: 'Copies nodes from ZooKeeper. Changes are detected immediately through watches.',
   schema: ruled(
     z.object({
       address: socketAddress('tcp://zookeeper:2181'),
@@ -210,18 +217,18 @@ const springPathSegment = (field: string) =>
 
 const springCloudConfig = {
   describe:
-    "The properties of an application from a Spring Cloud Config Server, as one .properties file. The version is the server's Git commit.",
+    "Copies an application's properties from a Spring Cloud Config Server, as one .properties file. The version is the server's Git commit.",
   schema: z.object({
     address: address('http://config-server:8888'),
     application: springPathSegment('application').describe(
-      'spring.application.name, such as shop.',
+      'The value of spring.application.name, such as shop.',
     ),
     profile: springPathSegment('profile')
       .default('default')
-      .describe('Its profiles, such as production or production,eu.'),
+      .describe("The application's profiles, such as production or production,eu."),
     label: springPathSegment('label')
       .optional()
-      .describe("A branch, tag or commit. Without it, the server's default."),
+      .describe("A branch, tag or commit. If omitted, the server's default is used."),
     file: fileKey('application.properties').default('application.properties'),
     auth,
     ca,
@@ -230,7 +237,7 @@ const springCloudConfig = {
 
 const s3 = {
   describe:
-    'One object of a bucket of S3, or of a compatible server such as MinIO. Only a changed object is sent again.',
+    'Copies an object from S3 or a compatible server, such as MinIO. The object is only downloaded when it changes.',
   schema: objectFields(
     { address: address('https://s3.eu-central-1.amazonaws.com'), region, ca },
     credentials,
@@ -241,16 +248,16 @@ const GCS_ADDRESS = 'https://storage.googleapis.com';
 
 const gcs = {
   describe:
-    'One object of a bucket of Google Cloud Storage, with an HMAC key. Only a changed object is sent again.',
+    'Copies an object from Google Cloud Storage, using an HMAC key. The object is only downloaded when it changes.',
   schema: objectFields({ address: address(GCS_ADDRESS).default(GCS_ADDRESS), ca }, accessKey),
 };
 
 const nameOrId = (what: string) =>
-  z.string().min(1).max(128).describe(`The name or the id of the ${what}.`);
+  z.string().min(1).max(128).describe(`The name or ID of the ${what}.`);
 
 const appConfig = {
   describe:
-    'A configuration profile of AWS AppConfig, as it is deployed to an environment. It is asked no more often than AWS wants.',
+    'Copies the AWS AppConfig configuration profile that is deployed to an environment. Polling respects the minimum interval set by AWS.',
   schema: z.object({
     address: address('https://appconfigdata.eu-central-1.amazonaws.com'),
     region,
@@ -267,7 +274,7 @@ const mlflowName = (description: string) => z.string().min(1).max(256).describe(
 
 const mlflow = {
   describe:
-    'Which version an alias of a registered model of MLflow means, as the model.json that handle.model reads.',
+    'Resolves an alias of an MLflow registered model to a version, and stores it as a model.json for handle.model.',
   schema: z.object({
     address: address('http://mlflow:5000'),
     model: mlflowName('The registered model, such as fraud.'),
@@ -298,12 +305,15 @@ export const Topic = z.object({
   topic: z.string().min(1).max(249).describe('The topic, such as config-changes.'),
   contains,
   login: password,
-  mechanism: z.enum(MECHANISMS).default('SCRAM-SHA-512').describe('How the login is sent.'),
+  mechanism: z
+    .enum(MECHANISMS)
+    .default('SCRAM-SHA-512')
+    .describe('The SASL authentication mechanism.'),
   certificate,
   ca,
 });
 
-const kafka = { describe: 'A topic of Kafka.', schema: Topic };
+const kafka = { describe: 'A Kafka topic.', schema: Topic };
 
 export const Exchange = z.object({
   address: socketAddress('tcp://rabbitmq:5672'),
@@ -314,7 +324,7 @@ export const Exchange = z.object({
     .min(1)
     .max(255)
     .default('#')
-    .describe('Selects the messages to receive. # stands for all.'),
+    .describe('Selects the messages to receive. # matches all messages.'),
   contains,
   login: password,
   ca,
@@ -322,7 +332,7 @@ export const Exchange = z.object({
 
 const rabbitmq = {
   describe:
-    'An exchange of RabbitMQ, such as that of Spring Cloud Bus. A queue is created for it, and is deleted when the connection ends.',
+    'A RabbitMQ exchange, such as the one used by Spring Cloud Bus. A temporary queue is created for the lifetime of the connection.',
   schema: Exchange,
 };
 
@@ -336,7 +346,7 @@ export const queue = ruled(
 
 const sqs = {
   describe:
-    'A queue of AWS SQS, with events of S3 or of SNS, or with messages of your own. It must be for this alone: what was read is deleted.',
+    'An AWS SQS queue that receives S3 events, SNS events or your own messages. Use a dedicated queue, because messages are deleted after they are read.',
   schema: z.object({
     queue: queue.describe(
       "The queue's URL, such as https://sqs.eu-central-1.amazonaws.com/123456789012/shop.",

@@ -18,24 +18,22 @@ function series(field: string) {
 
 const Counter = z.object({
   errors: series('errors').describe(
-    'The counter of errors, such as orders_total{result="failed"}. Its series are added up.',
+    'The counter of errors, such as orders_total{result="failed"}. Its series are summed.',
   ),
   requests: series('requests')
     .optional()
-    .describe('The counter of all requests. Without it, errors per second are compared.'),
+    .describe('The counter of all requests. If omitted, errors per second are compared.'),
   port: port()
     .optional()
     .describe(
-      'The port of the metrics page. Without it: the annotation prometheus.io/port, or the port named metrics.',
+      'The metrics port. Defaults to the prometheus.io/port annotation, or the port named metrics.',
     ),
   path: ruled(
     z.string().max(256),
     matches(/^\/[!-~]*$/, 'path must begin with /, such as /metrics'),
   )
     .optional()
-    .describe(
-      'The path of the metrics page. Without it: the annotation prometheus.io/path, or /metrics.',
-    ),
+    .describe('The metrics path. Defaults to the prometheus.io/path annotation, or /metrics.'),
 });
 
 export type ErrorsSpec = z.output<typeof ErrorsGate>;
@@ -44,23 +42,23 @@ const ErrorsGate = z.object({
     .enum(['Enforce', 'Report', 'Disabled'])
     .default('Enforce')
     .describe(
-      'Report: the result is shown, and stops no rollout. Disabled: no log and no metrics page is read.',
+      'Enforce stops a rollout that fails the gate. Report only shows the result. Disabled does not read any logs or metrics.',
     ),
   counter: Counter.optional().describe(
-    "The app's own counters, in place of the usual counters and log formats.",
+    'Custom counters to use instead of the well-known counters and log formats.',
   ),
   pattern: expression('pattern')
     .optional()
     .describe(
-      'A log line that matches this RE2 expression is an error. It replaces the usual counters and log formats.',
+      'An RE2 regular expression that matches error lines in the log. Used instead of the well-known counters and log formats.',
     ),
 });
 
 export const errors = {
   ...oneOf(ErrorsGate, {
     describe:
-      'Compares the errors, latency and work of pods on the candidate with stable or with before, from their counters and logs. It is on without this field.',
-    docs: 'on by default. It [compares the errors](../concepts/errors.md) of pods with the edit and pods without it, from their own counters and logs.',
+      'Compares the errors, latency and throughput of updated pods with stable pods, or with the period before the edit, using counters and logs. Enabled by default.',
+    docs: 'enabled by default. It [compares the errors](../concepts/errors.md) of updated and stable pods, using their own counters and logs.',
   }),
   byDefault: ErrorsGate.parse({}),
   /** A gate that the user wrote may have the name `errors`. No such gate has a dot in its name. */

@@ -26,7 +26,7 @@ const Readiness = z.object({
     .max(100)
     .default(0)
     .describe(
-      "How often a pod's app containers, taken together, may start again between its ack and the end of the bake.",
+      "The total number of times that a pod's app containers can restart between applying the revision and the end of the bake.",
     ),
 });
 
@@ -39,7 +39,7 @@ const kinds = Object.entries(GATES) as readonly (readonly [
 ])[];
 const GateFields = z.object({
   readiness: Readiness.prefault({}).describe(
-    'Every pod with the edit must stay Ready during the bake. Always on.',
+    'Requires every updated pod to stay Ready during the bake. Always enabled.',
   ),
   ...fieldsOfKinds(GATES),
 });

@@ -9,26 +9,25 @@ export type HttpSpec = z.output<typeof HttpGate>;
 const HttpGate = ruled(
   z.object({
     name: gateName(),
-    port: port().describe("The app's port, on the pod's own address."),
+    port: port().describe("The port that the app listens on at the pod's IP address."),
     path: httpPath('/health/config'),
     ...access,
     interval: durationField('interval', { from: '1s', upTo: '10m' })
       .default('10s')
-      .describe('How often the pods are asked. A duration from 1s to 10m.'),
+      .describe('How often to probe the pods. A duration from 1s to 10m.'),
     failures: z
       .int()
       .min(1)
       .max(10)
       .default(3)
-      .describe('After this number of rounds in a row with a wrong answer, the rollout fails.'),
+      .describe('The number of consecutive failed rounds of probes after which the rollout fails.'),
   }),
   caNeedsHttps,
 );
 
 export const http = severalOf(HttpGate, {
   maxGates: 8,
-  describe:
-    'Asked of every pod on the candidate while the wave bakes: the answer must be as expected.',
-  docs: 'an endpoint of each pod, such as `/health/config`. The answer must be 2xx, or what [`expect`](../reference/reloadpolicy.md#spec.gates.http.expect) says.',
+  describe: 'HTTP probes that every updated pod must pass while a wave is baking.',
+  docs: 'probes an endpoint on each pod, such as `/health/config`. The response must be 2xx, or match [`expect`](../reference/reloadpolicy.md#spec.gates.http.expect).',
   mounts: (spec) => keysOf(spec),
 });

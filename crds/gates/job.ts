@@ -12,16 +12,16 @@ const PodTemplate = z.object({
 });
 
 const JobGate = z.object({
-  template: PodTemplate.describe('The pod of the Job, as in spec.template of a Job.'),
+  template: PodTemplate.describe('The pod template for the Job.'),
   timeout: durationField('timeout', { from: '10s', upTo: '24h' })
     .default('10m')
-    .describe('How long the Job may take. A duration from 10s to 24h.'),
+    .describe('The time limit for the Job. A duration from 10s to 24h.'),
 });
 
 export type JobSpec = z.output<typeof JobGate>;
 
 export const job = oneOf(JobGate, {
   describe:
-    'A smoke test: a Job that is run once in each bake and must succeed. The name of this gate is job.',
-  docs: 'your own smoke test, as one Job for each wave. It needs the Helm value `jobGate`. With that value, people who write policies can run pods.',
+    'A smoke test that runs as a Job once per bake and must succeed. This gate is named job.',
+  docs: 'runs your own smoke test as a Job in each wave. It requires the `jobGate` Helm value, which allows policy authors to run pods.',
 });

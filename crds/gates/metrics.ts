@@ -8,7 +8,7 @@ import { gateName, severalOf } from './gate-kind.ts';
 const JSON_URL = /^https?:\/\/[-A-Za-z0-9._:[\]]+\/[!-~]*$/;
 
 const SecretKeyRef = z.object({
-  secret: secretKeyRef.describe("A Secret of the policy's own namespace."),
+  secret: secretKeyRef.describe("A Secret in the policy's own namespace."),
 });
 
 const Header = ruled(
@@ -19,10 +19,12 @@ const Header = ruled(
     ).describe("The header's name."),
     value: ruled(z.string().max(1024), matches(/^[ -~]+$/, 'value must be one line of ASCII'))
       .optional()
-      .describe('A value that is no secret.'),
+      .describe('A literal value. Do not use this for secrets.'),
     secret: SecretKeyRef.shape.secret
       .optional()
-      .describe('The Secret that has the value. It needs the same annotation as for token.'),
+      .describe(
+        'The Secret that contains the value. It requires the same annotation as the token Secret.',
+      ),
   }),
   exactlyOneOf(['value', 'secret'], 'a header must have exactly one of value, secret'),
 );
@@ -30,17 +32,21 @@ const Header = ruled(
 export type ServerAccess = z.output<typeof ServerAccess>;
 const ServerAccess = z.object({
   token: SecretKeyRef.optional().describe(
-    "The bearer token to ask with. The Secret has to say so itself: its annotation fleetreload.dev/prometheus is the server's origin, such as http://prometheus.monitoring:9090.",
+    "The bearer token to send. The Secret must have a fleetreload.dev/prometheus annotation set to the server's origin, such as http://prometheus.monitoring:9090.",
   ),
   basicAuth: z
-    .object({ secret: objectRef('Secret').describe('It has the keys username and password.') })
+    .object({
+      secret: objectRef('Secret').describe('A Secret with the keys username and password.'),
+    })
     .optional()
-    .describe('A basic login, in place of token. Its Secret needs the same annotation.'),
+    .describe(
+      'Basic authentication credentials, as an alternative to token. The Secret requires the same annotation.',
+    ),
   headers: mapOf('name', z.array(Header).max(4))
     .optional()
-    .describe("More headers, such as a tenant's id."),
+    .describe('Additional request headers, such as a tenant ID.'),
   ca: SecretKeyRef.optional().describe(
-    'The CA certificates, in PEM, for an https address. Without it, those that are publicly trusted.',
+    'PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.',
   ),
 });
 
@@ -53,16 +59,18 @@ const Prometheus = z.object({
   query: promQl()
     .optional()
     .describe(
-      'PromQL, whose values must be within min and max. {{canary}} and {{control}} become expressions for the names of the pods on the candidate and on stable: max(queue_length{pod=~"{{canary}}"}).',
+      'A PromQL query whose results must be between min and max. {{canary}} and {{control}} expand to regular expressions that match the names of updated and stable pods, as in max(queue_length{pod=~"{{canary}}"}).',
     ),
   errors: promQl()
     .optional()
     .describe(
-      'In place of query: a counter of errors, without rate(), such as sum(errors_total{pod=~"{{pods}}"}). It is asked for the canary and for stable, and compared as in gates.errors.',
+      'An error counter to use instead of query, without rate(), such as sum(errors_total{pod=~"{{pods}}"}). It is queried for both updated and stable pods, and compared as in gates.errors.',
     ),
   requests: promQl()
     .optional()
-    .describe('With errors: the counter of all requests. Without it, errors per pod are compared.'),
+    .describe(
+      'The counter of all requests, for use with errors. If omitted, errors per pod are compared.',
+    ),
   ...ServerAccess.shape,
 });
 
@@ -86,10 +94,10 @@ const Json = z.object({
     z.string().max(4096),
     matches(JSON_URL, 'url must be an http or https address with a path, without user and spaces'),
   ).describe(
-    "The address for a GET. {{canary}} and {{control}} become the pods' names, with commas. {{from}} and {{to}} become the start of the bake and now, in seconds since 1970; {{fromTime}} and {{toTime}} in RFC 3339.",
+    'The URL to send a GET request to. {{canary}} and {{control}} expand to comma-separated pod names. {{from}} and {{to}} expand to the start of the bake and the current time in Unix seconds, and {{fromTime}} and {{toTime}} to the same times in RFC 3339 format.',
   ),
   jsonPath: jsonPath.describe(
-    'Where in the answer the number is, such as $.values[0]. Of a list, the last entry counts.',
+    'The path to the number in the response, such as $.values[0]. For a list, the last entry is used.',
   ),
   ...ServerAccess.shape,
 });
@@ -99,27 +107,27 @@ const MetricsGate = z.object({
   name: gateName(),
   prometheus: ruled(Prometheus, ...prometheusRules)
     .optional()
-    .describe('What to ask Prometheus.'),
-  json: Json.optional().describe('In place of prometheus: any URL that answers JSON.'),
-  min: z.number().optional().describe('Every value of the answer must be at least this.'),
-  max: z.number().optional().describe('Every value of the answer must be at most this.'),
+    .describe('The Prometheus query to run.'),
+  json: Json.optional().describe('A URL that returns JSON, as an alternative to prometheus.'),
+  min: z.number().optional().describe('The minimum allowed for each value in the result.'),
+  max: z.number().optional().describe('The maximum allowed for each value in the result.'),
   interval: durationField('interval', { from: '1s', upTo: '10m' })
     .default('15s')
-    .describe('How often it is asked. A duration from 1s to 10m.'),
+    .describe('How often to run the query. A duration from 1s to 10m.'),
   failures: z
     .int()
     .min(1)
     .max(10)
     .default(1)
-    .describe('After this number of answers in a row out of bounds, the rollout fails.'),
+    .describe('The number of consecutive out-of-range results after which the rollout fails.'),
   noData: z
     .enum(['Pause', 'Fail', 'Pass'])
     .default('Pause')
-    .describe('What an answer without values means. Pause: the wave waits, and says so.'),
+    .describe('How to handle an empty result. With Pause, the wave waits and reports the reason.'),
   dryRun: z
     .boolean()
     .default(false)
-    .describe('To try a gate: its result is shown, and the rollout does not wait for it.'),
+    .describe('If true, the result is reported but does not affect the rollout.'),
 });
 
 const hasOneServer = exactlyOneOf(
@@ -140,6 +148,7 @@ const minIsAtMostMax: Rule<MetricsSpec> = {
 
 export const metrics = severalOf(ruled(MetricsGate, hasOneServer, hasMinOrMax, minIsAtMostMax), {
   maxGates: 8,
-  describe: 'Asked of Prometheus, or of any URL that answers JSON, while the wave bakes.',
-  docs: 'a query to your Prometheus, or to [any URL that answers JSON](rollouts.md#a-gate-for-any-json-url). With `{{canary}}` and `{{control}}` it compares pods with the edit and pods without it, so trouble that all pods have does not fail the edit. Try a new query with [`dryRun`](../reference/reloadpolicy.md#spec.gates.metrics.dryRun) first. [`noData`](../reference/reloadpolicy.md#spec.gates.metrics.noData) says what happens if the query has no data.',
+  describe:
+    'Queries to run against Prometheus, or any URL that returns JSON, while a wave is baking.',
+  docs: 'queries Prometheus or [any URL that returns JSON](rollouts.md#a-gate-for-any-json-url). With `{{canary}}` and `{{control}}`, it compares updated and stable pods, so a problem that affects all pods does not fail the edit. Try a new query with [`dryRun`](../reference/reloadpolicy.md#spec.gates.metrics.dryRun) first. [`noData`](../reference/reloadpolicy.md#spec.gates.metrics.noData) controls what happens if the query returns no data.',
 });

@@ -16,6 +16,6 @@ const RefusalGate = z.object({
 
 export const refusal = oneOf(RefusalGate, {
   describe:
-    "Looks in the app's log for its own word that it has refused the config. The name of this gate is refusal.",
-  docs: 'for an app that refuses a bad file, says so in its log, and runs on. A [profile](deliveries.md#profiles) adds it to a generated policy.',
+    "Searches the app's log for a message indicating that it rejected the config. This gate is named refusal.",
+  docs: 'for an app that logs an error and keeps running when it rejects a file. A [profile](deliveries.md#profiles) adds it to a generated policy.',
 });

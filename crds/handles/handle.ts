@@ -15,17 +15,17 @@ const Equals = ruled(
   z.object({
     source: objectName('source')
       .optional()
-      .describe('The name of one of spec.sources. Together with key.'),
+      .describe('The name of an entry in spec.sources. Requires key.'),
     key: dataKey('key')
       .optional()
       .describe(
-        'A key of that source: the answer must equal the content of that file, both trimmed. Together with source.',
+        'The key whose value the response must equal, ignoring surrounding whitespace. Requires source.',
       ),
     revision: z
       .enum(['Name'])
       .optional()
       .describe(
-        "The answer must equal the revision's name, as the app finds it in the file ..revision beside the data.",
+        'Requires the response to equal the revision name, which the app can read from the ..revision file next to its config.',
       ),
   }),
   {
@@ -44,10 +44,10 @@ const VerifyHttpFields = z.object({
   jsonPath: jsonPath
     .optional()
     .describe(
-      'Where in the JSON answer the value is, such as $.version. Without it the whole body is compared, trimmed.',
+      'The path to the value in a JSON response, such as $.version. Defaults to the whole body, with surrounding whitespace removed.',
     ),
   equals: Equals.optional().describe(
-    'What the answer must equal: the content of a file of the revision, or its name. Only with handle.http, whose call ends when the reload is done, expect alone is enough.',
+    'The expected response: either the content of a file in the revision, or the revision name. Can only be omitted if you set expect and use handle.http with an endpoint that returns after the reload is complete.',
   ),
   ...access,
 });
@@ -65,10 +65,10 @@ export const Verify = ruled(
       .enum(['Renewed'])
       .optional()
       .describe(
-        'A master with workers, such as nginx or haproxy, shows new workers after the signal. Only with handle.signal.',
+        'Checks that a master process, such as nginx or haproxy, starts new workers after the signal. Requires handle.signal.',
       ),
     http: VerifyHttp.optional().describe(
-      'The app says over HTTP what it runs. Asked until it is equal or the timeout is over.',
+      "Polls an HTTP endpoint that reports the app's current config, until the response matches or the timeout expires.",
     ),
   }),
   exactlyOneOf(['workers', 'http'], 'verify must be exactly one of workers, http'),
@@ -77,7 +77,7 @@ export const Verify = ruled(
 const fileWatch = handleKind({
   schema: z.object({}),
   describe:
-    'The app watches its files itself, so it gets no signal or request. verify.http checks whether it runs them. Without verify.http, readiness and the gates decide.',
+    'For apps that watch their own files. No signal or request is sent. Use verify.http to confirm the reload; otherwise, only readiness and the gates are checked.',
   docs: {
     when: 'the app watches its files by itself',
     needs: 'nothing. With `verify.http`, a file that the app refuses is replaced by the old one',
@@ -109,7 +109,7 @@ const restartTimeout = () =>
   durationField('timeout', { from: '1s', upTo: '1h' })
     .default('5m')
     .describe(
-      "From the start of a new pod's first container until it must be Ready. A duration from 1s to 1h.",
+      'How long a new pod has to become Ready after its first container starts. A duration from 1s to 1h.',
     );
 
 const Restart = z.object({ timeout: restartTimeout() });
@@ -127,18 +127,18 @@ const RestartOn = ruled(
     keys: setOf(z.array(keyPattern).min(1).max(64))
       .optional()
       .describe(
-        'Keys of the sources, such as listen.conf. A * stands for any characters, such as in listen.*.',
+        'Source keys that require a restart, such as listen.conf. Use * as a wildcard, as in listen.*.',
       ),
     sources: setOf(z.array(z.string().max(263)).min(1).max(64))
       .optional()
       .describe(
-        'Whole sources, such as ConfigMap/web. The sidecar leaves their volumes alone. Needs variables: true.',
+        'Entire sources that require a restart, such as ConfigMap/web. The sidecar does not manage their volumes. Requires variables: true.',
       ),
     variables: z
       .boolean()
       .default(false)
       .describe(
-        'The keys from which the pods take variables, too. Without it, pods that do so get no sidecar.',
+        'Whether keys that are used as environment variables also require a restart. Unless this is true, pods that use such keys do not get the sidecar.',
       ),
     timeout: restartTimeout(),
   }),
@@ -158,25 +158,25 @@ export type RestartOn = z.output<typeof RestartOn>;
 export const Handle = ruled(
   z.object({
     restart: Restart.optional().describe(
-      'The app reads its config only as it starts, from files or variables: pods are replaced in waves. Needs no sidecar.',
+      'Replaces pods in waves, for apps that only read their files or environment variables at startup. Does not require the sidecar.',
     ),
     ...fieldsOfKinds(HANDLES),
     verify: Verify.optional().describe(
-      'How the app proves that it runs the revision. Without it an ack says Delivered, never Confirmed.',
+      'How to confirm that the app is running the revision. If omitted, pods report Delivered instead of Confirmed.',
     ),
     timeout: durationField('timeout', { from: '1s', upTo: '10m' })
       .default('20s')
       .describe(
-        'How long one try in one pod may take, with the reload and verify. A duration from 1s to 10m.',
+        'The time limit for each attempt on a pod, including the reload and verification. A duration from 1s to 10m.',
       ),
     retries: z
       .int()
       .min(0)
       .max(10)
       .default(1)
-      .describe('How often a pod tries again after a failed try.'),
+      .describe('The number of times that a pod retries after a failed attempt.'),
     restartOn: RestartOn.optional().describe(
-      'What the app reads only when it starts. An edit of these parts replaces pods. Any other edit reloads them.',
+      'Config that the app only reads at startup. Editing it replaces the pods, while any other edit reloads them.',
     ),
   }),
   exactlyOneOf(choices, `handle must be exactly one of ${choices.join(', ')}`),

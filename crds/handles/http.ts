@@ -15,23 +15,25 @@ const header = z.object({
   value: ruled(
     z.string().max(1024),
     matches(/^[\x20-\x7e]*$/, "value must be a header's value: printable ASCII on one line"),
-  ).describe("The header's value. Not for secrets: everybody who reads the policy reads it."),
+  ).describe(
+    "The header's value. Do not use this for secrets, because it is visible to anyone who can read the policy.",
+  ),
 });
 
 const fields = z.object({
   port: port(),
   path: httpPath('/-/reload'),
-  method: z.enum(METHODS).default('POST').describe('The method of the request.'),
-  headers: mapOf('name', z.array(header).max(16)).optional().describe('Headers of the request.'),
+  method: z.enum(METHODS).default('POST').describe('The HTTP method.'),
+  headers: mapOf('name', z.array(header).max(16)).optional().describe('The request headers.'),
   body: z
     .object({
       key: dataKey('key').describe(
-        'A key of a source, such as kong.json. Its value must be text, and a volume of the pod must have it.',
+        "A key in one of the sources, such as kong.json. Its value must be text, and it must be in one of the pod's volumes.",
       ),
     })
     .optional()
     .describe(
-      'The file to send as the body, for an admin API that takes the config itself. Set Content-Type in headers.',
+      'The file to send as the body, for an admin API that accepts the config directly. Set Content-Type in headers.',
     ),
   ...access,
 });
@@ -43,7 +45,7 @@ export const http = handleKind({
     holds: ({ body, method }) => body === undefined || method !== 'GET',
   }),
   describe:
-    "The app reloads on an HTTP request, sent on the pod's own loopback. Any answer that is not as expected is a refusal.",
+    'Reloads the app by sending an HTTP request to localhost. An unexpected response counts as a refusal.',
   docs: {
     when: "the app has an endpoint for it: Prometheus, Spring's actuator, your own",
     needs: "the app must listen on the pod's loopback",

@@ -20,23 +20,20 @@ const hostName = ruled(
 
 const stepSchema = (method: 'GET' | 'POST' = 'POST') =>
   z.object({
-    method: z
-      .enum(['GET', 'POST', 'PUT', 'DELETE'])
-      .default(method)
-      .describe('The method of the request.'),
+    method: z.enum(['GET', 'POST', 'PUT', 'DELETE']).default(method).describe('The HTTP method.'),
     path: httpPath('/models/{{name}}/{{version}}'),
     body: z
       .string()
       .max(4096)
       .optional()
-      .describe('JSON, such as {"name": "{{name}}", "from": "{{uri}}"}.'),
+      .describe('The JSON request body, such as {"name": "{{name}}", "from": "{{uri}}"}.'),
   });
 
 const fields = z.object({
   server: z
     .enum(SERVER_NAMES)
     .describe(
-      'What the server speaks. Triton: clients ask for the model by its name, and the version behind it changes. V2, for MLServer and other servers with the repository API, and vLLM, for its LoRA adapters: clients ask for NAME-VERSION. TensorFlow: clients ask for the label stable. RayServe: its deployment changes itself. HTTP: the requests in steps.',
+      'The type of model server. With Triton, clients request the model by name and the version behind it changes. With V2 (MLServer and other servers with the repository API) and vLLM (LoRA adapters), clients request NAME-VERSION. With TensorFlow, clients request the stable label. With RayServe, the deployment reconfigures itself. HTTP uses the requests defined in steps.',
     ),
   port: port(),
   grpcPort: port()
@@ -45,42 +42,48 @@ const fields = z.object({
   steps: z
     .object({
       ready: stepSchema('GET').describe(
-        'Whether a version is loaded: 2xx says so, and any other answer that it is not.',
+        'Checks whether a version is loaded. Only a 2xx response means that it is.',
       ),
       load: stepSchema().describe(
-        'Loads a version beside the others. The sidecar then waits until the request ready answers 2xx.',
+        'Loads a version alongside the others. The sidecar then waits until the ready request returns 2xx.',
       ),
       swap: stepSchema()
         .optional()
-        .describe('Makes the new version answer clients. Left out: clients ask for a version.'),
-      unload: stepSchema().optional().describe('Ends a version that nobody asks for any more.'),
-      infer: stepSchema().optional().describe('Where samples go, as its body.'),
+        .describe(
+          'Switches clients to the new version. Omit this if clients request a specific version.',
+        ),
+      unload: stepSchema().optional().describe('Unloads a version that is no longer in use.'),
+      infer: stepSchema()
+        .optional()
+        .describe('Runs inference, with each sample as the request body.'),
     })
     .optional()
     .describe(
-      'For the server HTTP: a request for each step. {{name}}, {{version}} and {{uri}} stand for what the key says.',
+      "The request to send for each step when server is HTTP. {{name}}, {{version}} and {{uri}} expand to the values in the model's key.",
     ),
   key: dataKey('key')
     .default('model.json')
-    .describe('The key that names the model, such as {"name": "fraud", "version": "2"}.'),
+    .describe(
+      'The key that identifies the model, with a value such as {"name": "fraud", "version": "2"}.',
+    ),
   samples: z
     .array(z.string().min(1).max(16_384))
     .max(8)
     .optional()
     .describe(
-      'Requests, as clients send them: each new version has to answer them before it serves. They warm it up, too.',
+      'Sample client requests that each new version must handle before it serves traffic. They also warm it up.',
     ),
   tolerance: z
     .number()
     .min(0)
     .optional()
     .describe(
-      'The old version is asked the samples, too, and a number in the answers may differ by so much; all else must be equal. Left out: answers are not compared.',
+      "The maximum difference between numbers in the old and new versions' responses to the samples. Everything else must be identical. If omitted, responses are not compared.",
     ),
   drain: durationField('drain', { from: '1s', upTo: '1h' })
     .default('30s')
     .describe(
-      'For how long the old version stays loaded after the swap: requests end, and going back needs no load. A duration from 1s to 1h.',
+      'How long the old version stays loaded after the switch, so that in-flight requests can finish and a rollback does not need to load it again. A duration from 1s to 1h.',
     ),
   fetch: z
     .object({
@@ -89,21 +92,23 @@ const fields = z.object({
         .min(1)
         .max(63)
         .describe(
-          'A volume of the pod where the server finds its models, such as an emptyDir. Each version gets a folder NAME-VERSION there.',
+          'The pod volume that the server loads models from, such as an emptyDir. Each version is stored in a NAME-VERSION directory.',
         ),
       hosts: setOf(z.array(hostName).min(1).max(16)).describe(
-        'Hosts from which files may come, also by a redirect, such as models.example.com.',
+        'The hosts that files can be downloaded from, including redirect targets, such as models.example.com.',
       ),
       most: ruled(
         z.string().max(8),
         matches(/^[1-9][0-9]{0,4}(Mi|Gi)$/, 'most must be a size such as 500Mi or 20Gi'),
       )
         .default('10Gi')
-        .describe('The most bytes that the files of one version may have together.'),
+        .describe('The maximum total size of the files in one version.'),
       ca: ca.describe(
-        'The CA certificates, in PEM, for the hosts. Left out: those that browsers trust.',
+        'PEM-encoded CA certificates for the hosts. Defaults to the publicly trusted CAs.',
       ),
-      auth: auth.describe('The login to send to the host of a file. It goes to no other one.'),
+      auth: auth.describe(
+        "The credentials to send to a file's host. They are not sent to any other host.",
+      ),
       bucket: z
         .object({
           region: z
@@ -111,25 +116,25 @@ const fields = z.object({
             .min(1)
             .max(64)
             .default('auto')
-            .describe('The region, such as eu-central-1. For Google Cloud Storage: auto.'),
+            .describe('The region, such as eu-central-1. For Google Cloud Storage, use auto.'),
           secret: objectRef('Secret').describe(
-            "A Secret of the policy's namespace, with the keys accessKeyId and secretAccessKey.",
+            "A Secret in the policy's namespace, with the keys accessKeyId and secretAccessKey.",
           ),
         })
         .optional()
         .describe(
-          'For files in a private bucket of S3 or a compatible server: the key with which the sidecar signs each request.',
+          'The access key that the sidecar uses to sign requests to a private S3 or S3-compatible bucket.',
         ),
     })
     .optional()
     .describe(
-      'Lets the sidecar fetch the files that the key names, over HTTPS. Left out: the server has them.',
+      "Configures the sidecar to download the model's files over HTTPS. If omitted, the server must already have access to them.",
     ),
   unloadFirst: z
     .boolean()
     .default(false)
     .describe(
-      'Unloads the old version before the new one is loaded, where memory is too small for both. Requests fail meanwhile.',
+      'Unloads the old version before loading the new one, for servers without enough memory for both. Requests fail until the new version is loaded.',
     ),
 });
 
@@ -151,7 +156,7 @@ export const model = handleKind({
     },
   ),
   describe:
-    'A model server: it loads the new version beside the old one, proves it, and swaps. The old version serves until then.',
+    'For model servers. Loads the new version alongside the old one, tests it, and then switches over. The old version keeps serving until the switch.',
   docs: {
     when: 'the app is a model server: Triton, MLServer, vLLM, TensorFlow Serving, Ray Serve, or one of your own',
     needs: "the server's API must listen on the pod's loopback. See [models](models.md)",

@@ -5,21 +5,21 @@ import { SIGNALS } from '../access.ts';
 
 export const signal = handleKind({
   schema: z.object({
-    signal: z.enum(SIGNALS).default('SIGHUP').describe('The signal that the app reloads on.'),
+    signal: z.enum(SIGNALS).default('SIGHUP').describe('The signal that makes the app reload.'),
     container: containerName('container')
       .optional()
       .describe(
-        'The container that the process runs in, such as nginx. Without it, the process is found by its name alone.',
+        'The container that the process runs in, such as nginx. If omitted, the process is found by its name alone.',
       ),
     process: z
       .string()
       .min(1)
       .max(15)
       .describe(
-        'The name of the process, such as nginx: the oldest one of that name whose parent has another name. At most 15 bytes, as the kernel keeps it in /proc/PID/comm.',
+        'The name of the process, such as nginx. The signal is sent to the oldest process with this name whose parent has a different name. Limited to 15 bytes, as in /proc/PID/comm.',
       ),
   }),
-  describe: 'The app reloads on a signal. The pod needs shareProcessNamespace: true.',
+  describe: 'Reloads the app by sending a signal. Requires shareProcessNamespace: true on the pod.',
   docs: {
     when: 'the app reloads on SIGHUP, USR1, USR2 or WINCH: nginx, haproxy, many daemons',
     needs:

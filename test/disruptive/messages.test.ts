@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import type { Audit } from '../../cli/show/history.ts';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
+import { linesOf } from '../support/containers.ts';
 import { createFleet } from '../support/fleet.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { type Heard, type Listener, createListener } from '../support/listener.ts';

@@ -1,8 +1,8 @@
-# What wakes whom. Each has its section in docs/operations/troubleshooting.md. The chart puts in the job, and the URL of that page.
+# Each alert has a runbook in docs/operations/troubleshooting.md. The chart fills in the job name and the runbook URL.
 groups:
   - name: fleet-reload
     rules:
-      # Half of the default deadline. A bake is no standstill, and what waits for a person, a window or a freeze is Paused.
+      # Half of the default deadline. Baking does not count as stuck, and a rollout that is waiting for a person, window or freeze is Paused.
       - alert: FleetReloadStuck
         expr: |
           time() - max by (namespace, policy) (rollout_step_timestamp_seconds{job="fleet-reload-metrics"}) > 1800
@@ -21,7 +21,7 @@ groups:
           summary: '{{ $labels.policy }} in {{ $labels.namespace }} has been Paused for a day'
           runbook_url: docs/operations/troubleshooting.md#fleetreloadpaused
 
-      # Who aborted a rollout knows.
+      # An aborted rollout needs no alert, because the user already knows about it.
       - alert: FleetReloadDegraded
         expr: |
           max by (namespace, policy) (policy_phase{job="fleet-reload-metrics", phase="Degraded", outcome!~"RollbackFailed|Aborted"}
@@ -48,7 +48,7 @@ groups:
           summary: '{{ $labels.policy }} in {{ $labels.namespace }}: after a failed edit, some pods did not go back to the last good config'
           runbook_url: docs/operations/troubleshooting.md#fleetreloadrollbackfailed
 
-      # An hour with no rollout to explain it, or a day with one.
+      # Fires after an hour between rollouts, or after a day during one.
       - alert: FleetReloadSkew
         expr: |
           max by (namespace, policy) (config_skew_seconds{job="fleet-reload-metrics"}) > 3600
@@ -79,7 +79,7 @@ groups:
           summary: '{{ $value }} workloads in {{ $labels.namespace }} read config and have no policy'
           runbook_url: docs/operations/troubleshooting.md#fleetreloadworkloadswithoutpolicy
 
-      # Each is renewed when a third of its life is left: at a quarter, that did not go well.
+      # Certificates are renewed when a third of their lifetime remains, so reaching a quarter means that renewal has failed.
       - alert: FleetReloadCertificateExpires
         expr: |
           certificate_expiry_timestamp_seconds{job="fleet-reload-metrics"} - time() < 14 * 86400
@@ -91,7 +91,7 @@ groups:
           summary: 'the {{ $labels.certificate }} certificate of {{ $labels.pod }} expires in {{ $value | humanizeDuration }}'
           runbook_url: docs/operations/troubleshooting.md#fleetreloadcertificateexpires
 
-      # Also where nobody is scraped: that cannot be told from here.
+      # Also fires if the operator is not being scraped, which looks the same.
       - alert: FleetReloadNoLeader
         expr: (sum(leader{job="fleet-reload-metrics"}) or vector(0)) == 0
         for: 2m
@@ -100,7 +100,7 @@ groups:
           summary: 'no replica of the operator is the leader: apps run on, and no edit rolls out'
           runbook_url: docs/operations/troubleshooting.md#fleetreloadnoleader
 
-      # Those that are dialled again and go well are left out, but for the one that says that the API server does not answer.
+      # Ignores refusals that a retry resolves, except for the one that indicates an unreachable API server.
       - alert: FleetReloadLinkRefusals
         expr: |
           sum by (reason) (increase(link_refused_total{job="fleet-reload-metrics",
@@ -121,7 +121,7 @@ groups:
           summary: 'the operator cannot watch {{ $labels.resource }}, and may not see edits'
           runbook_url: docs/operations/troubleshooting.md#fleetreloadwatchfails
 
-      # A few conflicts are ordinary: another writer was faster.
+      # Occasional conflicts with other writers are normal.
       - alert: FleetReloadPassesFail
         expr: |
           sum(rate(passes_total{job="fleet-reload-metrics", result="failed"}[10m]))
@@ -132,7 +132,7 @@ groups:
           summary: '{{ $value | humanizePercentage }} of the passes over policies fail'
           runbook_url: docs/operations/troubleshooting.md#fleetreloadpassesfail
 
-      # What did not arrive is tried again within five minutes: while a receiver is away, this counts on.
+      # Failed messages are retried within five minutes, so the counter keeps rising while a receiver is down.
       - alert: FleetReloadMessagesLate
         expr: sum by (receiver) (increase(messages_total{job="fleet-reload-metrics", result!="accepted"}[10m])) > 0
         for: 15m

@@ -38,7 +38,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
-          description: "A Reload is the record of one rollout of a policy, and takes the actions for that rollout. The operator makes it, named <policy>-<n>. One that a person makes, with generateName, is a request: the pods should get that revision, or try it again."
+          description: A Reload records one rollout of a policy and accepts actions for that rollout. The operator creates it with the name <policy>-<n>. You can also create a Reload, using generateName, to request that a revision be rolled out or retried.
           type: object
           required:
             - spec
@@ -70,26 +70,26 @@ spec:
                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                       message: "policy must be an object's name: lower case letters, digits, - and ."
                 revision:
-                  description: "The revision that was rolled out. In a request: the revision that the pods should get."
+                  description: The revision that was rolled out or, in a request, the revision to roll out.
                   type: string
                   maxLength: 16
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
                       message: "revision must be a revision's name: 16 hex digits"
                 rollout:
-                  description: The number of the rollout that the Reload records, <policy>-<rollout>. Only the operator sets it. A request has none.
+                  description: The number of the rollout that this Reload records, as in <policy>-<rollout>. Set by the operator. Must be omitted in a request.
                   type: integer
                   minimum: 1
                   maximum: 999999999
                 from:
-                  description: The stable revision that it came from. Absent for a first one.
+                  description: The revision that was stable when the rollout started, if there was one.
                   type: string
                   maxLength: 16
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
                       message: "from must be a revision's name: 16 hex digits"
                 fromSources:
-                  description: The sources of that revision. They are needed to go back to it.
+                  description: The sources of the previous stable revision, which are needed to restore it.
                   type: array
                   maxItems: 64
                   items:
@@ -109,14 +109,14 @@ spec:
                         type: string
                         maxLength: 253
                       digest:
-                        description: "Names the content: the object <source>-<digest> holds it. That of a Secret is keyed. Absent where an optional source was not there."
+                        description: The digest of the content, which is stored in the object <source>-<digest>. For a Secret, this is a keyed hash. Absent if an optional source did not exist.
                         type: string
                         maxLength: 16
                         x-kubernetes-validations:
                           - rule: self.matches("^[0-9a-f]{16}$")
                             message: digest must be 16 hex digits
                 sources:
-                  description: The sources of the revision. A request leaves this field out.
+                  description: The sources of the revision. Must be omitted in a request.
                   type: array
                   maxItems: 64
                   items:
@@ -136,107 +136,107 @@ spec:
                         type: string
                         maxLength: 253
                       digest:
-                        description: "Names the content: the object <source>-<digest> holds it. That of a Secret is keyed. Absent where an optional source was not there."
+                        description: The digest of the content, which is stored in the object <source>-<digest>. For a Secret, this is a keyed hash. Absent if an optional source did not exist.
                         type: string
                         maxLength: 16
                         x-kubernetes-validations:
                           - rule: self.matches("^[0-9a-f]{16}$")
                             message: digest must be 16 hex digits
                 change:
-                  description: "The name of the edit: the policy's spec.change when the rollout began."
+                  description: The value of the policy's spec.change when the rollout started.
                   type: string
                   minLength: 1
                   maxLength: 128
                 changedBy:
-                  description: "Who changed the source: the field manager of the edit, such as kubectl-client-side-apply."
+                  description: The field manager that edited the source, such as kubectl-client-side-apply.
                   type: string
                   maxLength: 253
                 because:
-                  description: Why it was begun, such as "the sources changed".
+                  description: Why the rollout was started, such as "the sources changed".
                   type: string
                   maxLength: 512
                 by:
-                  description: Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.
+                  description: Your username. Any other name is rejected. If omitted, the field manager of the request is recorded.
                   type: string
                   minLength: 1
                   maxLength: 253
                 abort:
-                  description: "End the rollout: pods with the edit go back to stable, and the edit is in quarantine."
+                  description: Aborts the rollout. Updated pods return to the stable revision, and the edit is quarantined.
                   type: object
                   properties:
                     by:
-                      description: Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.
+                      description: Your username. Any other name is rejected. If omitted, the field manager of the request is recorded.
                       type: string
                       minLength: 1
                       maxLength: 253
                     reason:
-                      description: Why you do this, in your own words.
+                      description: A free-form explanation of the action.
                       type: string
                       maxLength: 180
                 pause:
-                  description: "Hold the rollout: no other pod gets the edit, and no wave opens. Remove the field to resume."
+                  description: Pauses the rollout, so that no new waves start and no more pods receive the edit. Remove this field to resume.
                   type: object
                   properties:
                     by:
-                      description: Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.
+                      description: Your username. Any other name is rejected. If omitted, the field manager of the request is recorded.
                       type: string
                       minLength: 1
                       maxLength: 253
                     reason:
-                      description: Why you do this, in your own words.
+                      description: A free-form explanation of the action.
                       type: string
                       maxLength: 180
                 promote:
-                  description: Open waves without waiting for bake, gates or approvals.
+                  description: Starts waves without waiting for bakes, gates or approvals.
                   type: object
                   properties:
                     wave:
-                      description: The last wave to open this way. The first wave is 1. Without it, all waves open.
+                      description: The last wave to promote, starting from 1. Defaults to all waves.
                       type: integer
                       minimum: 1
                       maximum: 16
                     by:
-                      description: Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.
+                      description: Your username. Any other name is rejected. If omitted, the field manager of the request is recorded.
                       type: string
                       minLength: 1
                       maxLength: 253
                     reason:
-                      description: Why you do this, in your own words.
+                      description: A free-form explanation of the action.
                       type: string
                       maxLength: 180
                 approve:
-                  description: Let a wave open that needs approval.
+                  description: Approves a wave that requires approval.
                   type: object
                   required:
                     - wave
                   properties:
                     wave:
-                      description: The wave that may open; the first one is 1.
+                      description: The wave to approve, starting from 1.
                       type: integer
                       minimum: 1
                       maximum: 16
                     by:
-                      description: Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.
+                      description: Your username. Any other name is rejected. If omitted, the field manager of the request is recorded.
                       type: string
                       minLength: 1
                       maxLength: 253
                     reason:
-                      description: Why you do this, in your own words.
+                      description: A free-form explanation of the action.
                       type: string
                       maxLength: 180
                 retry:
-                  description: Lift the quarantine of the revision that failed in this rollout. If the sources still have that content, it is rolled out again.
+                  description: Lifts the quarantine of the revision that failed in this rollout. If the sources still have that content, it is rolled out again.
                   type: object
                   required:
                     - reason
                   properties:
                     by:
-                      description: Your own user name. Any other name is rejected. Without it, the field manager of the write is recorded.
+                      description: Your username. Any other name is rejected. If omitted, the field manager of the request is recorded.
                       type: string
                       minLength: 1
                       maxLength: 253
                     reason:
-                      description: Why the edit should succeed now, in your own words.
+                      description: A free-form explanation of why the edit should now succeed.
                       type: string
                       minLength: 1
                       maxLength: 180
@@ -264,11 +264,11 @@ spec:
                 - rule: has(self.rollout) || (!has(self.abort) && !has(self.pause) && !has(self.promote) && !has(self.approve) && !has(self.retry))
                   message: abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a request
             status:
-              description: The result.
+              description: The progress and result of the rollout.
               type: object
               properties:
                 outcome:
-                  description: How the rollout ended. Absent while it runs, and while its pods return to stable.
+                  description: How the rollout ended. Absent while it is in progress or rolling back.
                   type: string
                   enum:
                     - Succeeded
@@ -277,28 +277,28 @@ spec:
                     - Superseded
                     - Aborted
                 message:
-                  description: Why it ended so, or what it waits for.
+                  description: An explanation of the outcome, or of what the rollout is waiting for.
                   type: string
                   maxLength: 512
                 change:
-                  description: The name of the edit, if the policy got it only after the rollout began. It replaces spec.change.
+                  description: The value of the policy's spec.change, if it was set after the rollout started. Takes precedence over spec.change.
                   type: string
                   minLength: 1
                   maxLength: 128
                 awaitsApproval:
-                  description: "The wave that waits for approval. 0, or absent: none does."
+                  description: The wave that is waiting for approval. Zero or absent if there is none.
                   type: integer
                   minimum: 0
                 startedAt:
-                  description: When it began.
+                  description: When the rollout started.
                   type: string
                   format: date-time
                 finishedAt:
-                  description: When it ended.
+                  description: When the rollout finished.
                   type: string
                   format: date-time
                 waves:
-                  description: The waves that it opened, first to last.
+                  description: The waves that the rollout started, in order.
                   type: array
                   maxItems: 16
                   items:
@@ -309,11 +309,11 @@ spec:
                       - openedAt
                     properties:
                       upTo:
-                        description: "How far the wave reached, as the policy said then: a count such as 1, or a share such as 10%."
+                        description: The size of the wave as specified in the policy at the time, such as 1 or 10%.
                         type: string
                         maxLength: 6
                       pods:
-                        description: How many pods it reached, counting the waves before it.
+                        description: The number of pods that the wave reached, including earlier waves.
                         type: integer
                         minimum: 0
                       openedAt:
@@ -325,15 +325,15 @@ spec:
                         type: string
                         format: date-time
                       gates:
-                        description: What the gates saw in its bake, or why they did not judge it.
+                        description: What the gates measured during the bake, or why they could not evaluate it.
                         type: string
                         maxLength: 180
                       approvedBy:
-                        description: Who let it open, cut to 128 characters. Absent where nobody had to.
+                        description: Who approved the wave, truncated to 128 characters. Absent if no approval was required.
                         type: string
                         maxLength: 128
                 podCounts:
-                  description: Counts of pods.
+                  description: Pod counts for the rollout.
                   type: object
                   required:
                     - asked
@@ -341,15 +341,15 @@ spec:
                     - refused
                   properties:
                     asked:
-                      description: Pods to which the revision was assigned.
+                      description: The number of pods that were assigned the revision.
                       type: integer
                       minimum: 0
                     applied:
-                      description: Those that applied it.
+                      description: The number of pods that applied the revision.
                       type: integer
                       minimum: 0
                     refused:
-                      description: Those that refused it.
+                      description: The number of pods that refused the revision.
                       type: integer
                       minimum: 0
                 pods:
@@ -374,11 +374,11 @@ spec:
                         type: string
                         maxLength: 253
                     others:
-                      description: How many more there were. Absent where all are named.
+                      description: The number of additional pods that are not listed. Absent if the lists are complete.
                       type: integer
                       minimum: 1
                 log:
-                  description: The end of the log of a container that failed on the revision. Absent if the pod can know a Secret, or its log may not be read.
+                  description: The end of the log from a container that failed with the revision. Absent if the pod has access to a Secret or the operator is not allowed to read its log.
                   type: object
                   required:
                     - pod
@@ -394,31 +394,31 @@ spec:
                       type: string
                       maxLength: 63
                     lines:
-                      description: Its last lines, oldest first.
+                      description: The last log lines, oldest first.
                       type: array
                       maxItems: 20
                       items:
                         type: string
                         maxLength: 512
                 undoneIn:
-                  description: The later rollout that took this revision back after it had succeeded.
+                  description: The later rollout that undid this revision after it had succeeded.
                   type: integer
                   minimum: 1
                   maximum: 999999999
                 historyLimit:
-                  description: The policy's revisionHistoryLimit as the rollout ended. The audit knows by it which older records were collected.
+                  description: The policy's revisionHistoryLimit when the rollout finished. The audit uses it to determine which older records were garbage collected.
                   type: integer
                   minimum: 0
                 digest:
-                  description: The SHA-256 of this record, written as the rollout ended. `kubectl reload history --audit` checks it.
+                  description: The SHA-256 of this record, written when the rollout finished. `kubectl reload history --audit` verifies it.
                   type: string
                   maxLength: 64
                 previous:
-                  description: The digest of the record of the rollout before. Absent where that was not there.
+                  description: The digest of the previous rollout's record, if that record existed.
                   type: string
                   maxLength: 64
                 heard:
-                  description: The results of abort, pause, promote and approve, until the rollout ended.
+                  description: The results of abort, pause, promote and approve actions during the rollout.
                   type: array
                   maxItems: 4
                   items:
@@ -458,7 +458,7 @@ spec:
                         type: string
                         maxLength: 180
                 templates:
-                  description: "The templates that the revision came with: their pods start with it. Absent for an edit that came alone."
+                  description: The pod templates that were released with the revision, and whose pods start with it. Absent for a config-only edit.
                   type: array
                   maxItems: 50
                   items:
@@ -486,20 +486,20 @@ spec:
                       type: string
                       maxLength: 512
                     rollout:
-                      description: "The rollout that it became: the Reload <policy>-<rollout>. Absent where it became none."
+                      description: The rollout that the request started, recorded in the Reload <policy>-<rollout>. Absent if it did not start one.
                       type: integer
                       minimum: 1
                       maximum: 999999999
                     reason:
-                      description: "For retry: the reason in the request that was answered. A different reason is a new request."
+                      description: The reason given in the retry request that was handled. Changing the reason creates a new request.
                       type: string
                       maxLength: 180
                     at:
-                      description: When it was answered.
+                      description: When the request was handled.
                       type: string
                       format: date-time
                 messages:
-                  description: "For each receiver in the chart's value messages: how far it has been notified about the rollout. Due: it has got no message yet."
+                  description: The notification progress for each receiver in the messages Helm value. Due means that no message has been delivered yet.
                   type: object
                   maxProperties: 64
                   additionalProperties:

@@ -1,6 +1,6 @@
-{{/* What is named in more than one place. */}}
+{{/* Helpers that several templates share. */}}
 
-{{/* Of everything that is made: the release's name, with fleet-reload in it. Room is left for endings such as -webhook. */}}
+{{/* The base name of all resources. It contains the release name and fleet-reload, and leaves room for suffixes such as -webhook. */}}
 {{- define "fleet-reload.name" -}}
 {{- if contains "fleet-reload" .Release.Name }}{{ .Release.Name }}{{ else }}{{ .Release.Name | trunc 37 | trimSuffix "-" }}-fleet-reload{{ end }}
 {{- end }}
@@ -9,19 +9,19 @@
 {{ .Values.serviceAccount.name | default (include "fleet-reload.name" .) }}
 {{- end }}
 
-{{/* Of the replicas: what Deployment, Services, PodDisruptionBudget and NetworkPolicy select. */}}
+{{/* Selector labels for the operator's pods. */}}
 {{- define "fleet-reload.selector" -}}
 app.kubernetes.io/name: fleet-reload
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
-{{/* Of the replicas of the webhook. */}}
+{{/* Selector labels for the webhook's pods. */}}
 {{- define "fleet-reload.webhookSelector" -}}
 app.kubernetes.io/name: fleet-reload-webhook
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
-{{/* Of the program for ExternalConfigs. */}}
+{{/* Selector labels for the ExternalConfig controller's pods. */}}
 {{- define "fleet-reload.externalSelector" -}}
 app.kubernetes.io/name: fleet-reload-external
 app.kubernetes.io/instance: {{ .Release.Name }}
@@ -40,7 +40,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- if $image.digest }}{{ $image.repository }}@{{ $image.digest }}{{ else }}{{ $image.repository }}:{{ $image.tag | default $chart.AppVersion }}{{ end }}
 {{- end }}
 
-{{/* Where pods of the operator and of its webhook run, and as whom. */}}
+{{/* Scheduling and security settings for the operator and webhook pods. */}}
 {{- define "fleet-reload.scheduling" }}
       priorityClassName: {{ .Values.priorityClassName | default (include "fleet-reload.name" .) }}
       {{- with .Values.imagePullSecrets }}
@@ -61,7 +61,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
         seccompProfile: { type: RuntimeDefault }
 {{- end }}
 
-{{/* Whose Secrets policies may name, as the operator's option says it: a,b for some namespaces, * for all, nothing for none. */}}
+{{/* The operator option that lists the namespaces with Secret access: a,b for some, * for all, or empty for none. */}}
 {{- define "fleet-reload.secretsIn" -}}
 {{- if .Values.secrets.enabled -}}
 {{- range .Values.secrets.namespaces }}{{ if and $.Values.namespaces (not (has . $.Values.namespaces)) }}{{ fail (printf "secrets.namespaces names %s, and namespaces does not" .) }}{{ end }}{{ end -}}
@@ -69,7 +69,7 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}
 {{- end }}
 
-{{/* Who is told of rollouts, as the operator's option says it: where their Secrets are mounted it knows by their names. */}}
+{{/* The operator option that lists notification receivers. Each Secret's mount path is derived from the receiver's name. */}}
 {{- define "fleet-reload.messages" -}}
 {{- $receivers := list -}}
 {{- range .Values.messages.receivers -}}

@@ -4,7 +4,7 @@
 {{- $secretsIn := include "fleet-reload.secretsIn" . }}
 {{- $subjects := printf "subjects:\n  - kind: ServiceAccount\n    name: %s\n    namespace: %s" $account .Release.Namespace }}
 {{- define "fleet-reload.policyRules" }}
-  # It reads policies, and writes what came of them. account.yaml lets it create, change and delete only those that it generates.
+  # Read policies and update their status. account.yaml restricts other writes to generated policies.
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies]
     verbs: [list, watch, create, patch, delete]
@@ -14,77 +14,77 @@
   - apiGroups: [fleetreload.dev]
     resources: [reloads/status]
     verbs: [patch]
-  # One Reload a rollout, kept as the record, collected beyond revisionHistoryLimit.
+  # Record each rollout in a Reload, and delete records beyond revisionHistoryLimit.
   - apiGroups: [fleetreload.dev]
     resources: [reloads]
     verbs: [list, watch, create, delete]
-  # The fleet.
+  # Watch the pods that policies select.
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch]
-  # Pods that restart to get another config: a pod is let go of by its ReplicaSet, which makes another one, and is evicted when that one serves. account.yaml
-  # bounds what may be changed of a pod. Pods that fail are deleted.
+  # Replace pods: detach a pod from its ReplicaSet, then remove it once its replacement is serving. Failed pods are deleted.
+  # account.yaml restricts which fields can be changed.
   - apiGroups: [""]
     resources: [pods]
     verbs: [patch, delete]
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
-  # How many pods they want, and how they replace them; and from which templates they make them: config that came with a template stays with it.
+  # Read replica counts, update strategies and templates, so that config stays with the template that it was released with.
   - apiGroups: [apps]
     resources: [deployments, statefulsets, daemonsets, replicasets, controllerrevisions]
     verbs: [list, watch]
-  # A Deployment's new template goes in waves by the sizes of its ReplicaSets. account.yaml bounds what may be changed of one.
+  # Resize ReplicaSets to roll out a Deployment's template in waves. account.yaml restricts which fields can be changed.
   - apiGroups: [apps]
     resources: [replicasets]
     verbs: [patch]
-  # Whether a controller of another kind, such as an Argo Rollout, makes its pods again, and how many it wants.
+  # Check whether another kind of controller, such as an Argo Rollout, re-creates its pods, and read its replica count.
   - apiGroups: ["*"]
     resources: ["*/scale"]
     verbs: [get]
-  # How many pods may be disrupted now: one that restarts to get another config is.
+  # Check how many disruptions are allowed before replacing a pod.
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [list, watch]
-  # An autoscaler shows that a workload of one replica can run twice.
+  # An autoscaler indicates that a single-replica workload can run two pods at once.
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [list, watch]
-  # What a container of the namespace must ask for: the sidecars of new pods do.
+  # Fit the sidecar's resources to the namespace's constraints.
   - apiGroups: [""]
     resources: [limitranges]
     verbs: [list, watch]
-  # It reads the sources; beside them it keeps each revision, and the stable one that pods boot on, as objects of the source's own kind.
-  # A Role cannot grant this by label. So account.yaml refuses what the operator did not make.
+  # Read sources, and store copies of each revision and of the stable content as objects of the same kind.
+  # RBAC cannot grant access by label, so account.yaml rejects writes to objects that the operator did not create.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get, list, watch, create, update, delete]
-  # It writes what happened. It lists why a StatefulSet or a DaemonSet could make no pod: their status does not say so.
+  # Record Events, and list them to find out why a StatefulSet or DaemonSet cannot create a pod, which its status does not show.
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list]
   {{- if .Values.jobGate }}
-  # Jobs of smoke tests and of preflight. By name, as it looks at its own: none is listed or watched.
+  # Run smoke test and preflight Jobs. The operator gets them by name, so it does not need list or watch.
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get, create, delete]
   {{- end }}
   {{- if .Values.podLogs }}
-  # The gate `errors` counts lines. The reason for a refused edit quotes one, unless the pod reads a Secret.
+  # Count log lines for the `errors` gate, and quote the error for a refused edit unless the pod uses a Secret.
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]
   {{- end }}
 {{- end }}
 {{- define "fleet-reload.secretRules" }}
-  # The same for sources that are Secrets: so the content of a Secret stays in a Secret, and whoever may not read Secrets reads none here.
-  # A metrics gate's token is a Secret that a policy names: it is sent only to the origin in the Secret's own annotation
-  # fleetreload.dev/prometheus, so that who may write policies may not therefore read Secrets.
+  # The same access for Secret sources. Their copies are also Secrets, so they are protected by the same permissions.
+  # A metrics gate's token is only sent to the origin in its Secret's fleetreload.dev/prometheus annotation,
+  # so policy authors cannot use the gate to read Secrets.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, list, watch, create, update, delete]
 {{- end }}
-# What the operator may do, and nothing else. The sidecars have no access to the API at all.
+# The operator's permissions. Sidecars have no API access.
 {{- if not .Values.serviceAccount.name }}
 apiVersion: v1
 kind: ServiceAccount
@@ -108,12 +108,12 @@ rules:
   {{- if eq $secretsIn "*" }}
   {{- include "fleet-reload.secretRules" . }}
   {{- end }}
-  # In which zone a pod is, for waves that are spread. Of a Node it asks the metadata only.
+  # Read Node metadata to spread waves across zones.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list, watch]
   {{- end }}
-  # Whether a namespace is frozen: an annotation on it. Of a Namespace it asks the metadata only.
+  # Read Namespace metadata, such as the freeze annotation.
   - apiGroups: [""]
     resources: [namespaces]
     {{- with .Values.namespaces }}
@@ -121,13 +121,13 @@ rules:
     {{- end }}
     verbs: [list, watch]
   {{- if not .Values.injection.certManager.enabled }}
-  # Whom the API server trusts when it asks for injection: the leader's CA, in that one configuration.
+  # Update the CA bundle in this release's webhook configuration.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingwebhookconfigurations]
     resourceNames: [{{ $name }}]
     verbs: [list, watch, patch]
   {{- end }}
-  # Who dials: a sidecar's token is good for its own pod only.
+  # Authenticate sidecars. Each token is only valid for its own pod.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]
@@ -154,15 +154,15 @@ rules:
     resources: [leases]
     resourceNames: [{{ $name }}]
     verbs: [get, update]
-  # A name cannot be asked of what is not there yet.
+  # RBAC cannot restrict create requests by name.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
-  # The leader's label, which the Service of the link selects: put on its own pod, taken off the others. It watches them to see that the leader's container has ended.
+  # Move the leader label, which the sidecar Service selects, to the leader's pod. Watch the replicas to detect when the leader's container exits.
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch, patch]
-  # Its CA's key, which it changes in time, the key of Secrets' digests, and what it keeps for the webhook.
+  # Manage the CA key, the key for Secret digests, and the webhook's keys.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [fleet-reload-ca, fleet-reload-digest-key, {{ $name }}-webhook-keys]
@@ -188,7 +188,7 @@ roleRef:
 {{ $subjects }}
 {{- range .Values.namespaces }}
 ---
-# The policies of {{ . }}.
+# Permissions for policies in {{ . }}.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -212,7 +212,7 @@ roleRef:
 {{- end }}
 {{- range without (splitList "," $secretsIn) "" "*" }}
 ---
-# Policies of {{ . }} may name Secrets.
+# Allows policies in {{ . }} to use Secrets.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

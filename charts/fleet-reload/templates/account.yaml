@@ -6,7 +6,7 @@
 {{- if not (hasSuffix "-" .) }}{{ $namedKeys = append $namedKeys (splitList "=" . | first) }}{{ end }}
 {{- end }}
 {{- define "fleet-reload.ofTheOperator" }}
-  # A rule that cannot be evaluated refuses the write. For everybody else this condition is false, so that nothing is evaluated, also while an API server starts.
+  # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
   matchConditions:
     - name: the-operator
@@ -24,10 +24,10 @@ spec:
   policyName: {{ include "fleet-reload.name" $root }}-account-{{ index . 1 }}
   validationActions: [Deny]
 {{- end }}
-# What the operator's account may write. RBAC cannot say "only objects that it made", so these rules do. They hold for the operator's own namespace, too, and
-# for whoever steals its token.
+# Restricts what the operator's account can write, because RBAC cannot express "only objects that it created". These rules also apply in the
+# operator's own namespace, and to anyone who steals its token.
 #
-# ConfigMaps and Secrets: the operator writes those that have its mark, and its CA and keys. Nobody else can set the mark (kept.yaml).
+# ConfigMaps and Secrets: the operator can only write its CA, its keys and objects with its label. kept.yaml stops others from setting that label.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -46,7 +46,7 @@ spec:
       expression: "object == null ? '' : object.metadata.?labels[?'fleetreload.dev/kept'].orValue('')"
     - name: markBefore
       expression: "oldObject == null ? '' : oldObject.metadata.?labels[?'fleetreload.dev/kept'].orValue('')"
-    # The CA that pods trust is a ConfigMap in each namespace. The CA's key, the key of digests, and what the webhook gets are Secrets in the operator's own.
+    # Each namespace has a ConfigMap with the CA that pods trust. The CA key, digest key and webhook keys are Secrets in the operator's namespace.
     - name: isCa
       expression: request.resource.resource == 'configmaps' && request.name == 'fleetreload-ca'
     - name: isKey
@@ -66,12 +66,12 @@ spec:
       message: the operator changes no object but those that pods start on, which have the mark fleetreload.dev/kept=stable
     - expression: variables.isCa || request.operation != 'DELETE' || variables.markBefore != ''
       message: the operator deletes only objects with its mark, fleetreload.dev/kept
-    # Kubernetes fills a Secret of the type service-account-token with a token of any account that the Secret names.
+    # Kubernetes populates a service-account-token Secret with a token for whichever account the Secret names.
     - expression: >-
         request.operation != 'CREATE' || request.resource.resource != 'secrets'
         || dyn(object).type == (request.name == 'fleet-reload-ca' ? 'kubernetes.io/tls' : 'Opaque')
       message: the operator makes no Secret that Kubernetes gives a meaning to
-    # Other tools load Secrets by labels, and copy them by annotations. No list of such tools is complete, so these rules list what is allowed.
+    # Other tools load or copy Secrets based on labels and annotations. A denylist could never be complete, so these rules use an allowlist.
     - expression: >-
         request.operation == 'DELETE' || request.resource.resource != 'secrets' || object.metadata.?labels.orValue({}).all(key,
         key in {{ concat (list "fleetreload.dev/kept" "fleetreload.dev/policy") $namedKeys | toJson }}
@@ -114,10 +114,10 @@ spec:
         variables.kind != 'Secret'
         || (request.namespace == '{{ $own }}' && request.name in ['fleet-reload-ca', 'fleet-reload-digest-key', '{{ $name }}-webhook-keys'])
       message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator writes no Secret in it
-    # Sidecars that have not left yet need the next CA.
+    # Any remaining sidecars still need CA updates.
     - expression: variables.kind != 'ConfigMap' || (request.operation == 'UPDATE' && request.name == 'fleetreload-ca')
       message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator writes no ConfigMap in it
-    # The operator's own namespace has the rule system-pods.
+    # The system-pods rule covers the operator's own namespace.
     - expression: >-
         variables.kind != 'Pod' || request.namespace == '{{ $own }}'
         || oldObject.metadata.?annotations[?'fleetreload.dev/place'].hasValue()
@@ -126,7 +126,7 @@ spec:
         || (variables.before.spec.containers + variables.before.spec.?initContainers.orValue([])).exists(container,
         container.name == 'fleet-reload' || container.name.startsWith('fleet-reload-for-'))
       message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator replaces only pods that are pinned, detached or have its sidecar
-    # An eviction does not show its pod to this rule. So the operator asks the disruption budgets by a dry run, and then deletes the pod.
+    # This rule cannot see the pod behind an eviction, so the operator checks disruption budgets with a dry run and then deletes the pod.
     - expression: variables.kind != 'Eviction' || request.dryRun
       message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator evicts no pod in it
     - expression: >-
@@ -137,7 +137,7 @@ spec:
       message: "the namespace has not opted in, so the operator runs no Job in it: label it with fleetreload.dev/protect=manual"
 {{- include "fleet-reload.bound" (list . "opt-in") }}
 ---
-# Pods: what lets a successor come while the pod still serves, and what lets a node be drained meanwhile. In its own namespace, which of its pods leads.
+# Pods: the operator can detach a serving pod and set its own annotations. In its own namespace, it can label the leader.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -164,7 +164,7 @@ spec:
       expression: object.metadata.?ownerReferences.orValue([])
     - name: ownersBefore
       expression: oldObject.metadata.?ownerReferences.orValue([])
-    # The ReplicaSet knows its pods by this label: with `released-` in front, it lets go of the pod, and makes another one.
+    # The ReplicaSet selects pods by this label. Adding the `released-` prefix detaches the pod, and the ReplicaSet creates a replacement.
     - name: hash
       expression: variables.labels[?'pod-template-hash'].orValue('')
     - name: hashBefore
@@ -197,7 +197,7 @@ spec:
       message: of a pod's controllers, the operator takes away only a ReplicaSet or a Deployment
     - expression: object.metadata.?finalizers == oldObject.metadata.?finalizers
       message: of a pod's finalizers, the operator changes none
-    # The API server itself lets nobody change other fields of a pod's spec.
+    # The API server already rejects changes to all other pod spec fields.
     - expression: >-
         object.spec.containers == oldObject.spec.containers && object.spec.?initContainers == oldObject.spec.?initContainers
         && object.spec.?tolerations == oldObject.spec.?tolerations && object.spec.?nodeSelector == oldObject.spec.?nodeSelector
@@ -243,7 +243,7 @@ spec:
       message: only the operator sizes and bounds a ReplicaSet, and only that of a Deployment outside kube-system and its own namespace
 {{- include "fleet-reload.bound" (list . "replicasets") }}
 ---
-# The webhook is never asked about pods of these two namespaces, so the operator has no reason to replace one.
+# The webhook is never called for pods in these two namespaces, so the operator has no reason to replace one.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -265,7 +265,7 @@ spec:
       message: the operator replaces no pods in kube-system and in its own namespace
 {{- include "fleet-reload.bound" (list . "system-pods") }}
 ---
-# Reloads: the operator makes the records of rollouts. Requests are people's.
+# Reloads: the operator can create rollout records, but not requests.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -286,7 +286,7 @@ spec:
       message: the operator deletes only Reloads that have ended
 {{- include "fleet-reload.bound" (list . "reloads") }}
 ---
-# Policies: the operator writes only those that it generates for a protected namespace. They run no Job, mount no login, and send no request out of a pod.
+# Policies: the operator writes only those that it generates for a protected namespace. These cannot run Jobs, mount credentials or send requests outside a pod.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -350,7 +350,7 @@ spec:
 {{- include "fleet-reload.bound" (list . "lease") }}
 {{- if not .Values.injection.certManager.enabled }}
 ---
-# Whoever could write the rest of the configuration could have every object of the cluster sent to a server of their own, and changed there.
+# Write access to the rest of the configuration would let an attacker intercept and modify every object in the cluster.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -372,7 +372,7 @@ spec:
         && its.?matchConditions == was.?matchConditions && its.?matchPolicy == was.?matchPolicy && its.?failurePolicy == was.?failurePolicy
         && its.?reinvocationPolicy == was.?reinvocationPolicy && its.?timeoutSeconds == was.?timeoutSeconds && its.sideEffects == was.sideEffects))
       message: of the webhook's configuration, the operator changes the CA only
-    # The garbage collector deletes an object whose owner is not there.
+    # The garbage collector deletes an object whose owner does not exist.
     - expression: >-
         object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers
         && object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?annotations == oldObject.metadata.?annotations
@@ -381,7 +381,7 @@ spec:
 {{- end }}
 {{- if .Values.jobGate }}
 ---
-# Jobs: whoever writes a policy says what they run (gates.job), or the app's own template does (preflight.command).
+# Jobs: the pod spec comes from the policy author (gates.job) or from the app's template (preflight.command).
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -419,7 +419,7 @@ spec:
         ['AUDIT_WRITE', 'CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE', 'SETFCAP', 'SETGID', 'SETPCAP', 'SETUID', 'SYS_CHROOT',
         'IPC_LOCK', 'NET_ADMIN', 'NET_RAW', 'SYS_NICE', 'SYS_RESOURCE']))
       message: "a Job of a policy has no access to its node: take capabilities such as SYS_ADMIN out of its pod"
-    # The accounts there may change the whole cluster. And with the right labels, a pod there gets the requests for the webhook, or for DNS.
+    # Accounts in these namespaces can modify the whole cluster, and a pod with the right labels could intercept webhook or DNS traffic.
     - expression: request.operation == 'DELETE' || !(request.namespace in ['kube-system', '{{ $own }}'])
       message: "the operator runs no Jobs in kube-system and in its own namespace: use another kind of gate or preflight"
 {{- include "fleet-reload.bound" (list . "jobs") }}

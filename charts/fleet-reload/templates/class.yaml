@@ -1,8 +1,8 @@
 {{- $name := include "fleet-reload.name" . }}
 {{- $labels := include "fleet-reload.labels" . }}
 {{- if .Values.defaultClass.create }}
-# A hook, because Helm cannot create an object in the same step as its CRD. An upgrade applies the class again.
-# The delete policy replaces Helm's default, which would delete the class at each upgrade, with all edits of it.
+# This is a hook because Helm cannot create an object in the same step as its CRD. An upgrade applies the class again.
+# The delete policy replaces Helm's default, which would delete the class and any edits to it on each upgrade.
 apiVersion: fleetreload.dev/v1alpha1
 kind: ReloadClass
 metadata:
@@ -37,11 +37,11 @@ subjects:
   - { kind: ServiceAccount, name: {{ include "fleet-reload.account" . }}, namespace: {{ .Release.Namespace }} }
   - { kind: ServiceAccount, name: {{ $name }}-webhook, namespace: {{ .Release.Namespace }} }
   {{- if .Values.roles.create }}
-  # A class is a part of people's policies, and no role in a namespace can let them read it.
+  # Users need to read the class that their policies inherit from, and a namespaced Role cannot grant that.
   - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated" }
   {{- end }}
 ---
-# The label fleetreload.dev/binding-class of a Namespace makes that class binding. The operator holds older policies that differ from the class.
+# The fleetreload.dev/binding-class label on a Namespace makes that class mandatory. The operator pauses existing policies that differ from it.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -1,5 +1,5 @@
-{{- /* As templates, so that an upgrade brings the fields that the new operator writes: Helm never upgrades what is in crds/.
-       As text, so that every number stays as it is written. */}}
+{{- /* The CRDs are templates because Helm never upgrades the contents of crds/.
+       They are included as text so that numbers are not reformatted. */}}
 {{- if .Values.crds.install }}
 {{- $ours := printf "\n  labels:%s" (include "fleet-reload.labels" . | nindent 4) }}
 {{- if .Values.crds.keep }}{{ $ours = printf "%s\n  annotations:\n    helm.sh/resource-policy: keep" $ours }}{{ end }}

@@ -1,5 +1,5 @@
 {{- $name := include "fleet-reload.name" . }}
-# One leads, the others take over. Neither start nor change of the leader reloads any pod.
+# One replica is the leader and the others are standbys. Starting or changing the leader does not reload any pods.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -53,19 +53,19 @@ spec:
             - --link-groups={{ .Values.link.groups }}
             - --log-level={{ .Values.logLevel }}
             {{- if .Values.messages.receivers }}
-            # Kubernetes would put variables in place of $(NAME).
+            # Escaped because Kubernetes would otherwise expand $(NAME).
             - {{ printf "--messages=%s" (include "fleet-reload.messages" . | replace "$" "$$") | quote }}
             {{- end }}
             - --webhook-service={{ $name }}-webhook
             - --webhook-keys={{ $name }}-webhook-keys
-            # With cert-manager, the operator tells the API server no CA.
+            # With cert-manager, the operator does not manage the webhook's CA bundle.
             - --webhook-configuration={{ if not .Values.injection.certManager.enabled }}{{ $name }}{{ end }}
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
-            # Node uses half of its threads to look up names. With the usual 4, the gates of one namespace would keep all others waiting.
+            # Node.js uses up to half of its thread pool for DNS lookups. With the default of 4, one namespace's gates could block all others.
             - { name: UV_THREADPOOL_SIZE, value: "32" }
             {{- with .Values.metrics.tokenSecret }}
             - name: METRICS_TOKEN
@@ -102,14 +102,14 @@ spec:
             - { name: messages-{{ .name }}, mountPath: /etc/fleet-reload/messages/{{ .name }}, readOnly: true }
             {{- end }}
       volumes:
-        # Optional: without its Secret a receiver is told nothing, and rollouts go on.
+        # Optional, so that a missing Secret only stops notifications and not rollouts.
         {{- range . }}
         - name: messages-{{ .name }}
           secret:
             secretName: {{ .secret }}
             optional: true
             {{- if .broker }}
-            # The operator only signs. The login to the broker is for the program for ExternalConfigs.
+            # The operator only signs messages. Broker credentials are used by the ExternalConfig controller.
             items: [{ key: key, path: key }]
             {{- end }}
         {{- end }}

@@ -5,11 +5,11 @@
   - apiGroups: [fleetreload.dev]
     resources: [externalconfigs/status]
     verbs: [patch]
-  # It writes those that it made. The rule below refuses all others.
+  # The admission policy below restricts writes to objects that this controller created.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get, create, update]
-  # Where a Service of the same namespace leads.
+  # Resolve Services in the same namespace.
   - apiGroups: [""]
     resources: [services]
     verbs: [get]
@@ -18,7 +18,7 @@
     verbs: [list]
 {{- end }}
 {{- define "fleet-reload.externalSecretRules" }}
-  # Logins, which are sent only to the origin in the Secret's own annotation fleetreload.dev/send-to, and Secrets that config is copied into.
+  # Read credentials, which are only sent to the origin in their fleetreload.dev/send-to annotation, and write target Secrets.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, update]
@@ -30,8 +30,8 @@
 {{- $subjects := printf "subjects:\n  - kind: ServiceAccount\n    name: %s-external\n    namespace: %s" $name .Release.Namespace }}
 {{- $brokers := dict }}
 {{- range .Values.messages.receivers }}{{ if .broker }}{{ $_ := set $brokers .name .broker }}{{ end }}{{ end }}
-# Copies config from where it lives. Strangers' servers answer it, so it is not the operator: it leads nothing, and touches no pod. While it is away, the last
-# content stays. Two at a time do no harm.
+# The ExternalConfig controller talks to untrusted servers, so it runs separately from the operator and has no access to pods.
+# While it is down, the last copied content is kept. It is safe to run two instances at once.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -73,8 +73,8 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            # Each name that is looked up takes a thread, for seconds where its name server is silent. Half of them may do that: with the usual 4, one namespace
-            # would keep all others waiting.
+            # Each DNS lookup occupies a thread, for several seconds if the name server does not respond. Lookups can use half of the pool,
+            # so with the default of 4, one namespace could block all others.
             - { name: UV_THREADPOOL_SIZE, value: "64" }
             {{- with .Values.metrics.tokenSecret }}
             - name: METRICS_TOKEN
@@ -139,7 +139,7 @@ spec:
     {{- end }}
 {{- end }}
 ---
-# For signed webhooks, which say that a server should be asked now. To let them in from outside, point an Ingress here.
+# Receives signed webhooks that trigger a refresh. To accept them from outside the cluster, point an Ingress at this Service.
 apiVersion: v1
 kind: Service
 metadata:
@@ -151,7 +151,7 @@ spec:
   ports:
     - { name: hints, port: 80, targetPort: hints }
     {{- if $brokers }}
-    # For the operator alone: its messages to brokers.
+    # Used only by the operator, to relay notifications to brokers.
     - { name: relay, port: 8081, targetPort: relay }
     {{- end }}
 ---
@@ -232,7 +232,7 @@ roleRef:
 {{ $subjects }}
 {{- end }}
 ---
-# RBAC cannot say "only objects that it made", so this rule does.
+# RBAC cannot express "only objects that it created", so this rule enforces it.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -254,7 +254,7 @@ spec:
         [object, oldObject].all(it, it == null || it.metadata.?ownerReferences.orValue([]).exists(owner,
         owner.kind == 'ExternalConfig' && owner.apiVersion.startsWith('fleetreload.dev/') && owner.?controller.orValue(false)))
       message: this account writes only ConfigMaps and Secrets of ExternalConfigs
-    # Kubernetes fills a Secret of the type service-account-token with a token of any account that the Secret names.
+    # Kubernetes populates a service-account-token Secret with a token for whichever account the Secret names.
     - expression: request.resource.resource != 'secrets' || dyn(object).type == 'Opaque'
       message: this account writes only Secrets of the type Opaque
 ---
@@ -308,7 +308,7 @@ roleRef:
 {{- end }}
 {{- if $awsAccounts }}
 ---
-# RBAC cannot limit the audience of a token, so this rule does. The API server does not accept such a token as a login.
+# RBAC cannot limit the audience of a token, so this rule does. The API server does not accept such a token for authentication.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -352,7 +352,7 @@ rules:
     resources: [externalconfigs]
     verbs: [get, list, watch]
 ---
-# Who edits an ExternalConfig writes ConfigMaps and Secrets of the namespace, as who has the role edit can already.
+# An ExternalConfig can write ConfigMaps and Secrets in its namespace, which the edit role already allows.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -8,14 +8,14 @@
     namespaceSelector:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
-        # The cluster must be able to start without us, and we without ourselves.
+        # System pods and Fleet Reload's own pods must be able to start without the webhook.
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, {{ .Release.Namespace }}] }
         {{- with .Values.namespaces }}
         - { key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }} }
         {{- end }}
 {{- end }}
-# In a namespace with the label fleetreload.dev/protect, new pods that a policy selects get their sidecar or their pin.
-# webhook.yaml has the program that answers.
+# Pins new pods that a policy selects, or injects the sidecar, in namespaces with the fleetreload.dev/protect label.
+# The webhook server is defined in webhook.yaml.
 apiVersion: v1
 kind: Service
 metadata:
@@ -27,7 +27,7 @@ spec:
   ports:
     - { name: webhook, port: 443, targetPort: webhook }
 ---
-# Without a caBundle: the leader, or cert-manager, keeps its CA there, and no upgrade takes it away.
+# caBundle is omitted because the leader or cert-manager sets it, and an upgrade must not overwrite it.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:
@@ -65,7 +65,7 @@ webhooks:
     timeoutSeconds: 1
     reinvocationPolicy: IfNeeded
     sideEffects: NoneOnDryRun
-  # A refused template of a StatefulSet or DaemonSet stays refused while the webhook is away, so this entry fails closed.
+  # A refused template of a StatefulSet or DaemonSet stays refused while the webhook is unavailable, so this entry fails closed.
   # It sees only the controller's deletes of Ready pods that the operator has annotated. The operator removes the annotation for a fix.
   - name: refused-generation.fleetreload.dev
     admissionReviewVersions: [v1]
@@ -86,8 +86,8 @@ webhooks:
     failurePolicy: Fail
     timeoutSeconds: 1
     sideEffects: None
-  # The same workloads are held to the waves: the size of a ReplicaSet stays within its label fleetreload.dev/reach, and the controller of a StatefulSet or
-  # DaemonSet keeps its healthy pods. This always fails open, and never sees an eviction or a person's delete.
+  # Paces workload controllers: keeps a ReplicaSet's size within its fleetreload.dev/reach label, and stops the StatefulSet and DaemonSet
+  # controllers from deleting healthy pods. This entry always fails open, and never sees evictions or deletions by users.
   - name: hold.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
@@ -106,7 +106,7 @@ webhooks:
     timeoutSeconds: 4
     sideEffects: NoneOnDryRun
 ---
-# A refused template stays refused while the webhook is away. A write that gives the set all replicas passes, since the Deployment may have no other pod.
+# A refused template stays refused while the webhook is unavailable. Scaling the ReplicaSet to all replicas is allowed, because the Deployment may have no other pod.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

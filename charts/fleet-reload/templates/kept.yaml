@@ -2,23 +2,23 @@
 {{- $labels := include "fleet-reload.labels" . }}
 {{- define "fleet-reload.whereKept" }}
     {{- with .Values.namespaces }}
-    # Others may be those of another release's operator.
+    # Other namespaces may belong to another release's operator.
     namespaceSelector:
       matchExpressions:
         - { key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }} }
     {{- end }}
 {{- end }}
 {{- define "fleet-reload.notTrusted" }}
-    # Whoever may write the status of policies decides what the fleet runs anyway: the operator of the namespace, of whatever release; cluster-admin, and
-    # so whoever restores a backup; and, for deletions, the controllers that empty a namespace.
+    # Anyone who can write policy status already controls what pods run, and is therefore exempt. This covers the operator of any release,
+    # cluster admins (including backup restores) and, for deletions, the controllers that clean up a namespace.
     - name: may-not-write-status
       expression: >-
         !authorizer.group('fleetreload.dev').resource('reloadpolicies').subresource('status').namespace(request.namespace).check('patch').allowed()
         && !(request.operation == 'DELETE'
         && authorizer.group('fleetreload.dev').resource('reloadpolicies').subresource('status').namespace(request.namespace).check('delete').allowed())
 {{- end }}
-# What the operator keeps is written by nobody else: the revisions, what pods start on, and the CA by which pods know the operator. Whoever could
-# write these would pass by waves, gates and approvals. The bindings say which objects: all others cost a look at their labels and name.
+# Protects the operator's revisions, stable copies and CA. Anyone who could modify them could bypass waves, gates and approvals.
+# The bindings select these objects, so other writes only incur a label and name check.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -41,7 +41,7 @@ spec:
       message: >-
         the operator of Fleet Reload keeps this object, and writes it alone: edit the source in its place. Who may patch reloadpolicies/status may write it, too
 ---
-# Marked before or after the write: so nobody takes the mark off, or puts it on an object of their own.
+# Matches the label before or after the write, so that nobody can remove it or add it to another object.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:

@@ -10,11 +10,11 @@ metadata:
 spec:
   selector:
     matchLabels: {{- include "fleet-reload.selector" . | nindent 6 }}
-  # Of our Services only the one for metrics has a port of that name.
+  # Only the metrics Service has a port with this name.
   endpoints:
     - port: http
       interval: {{ .Values.serviceMonitor.interval }}
-      # The label namespace is the policy's, and not the operator's.
+      # Keeps the policy's namespace in the namespace label, instead of the operator's.
       honorLabels: true
       {{- with .Values.metrics.tokenSecret }}
       authorization: { credentials: { name: {{ . }}, key: token } }

@@ -1,7 +1,7 @@
 {{- if .Values.networkPolicy.enabled }}
-# Into the operator: the link, for the sidecars of all namespaces, the port of Prometheus, and the one for places, for the webhook alone. Nothing else.
-# The kubelet reaches the port of its probes all the same: a node may always speak to its own pods.
-# By port alone, since the API server and a pod with hostNetwork come from a node's address, which no selector matches.
+# Allows ingress to the operator's sidecar and metrics ports from anywhere, and to its slot port from the webhook only.
+# Kubelet probes still work, because a node can always reach its own pods.
+# The open ports have no peer selector, because the API server and hostNetwork pods connect from node addresses, which no selector matches.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -22,7 +22,7 @@ spec:
       ports:
         - { protocol: TCP, port: 9443 }
 ---
-# Into the webhook: the port that the API server asks, and that of Prometheus.
+# Allows ingress to the webhook's admission and metrics ports.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

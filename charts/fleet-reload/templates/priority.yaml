@@ -1,5 +1,5 @@
 {{- if not .Values.priorityClassName }}
-# Pods that are created before the webhook runs are not protected, so our pods are scheduled first. They never displace a pod.
+# Pods that are created before the webhook is running are not protected, so our pods are scheduled first. They never preempt other pods.
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
 metadata:

@@ -1,7 +1,7 @@
 {{- if .Values.roles.create }}
 {{- $name := include "fleet-reload.name" . }}
 {{- $labels := include "fleet-reload.labels" . }}
-# What people may do with our kinds, by the roles that they have already.
+# Adds Fleet Reload resources to the built-in user roles.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -14,14 +14,14 @@ rules:
     resources: [reloadpolicies, reloads]
     verbs: [get, list, watch]
 ---
-# Who approves, pauses, promotes, aborts, retries: small writes to a rollout's Reload, and requests for another revision.
+# Allows users to approve, pause, promote, abort and retry rollouts, and to request another revision.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ $name }}-approver
   labels:
     {{- $labels | nindent 4 }}
-    # A namespace's admin can grant only rights that the admin has.
+    # Namespace admins can only grant permissions that they hold themselves.
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [fleetreload.dev]
@@ -31,8 +31,8 @@ rules:
     resources: [reloads]
     verbs: [create, patch, update, approve, promote]
 ---
-# Who edits a policy can have apps signalled, and Secrets of the namespace sent to the pods that it selects: as who has the role edit can already,
-# by exec and by reading Secrets.
+# A policy author can signal apps and send the namespace's Secrets to selected pods. The edit role already allows both,
+# through exec and read access to Secrets.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

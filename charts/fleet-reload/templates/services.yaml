@@ -1,5 +1,5 @@
 {{- $name := include "fleet-reload.name" . }}
-# What the sidecars dial: the leader alone, which carries the label as long as it holds the Lease.
+# Sidecars connect to this Service. It selects only the leader, which has the label while it holds the Lease.
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,10 +12,10 @@ spec:
     fleetreload.dev/leader: "true"
   ports:
     - { name: link, port: 8443, targetPort: link }
-    # The webhook asks the leader what a new pod starts with.
+    # The webhook uses this port to ask the leader which revision a new pod should start with.
     - { name: places, port: 9443, targetPort: places }
 ---
-# Metrics come from every replica of the operator and of its webhook: `leader` tells which one acts.
+# Exposes metrics from all operator and webhook replicas. The `leader` metric identifies the active one.
 apiVersion: v1
 kind: Service
 metadata:

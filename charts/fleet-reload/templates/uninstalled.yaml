@@ -6,8 +6,8 @@
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
 {{- end }}
 {{- $name := printf "%s-gone" (include "fleet-reload.name" .) }}
-# This Job marks the policies, removes the bounds of ReplicaSets, and gives detached pods back. Helm prints its warnings.
-# It runs when all else is deleted, so a Job that cannot start keeps nothing installed.
+# This Job marks the policies, removes the bounds of ReplicaSets, and reattaches detached pods. Helm prints its warnings.
+# It runs after everything else has been deleted, so the release is removed even if the Job cannot start.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -26,7 +26,7 @@ rules:
   - { apiGroups: [apps], resources: [replicasets], verbs: [list, patch] }
   - { apiGroups: [""], resources: [pods], verbs: [list, patch] }
 ---
-# The rules of account.yaml are deleted by now, so the Job's account has its own. They are created before its rights.
+# The rules in account.yaml have been deleted by now, so the Job's account has its own. They are created before its permissions.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

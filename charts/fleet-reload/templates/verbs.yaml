@@ -1,10 +1,10 @@
 {{- $name := include "fleet-reload.name" . }}
 {{- $labels := include "fleet-reload.labels" . }}
-# People write actions and requests in their own name: spec.by and the by of each action must be the user name of the writer.
-# A changed action is checked again, so nobody can change another user's action and keep that user's name. by may be left out:
-# then the field manager of the write is recorded.
-# And nobody but the operator makes the record of a rollout: by one that is made up, a revision in quarantine could come back under another name. So a
-# backup is restored without the records: who restores one leaves out the Reloads that have spec.rollout. Policies need none.
+# Users can only act under their own name: spec.by, and the by field of each action, must match the requesting user.
+# Modified actions are checked again, so nobody can change an action while keeping another user's name on it.
+# If by is omitted, the field manager is recorded instead.
+# Only the operator can create rollout records, because a forged record could reintroduce a quarantined revision under another name.
+# When restoring a backup, exclude Reloads that have spec.rollout. Policies work without them.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -19,20 +19,20 @@ spec:
         operations: [CREATE, UPDATE]
         resources: [reloads]
     {{- with .Values.namespaces }}
-    # In others the records may be those of another release's operator.
+    # Records in other namespaces may belong to another release's operator.
     namespaceSelector:
       matchExpressions:
         - { key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }} }
     {{- end }}
   matchConditions:
-    # A Reload that somebody deleted while its rollout runs is made again with what was said on it.
+    # If a Reload is deleted during its rollout, the operator re-creates it with its actions.
     - name: not-the-operator
       expression: request.userInfo.username != 'system:serviceaccount:{{ .Release.Namespace }}:{{ include "fleet-reload.account" . }}'
   variables:
     - name: user
       expression: request.userInfo.username
   validations:
-    # RBAC sees only a patch, so these actions have verbs of their own. A promotion also passes the waves that need an approval.
+    # RBAC sees only a patch, so these actions have their own verbs. Promoting also skips required approvals.
     {{- range list "approve" "promote" }}
     - expression: >-
         !has(object.spec.{{ . }}) || (oldObject != null && has(oldObject.spec.{{ . }}) && object.spec.{{ . }} == oldObject.spec.{{ . }})

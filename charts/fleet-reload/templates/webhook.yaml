@@ -2,11 +2,11 @@
 {{- $labels := include "fleet-reload.labels" . }}
 {{- $subjects := printf "subjects:\n  - kind: ServiceAccount\n    name: %s-webhook\n    namespace: %s" $name .Release.Namespace }}
 {{- define "fleet-reload.webhookRules" }}
-  # Which pods a policy selects, and on which revision new ones start.
+  # Read policies to find out which pods they select and which revision new pods should start with.
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies]
     verbs: [list, watch]
-  # Without a leader, no workload may stand still: it removes the bounds of ReplicaSets (account.yaml refuses all else), and sees that a held workload has changed.
+  # Keep workloads moving when there is no leader: remove ReplicaSet bounds (account.yaml rejects all other changes) and detect changes to held workloads.
   - apiGroups: [apps]
     resources: [replicasets]
     verbs: [list, patch]
@@ -14,8 +14,8 @@
     resources: [statefulsets, daemonsets]
     verbs: [get]
 {{- end }}
-# The API server asks this program about new pods, and strangers may reach it. So it is not the operator: it leads nothing, writes nothing while somebody leads,
-# and has a bound in memory and CPU. While it is away, rollouts go on.
+# Untrusted clients can reach the admission webhook, so it runs separately from the operator, with its own CPU and memory limits.
+# It does not write anything while the operator has a leader.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -182,7 +182,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- $labels | nindent 4 }}
 rules:
-  # Its own certificate, which the leader or cert-manager makes, and by what it asks the leader. The key of the CA is none of it.
+  # The webhook's certificate, issued by the leader or cert-manager, and its credentials for calling the leader. This does not include the CA key.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [{{ $name }}-webhook-keys{{ if .Values.injection.certManager.enabled }}, {{ $name }}-webhook{{ end }}]

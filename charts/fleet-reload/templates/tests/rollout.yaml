@@ -1,5 +1,5 @@
-{{- /* `helm test`: a real rollout, in a namespace that comes and goes with it. What tests it may write there, and nowhere else. An operator of
-some namespaces does not look there. */}}
+{{- /* `helm test` runs a real rollout in a temporary namespace, and can only write to that namespace. An operator that is restricted to
+some namespaces does not watch it. */}}
 {{- $name := include "fleet-reload.name" . }}
 {{- $there := printf "%s-test" $name }}
 {{- $labels := include "fleet-reload.labels" . }}
@@ -120,7 +120,7 @@ spec:
     - { upTo: 1, bake: 2s }
     - { upTo: 100%, bake: 0s }
 ---
-# The test gives it pods once the operator knows the policy, so that they get the sidecar.
+# The test scales this up after the operator has seen the policy, so that the pods get the sidecar.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
