@@ -1,6 +1,6 @@
 ---
 # Source: fleet-reload/templates/priority.yaml
-# Pods that are created before the webhook runs are not protected, so our pods are scheduled first. They never displace a pod.
+# Pods that are created before the webhook is running are not protected, so our pods are scheduled first. They never preempt other pods.
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
 metadata:
@@ -16,9 +16,9 @@ preemptionPolicy: Never
 description: The pods of Fleet Reload are scheduled before those of apps, and preempt none.
 ---
 # Source: fleet-reload/templates/network.yaml
-# Into the operator: the link, for the sidecars of all namespaces, the port of Prometheus, and the one for places, for the webhook alone. Nothing else.
-# The kubelet reaches the port of its probes all the same: a node may always speak to its own pods.
-# By port alone, since the API server and a pod with hostNetwork come from a node's address, which no selector matches.
+# Allows ingress to the operator's sidecar and metrics ports from anywhere, and to its slot port from the webhook only.
+# Kubelet probes still work, because a node can always reach its own pods.
+# The open ports have no peer selector, because the API server and hostNetwork pods connect from node addresses, which no selector matches.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -49,7 +49,7 @@ spec:
         - { protocol: TCP, port: 9443 }
 ---
 # Source: fleet-reload/templates/network.yaml
-# Into the webhook: the port that the API server asks, and that of Prometheus.
+# Allows ingress to the webhook's admission and metrics ports.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -111,7 +111,7 @@ spec:
       app.kubernetes.io/instance: fleet-reload
 ---
 # Source: fleet-reload/templates/access.yaml
-# What the operator may do, and nothing else. The sidecars have no access to the API at all.
+# The operator's permissions. Sidecars have no API access.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -149,7 +149,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
 rules:
-  # It reads policies, and writes what came of them. account.yaml lets it create, change and delete only those that it generates.
+  # Read policies and update their status. account.yaml restricts other writes to generated policies.
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies]
     verbs: [list, watch, create, patch, delete]
@@ -159,79 +159,79 @@ rules:
   - apiGroups: [fleetreload.dev]
     resources: [reloads/status]
     verbs: [patch]
-  # One Reload a rollout, kept as the record, collected beyond revisionHistoryLimit.
+  # Record each rollout in a Reload, and delete records beyond revisionHistoryLimit.
   - apiGroups: [fleetreload.dev]
     resources: [reloads]
     verbs: [list, watch, create, delete]
-  # The fleet.
+  # Watch the pods that policies select.
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch]
-  # Pods that restart to get another config: a pod is let go of by its ReplicaSet, which makes another one, and is evicted when that one serves. account.yaml
-  # bounds what may be changed of a pod. Pods that fail are deleted.
+  # Replace pods: detach a pod from its ReplicaSet, then remove it once its replacement is serving. Failed pods are deleted.
+  # account.yaml restricts which fields can be changed.
   - apiGroups: [""]
     resources: [pods]
     verbs: [patch, delete]
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
-  # How many pods they want, and how they replace them; and from which templates they make them: config that came with a template stays with it.
+  # Read replica counts, update strategies and templates, so that config stays with the template that it was released with.
   - apiGroups: [apps]
     resources: [deployments, statefulsets, daemonsets, replicasets, controllerrevisions]
     verbs: [list, watch]
-  # A Deployment's new template goes in waves by the sizes of its ReplicaSets. account.yaml bounds what may be changed of one.
+  # Resize ReplicaSets to roll out a Deployment's template in waves. account.yaml restricts which fields can be changed.
   - apiGroups: [apps]
     resources: [replicasets]
     verbs: [patch]
-  # Whether a controller of another kind, such as an Argo Rollout, makes its pods again, and how many it wants.
+  # Check whether another kind of controller, such as an Argo Rollout, re-creates its pods, and read its replica count.
   - apiGroups: ["*"]
     resources: ["*/scale"]
     verbs: [get]
-  # How many pods may be disrupted now: one that restarts to get another config is.
+  # Check how many disruptions are allowed before replacing a pod.
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [list, watch]
-  # An autoscaler shows that a workload of one replica can run twice.
+  # An autoscaler indicates that a single-replica workload can run two pods at once.
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [list, watch]
-  # What a container of the namespace must ask for: the sidecars of new pods do.
+  # Fit the sidecar's resources to the namespace's constraints.
   - apiGroups: [""]
     resources: [limitranges]
     verbs: [list, watch]
-  # It reads the sources; beside them it keeps each revision, and the stable one that pods boot on, as objects of the source's own kind.
-  # A Role cannot grant this by label. So account.yaml refuses what the operator did not make.
+  # Read sources, and store copies of each revision and of the stable content as objects of the same kind.
+  # RBAC cannot grant access by label, so account.yaml rejects writes to objects that the operator did not create.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get, list, watch, create, update, delete]
-  # It writes what happened. It lists why a StatefulSet or a DaemonSet could make no pod: their status does not say so.
+  # Record Events, and list them to find out why a StatefulSet or DaemonSet cannot create a pod, which its status does not show.
   - apiGroups: [""]
     resources: [events]
     verbs: [create, list]
-  # The gate `errors` counts lines. The reason for a refused edit quotes one, unless the pod reads a Secret.
+  # Count log lines for the `errors` gate, and quote the error for a refused edit unless the pod uses a Secret.
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]
-  # The same for sources that are Secrets: so the content of a Secret stays in a Secret, and whoever may not read Secrets reads none here.
-  # A metrics gate's token is a Secret that a policy names: it is sent only to the origin in the Secret's own annotation
-  # fleetreload.dev/prometheus, so that who may write policies may not therefore read Secrets.
+  # The same access for Secret sources. Their copies are also Secrets, so they are protected by the same permissions.
+  # A metrics gate's token is only sent to the origin in its Secret's fleetreload.dev/prometheus annotation,
+  # so policy authors cannot use the gate to read Secrets.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, list, watch, create, update, delete]
-  # In which zone a pod is, for waves that are spread. Of a Node it asks the metadata only.
+  # Read Node metadata to spread waves across zones.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list, watch]
-  # Whether a namespace is frozen: an annotation on it. Of a Namespace it asks the metadata only.
+  # Read Namespace metadata, such as the freeze annotation.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [list, watch]
-  # Whom the API server trusts when it asks for injection: the leader's CA, in that one configuration.
+  # Update the CA bundle in this release's webhook configuration.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingwebhookconfigurations]
     resourceNames: [fleet-reload]
     verbs: [list, watch, patch]
-  # Who dials: a sidecar's token is good for its own pod only.
+  # Authenticate sidecars. Each token is only valid for its own pod.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]
@@ -254,7 +254,7 @@ rules:
     verbs: [get, list, watch]
 ---
 # Source: fleet-reload/templates/roles.yaml
-# What people may do with our kinds, by the roles that they have already.
+# Adds Fleet Reload resources to the built-in user roles.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -272,7 +272,7 @@ rules:
     verbs: [get, list, watch]
 ---
 # Source: fleet-reload/templates/roles.yaml
-# Who approves, pauses, promotes, aborts, retries: small writes to a rollout's Reload, and requests for another revision.
+# Allows users to approve, pause, promote, abort and retry rollouts, and to request another revision.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -283,7 +283,7 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
-    # A namespace's admin can grant only rights that the admin has.
+    # Namespace admins can only grant permissions that they hold themselves.
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [fleetreload.dev]
@@ -294,8 +294,8 @@ rules:
     verbs: [create, patch, update, approve, promote]
 ---
 # Source: fleet-reload/templates/roles.yaml
-# Who edits a policy can have apps signalled, and Secrets of the namespace sent to the pods that it selects: as who has the role edit can already,
-# by exec and by reading Secrets.
+# A policy author can signal apps and send the namespace's Secrets to selected pods. The edit role already allows both,
+# through exec and read access to Secrets.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -325,11 +325,11 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
 rules:
-  # Which pods a policy selects, and on which revision new ones start.
+  # Read policies to find out which pods they select and which revision new pods should start with.
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies]
     verbs: [list, watch]
-  # Without a leader, no workload may stand still: it removes the bounds of ReplicaSets (account.yaml refuses all else), and sees that a held workload has changed.
+  # Keep workloads moving when there is no leader: remove ReplicaSet bounds (account.yaml rejects all other changes) and detect changes to held workloads.
   - apiGroups: [apps]
     resources: [replicasets]
     verbs: [list, patch]
@@ -376,7 +376,7 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: fleet-r
 subjects:
   - { kind: ServiceAccount, name: fleet-reload, namespace: fleet-reload-system }
   - { kind: ServiceAccount, name: fleet-reload-webhook, namespace: fleet-reload-system }
-  # A class is a part of people's policies, and no role in a namespace can let them read it.
+  # Users need to read the class that their policies inherit from, and a namespaced Role cannot grant that.
   - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated" }
 ---
 # Source: fleet-reload/templates/webhook.yaml
@@ -416,15 +416,15 @@ rules:
     resources: [leases]
     resourceNames: [fleet-reload]
     verbs: [get, update]
-  # A name cannot be asked of what is not there yet.
+  # RBAC cannot restrict create requests by name.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
-  # The leader's label, which the Service of the link selects: put on its own pod, taken off the others. It watches them to see that the leader's container has ended.
+  # Move the leader label, which the sidecar Service selects, to the leader's pod. Watch the replicas to detect when the leader's container exits.
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch, patch]
-  # Its CA's key, which it changes in time, the key of Secrets' digests, and what it keeps for the webhook.
+  # Manage the CA key, the key for Secret digests, and the webhook's keys.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [fleet-reload-ca, fleet-reload-digest-key, fleet-reload-webhook-keys]
@@ -450,7 +450,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
 rules:
-  # Its own certificate, which the leader or cert-manager makes, and by what it asks the leader. The key of the CA is none of it.
+  # The webhook's certificate, issued by the leader or cert-manager, and its credentials for calling the leader. This does not include the CA key.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [fleet-reload-webhook-keys]
@@ -499,8 +499,8 @@ subjects:
     namespace: fleet-reload-system
 ---
 # Source: fleet-reload/templates/injection.yaml
-# In a namespace with the label fleetreload.dev/protect, new pods that a policy selects get their sidecar or their pin.
-# webhook.yaml has the program that answers.
+# Pins new pods that a policy selects, or injects the sidecar, in namespaces with the fleetreload.dev/protect label.
+# The webhook server is defined in webhook.yaml.
 apiVersion: v1
 kind: Service
 metadata:
@@ -520,7 +520,7 @@ spec:
     - { name: webhook, port: 443, targetPort: webhook }
 ---
 # Source: fleet-reload/templates/services.yaml
-# What the sidecars dial: the leader alone, which carries the label as long as it holds the Lease.
+# Sidecars connect to this Service. It selects only the leader, which has the label while it holds the Lease.
 apiVersion: v1
 kind: Service
 metadata:
@@ -539,11 +539,11 @@ spec:
     fleetreload.dev/leader: "true"
   ports:
     - { name: link, port: 8443, targetPort: link }
-    # The webhook asks the leader what a new pod starts with.
+    # The webhook uses this port to ask the leader which revision a new pod should start with.
     - { name: places, port: 9443, targetPort: places }
 ---
 # Source: fleet-reload/templates/services.yaml
-# Metrics come from every replica of the operator and of its webhook: `leader` tells which one acts.
+# Exposes metrics from all operator and webhook replicas. The `leader` metric identifies the active one.
 apiVersion: v1
 kind: Service
 metadata:
@@ -563,7 +563,7 @@ spec:
     - { name: http, port: 9090, targetPort: http }
 ---
 # Source: fleet-reload/templates/deployment.yaml
-# One leads, the others take over. Neither start nor change of the leader reloads any pod.
+# One replica is the leader and the others are standbys. Starting or changing the leader does not reload any pods.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -628,14 +628,14 @@ spec:
             - --log-level=info
             - --webhook-service=fleet-reload-webhook
             - --webhook-keys=fleet-reload-webhook-keys
-            # With cert-manager, the operator tells the API server no CA.
+            # With cert-manager, the operator does not manage the webhook's CA bundle.
             - --webhook-configuration=fleet-reload
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
-            # Node uses half of its threads to look up names. With the usual 4, the gates of one namespace would keep all others waiting.
+            # Node.js uses up to half of its thread pool for DNS lookups. With the default of 4, one namespace's gates could block all others.
             - { name: UV_THREADPOOL_SIZE, value: "32" }
           ports:
             - { name: link, containerPort: 8443 }
@@ -668,8 +668,8 @@ spec:
             capabilities: { drop: [ALL] }
 ---
 # Source: fleet-reload/templates/webhook.yaml
-# The API server asks this program about new pods, and strangers may reach it. So it is not the operator: it leads nothing, writes nothing while somebody leads,
-# and has a bound in memory and CPU. While it is away, rollouts go on.
+# Untrusted clients can reach the admission webhook, so it runs separately from the operator, with its own CPU and memory limits.
+# It does not write anything while the operator has a leader.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -761,7 +761,7 @@ spec:
             capabilities: { drop: [ALL] }
 ---
 # Source: fleet-reload/templates/injection.yaml
-# Without a caBundle: the leader, or cert-manager, keeps its CA there, and no upgrade takes it away.
+# caBundle is omitted because the leader or cert-manager sets it, and an upgrade must not overwrite it.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:
@@ -786,7 +786,7 @@ webhooks:
     namespaceSelector:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
-        # The cluster must be able to start without us, and we without ourselves.
+        # System pods and Fleet Reload's own pods must be able to start without the webhook.
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
     failurePolicy: Ignore
     timeoutSeconds: 3
@@ -808,13 +808,13 @@ webhooks:
     namespaceSelector:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
-        # The cluster must be able to start without us, and we without ourselves.
+        # System pods and Fleet Reload's own pods must be able to start without the webhook.
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
     failurePolicy: Ignore
     timeoutSeconds: 1
     reinvocationPolicy: IfNeeded
     sideEffects: NoneOnDryRun
-  # A refused template of a StatefulSet or DaemonSet stays refused while the webhook is away, so this entry fails closed.
+  # A refused template of a StatefulSet or DaemonSet stays refused while the webhook is unavailable, so this entry fails closed.
   # It sees only the controller's deletes of Ready pods that the operator has annotated. The operator removes the annotation for a fix.
   - name: refused-generation.fleetreload.dev
     admissionReviewVersions: [v1]
@@ -837,13 +837,13 @@ webhooks:
     namespaceSelector:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
-        # The cluster must be able to start without us, and we without ourselves.
+        # System pods and Fleet Reload's own pods must be able to start without the webhook.
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
     failurePolicy: Fail
     timeoutSeconds: 1
     sideEffects: None
-  # The same workloads are held to the waves: the size of a ReplicaSet stays within its label fleetreload.dev/reach, and the controller of a StatefulSet or
-  # DaemonSet keeps its healthy pods. This always fails open, and never sees an eviction or a person's delete.
+  # Paces workload controllers: keeps a ReplicaSet's size within its fleetreload.dev/reach label, and stops the StatefulSet and DaemonSet
+  # controllers from deleting healthy pods. This entry always fails open, and never sees evictions or deletions by users.
   - name: hold.fleetreload.dev
     admissionReviewVersions: [v1]
     clientConfig:
@@ -863,17 +863,17 @@ webhooks:
     namespaceSelector:
       matchExpressions:
         - { key: fleetreload.dev/protect, operator: In, values: ["true", manual] }
-        # The cluster must be able to start without us, and we without ourselves.
+        # System pods and Fleet Reload's own pods must be able to start without the webhook.
         - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system, fleet-reload-system] }
     failurePolicy: Ignore
     timeoutSeconds: 4
     sideEffects: NoneOnDryRun
 ---
 # Source: fleet-reload/templates/account.yaml
-# What the operator's account may write. RBAC cannot say "only objects that it made", so these rules do. They hold for the operator's own namespace, too, and
-# for whoever steals its token.
+# Restricts what the operator's account can write, because RBAC cannot express "only objects that it created". These rules also apply in the
+# operator's own namespace, and to anyone who steals its token.
 #
-# ConfigMaps and Secrets: the operator writes those that have its mark, and its CA and keys. Nobody else can set the mark (kept.yaml).
+# ConfigMaps and Secrets: the operator can only write its CA, its keys and objects with its label. kept.yaml stops others from setting that label.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -885,7 +885,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
 spec:
-  # A rule that cannot be evaluated refuses the write. For everybody else this condition is false, so that nothing is evaluated, also while an API server starts.
+  # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
   matchConditions:
     - name: the-operator
@@ -901,7 +901,7 @@ spec:
       expression: "object == null ? '' : object.metadata.?labels[?'fleetreload.dev/kept'].orValue('')"
     - name: markBefore
       expression: "oldObject == null ? '' : oldObject.metadata.?labels[?'fleetreload.dev/kept'].orValue('')"
-    # The CA that pods trust is a ConfigMap in each namespace. The CA's key, the key of digests, and what the webhook gets are Secrets in the operator's own.
+    # Each namespace has a ConfigMap with the CA that pods trust. The CA key, digest key and webhook keys are Secrets in the operator's namespace.
     - name: isCa
       expression: request.resource.resource == 'configmaps' && request.name == 'fleetreload-ca'
     - name: isKey
@@ -921,12 +921,12 @@ spec:
       message: the operator changes no object but those that pods start on, which have the mark fleetreload.dev/kept=stable
     - expression: variables.isCa || request.operation != 'DELETE' || variables.markBefore != ''
       message: the operator deletes only objects with its mark, fleetreload.dev/kept
-    # Kubernetes fills a Secret of the type service-account-token with a token of any account that the Secret names.
+    # Kubernetes populates a service-account-token Secret with a token for whichever account the Secret names.
     - expression: >-
         request.operation != 'CREATE' || request.resource.resource != 'secrets'
         || dyn(object).type == (request.name == 'fleet-reload-ca' ? 'kubernetes.io/tls' : 'Opaque')
       message: the operator makes no Secret that Kubernetes gives a meaning to
-    # Other tools load Secrets by labels, and copy them by annotations. No list of such tools is complete, so these rules list what is allowed.
+    # Other tools load or copy Secrets based on labels and annotations. A denylist could never be complete, so these rules use an allowlist.
     - expression: >-
         request.operation == 'DELETE' || request.resource.resource != 'secrets' || object.metadata.?labels.orValue({}).all(key,
         key in ["fleetreload.dev/kept","fleetreload.dev/policy"]
@@ -953,7 +953,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
 spec:
-  # A rule that cannot be evaluated refuses the write. For everybody else this condition is false, so that nothing is evaluated, also while an API server starts.
+  # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
   matchConditions:
     - name: the-operator
@@ -978,10 +978,10 @@ spec:
         variables.kind != 'Secret'
         || (request.namespace == 'fleet-reload-system' && request.name in ['fleet-reload-ca', 'fleet-reload-digest-key', 'fleet-reload-webhook-keys'])
       message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator writes no Secret in it
-    # Sidecars that have not left yet need the next CA.
+    # Any remaining sidecars still need CA updates.
     - expression: variables.kind != 'ConfigMap' || (request.operation == 'UPDATE' && request.name == 'fleetreload-ca')
       message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator writes no ConfigMap in it
-    # The operator's own namespace has the rule system-pods.
+    # The system-pods rule covers the operator's own namespace.
     - expression: >-
         variables.kind != 'Pod' || request.namespace == 'fleet-reload-system'
         || oldObject.metadata.?annotations[?'fleetreload.dev/place'].hasValue()
@@ -990,7 +990,7 @@ spec:
         || (variables.before.spec.containers + variables.before.spec.?initContainers.orValue([])).exists(container,
         container.name == 'fleet-reload' || container.name.startsWith('fleet-reload-for-'))
       message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator replaces only pods that are pinned, detached or have its sidecar
-    # An eviction does not show its pod to this rule. So the operator asks the disruption budgets by a dry run, and then deletes the pod.
+    # This rule cannot see the pod behind an eviction, so the operator checks disruption budgets with a dry run and then deletes the pod.
     - expression: variables.kind != 'Eviction' || request.dryRun
       message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator evicts no pod in it
     - expression: >-
@@ -1001,7 +1001,7 @@ spec:
       message: "the namespace has not opted in, so the operator runs no Job in it: label it with fleetreload.dev/protect=manual"
 ---
 # Source: fleet-reload/templates/account.yaml
-# Pods: what lets a successor come while the pod still serves, and what lets a node be drained meanwhile. In its own namespace, which of its pods leads.
+# Pods: the operator can detach a serving pod and set its own annotations. In its own namespace, it can label the leader.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1013,7 +1013,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
 spec:
-  # A rule that cannot be evaluated refuses the write. For everybody else this condition is false, so that nothing is evaluated, also while an API server starts.
+  # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
   matchConditions:
     - name: the-operator
@@ -1037,7 +1037,7 @@ spec:
       expression: object.metadata.?ownerReferences.orValue([])
     - name: ownersBefore
       expression: oldObject.metadata.?ownerReferences.orValue([])
-    # The ReplicaSet knows its pods by this label: with `released-` in front, it lets go of the pod, and makes another one.
+    # The ReplicaSet selects pods by this label. Adding the `released-` prefix detaches the pod, and the ReplicaSet creates a replacement.
     - name: hash
       expression: variables.labels[?'pod-template-hash'].orValue('')
     - name: hashBefore
@@ -1070,7 +1070,7 @@ spec:
       message: of a pod's controllers, the operator takes away only a ReplicaSet or a Deployment
     - expression: object.metadata.?finalizers == oldObject.metadata.?finalizers
       message: of a pod's finalizers, the operator changes none
-    # The API server itself lets nobody change other fields of a pod's spec.
+    # The API server already rejects changes to all other pod spec fields.
     - expression: >-
         object.spec.containers == oldObject.spec.containers && object.spec.?initContainers == oldObject.spec.?initContainers
         && object.spec.?tolerations == oldObject.spec.?tolerations && object.spec.?nodeSelector == oldObject.spec.?nodeSelector
@@ -1121,7 +1121,7 @@ spec:
       message: only the operator sizes and bounds a ReplicaSet, and only that of a Deployment outside kube-system and its own namespace
 ---
 # Source: fleet-reload/templates/account.yaml
-# The webhook is never asked about pods of these two namespaces, so the operator has no reason to replace one.
+# The webhook is never called for pods in these two namespaces, so the operator has no reason to replace one.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1133,7 +1133,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
 spec:
-  # A rule that cannot be evaluated refuses the write. For everybody else this condition is false, so that nothing is evaluated, also while an API server starts.
+  # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
   matchConditions:
     - name: the-operator
@@ -1152,7 +1152,7 @@ spec:
       message: the operator replaces no pods in kube-system and in its own namespace
 ---
 # Source: fleet-reload/templates/account.yaml
-# Reloads: the operator makes the records of rollouts. Requests are people's.
+# Reloads: the operator can create rollout records, but not requests.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1164,7 +1164,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
 spec:
-  # A rule that cannot be evaluated refuses the write. For everybody else this condition is false, so that nothing is evaluated, also while an API server starts.
+  # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
   matchConditions:
     - name: the-operator
@@ -1182,7 +1182,7 @@ spec:
       message: the operator deletes only Reloads that have ended
 ---
 # Source: fleet-reload/templates/account.yaml
-# Policies: the operator writes only those that it generates for a protected namespace. They run no Job, mount no login, and send no request out of a pod.
+# Policies: the operator writes only those that it generates for a protected namespace. These cannot run Jobs, mount credentials or send requests outside a pod.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1194,7 +1194,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
 spec:
-  # A rule that cannot be evaluated refuses the write. For everybody else this condition is false, so that nothing is evaluated, also while an API server starts.
+  # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
   matchConditions:
     - name: the-operator
@@ -1247,7 +1247,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
 spec:
-  # A rule that cannot be evaluated refuses the write. For everybody else this condition is false, so that nothing is evaluated, also while an API server starts.
+  # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
   matchConditions:
     - name: the-operator
@@ -1263,7 +1263,7 @@ spec:
       message: the operator makes only the Lease fleet-reload
 ---
 # Source: fleet-reload/templates/account.yaml
-# Whoever could write the rest of the configuration could have every object of the cluster sent to a server of their own, and changed there.
+# Write access to the rest of the configuration would let an attacker intercept and modify every object in the cluster.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1275,7 +1275,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: fleet-reload-0.1.0
 spec:
-  # A rule that cannot be evaluated refuses the write. For everybody else this condition is false, so that nothing is evaluated, also while an API server starts.
+  # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
   matchConditions:
     - name: the-operator
@@ -1294,14 +1294,14 @@ spec:
         && its.?matchConditions == was.?matchConditions && its.?matchPolicy == was.?matchPolicy && its.?failurePolicy == was.?failurePolicy
         && its.?reinvocationPolicy == was.?reinvocationPolicy && its.?timeoutSeconds == was.?timeoutSeconds && its.sideEffects == was.sideEffects))
       message: of the webhook's configuration, the operator changes the CA only
-    # The garbage collector deletes an object whose owner is not there.
+    # The garbage collector deletes an object whose owner does not exist.
     - expression: >-
         object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers
         && object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?annotations == oldObject.metadata.?annotations
       message: of the webhook's configuration, the operator changes no metadata
 ---
 # Source: fleet-reload/templates/class.yaml
-# The label fleetreload.dev/binding-class of a Namespace makes that class binding. The operator holds older policies that differ from the class.
+# The fleetreload.dev/binding-class label on a Namespace makes that class mandatory. The operator pauses existing policies that differ from it.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1356,7 +1356,7 @@ spec:
       messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: only a user who may change the Namespace can take a workload out'"
 ---
 # Source: fleet-reload/templates/injection.yaml
-# A refused template stays refused while the webhook is away. A write that gives the set all replicas passes, since the Deployment may have no other pod.
+# A refused template stays refused while the webhook is unavailable. Scaling the ReplicaSet to all replicas is allowed, because the Deployment may have no other pod.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1384,8 +1384,8 @@ spec:
       message: this pod template failed its rollout. Undo the release, release a fix, or remove the label fleetreload.dev/reach from this ReplicaSet
 ---
 # Source: fleet-reload/templates/kept.yaml
-# What the operator keeps is written by nobody else: the revisions, what pods start on, and the CA by which pods know the operator. Whoever could
-# write these would pass by waves, gates and approvals. The bindings say which objects: all others cost a look at their labels and name.
+# Protects the operator's revisions, stable copies and CA. Anyone who could modify them could bypass waves, gates and approvals.
+# The bindings select these objects, so other writes only incur a label and name check.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1405,8 +1405,8 @@ spec:
         operations: [CREATE, UPDATE, DELETE]
         resources: [configmaps, secrets]
   matchConditions:
-    # Whoever may write the status of policies decides what the fleet runs anyway: the operator of the namespace, of whatever release; cluster-admin, and
-    # so whoever restores a backup; and, for deletions, the controllers that empty a namespace.
+    # Anyone who can write policy status already controls what pods run, and is therefore exempt. This covers the operator of any release,
+    # cluster admins (including backup restores) and, for deletions, the controllers that clean up a namespace.
     - name: may-not-write-status
       expression: >-
         !authorizer.group('fleetreload.dev').resource('reloadpolicies').subresource('status').namespace(request.namespace).check('patch').allowed()
@@ -1448,11 +1448,11 @@ spec:
         the operator of Fleet Reload keeps such names free: pods refer to them in place of a source that is not there. Take another name
 ---
 # Source: fleet-reload/templates/verbs.yaml
-# People write actions and requests in their own name: spec.by and the by of each action must be the user name of the writer.
-# A changed action is checked again, so nobody can change another user's action and keep that user's name. by may be left out:
-# then the field manager of the write is recorded.
-# And nobody but the operator makes the record of a rollout: by one that is made up, a revision in quarantine could come back under another name. So a
-# backup is restored without the records: who restores one leaves out the Reloads that have spec.rollout. Policies need none.
+# Users can only act under their own name: spec.by, and the by field of each action, must match the requesting user.
+# Modified actions are checked again, so nobody can change an action while keeping another user's name on it.
+# If by is omitted, the field manager is recorded instead.
+# Only the operator can create rollout records, because a forged record could reintroduce a quarantined revision under another name.
+# When restoring a backup, exclude Reloads that have spec.rollout. Policies work without them.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1472,14 +1472,14 @@ spec:
         operations: [CREATE, UPDATE]
         resources: [reloads]
   matchConditions:
-    # A Reload that somebody deleted while its rollout runs is made again with what was said on it.
+    # If a Reload is deleted during its rollout, the operator re-creates it with its actions.
     - name: not-the-operator
       expression: request.userInfo.username != 'system:serviceaccount:fleet-reload-system:fleet-reload'
   variables:
     - name: user
       expression: request.userInfo.username
   validations:
-    # RBAC sees only a patch, so these actions have verbs of their own. A promotion also passes the waves that need an approval.
+    # RBAC sees only a patch, so these actions have their own verbs. Promoting also skips required approvals.
     - expression: >-
         !has(object.spec.approve) || (oldObject != null && has(oldObject.spec.approve) && object.spec.approve == oldObject.spec.approve)
         || authorizer.group('fleetreload.dev').resource('reloads').namespace(request.namespace).name(request.name).check('approve').allowed()
@@ -1684,7 +1684,7 @@ spec:
   validationActions: [Deny]
 ---
 # Source: fleet-reload/templates/kept.yaml
-# Marked before or after the write: so nobody takes the mark off, or puts it on an object of their own.
+# Matches the label before or after the write, so that nobody can remove it or add it to another object.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
@@ -1791,8 +1791,8 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 ---
 # Source: fleet-reload/templates/uninstalled.yaml
-# This Job marks the policies, removes the bounds of ReplicaSets, and gives detached pods back. Helm prints its warnings.
-# It runs when all else is deleted, so a Job that cannot start keeps nothing installed.
+# This Job marks the policies, removes the bounds of ReplicaSets, and reattaches detached pods. Helm prints its warnings.
+# It runs after everything else has been deleted, so the release is removed even if the Job cannot start.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -2095,7 +2095,7 @@ spec:
       configMap: { name: fleet-reload-test }
 ---
 # Source: fleet-reload/templates/tests/rollout.yaml
-# The test gives it pods once the operator knows the policy, so that they get the sidecar.
+# The test scales this up after the operator has seen the policy, so that the pods get the sidecar.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -2200,8 +2200,8 @@ spec:
           securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
 ---
 # Source: fleet-reload/templates/class.yaml
-# A hook, because Helm cannot create an object in the same step as its CRD. An upgrade applies the class again.
-# The delete policy replaces Helm's default, which would delete the class at each upgrade, with all edits of it.
+# This is a hook because Helm cannot create an object in the same step as its CRD. An upgrade applies the class again.
+# The delete policy replaces Helm's default, which would delete the class and any edits to it on each upgrade.
 apiVersion: fleetreload.dev/v1alpha1
 kind: ReloadClass
 metadata:
@@ -2247,7 +2247,7 @@ spec:
     - { upTo: 100%, bake: 0s }
 ---
 # Source: fleet-reload/templates/uninstalled.yaml
-# The rules of account.yaml are deleted by now, so the Job's account has its own. They are created before its rights.
+# The rules in account.yaml have been deleted by now, so the Job's account has its own. They are created before its permissions.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
