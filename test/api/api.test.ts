@@ -272,7 +272,7 @@ test('kubectl explain tells the fields in words', async () => {
   const bake = await eventually(() => kubectl(['explain', 'rp.spec.waves.bake']));
   assert.match(
     bake.replaceAll(/\s+/g, ' '),
-    /For how long the gates must hold after the wave's last pod applied\. A duration from 0s to 24h\./,
+    /How long the gates must keep passing after the last pod in the wave is updated\. A duration from 0s to 24h\./,
   );
   const outcome = await eventually(() => kubectl(['explain', 'rl.status.outcome']));
   assert.match(outcome.replaceAll(/\s+/g, ' '), /How the rollout ended\./);
