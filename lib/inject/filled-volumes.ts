@@ -25,6 +25,9 @@ export const VOLUMES_VARIABLE = 'FLEETRELOAD_VOLUMES';
 /** Linux starts no program with a variable of 128 KiB or more, its name included. */
 export const MAX_VARIABLE_KIB = 127;
 
+/** The names that `ownVolumeName` gives the volume with a sidecar's logins and certificates. */
+const LOGIN_VOLUME = /^fleet-([0-9a-f]{8}-)?logins$/;
+
 /** A volume of the app that the sidecar fills. */
 export type FilledVolume = {
   readonly name: string;
@@ -50,7 +53,8 @@ export type Shown = ShownKeys & { readonly kind: Source['kind']; readonly name: 
 /** The ConfigMaps and Secrets that a volume shows, in order. Null stands for anything else in a projected volume, such as a token. */
 export function shownBy(volume: Volume): readonly (Shown | null)[] {
   const { configMap, secret, projected } = volume;
-  if (isLiveVolume(volume)) return [];
+  // These are a sidecar's own volumes, which a second review of the pod must not take for the app's.
+  if (isLiveVolume(volume) || LOGIN_VOLUME.test(volume.name)) return [];
   if (configMap) return [{ ...configMap, kind: 'ConfigMap', name: configMap.name ?? '' }];
   if (secret) return [{ ...secret, kind: 'Secret', name: secret.secretName ?? '' }];
   return (projected?.sources ?? []).map((each) => {

@@ -248,3 +248,12 @@ test('pods of a template whose first one did not start with the sidecar come wit
   assert.equal(answerTo('web-1a', 'Cleared').kind, 'injected');
   assert.equal(answerTo('web-2b', 'Proved').kind, 'injected');
 });
+
+test('a second review leaves the volume of a certificate alone, also if that comes from a source', () => {
+  const source = { configMap: { name: 'web-config' } };
+  const http = { port: 8443, path: '/-/reload', scheme: 'HTTPS', ca: source };
+  const policy = aPolicy({ sources: [source], handle: { http } });
+  const first = inject(nginxShape().pod, [policy], OPTIONS);
+  assert.equal(first.kind, 'injected');
+  assert.deepEqual(inject(first.pod, [policy], OPTIONS), first);
+});
