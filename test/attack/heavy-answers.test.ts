@@ -54,12 +54,11 @@ attack(
       async () => (await tenant.policy('db'))?.status?.stableRevision !== undefined,
       60_000,
     );
+    const stable = async () => (await tenant.policy('db'))?.status?.stableRevision;
+    const first = await stable();
     await tenant.edit('db-config', { a: '2' });
-    await until(
-      'the leader has seen the edit',
-      async () => ((await tenant.policy('db'))?.status?.rollout ?? 0) > 0,
-      60_000,
-    );
+    // The workload has never had a pod, so the edit becomes stable without a rollout.
+    await until('the leader has seen the edit', async () => (await stable()) !== first, 60_000);
     const grown = (await residentMb(operator)) - before;
     assert.ok(grown < GROWTH_MB, `the leader has ${Math.round(grown)} MB more`);
   },
