@@ -52,7 +52,7 @@ test('the released chart names its images by digest, and keeps every other value
     tag: '',
     digest: 'sha256:2',
   });
-  assert.match(text, /# debug, info, warn or error\./);
+  assert.match(text, /# The log level: debug, info, warn or error\./);
   assert.equal([...files.keys()][0], 'fleet-reload/Chart.yaml');
 });
 
