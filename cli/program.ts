@@ -6,7 +6,7 @@ import type { CommandEntry, CommandContext } from './commands/command.ts';
 import { doctor, version } from './commands/doctor.ts';
 import { diff, history } from './commands/history-diff.ts';
 import { init, inject, lint, migrate } from './commands/manifests.ts';
-import { get, list, status } from './commands/list-get.ts';
+import { get, list, status } from './commands/get-status.ts';
 import { leave, pin, uninstall } from './commands/pin-leave.ts';
 import { plan } from './commands/plan.ts';
 import {

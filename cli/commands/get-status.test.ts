@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy, healthy, NOW, rolling } from '../testing/objects.ts';
-import { renderPolicies, renderSummary } from './list-get.ts';
+import { renderPolicies, renderSummary } from './get-status.ts';
 
 const baking = {
   type: 'Ready',
