@@ -38,7 +38,7 @@ const SMALL: PodCase = {
     },
   },
 };
-/** The pod has 1,500 variables. That is near the webhook's size cap, and the API server itself is slow with it. */
+/** The pod has 3,000 variables. The API server itself is slow with it. */
 const LARGE: PodCase = { name: 'large', creates: Math.ceil(CREATES / 10), pod: largePod() };
 
 /** Measures how long the API server waits for the webhook when it creates a pod. */
@@ -115,7 +115,7 @@ function findings(all: readonly Round[], spans: readonly Span[]): Findings {
       ...[median(answered), p99(answered), Math.max(...answered)].map((ms) => ms.toFixed(1)),
     ];
   });
-  const description = `Dry-run creates, one after another; a row for each round. A small pod has one volume, a large one 15 containers, 40 volumes and 1,500 variables. The times are from the API server's own spans: from the review that it sends to the answer that it has read. Promised: an answer within ${PROMISED_MS} ms (p99).`;
+  const description = `Dry-run creates, one after another; a row for each round. A small pod has one volume, a large one 15 containers, 40 volumes and 3,000 variables. The times are from the API server's own spans: from the review that it sends to the answer that it has read. Promised: an answer within ${PROMISED_MS} ms (p99).`;
   return {
     tables: [
       {
@@ -171,7 +171,7 @@ function largePod(): PodManifest {
     name: `app-${i}`,
     image:
       'registry.example.com/shop/app@sha256:0f8fad5bd9cb469fa16570867728950e0f8fad5bd9cb469fa16570867728950e',
-    env: Array.from({ length: 100 }, (_, e) => ({
+    env: Array.from({ length: 200 }, (_, e) => ({
       name: `VARIABLE_${e}`,
       valueFrom: { configMapKeyRef: { name: `other-${e}`, key: `key-${e}` } },
     })),

@@ -33,6 +33,20 @@ test('reviews are answered over TLS, all on one connection as the API server kee
   agent.destroy();
 });
 
+test('a pod with 3,000 variables from ConfigMaps is reviewed, despite its managedFields', async () => {
+  const names = Array.from({ length: 3_000 }, (_, i) => `VARIABLE_${i}`);
+  const env = names.map((name) => ({
+    name,
+    valueFrom: { configMapKeyRef: { name: 'web', key: name } },
+  }));
+  const owned = { '.': {}, 'f:name': {}, 'f:valueFrom': { '.': {}, 'f:configMapKeyRef': {} } };
+  const fieldsV1 = Object.fromEntries(names.map((name) => [`k:{"name":"${name}"}`, owned]));
+  const object = { metadata: { managedFields: [{ fieldsV1 }] }, spec: { containers: [{ env }] } };
+  const { ask, agent } = await aWebhook();
+  assert.partialDeepStrictEqual(await ask(aReview({ object })), { status: 200 });
+  agent.destroy();
+});
+
 const asked: [
   what: Parameters<Awaited<ReturnType<typeof aWebhook>>['ask']>,
   status: number,

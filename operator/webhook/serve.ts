@@ -9,6 +9,7 @@ import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { type Limits, createListener, type HttpReply } from '../../lib/http/listener.ts';
 import type { ReviewReply } from './admission-review.ts';
+import { withoutManagedFields } from './managed-fields.ts';
 
 export type ServeOptions = {
   /** Port 0 picks a free port. */
@@ -162,7 +163,7 @@ export type Body =
   | { readonly kind: 'whole'; readonly text: string; readonly isHurried: boolean }
   | { readonly kind: 'refused'; readonly status: 413 | 503; readonly message: string };
 
-/** The limit for one body, in bytes by `sizeOfJson`. With its managedFields, a pod reaches that with about 2,000 variables from ConfigMaps. */
+/** The limit for one body, in bytes by `sizeOfJson`. A pod reaches that with about 5,000 variables from ConfigMaps. */
 const MAX_BODY_BYTES = 4 << 20;
 /** The limit for all bodies in memory. Any client can send some, and a body stays while its answer waits for the leader. */
 const MAX_TOTAL_BYTES = 16 << 20;
@@ -199,7 +200,7 @@ export function createBodyReader(maxBodyBytes = MAX_BODY_BYTES, maxTotalBytes = 
       const refusal = admit(request, size);
       if (refusal !== null) return refusal;
     }
-    const json = Buffer.concat(chunks);
+    const json = withoutManagedFields(Buffer.concat(chunks));
     size = sizeOfJson(json);
     const refusal = admit(request, size);
     if (refusal !== null) return refusal;

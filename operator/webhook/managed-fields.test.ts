@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { withoutManagedFields } from './managed-fields.ts';
+
+const strip = (text: string) => withoutManagedFields(Buffer.from(text)).toString();
+
+test('only the managedFields of both objects go, whatever they contain', () => {
+  const lastApplied = JSON.stringify({ managedFields: ['in an annotation'] });
+  const review = (managedFields: unknown[], spec: unknown) => {
+    const object = { metadata: { annotations: { lastApplied }, managedFields }, spec };
+    return JSON.stringify({ object, oldObject: object });
+  };
+  fc.assert(
+    fc.property(fc.array(fc.jsonValue()), fc.jsonValue(), (entries, spec) => {
+      assert.equal(strip(review([']\\', '"[', ...entries], spec)), review([], spec));
+    }),
+  );
+});
+
+test('a text that ends inside the list stays malformed', () => {
+  assert.throws(() => JSON.parse(strip('{"managedFields":[[]}')), SyntaxError);
+});
