@@ -1,10 +1,22 @@
 #!/bin/bash
-# bench.sh: sizes, counts, times and memory that docs/operations/limits.md promises, as tables. ONLY="plan errors sidecar writes scale tenants link dashboard rollout releases failover webhook external" picks.
-# `writes`, `scale`, `tenants`, `link` and `dashboard` run beside a control plane of their own, without a kubelet, `rollout`, `releases`, `failover`, `webhook` and `external` on a whole one (KEEP=1 keeps the last).
+# bench.sh: measures the figures of docs/operations/limits.md. ONLY="plan link" picks benchmarks. KEEP=1 keeps the last cluster.
 . "$(dirname "$0")/lib.sh"
-read -ra only <<<"${ONLY:-plan errors sidecar writes scale tenants link dashboard rollout releases failover webhook external}"
-picks() { [[ " ${only[*]} " =~ \ ($1)\  ]]; }
-if picks 'writes|scale|tenants|link|dashboard|rollout|releases|failover|webhook|external'; then
+
+# picked NAME...: prints the names that ONLY has, or all of them.
+picked() {
+  local name
+  for name; do [[ " ${ONLY:-$name} " != *" $name "* ]] || printf '%s ' "$name"; done
+}
+read -ra in_process <<<"$(picked plan errors sidecar)"
+read -ra on_control_plane <<<"$(picked writes scale tenants link dashboard)"
+read -ra on_cluster <<<"$(picked rollout releases failover webhook external shared)"
+for name in ${ONLY:-}; do
+  [[ " ${in_process[*]} ${on_control_plane[*]} ${on_cluster[*]} " != *" $name "* ]] || continue
+  echo "There is no benchmark $name. docs/operations/limits.md lists them." >&2
+  exit 2
+done
+
+if [ -n "${on_control_plane[*]}${on_cluster[*]}" ]; then
   needs cluster
   alone bench
   packages
@@ -15,7 +27,7 @@ else
 fi
 cd "$ROOT"
 audit="--audit-policy-file=$ROOT/hack/bench/audit-policy.yaml --audit-log-path=$ROOT/dist/bench/audit.log --audit-log-maxsize=1000"
-if picks 'writes|scale|tenants|link|dashboard'; then
+if [ -n "${on_control_plane[*]}" ]; then
   mkdir -p dist/bench
   rm -f dist/bench/*.log
   cluster_down bench
@@ -28,10 +40,9 @@ if picks 'writes|scale|tenants|link|dashboard'; then
   "$HELM" install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace --set replicas=0,injection.replicas=0 --set secrets.enabled=true >/dev/null
   "$KUBECTL" delete mutatingwebhookconfiguration fleet-reload >/dev/null # no webhook runs
 fi
-before=()
-for one in "${only[@]}"; do [[ $one =~ ^(rollout|releases|failover|webhook|external)$ ]] || before+=("$one"); done
-[ ${#before[@]} = 0 ] || node hack/bench/main.ts "${before[@]}"
-picks 'rollout|releases|failover|webhook|external' || exit 0
+without_nodes=("${in_process[@]}" "${on_control_plane[@]}")
+[ -z "${without_nodes[*]}" ] || node hack/bench/main.ts "${without_nodes[@]}"
+[ -n "${on_cluster[*]}" ] || exit 0
 mkdir -p dist/bench
 # The API server's histogram of webhooks is coarse; its spans have every call. They go through a file, since its network is another than ours.
 cat >dist/bench/tracing.yaml <<S
@@ -41,4 +52,4 @@ endpoint: unix://$ROOT/dist/bench/spans.sock
 S
 export APISERVER_FLAGS="$audit --tracing-config-file=$ROOT/dist/bench/tracing.yaml"
 cluster_fresh bench
-for one in rollout releases failover webhook external; do ! picks $one || node hack/bench/main.ts $one; done
+for name in "${on_cluster[@]}"; do node hack/bench/main.ts "$name"; done

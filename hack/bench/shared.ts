@@ -1,0 +1,94 @@
+/** Benchmarks the shape that real sites have: many workloads in one namespace that read the same ConfigMap. */
+
+import { loadavg } from 'node:os';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { pathIn, POLICIES } from '../../lib/kube/client.ts';
+import { PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
+import { pidOf } from '../../test/support/containers.ts';
+import { installOperator, USUAL_LEASE } from '../../test/support/operator.ts';
+import { apply, type Manifest, manifest, pathTo } from '../../test/twin/stage/api.ts';
+import { followApps } from '../../test/twin/stage/apps.ts';
+import { createImageLoader } from '../../test/twin/stage/images.ts';
+import { podSpec, RUN_LABEL } from '../../test/twin/stage/manifests.ts';
+import { beginHistory, CONFIG_NAME } from '../../test/twin/story/commits.ts';
+import { parseStory } from '../../test/twin/story/story.ts';
+import { type BenchCluster, bySize, type Figure, type Findings } from './findings.ts';
+import { cpuMsOf, untilIdle, waitUntil } from './measure.ts';
+import { operatorsRequests } from './operator.ts';
+
+const SIZES = (process.env.SHARED_SIZES ?? '1 25 100').split(' ').map(Number);
+const REPLICAS = 3;
+const RUN = 'shared';
+
+type Site = BenchCluster & {
+  readonly leaderPid: number;
+  readonly listPods: Awaited<ReturnType<typeof followApps>>;
+};
+
+/** The controllers, the webhook and the operator are real. The pods are the sham pods of `make twin`. */
+export async function sharedBench(cluster: BenchCluster): Promise<Findings> {
+  const operator = await installOperator(cluster, USUAL_LEASE);
+  await operator.settle();
+  await createImageLoader()('v0');
+  await createNamespace(cluster, RUN, {});
+  const listPods = await followApps(cluster, RUN, []);
+  const site = { ...cluster, listPods, leaderPid: pidOf(operator.leader(), 'operator') };
+
+  const measured = new Map<string, readonly Figure[]>();
+  for (const size of SIZES) measured.set(`${size} workloads`, await measure(site, size));
+  const description = `Deployments of ${REPLICAS} pods with the default class, and one good edit.`;
+  return {
+    tables: [{ title: 'A shared ConfigMap', description, ...bySize(measured) }],
+    broken: [],
+  };
+}
+
+async function measure(site: Site, size: number): Promise<readonly Figure[]> {
+  const { kube, follow, listPods, leaderPid } = site;
+  const namespace = `${RUN}-${size}`;
+  await createNamespace(site, namespace, { [PROTECT_LABEL]: 'true' });
+  const policies = await follow<ReloadPolicy>(pathIn(POLICIES, namespace));
+  const write = (value: string) =>
+    apply(kube, manifest('v1', 'ConfigMap', CONFIG_NAME, { data: { value } }), namespace);
+  const isStable = (value: string) => {
+    const serving = listPods(namespace).filter((pod) => pod.isReady && pod.value === value);
+    const healthy = policies.list().filter(({ status }) => status?.phase === 'Healthy');
+    return serving.length === size * REPLICAS && healthy.length === size;
+  };
+  const countRequests = () => operatorsRequests().filter((it) => it.namespace === namespace).length;
+
+  await write('v0');
+  for (let i = 0; i < size; i++) await apply(kube, deployment(namespace, `app-${i}`), namespace);
+  await waitUntil(`${namespace} has started`, () => isStable('v0'));
+  await untilIdle(leaderPid);
+
+  const before = { requests: countRequests(), cpuMs: cpuMsOf(leaderPid), at: performance.now() };
+  await write('v1');
+  await waitUntil(`${namespace} has the edit`, () => isStable('v1'));
+  return [
+    ['until all have the edit, s', 'twice that of one', (performance.now() - before.at) / 1000],
+    ['CPU for each workload, ms', 'no growth', (cpuMsOf(leaderPid) - before.cpuMs) / size],
+    ['requests for each workload', 'no growth', (countRequests() - before.requests) / size],
+    ['load average', '', loadavg()[0] ?? 0],
+  ];
+}
+
+async function createNamespace(
+  { kube, after }: BenchCluster,
+  name: string,
+  labels: Record<string, string>,
+): Promise<void> {
+  const namespace = manifest('v1', 'Namespace', name, { metadata: { labels } });
+  await apply(kube, namespace);
+  after(() => kube.remove(pathTo(namespace)));
+}
+
+function deployment(namespace: string, name: string): Manifest {
+  const [commit] = beginHistory(parseStory('reads=env :'));
+  const labels = { app: name, [RUN_LABEL]: RUN };
+  const spec = podSpec(commit, { run: RUN, namespace, isSham: true });
+  const template = { metadata: { labels }, spec };
+  return manifest('apps/v1', 'Deployment', name, {
+    spec: { replicas: REPLICAS, selector: { matchLabels: labels }, template },
+  });
+}
