@@ -117,9 +117,9 @@ test('a file of the operator, the sidecar or lib/ is found by its name alone', (
 
 test('a unit test is named after its source file: swap.test.ts, or swap.TOPIC.test.ts', () => {
   const sourceOf = (file: string) => file.replace(/\.[^/]*$/, '.ts');
-  const orphans = ALL_FILES.filter((file) => file.endsWith('.test.ts'))
-    .filter((file) => !/^operator\/plan\//.test(file)) // These are not renamed yet.
-    .filter((file) => !ALL_FILES.includes(sourceOf(file)));
+  const orphans = ALL_FILES.filter((file) => file.endsWith('.test.ts')).filter(
+    (file) => !ALL_FILES.includes(sourceOf(file)),
+  );
   assert.deepEqual(orphans, []);
 });
 
