@@ -6,14 +6,7 @@ import { aPolicy, createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { policyOf, requestOf, measurementOf } from './settings.ts';
 import { asLost } from '../../lib/kube/pods.ts';
 
-// These stories run with the workload's controller. After `> run`, each indented line is a state that lasted: the phase, its main reason,
-// and the pods as `count × template + config`. A pod in brackets is not Ready. `UPDATE=1 make unit` rewrites them.
-//
-// Some names tell the fake app how to behave:
-// - It crashes on config that contains `bad`.
-// - After `> poison X`, no pod that is pinned to the config X is Ready any more.
-// - The template `v2#3` has the pod spec of `v2`, and another checksum annotation.
-// - The containers of the template `v2 needs 2` start only on config that contains a 2.
+// These stories run with the workload's controller. README.md explains their verbs and output.
 const here = new URL('releases/', import.meta.url);
 for (const file of readdirSync(here)) {
   test(file, async () => {

@@ -133,8 +133,8 @@ export function retell(script: string): string {
       case 'report':
         for (const it of name ? args : [...truth.keys()]) report(it);
         return [];
-      case 'promote':
-        promote();
+      case 'settle':
+        settle();
         return [];
       case 'say':
         say(name, args.slice(1));
@@ -226,8 +226,8 @@ export function retell(script: string): string {
       });
   }
 
-  /** Everybody answers until nothing moves any more. */
-  function promote(): void {
+  /** Plays 25 minutes in which every pod applies what it is asked for. */
+  function settle(): void {
     for (let i = 0; i < 50; i++) {
       fleet.reconcile();
       for (const pod of askedPods(fleet)) apply(fleet, pod);
