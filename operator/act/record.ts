@@ -21,7 +21,7 @@ import { judgeStatus } from '../plan/status.ts';
 import { earliest } from '../../lib/model/words.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { FINDINGS } from '../../lib/model/verdict.ts';
-import type { Sight } from '../plan/protection-gaps.ts';
+import type { StatusInput } from '../plan/protection-gaps.ts';
 import { isQuarantined } from '../../lib/model/progress.ts';
 
 /** `policy`: the policy after the write. `status` is newer if its write is postponed. `requeueAt`: when the status changes or is due, or null. */
@@ -61,8 +61,8 @@ export async function record(
 
   const activeRevisions = [progress.stable, progress.candidate];
   const files = maxFilesIn(contents);
-  const sight = sightOf(observed, context);
-  const verdict = judgeStatus(situation, progress, sight);
+  const input = collectStatusInput(observed, context);
+  const verdict = judgeStatus(situation, progress, input);
   // A failed read is never a change.
   const lastReadRevision = reading.kind === 'unknown' ? before?.sourceRevision : undefined;
   const facts: StatusFacts = {
@@ -93,10 +93,10 @@ export async function record(
         [],
     ),
     observed: observed.observedSources,
-    deliveries: sight.deliveries,
+    deliveries: input.deliveries,
     pods: situation.pods,
     sourceRevision: reading.kind === 'present' ? reading.revision.name : lastReadRevision,
-    departing: sight.serving.length - situation.pods.length,
+    departing: input.serving.length - situation.pods.length,
     verdict,
     assignments,
     gates,
@@ -189,7 +189,7 @@ function statusPreconditions(
 }
 
 /** Collects what the status says beside the rollout: which pods serve, which of them the policy protects (`guarded`), and why not the others. */
-function sightOf(observed: Observed, { sees, policies }: ActContext): Sight {
+function collectStatusInput(observed: Observed, { sees, policies }: ActContext): StatusInput {
   const { policy, situation, selected, addresses, references, restless } = observed;
   const targets = new Map(situation.pods.map((pod) => [pod.uid, pod]));
   const serving = selected.filter((pod) => targets.has(pod.uid) || isDeparting(pod));

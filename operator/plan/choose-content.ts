@@ -38,7 +38,7 @@ export type ContentChoice = {
 export function chooseContent(choice: ContentChoice): 'renewal' | 'live' | 'spent' {
   const { live, stable, failed } = choice;
   const tries = failed.filter(({ written }) => written === live.written);
-  if (staysWhole(choice, tries.length > 0)) return 'live';
+  if (mustRollOutTogether(choice, tries.length > 0)) return 'live';
 
   const withLiveSecrets = failed.filter(({ renewed }) => renewed === live.renewed);
   const renewalFailure = withLiveSecrets.find(({ written }) => written === stable.written);
@@ -55,7 +55,7 @@ export function chooseContent(choice: ContentChoice): 'renewal' | 'live' | 'spen
 }
 
 /** Whether the edit and the Secret must not be split. */
-function staysWhole(choice: ContentChoice, hasEditFailed: boolean): boolean {
+function mustRollOutTogether(choice: ContentChoice, hasEditFailed: boolean): boolean {
   const { workloads, stable, isLiveRollingOut, isEditedWhileStuck, now } = choice;
   if (isLiveRollingOut) return true;
   const hasNewSpec = stable.specs !== undefined && digestSpecs(workloads) !== stable.specs;

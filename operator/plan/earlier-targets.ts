@@ -15,7 +15,10 @@ const DAY_MS: Millis = 24 * 3_600_000;
 
 const MAX_EARLIER = 10;
 
-/** Whether the revision was stable before, in the pod specs that the workloads have now. */
+/**
+ * Whether the revision was stable before, in the pod specs that the workloads have now. The
+ * workloads of `heldBack` count with their old template.
+ */
 export function wasStable(
   snapshot: Snapshot,
   revision: Revision,
@@ -32,10 +35,10 @@ export function wasStable(
 export function isRevert(snapshot: Snapshot, revision: Revision): boolean {
   const { state, releases, now } = snapshot;
   const bringsTemplate = releases.some(({ stage }) => stage !== 'passed');
-  const isOfToday = state.earlier.some(
+  const wasLeftWithinDay = state.earlier.some(
     (it) => it.revision === revision && now < it.leftAt + DAY_MS,
   );
-  return wasStable(snapshot, revision) && (bringsTemplate || isOfToday);
+  return wasStable(snapshot, revision) && (bringsTemplate || wasLeftWithinDay);
 }
 
 /**

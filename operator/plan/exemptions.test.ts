@@ -48,7 +48,7 @@ type Given = {
   /** What the live objects say. */
   readonly live?: string;
 };
-const atRest: Progress = { ...INITIAL_PROGRESS, stable: 'r1', outcome: 'Succeeded' };
+const setsOutsideWaves: Progress = { ...INITIAL_PROGRESS, stable: 'r1', outcome: 'Succeeded' };
 const decide = ({
   pods = [],
   refused,
@@ -66,7 +66,7 @@ const decide = ({
       refused: refused === undefined ? null : { since: AT - 10_000, message: refused },
     },
   ];
-  const progress = { ...atRest, ...given.progress };
+  const progress = { ...setsOutsideWaves, ...given.progress };
   const source = { kind: 'present', revision: given.live ?? 'r1' } as const;
   const { exemptions, remove } = decideExemptions({
     before,

@@ -1,6 +1,7 @@
 /**
- * Stable belongs to the workload that ran it. A new workload has no pod to protect, so it starts on
- * the present content. Only a target that was refused stays refused. See ADR 0081.
+ * Handles a workload that was deleted and created again under the same policy. Stable belonged to the
+ * old workload. The new one has no pod to protect, so it starts on the present content. Only a target
+ * that was refused stays refused. See ADR 0081.
  */
 
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
@@ -38,8 +39,9 @@ export function adoptForNewWorkload(view: View): State | null {
 }
 
 /**
- * Null unless a gate or a person has refused the revision. The refusal is for the pod specs in which
- * it failed, and for `lastSpecs`, from which it was last kept: those are what a backup restores.
+ * Null unless a gate or a person has refused the revision. The refusal applies to the pod specs
+ * in which the revision failed. It also applies to `lastSpecs`, those of the deleted workload,
+ * because a restore from a backup brings them back.
  */
 export function findRefusal(
   { quarantined, stable, candidate, failed }: Progress,

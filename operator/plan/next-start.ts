@@ -2,13 +2,16 @@
  * Where a restart would do harm, only a person or Kubernetes starts a new pod. That person expects
  * the pod to have the last edit, as it would without us. So each new pod starts on the candidate,
  * whatever the wave. With the delivery NextStart, that is the only way in which an edit arrives.
+ *
+ * `harm` says why a restart would do harm, such as the strategy OnDelete. It is undefined if we may
+ * replace pods.
  */
 
 import type { TargetPod } from '../../lib/model/pod.ts';
 import type { Reason } from '../../lib/model/reasons.ts';
 import { firstNames } from '../../lib/model/words.ts';
 import { currentRestart } from './causes.ts';
-import { hasStopped, isCrashing, reloadsInPlace, runsCandidate } from './pods/state.ts';
+import { hasLostReadiness, isCrashing, reloadsInPlace, runsCandidate } from './pods/state.ts';
 import type { ActiveSnapshot, Facts, Snapshot } from './snapshot.ts';
 
 /** Edits reach only new pods. */
@@ -37,6 +40,7 @@ export function sayNextStart(
 export function awaitsPerson(snapshot: Snapshot, pod: TargetPod): boolean {
   const hasCrashed = isCrashing(pod) || pod.endedAt.length > 0;
   if (snapshot.harm !== 'OnDelete' || hasCrashed) return false;
-  if (!reloadsInPlace(pod)) return !hasStopped(pod);
-  return (pod.unreadySince ?? 0) <= (pod.running?.at ?? 0);
+  if (!reloadsInPlace(pod)) return !hasLostReadiness(pod);
+  const wasUnreadyBeforeReload = (pod.unreadySince ?? 0) <= (pod.running?.at ?? 0);
+  return wasUnreadyBeforeReload;
 }

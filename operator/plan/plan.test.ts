@@ -116,14 +116,14 @@ test('nobody is newly asked beyond the open wave, nor while more than maxUnavail
       const holders = assignments.filter(({ revision }) => revision === progress.candidate).length;
       assert.ok(holders <= countReached(upTo, live), `${holders} of ${live} in a wave of ${upTo}`);
       // Where nobody is Ready, to ask makes nobody unavailable (docs/design/decisions/0010).
-      const isBroken = given.pods.every(({ ready }) => !ready);
+      const areAllPodsDown = given.pods.every(({ ready }) => !ready);
       const since = progress.startedAt ?? 0;
       const lost = given.pods.filter(
         ({ uid, startedAt, unreadySince }) =>
           !asked.includes(uid) && (unreadySince ?? 0) > Math.max(since, ...startedAt),
       );
       assert.ok(
-        (isBroken ? 0 : lost.length) + asked.length <=
+        (areAllPodsDown ? 0 : lost.length) + asked.length <=
           allowedUnavailable(given.policy.maxUnavailable, live),
       );
     }),

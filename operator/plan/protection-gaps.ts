@@ -11,11 +11,11 @@ import {
 } from '../../lib/model/delivery.ts';
 import type { Situation, TargetPod, Uid } from '../../lib/model/situation.ts';
 import type { Condition, Finding } from '../../lib/model/verdict.ts';
-import type { PodVitals } from './pods/failing.ts';
+import type { PodVitals } from './pods/reported-health.ts';
 import { followsLiveSources } from './pods/state.ts';
 
 /** What the status needs to know, and the steps do not. */
-export type Sight = {
+export type StatusInput = {
   /**
    * All pods that can serve: the target pods, the detached ones, and terminating ones that are
    * still Ready.
@@ -43,17 +43,17 @@ export type Sight = {
 };
 
 /** Lists the gaps, each with its remedy. The first one becomes the condition's reason. */
-export function findGaps(situation: Situation, sight: Sight): readonly Finding[] {
+export function findGaps(situation: Situation, input: StatusInput): readonly Finding[] {
   const { pods } = situation;
-  const { mistake } = sight;
+  const { mistake } = input;
   const mistakes: Finding[] = mistake ? [{ reason: 'InvalidDelivery', text: mistake }] : [];
-  const liveReason = whyAllLive(sight);
+  const liveReason = whyAllLive(input);
   if (liveReason !== null) return [...mistakes, ...findLiveGaps(pods, liveReason)];
-  return [...mistakes, ...findMissingSidecars(situation, sight), ...findGapsInPods(pods, sight)];
+  return [...mistakes, ...findMissingSidecars(situation, input), ...findGapsInPods(pods, input)];
 }
 
 /** Why the pods read all their config live. Null if they do not, or if another gap says so. */
-export function whyAllLive({ deliveries = [], hasSources }: Sight): DeliveryReason | null {
+export function whyAllLive({ deliveries = [], hasSources }: StatusInput): DeliveryReason | null {
   if (hasSources) return null;
   return deliveries.find(isUnprotected)?.reason ?? null;
 }
@@ -62,7 +62,10 @@ function isUnprotected({ delivery, reason }: SourceDelivery): boolean {
   return delivery === 'Live' && !['Unseen', 'Certificate', 'NotConfig'].includes(reason);
 }
 
-function findMissingSidecars(situation: Situation, { whyLeftOut }: Sight): readonly Finding[] {
+function findMissingSidecars(
+  situation: Situation,
+  { whyLeftOut }: StatusInput,
+): readonly Finding[] {
   const { pods } = situation;
   const live = pods.filter((pod) => followsLiveSources(situation, pod));
   if (live[0] === undefined) return [];
@@ -73,8 +76,8 @@ function findMissingSidecars(situation: Situation, { whyLeftOut }: Sight): reado
   return [{ reason: 'SidecarMissing', text }];
 }
 
-function findGapsInPods(pods: readonly TargetPod[], sight: Sight): readonly Finding[] {
-  const { guarded, jobs, unseen } = sight;
+function findGapsInPods(pods: readonly TargetPod[], input: StatusInput): readonly Finding[] {
+  const { guarded, jobs, unseen } = input;
   const leftOut = pods.filter(({ managed, readsLive }) => !managed && !readsLive);
   const older = pods.filter(({ managed, pin }) => managed && pin?.mayBeOlder);
   const unpinned = pods.filter(
@@ -82,7 +85,7 @@ function findGapsInPods(pods: readonly TargetPod[], sight: Sight): readonly Find
   );
   const sayPods = (group: readonly TargetPod[], what: string, remedy: string) =>
     `${group.length} of ${pods.length} pods ${what} (${firstThree(sortedNames(group))}): ${remedy}`;
-  const isNextStart = sight.deliveries?.some(({ delivery }) => delivery === 'NextStart');
+  const isNextStart = input.deliveries?.some(({ delivery }) => delivery === 'NextStart');
   const pinThem = isNextStart
     ? 'their successors will be pinned'
     : 'kubectl reload pin restarts them in waves';
@@ -91,7 +94,7 @@ function findGapsInPods(pods: readonly TargetPod[], sight: Sight): readonly Find
   if (pods.length + jobs === 0)
     gaps.push({ reason: 'NoPods', text: 'the selector matches no pod' });
   if (leftOut.length > 0) {
-    const text = sayPods(leftOut, 'take no part', explainLeftOut(leftOut, sight));
+    const text = sayPods(leftOut, 'take no part', explainLeftOut(leftOut, input));
     gaps.push({ reason: 'Unmanaged', text });
   }
   if (unseen.length > 0) {
@@ -114,7 +117,7 @@ function findGapsInPods(pods: readonly TargetPod[], sight: Sight): readonly Find
 }
 
 /** The webhook's reason, if it gave the same one for all these pods. */
-function explainLeftOut(pods: readonly TargetPod[], { whyLeftOut }: Sight): string {
+function explainLeftOut(pods: readonly TargetPod[], { whyLeftOut }: StatusInput): string {
   const reasons = [...new Set(pods.map(whyLeftOut))];
   const shared = reasons.length === 1 ? reasons[0] : null;
   return shared ?? `kubectl reload doctor ${sortedNames(pods)[0]} says why`;
@@ -131,9 +134,9 @@ function findLiveGaps(pods: readonly TargetPod[], reason: DeliveryReason): reado
   return [{ reason: 'PinLeftOver', text }, readsLive];
 }
 
-export function sayProtection(gaps: readonly Finding[], sight: Sight): Condition {
+export function sayProtection(gaps: readonly Finding[], input: StatusInput): Condition {
   const [gap] = gaps;
-  const notes = sideNotes(sight);
+  const notes = sideNotes(input);
   if (gap !== undefined) {
     const message = sayFindings(gaps, notes);
     return { type: 'Protected', status: 'False', reason: gap.reason, message };
@@ -150,7 +153,7 @@ function sideNotes({
   warnings = [],
   deliveries = [],
   hasSources,
-}: Sight): readonly string[] {
+}: StatusInput): readonly string[] {
   const notes: string[] = [];
   const certificate = deliveries.find(({ reason }) => reason === 'Certificate');
   const live = (hasSources && deliveries.find(isUnprotected)) || certificate;

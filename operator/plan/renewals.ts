@@ -3,6 +3,9 @@
  * a revision like any other: the new Secret with the last good edit (see choose-content.ts). This
  * file says when it may begin, so that a busy machine does not keep replacing pods. It also says
  * which templates roll out with it.
+ *
+ * If the sources also have a person's edit, the renewal "hides" it: `source.revision` leaves the edit
+ * out, and `source.hidesEdit` says whether that edit is untried or has failed.
  */
 
 import type { Millis, Revision } from '../../lib/model/situation.ts';
@@ -71,7 +74,8 @@ export function rollsOutWith(
   revision: Revision,
   { stage, triedWith, isSameSpec }: Release,
 ): boolean {
-  if (source.kind !== 'present' || !source.isRenewal || source.revision !== revision) return true;
+  const isOfRenewal = source.kind === 'present' && source.isRenewal && source.revision === revision;
+  if (!isOfRenewal) return true;
   const hasFailed = stage === 'waiting' && triedWith !== null;
   // A pod spec that has failed would take the new certificate down with it.
   if (source.hidesEdit === undefined) return isSameSpec || !hasFailed;

@@ -1,6 +1,9 @@
 /**
  * After a cold start of the cluster, pods have no pins, because they started before the webhook.
  * This file says when a restart brings the pins back. Nobody asked for it, so any doubt prevents it.
+ *
+ * Policies take turns with this restart (`repin.hasTurn`), so that the cluster does not replace all its
+ * pods at once.
  */
 
 import type { Millis, Situation, TargetPod } from '../../lib/model/situation.ts';
@@ -39,14 +42,15 @@ export function repinFrom(facts: RepinFacts, since: Millis): Millis | null {
 export function wantsRepin(snapshot: Snapshot): boolean {
   const { repin, rollout, now, source, stable, releases, policy, freeze, window } = snapshot;
   if (repin === undefined) return false;
-  const wasLast = rollout.startedBy?.kind === 'Repin';
-  if (wasLast && isActive(rollout)) return canSucceed(snapshot, rollout);
+  const isLatestRolloutRepin = rollout.startedBy?.kind === 'Repin';
+  if (isLatestRolloutRepin && isActive(rollout)) return canSucceed(snapshot, rollout);
   // Restarts that began under a hold would all go on at its end.
-  if (!repin.hasTurn || policy.paused || freeze !== null || !window.open) return false;
+  const isHeld = policy.paused || freeze !== null || !window.open;
+  if (isHeld || !repin.hasTurn) return false;
   // The pods read the live objects. If those are not stable, a restart would change their config.
   if (liveRevision(source) !== stable || releases.length > 0) return false;
 
-  const wasGivenUp = wasLast && isGoingBack(rollout);
+  const wasGivenUp = isLatestRolloutRepin && isGoingBack(rollout);
   const since = wasGivenUp ? (rollout.startedAt ?? 0) + GIVEN_UP_MS : repin.since;
   return now >= (repinFrom(snapshot, since) ?? Infinity);
 }

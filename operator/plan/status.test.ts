@@ -4,18 +4,18 @@ import { judgeStatus } from './status.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import type { Progress, Situation } from '../../lib/model/situation.ts';
 import { aRestartingFleet } from '../../test/fleet/index.ts';
-import type { Sight } from './protection-gaps.ts';
+import type { StatusInput } from './protection-gaps.ts';
 
 const NOW = 1_000_000;
 type Kind = 'pinned' | 'unpinned' | 'older' | 'plain' | 'crashing';
 type Given = {
   readonly progress?: Partial<Progress>;
-  readonly sight?: Partial<Sight>;
+  readonly input?: Partial<StatusInput>;
   readonly situation?: Partial<Situation>;
 };
 
 /** Pods web-1, web-2, … after the rollout of r2 has succeeded. */
-function judge(kinds: readonly Kind[], { progress, sight, situation }: Given = {}) {
+function judge(kinds: readonly Kind[], { progress, input, situation }: Given = {}) {
   const all = kinds.map((kind, i) => ({
     kind,
     uid: `web-${i + 1}`,
@@ -64,7 +64,7 @@ function judge(kinds: readonly Kind[], { progress, sight, situation }: Given = {
       jobs: 0,
       unseen: [],
       restless: [],
-      ...sight,
+      ...input,
     },
   );
   const [ready, , , protection] = verdict.conditions;
@@ -123,13 +123,13 @@ for (const [kinds, given, summary, why] of [
   ],
   [
     ['crashing'],
-    { sight: { serving: [crashesAtStart] } },
+    { input: { serving: [crashesAtStart] } },
     'Progressing Ready=False PodsFailing, Protected=True 1',
     'a new pod crashes at its start after an edit',
   ],
   [
     ['crashing'],
-    { sight: { serving: [crashesAtStart] }, progress: { rollout: 0, outcome: null } },
+    { input: { serving: [crashesAtStart] }, progress: { rollout: 0, outcome: null } },
     'Healthy Ready=True UpToDate, Protected=True 1',
     'the first pod of an install may be waiting for its database',
   ],
@@ -183,7 +183,7 @@ for (const [kinds, given, summary, why] of [
   ],
   [
     ['pinned'],
-    { sight: { unseen: ['db'] } },
+    { input: { unseen: ['db'] } },
     'Paused Ready=Unknown SecretsUnseen, Protected=False 0',
     'a Secret may be rotated unseen',
   ],
@@ -195,7 +195,7 @@ for (const [kinds, given, summary, why] of [
   ],
   [
     [],
-    { sight: { jobs: 2 } },
+    { input: { jobs: 2 } },
     'Healthy Ready=True UpToDate, Protected=True 0',
     'pods of Jobs are left out on purpose',
   ],
@@ -279,7 +279,7 @@ test('pods that fail after a success are counted, and the message names the revi
 
 test('Protected names all that is missing, each with its remedy', () => {
   const { protection } = judge(['plain', 'older', 'unpinned', 'pinned'], {
-    sight: { unseen: ['db'], restless: ['ConfigMap leader'] },
+    input: { unseen: ['db'], restless: ['ConfigMap leader'] },
   });
   for (const part of [
     '1 of 4 pods take no part (web-1): kubectl reload doctor web-1 says why',
@@ -290,7 +290,7 @@ test('Protected names all that is missing, each with its remedy', () => {
   ])
     assert.ok(protection.includes(part), `${protection} lacks ${part}`);
   assert.match(
-    judge(['plain', 'plain'], { sight: { whyLeftOut: () => 'it has hostPID' } }).message,
+    judge(['plain', 'plain'], { input: { whyLeftOut: () => 'it has hostPID' } }).message,
     /\(web-1, web-2\): it has hostPID$/,
   );
 });

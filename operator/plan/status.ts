@@ -22,9 +22,15 @@ import { codeOf, type ReasonCode, sayReasons } from '../../lib/model/reasons.ts'
 import type { Progress, Reason, Situation } from '../../lib/model/situation.ts';
 import type { Condition, Finding, Verdict } from '../../lib/model/verdict.ts';
 import { causeOf } from './causes.ts';
-import { type Health, judgeHealth } from './pods/failing.ts';
+import { type Health, judgeHealth } from './pods/reported-health.ts';
 import { isCutOff, startedPods } from './pods/state.ts';
-import { findGaps, sayFindings, sayProtection, type Sight, whyAllLive } from './protection-gaps.ts';
+import {
+  findGaps,
+  sayFindings,
+  sayProtection,
+  type StatusInput,
+  whyAllLive,
+} from './protection-gaps.ts';
 
 /** These gaps in the protection do not change the phase. */
 const HARMLESS_GAPS: readonly Finding['reason'][] = [
@@ -52,23 +58,23 @@ const INACTIVE: readonly ReasonCode[] = [
 /** A phase, with the reason and the message of its conditions. */
 type Summary = Pick<Verdict, 'phase' | 'findings' | 'message'> & { readonly reason: string };
 
-export function judgeStatus(situation: Situation, progress: Progress, sight: Sight): Verdict {
+export function judgeStatus(situation: Situation, progress: Progress, input: StatusInput): Verdict {
   const { pods, now } = situation;
   const targets = new Set(pods.map(({ uid }) => uid));
-  const vitals = sight.serving.filter(({ uid }) => targets.has(uid));
+  const vitals = input.serving.filter(({ uid }) => targets.has(uid));
   const health = judgeHealth(vitals, now);
   const { failing, changesAt } = health;
   const inactive = whyInactive(progress);
   const isInForce = inactive.length === 0;
-  const gaps = isInForce ? findGaps(situation, sight) : [];
+  const gaps = isInForce ? findGaps(situation, input) : [];
 
   const ownSummary =
     summarizeRevert(situation, progress) ?? checkPhase(situation, progress, health, gaps);
-  const summary = withOtherVerdict(withDeliveryNote(ownSummary, situation, sight), sight);
-  const protection = isInForce ? sayProtection(gaps, sight) : sayInactive(inactive);
+  const summary = withOtherVerdict(withDeliveryNote(ownSummary, situation, input), input);
+  const protection = isInForce ? sayProtection(gaps, input) : sayInactive(inactive);
   const conditions = [...conditionsOfPhase(summary), protection];
-  const followsSources = isInForce && sight.unseen.length === 0 && whyAllLive(sight) === null;
-  const protectedCount = followsSources ? sight.guarded.size : 0;
+  const followsSources = isInForce && input.unseen.length === 0 && whyAllLive(input) === null;
+  const protectedCount = followsSources ? input.guarded.size : 0;
   const { phase, findings, message } = summary;
   return { phase, findings, message, conditions, failing, protectedCount, changesAt };
 }
@@ -77,7 +83,7 @@ export function judgeStatus(situation: Situation, progress: Progress, sight: Sig
 function withDeliveryNote(
   summary: Summary,
   { pods }: Situation,
-  { deliveries = [] }: Sight,
+  { deliveries = [] }: StatusInput,
 ): Summary {
   const mayBeUnread = deliveries.some(
     ({ delivery, reason }) => delivery === 'Watch' && reason in HARMS,
@@ -94,7 +100,7 @@ function withDeliveryNote(
   };
 }
 
-function withOtherVerdict(summary: Summary, { otherVerdict }: Sight): Summary {
+function withOtherVerdict(summary: Summary, { otherVerdict }: StatusInput): Summary {
   return otherVerdict ? { ...summary, message: `${summary.message}; ${otherVerdict}` } : summary;
 }
 

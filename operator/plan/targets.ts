@@ -40,6 +40,7 @@ export function currentTemplates(
   return workloads.flatMap(({ name, templates }) => oldByOwner.get(name) ?? templates.slice(0, 1));
 }
 
+/** Equal for templates that differ only in annotations, labels and hashes of config. */
 export function digestSpecs(
   workloads: readonly Owner[],
   heldBack: readonly Release[] = [],
@@ -47,6 +48,7 @@ export function digestSpecs(
   return digest(currentTemplates(workloads, heldBack).map(({ spec }) => spec));
 }
 
+/** Equal only for the very same templates, as after `kubectl rollout undo`. */
 export function digestNames(
   workloads: readonly Owner[],
   heldBack: readonly Release[] = [],

@@ -1,7 +1,11 @@
 /**
  * Decides whether a failed rollout is rolled back. If not, its pods stay, as they would without us.
- * There is no way back from a restart, to an expired certificate, to a pod spec that is gone while
- * only the new one serves, or from most rollouts without waves.
+ * There is no way back:
+ * - from a restart, which does not change the target.
+ * - to a certificate that has expired.
+ * - to a pod spec that is gone, while only the new one serves.
+ * - if the rollback would make a failed release look successful to Helm.
+ * - from most rollouts without waves: see `NO_WAVES`.
  */
 
 import type { Failure, NoWaves, TargetPod } from '../../lib/model/situation.ts';
@@ -38,7 +42,7 @@ export function hasWayBack(snapshot: Snapshot): boolean {
 }
 
 /** After this failure, the pods stay on the candidate, and the rollout waits for them to recover. */
-export function keepsItsPods(snapshot: Snapshot, failure: Failure | null): boolean {
+export function staysOnCandidateAfter(snapshot: Snapshot, failure: Failure | null): boolean {
   return failure?.reason === 'WorseThanBefore' ? isReportOnly(snapshot) : !hasWayBack(snapshot);
 }
 

@@ -1,6 +1,9 @@
 /**
  * Decides which revision a new pod starts on. A pod of a release gets the content of its template.
  * Any other pod gets the candidate only if the open wave has a free slot, and otherwise stable.
+ *
+ * A "slot" is the permission for one new pod to start on the candidate. A wave of 3 pods, of which
+ * one is Ready on the candidate, has 2 slots left. The webhook hands them out as pods are created.
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
@@ -89,7 +92,8 @@ export function slotsLeft(view: View): number {
 }
 
 /**
- * Such a pod failed before the rollout, and on the candidate, too. Its successor must get no slot.
+ * An "uncured" pod failed before the rollout, and on the candidate, too. It goes back to stable, so
+ * its successor must get no slot.
  */
 function isUncuredPodGoingBack(view: View): boolean {
   const { pods, rollout } = view;

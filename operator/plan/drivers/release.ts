@@ -1,8 +1,12 @@
 /**
- * The part of the replace driver that serves releases. The webhook refuses the deletes of a
- * StatefulSet or DaemonSet (`judgeDeletions`), and we delete its old pods wave by wave. Where a
- * controller moves the pods itself, we replace only those that it made before their config came,
- * and the pod on which a StatefulSet is stuck.
+ * Chooses the pods that we delete for a release (a workload's new pod template).
+ *
+ * A StatefulSet or DaemonSet would replace all its pods. So the webhook refuses its deletes
+ * (`judgeDeletions`), and we delete the old pods wave by wave.
+ *
+ * A Deployment, or a release without waves, is moved by its own controller. There we delete only:
+ * - "early" pods, which got the new template before its config had arrived.
+ * - the "abandoned" pod of an old template, on which a StatefulSet is stuck.
  */
 
 import type {
@@ -18,11 +22,11 @@ import { pickNext } from '../pods/order.ts';
 import {
   byOwner,
   hasFailed,
-  hasStopped,
+  hasLostReadiness,
   hasUnknownFiles,
   isFailing,
   isServing,
-  reportsDue,
+  reportsDeadline,
   wasJustCreatedInWave,
 } from '../pods/state.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
@@ -61,20 +65,23 @@ function nextInRelease(
     return fitsWave ? behind.filter(hasNewTemplate) : [];
   }
   // A pod that has not reported to a new leader may have the candidate already.
-  if (view.now < reportsDue(view) && behind.some(hasUnknownFiles)) return [];
+  if (view.now < reportsDeadline(view) && behind.some(hasUnknownFiles)) return [];
   const released = releasedPods(view, release);
-  // A StatefulSet creates no pod behind a failing one, so its missing pods must not take that slot.
-  const awaited = owner.kind === 'StatefulSet' ? findAwaitedPod(view, owner) : undefined;
-  const isBlocked =
-    awaited !== undefined &&
-    behind.some(({ uid }) => uid === awaited.uid) &&
-    isFailing(awaited, view);
-  const free = allowed - released.length - (isBlocked ? 0 : owner.missing);
+  // Missing pods take slots, unless they cannot come before a failing pod has been replaced.
+  const coming = isBlockedByOneOf(view, owner, behind) ? 0 : owner.missing;
+  const free = allowed - released.length - coming;
   const next = pickNext(view, released, behind, free);
   // A pod of an old template that has the candidate passes its slot on to its successor.
   const staying = { ...view, pods: [...new Set(view.pods).difference(new Set(next))] };
   if (countOldCanaries(staying, release) === 0) return next;
   return pickNext(view, released, behind, free - countOldCanaries(view, release));
+}
+
+/** A StatefulSet creates no pod while one with a lower ordinal is failing. */
+function isBlockedByOneOf(view: View, owner: Owner, pods: readonly TargetPod[]): boolean {
+  const awaited = owner.kind === 'StatefulSet' ? findAwaitedPod(view, owner) : undefined;
+  if (awaited === undefined) return false;
+  return pods.some(({ uid }) => uid === awaited.uid) && isFailing(awaited, view);
 }
 
 /**
@@ -107,7 +114,7 @@ function abandonedPods(view: View): readonly TargetPod[] {
       return [];
     const pod = findAwaitedPod(view, owner);
     if (pod?.template === undefined || pod.template === template.name) return [];
-    const mayRecover = hasStopped(pod) && !hasFailed(pod, view);
+    const mayRecover = hasLostReadiness(pod) && !hasFailed(pod, view);
     return mayRecover ? [] : [pod];
   });
 }

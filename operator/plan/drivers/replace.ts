@@ -19,12 +19,12 @@ import {
   isFailing,
   isServing,
   MIN_POD_AGE_MS,
-  reportsDue,
+  reportsDeadline,
   runsCandidate,
   runsStable,
   wasJustCreatedInWave,
 } from '../pods/state.ts';
-import { failedUnpinned, podToTry, unpinnedSince } from '../pods/unpinned.ts';
+import { unpinnedPodToReplace, podToTry, unpinnedSince } from '../pods/unpinned.ts';
 import type { Driver, Snapshot, View } from '../snapshot.ts';
 import { currentHold, doAllStartOnCandidate } from '../steps/holds.ts';
 import { rollsUntil, withoutBusyWorkloads } from './busy-workloads.ts';
@@ -67,7 +67,7 @@ function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
   };
   // No more pods than MAX_MISSING are counted as missing, so that many slots serve them all.
   const slotsForAll = doAllStartOnCandidate(view) ? MAX_MISSING : 0;
-  if (view.now < replacesFrom(view)) return { ...idle, slots: slotsForAll };
+  if (view.now < replacementsBeginAt(view)) return { ...idle, slots: slotsForAll };
   const forReleases = replaceForReleases(view);
   const lost = currentHold(view) === null ? deleteLostPods(view) : [];
   // `view.driver` is the driver for content. If pods reload it, only a new template replaces them.
@@ -107,7 +107,7 @@ function podsToReplace(
     ({ uid, running }) => assigned.get(uid) === stable && running?.revision !== stable,
   );
   const due = new Set([
-    ...failedUnpinned(view),
+    ...unpinnedPodToReplace(view),
     ...pods.filter((pod) => pod.pin?.isLeftover === true && isFailing(pod, view)),
     ...podToTestWebhook(view),
     ...toStable.toSorted(highestOrdinalFirst),
@@ -138,7 +138,7 @@ function podToTestWebhook(view: View): readonly TargetPod[] {
  * The time from which pods are replaced. A new leader begins at once if it has seen the previous
  * leader's changes, or else after `SETTLE_MS`.
  */
-function replacesFrom(snapshot: Snapshot): Millis {
+function replacementsBeginAt(snapshot: Snapshot): Millis {
   const { leaderSince, isCaughtUp = false, isLeaving = false, pods, rollout } = snapshot;
   // Sidecars need time to tell a new leader which files they have.
   const haveSidecars = pods.some(bootsFromSidecar);
@@ -165,8 +165,8 @@ function replacementTimes(snapshot: Snapshot): readonly (Millis | null)[] {
   ];
   return [
     leaderSince + SETTLE_MS,
-    replacesFrom(snapshot),
-    pods.some(hasUnknownFiles) ? reportsDue(snapshot) : null,
+    replacementsBeginAt(snapshot),
+    pods.some(hasUnknownFiles) ? reportsDeadline(snapshot) : null,
     ...owners.map(rollsUntil(snapshot)),
     ...noRoomTimes(snapshot),
     ...pods.flatMap(timesOf),

@@ -7,7 +7,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Millis, Owner, SetChange, TargetPod } from '../../../lib/model/situation.ts';
-import { isEmptyDeployment } from '../pods/serving.ts';
+import { isEmptyDeployment } from '../pods/nothing-to-protect.ts';
 import { byOwner } from '../pods/state.ts';
 import { webhookInDoubtUntil } from '../pods/unpinned.ts';
 import { hasTwoTemplates, isUnbounded } from '../releases/find-releases.ts';
@@ -58,8 +58,8 @@ function writeOrder({ set, bound, size }: Sized): number {
 
 function wantedSets(view: View, owner: Owner): readonly Sized[] {
   const release = view.releases.find((it) => it.owner.name === owner.name);
-  if (release === undefined || !hasTwoTemplates(release)) return atRest(owner);
-  if (isUnbounded(release, view.rollout)) return atRest(owner);
+  if (release === undefined || !hasTwoTemplates(release)) return setsOutsideWaves(owner);
+  if (isUnbounded(release, view.rollout)) return setsOutsideWaves(owner);
   const until = leftAloneUntil(view, release, byOwner(view.pods)(owner));
   return until !== null && view.now < until ? [] : sizeSetsInWave(view, release);
 }
@@ -86,7 +86,7 @@ function staysEmptyUntil({ owner, template, triedWith }: Release): Millis | null
  * surge, the controller would take pods away before we have decided about the next template. So the
  * newest set keeps a floor, which lets it lack 0 pods.
  */
-function atRest({ templates, surge, wanted, ownPace }: Owner): readonly Sized[] {
+function setsOutsideWaves({ templates, surge, wanted, ownPace }: Owner): readonly Sized[] {
   const needsFloor =
     surge === 0 &&
     wanted > 0 &&

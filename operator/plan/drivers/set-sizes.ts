@@ -13,8 +13,8 @@
  */
 
 import type { Bound, TargetPod, Template } from '../../../lib/model/situation.ts';
-import { mustRunAlone } from '../pods/serving.ts';
-import { byOwner, hasStopped } from '../pods/state.ts';
+import { mustRunAlone } from '../pods/nothing-to-protect.ts';
+import { byOwner, hasLostReadiness } from '../pods/state.ts';
 import { allowedInRelease, countOldCanaries } from '../releases/reach.ts';
 import { isInProvedLastWave } from '../rollout.ts';
 import type { Release, View } from '../snapshot.ts';
@@ -58,20 +58,20 @@ function capOtherSets(release: Release, pods: readonly TargetPod[], reach: numbe
   const { owner, template, from, triedWith, stage } = release;
   const isRefused = stage !== 'open' && triedWith !== null;
   const capped: Sized[] = [];
+  // The Ready pods that `maxUnavailable` demands beyond those of the stable set. Each set in the
+  // loop covers a part of them.
   let neededReady = owner.wanted - owner.unavailable - countAvailable(pods, from);
   // While a release moves, the controller may remove the stable pods above their floor at any time.
   const atRisk = stage === 'open' ? Math.max(0, countAvailable(pods, from) - floorOf(release)) : 0;
   for (const set of owner.templates.filter((it) => it !== from)) {
     const isNewest = set === template;
     const available = countAvailable(pods, set);
-    const isReplaced = !isNewest && triedWith === null;
+    const isSuperseded = !isNewest && triedWith === null;
     // If pods are lacking, those that are starting are the quickest way to get more.
-    const starting = isReplaced ? countStarting(pods, set) : 0;
-    const cap = Math.max(
-      0,
-      isNewest ? reach : Math.min(available, neededReady + atRisk),
-      Math.min(available + starting, neededReady, sizeOf(set)),
-    );
+    const starting = isSuperseded ? countStarting(pods, set) : 0;
+    const neededNow = Math.min(available + starting, neededReady, sizeOf(set));
+    const neededSoon = Math.min(available, neededReady + atRisk);
+    const cap = Math.max(0, neededNow, isNewest ? reach : neededSoon);
     neededReady -= Math.min(cap, available);
     const bound: Bound = { role: isNewest && !isRefused ? 'candidate' : 'refused', pods: cap };
     capped.push({
@@ -138,7 +138,8 @@ export function sizeOf({ size = 0 }: Template): number {
 
 function countStarting(pods: readonly TargetPod[], set: Template): number {
   const own = pods.filter(({ template }) => template === set.name);
-  return own.filter((pod) => !pod.ready && pod.pin?.trouble === null && !hasStopped(pod)).length;
+  return own.filter((pod) => !pod.ready && pod.pin?.trouble === null && !hasLostReadiness(pod))
+    .length;
 }
 
 /** The size below which the webhook does not let the stable set fall. */

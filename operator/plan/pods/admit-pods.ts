@@ -17,7 +17,7 @@ import {
 } from './attempts.ts';
 import { hasSlot } from './order.ts';
 import { createBudget, type ReloadBudget } from './reload-budget.ts';
-import { isCalledBack, isOnSuperseded, startedPods } from './state.ts';
+import { returnsAtOnce, isOnSuperseded, startedPods } from './state.ts';
 
 export type Admission = {
   readonly admitted: ReadonlyMap<Uid, Attempt>;
@@ -92,7 +92,7 @@ function returningPods(view: View, stays: (pod: TargetPod) => boolean): readonly
     (pod) =>
       pod.link.kind === 'connected' &&
       pod.role !== 'ignored' &&
-      isCalledBack(pod, view) &&
+      returnsAtOnce(pod, view) &&
       !stays(pod) &&
       needsSending(pod, createAssignment(view, pod, stable)),
   );

@@ -9,7 +9,7 @@ import { awaitsPerson } from '../next-start.ts';
 import type { PodAnswer, Snapshot } from '../snapshot.ts';
 import { hasWayBack } from '../way-back.ts';
 import { failedAnswer, readSidecarAnswer } from './reload-answer.ts';
-import { hasStopped, reloadsInPlace, timeoutMs, UNREADY_MS } from './state.ts';
+import { hasLostReadiness, reloadsInPlace, timeoutMs, UNREADY_MS } from './state.ts';
 
 type ReplacedPod = TargetPod & { readonly pin: Pin };
 
@@ -89,7 +89,7 @@ function countCrashes(pod: ReplacedPod) {
   // A container that has ended counts before the kubelet starts it again.
   const awaitsRestart = !pod.ready && pod.pin.trouble?.cause === 'ended';
   if (!awaitsRestart) return { failedStarts, crashes };
-  if (hasStopped(pod)) return { failedStarts, crashes: crashes + 1 };
+  if (hasLostReadiness(pod)) return { failedStarts, crashes: crashes + 1 };
   return { failedStarts: failedStarts + 1, crashes };
 }
 
@@ -122,7 +122,7 @@ function judgeReadiness(
     const stuck = awaitOutsideCause(`${name} waits: none of its containers has started`);
     return awaitUntil(pod, now, bornAt + timeoutMs(policy), stuck);
   }
-  if (hasStopped(pod)) {
+  if (hasLostReadiness(pod)) {
     const stoppedAt = unreadySince ?? begunAt;
     return failAt(stoppedAt + UNREADY_MS, `runs ${revision}, and is not Ready any more`);
   }
@@ -142,7 +142,7 @@ function awaitUntil(
   const { name, pin, startedAt: restarts } = pod;
   const isInTrouble = afterwards.kind === 'failed' && (pin.trouble !== null || restarts.length > 0);
   if (isInTrouble) return { kind: 'awaited', until, message: `${name}: ${sayTrouble(pin)}` };
-  const state = hasStopped(pod) ? 'is not Ready for a moment' : 'is starting';
+  const state = hasLostReadiness(pod) ? 'is not Ready for a moment' : 'is starting';
   return { kind: 'awaited', until, message: `${name} ${state}` };
 }
 

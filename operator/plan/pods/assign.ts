@@ -11,13 +11,13 @@ import { doAllStartOnCandidate } from '../steps/holds.ts';
 import { type Admission, admitNobody, admitPods } from './admit-pods.ts';
 import { createAssignment, needsSending } from './attempts.ts';
 import type { ReloadBudget } from './reload-budget.ts';
-import { isCalledBack, isFailing, isOnSuperseded, runsStable } from './state.ts';
+import { returnsAtOnce, isFailing, isOnSuperseded, runsStable } from './state.ts';
 
 export function assignRevisions(view: View): readonly Assignment[] {
   const { pods, candidate, reached } = view;
   const admission = candidate === null ? admitNobody(view) : admitPods(view, candidate, reached);
-  const spared = findSpared(view).map(({ uid }) => uid);
-  const waiting = admission.waiting.union(new Set(spared));
+  const skipping = podsThatSkipStable(view).map(({ uid }) => uid);
+  const waiting = admission.waiting.union(new Set(skipping));
   return pods
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .flatMap((pod) => assignPod(view, pod, { ...admission, waiting }) ?? []);
@@ -27,7 +27,7 @@ export function assignRevisions(view: View): readonly Assignment[] {
  * A pod that serves on a superseded edit does not reload stable if stable may break it: all pods on
  * stable crash, or the pod's spec is newer than stable.
  */
-function findSpared(view: View): readonly TargetPod[] {
+function podsThatSkipStable(view: View): readonly TargetPod[] {
   if (view.candidate === null || view.driver.replacesPods) return [];
   const superseded = view.pods.filter((pod) => pod.ready && isOnSuperseded(pod, view));
   if (superseded.length === 0) return [];
@@ -36,7 +36,7 @@ function findSpared(view: View): readonly TargetPod[] {
   const newer = new Set(view.releases.flatMap(findNewerTemplates));
   return superseded
     .filter(({ template = '' }) => isStableBroken || newer.has(template))
-    .filter((pod) => !isCalledBack(pod, view));
+    .filter((pod) => !returnsAtOnce(pod, view));
 }
 
 /** The templates that came after the stable one, and have another pod spec. */
@@ -77,7 +77,7 @@ function getsStableNow(
 ): boolean {
   const { phase, link, running } = pod;
   const needsReload = phase === 'running' && needsSending(pod, toStable);
-  if (!needsReload || isCalledBack(pod, view)) return true;
+  if (!needsReload || returnsAtOnce(pod, view)) return true;
   const isStableBeingUndone = view.candidate !== null && view.rollout.noWaves === 'GoingBack';
   if (isStableBeingUndone) return false;
   const hasNoFiles = !running?.revision;

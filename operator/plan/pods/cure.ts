@@ -8,7 +8,7 @@ import { causeOf } from '../causes.ts';
 import { bakingSince } from '../rollout.ts';
 import type { View } from '../snapshot.ts';
 import {
-  hasStopped,
+  hasLostReadiness,
   isCrashing,
   isFailing,
   isServing,
@@ -47,9 +47,8 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
     bakeStartedAt,
   );
   // If every pod on stable has crashed from its start, waiting protects none of them.
-  const hasStableServed = view.pods.some(
-    (pod) => runsStable(pod, view) && !(isCrashing(pod) && isYetToServe(pod)),
-  );
+  const hasAlwaysCrashed = (pod: TargetPod) => isCrashing(pod) && isYetToServe(pod);
+  const hasStableServed = view.pods.some((pod) => runsStable(pod, view) && !hasAlwaysCrashed(pod));
   return allReadySince + (hasStableServed ? CURE_MS : 0);
 }
 
@@ -75,7 +74,7 @@ function isStableInCrashLoop(view: View): boolean {
 function isLastingFailure(pod: TargetPod, now: Millis): boolean {
   const recentRestarts = pod.startedAt.filter((at) => at > now - CRASH_LOOP.withinMs);
   if (isCrashing(pod) && recentRestarts.length >= CRASH_LOOP.restarts) return true;
-  return isLongUnready(pod, now) && (isCrashing(pod) || hasStopped(pod));
+  return isLongUnready(pod, now) && (isCrashing(pod) || hasLostReadiness(pod));
 }
 
 function isLongUnready({ unreadySince }: TargetPod, now: Millis): boolean {

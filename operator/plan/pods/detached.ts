@@ -32,6 +32,7 @@ export function endDetachedPods(
 /** Each pod takes the first way that applies. The oldest pods go first. */
 function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]) {
   const surplus = countSurplus(snapshot, owner, pods);
+  // The old pod of a single replica may stay through the bakes: see spare.ts.
   const replacedCount = findSpare(snapshot, owner) === undefined ? surplus : 0;
   const inTheWayCount = countInTheWay(snapshot, owner, pods, surplus);
   const isFull = hasNoRoom(owner, pods);
@@ -101,7 +102,8 @@ function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod
   // After a scale-down, the ReplicaSet is about to delete its extra pods, the broken ones first.
   const extra = Math.max(0, pods.length - wanted);
   const stayingBroken = Math.max(0, broken - extra);
-  return pods.length - unready.length + stayingBroken + detached.length - wanted;
+  const readyCount = pods.length - unready.length;
+  return readyCount + stayingBroken + detached.length - wanted;
 }
 
 /** How many detached pods go to keep the surge, or to make room under a quota or on full nodes. */
@@ -140,7 +142,7 @@ export function fateOfDetached(
   if (attached.filter(({ isReady }) => isReady).length >= wanted) return 'delete';
   // The ReplicaSet of an older template may want no pods any more: it would delete this one at
   // once.
-  return attached.length === 0 || attached.some(({ hasSameTemplate }) => hasSameTemplate)
-    ? 'give back'
-    : 'wait';
+  const isItsSetInUse =
+    attached.length === 0 || attached.some(({ hasSameTemplate }) => hasSameTemplate);
+  return isItsSetInUse ? 'give back' : 'wait';
 }

@@ -13,7 +13,7 @@ import { causeOf } from '../causes.ts';
 import type { AnsweredPod, Snapshot } from '../snapshot.ts';
 import {
   graceEndsAt,
-  hasStopped,
+  hasLostReadiness,
   isCrashing,
   isInWaves,
   isServing,
@@ -54,7 +54,8 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
     const isSecondTrySafe = wanted > 1 && goesInWaves(snapshot);
     return conclude(isSecondTrySafe, 'there is no other pod to compare it with');
   }
-  const failsOnStableToo = unhealthy / total >= failed.length / answers.length / 2;
+  const failureRateOnCandidate = failed.length / answers.length;
+  const failsOnStableToo = unhealthy / total >= failureRateOnCandidate / 2;
   const health = `${total - unhealthy} of ${total} pods on stable are healthy`;
   return conclude(failsOnStableToo, failsOnStableToo ? `but only ${health}` : health);
 }
@@ -127,6 +128,6 @@ function isUnhealthySince({ policy, now }: Snapshot, pod: TargetPod, since: Mill
   const restarts = startedAt.filter((at) => isSince(at, since) && at > (pin?.firstReadyAt ?? 0));
   if (restarts.length > policy.restarts) return true;
   if (isServing(pod)) return false;
-  if (reloadsInPlace(pod) || hasStopped(pod) || isCrashing(pod)) return true;
+  if (reloadsInPlace(pod) || hasLostReadiness(pod) || isCrashing(pod)) return true;
   return now >= graceEndsAt(pod, policy);
 }

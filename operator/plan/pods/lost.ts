@@ -14,7 +14,7 @@ import { causeOf } from '../causes.ts';
 import { lastFailure } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { appendToMessage } from './evidence.ts';
-import { mustRunAlone } from './serving.ts';
+import { mustRunAlone } from './nothing-to-protect.ts';
 import { byOwner, isYetToServe, runsCandidate } from './state.ts';
 
 /** By default, Kubernetes notices a dead node after 50 s, and looks every 5 s. */
@@ -35,7 +35,7 @@ export function deleteLostPods(snapshot: Snapshot): readonly Replacement[] {
     .map(({ uid, name }) => ({ uid, pod: name, way: 'delete' }));
 }
 
-/** A lost pod may still run and serve. */
+/** A lost pod may still be running, so it is deleted only if its successor may run beside it. */
 function mayGiveUpPods(owner: Owner, pods: readonly TargetPod[]): boolean {
   const { kind, ownPace, lostNodes = 0 } = owner;
   if (kind !== 'Deployment' || ownPace === 'Recreate' || mustRunAlone(owner)) return false;

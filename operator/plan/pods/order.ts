@@ -11,11 +11,11 @@ import { isActive, type Rollout } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { hasRefused } from './attempts.ts';
 import {
-  isBroken,
+  areAllPodsDown,
   isCrashing,
   isFailing,
   isInWaves,
-  isOn,
+  runsOrIsAskedFor,
   isOnSuperseded,
   isUnreported,
   runsStable,
@@ -100,7 +100,8 @@ export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): re
   const { rollout } = snapshot;
   const inWaves = order.filter(isInWaves);
   const slotHolders = inWaves.filter((pod) => hasSlot(snapshot, pod));
-  const takesAll = isBroken(snapshot) || (rollout.noWaves !== null && snapshot.driver.replacesPods);
+  const takesAll =
+    areAllPodsDown(snapshot) || (rollout.noWaves !== null && snapshot.driver.replacesPods);
   // Nothing catches up with a restart later, so its last wave skips no pod.
   const isDue = (pod: TargetPod) =>
     pod.ready ||
@@ -134,7 +135,9 @@ export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
   const { candidate } = snapshot;
   if (candidate === null || pod.role === 'stable' || pod.role === 'ignored') return false;
   return (
-    isOn(pod, candidate) || hasRefused(pod, candidate, snapshot) || isUnreported(snapshot, pod)
+    runsOrIsAskedFor(pod, candidate) ||
+    hasRefused(pod, candidate, snapshot) ||
+    isUnreported(snapshot, pod)
   );
 }
 

@@ -26,6 +26,7 @@ const SECOND_MS: Millis = 1_000;
  */
 const KUBELET_LAG_MS: Millis = 10_000;
 
+/** The extra time for an app that starts on the revision, instead of reloading it. */
 const START_MS: Millis = 300_000;
 
 export function readSidecarAnswer(
@@ -82,8 +83,8 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
   const wasReadyWhenBakeBegan = rollout.kind === 'Baking' && appliedAt <= rollout.since;
   if (wasReadyWhenBakeBegan) return failedAnswer('MemberNotReady', `${notReady} any more`);
   // The policy's timeout is for a reload. A start may take much longer, unless the app crashes.
-  const isStarting =
-    running.proof === 'Booted' && snapshot.workloads.length > 0 && pod.startedAt.length <= 2;
+  const isInCrashLoop = pod.startedAt.length > 2;
+  const isStarting = running.proof === 'Booted' && snapshot.workloads.length > 0 && !isInCrashLoop;
   return failAfterTimeout(
     snapshot,
     appliedAt + (isStarting ? START_MS : 0),

@@ -9,7 +9,7 @@ import { firstNames } from '../../../lib/model/words.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 import { allowedUnavailable } from './shares.ts';
-import { isSince, startedPods, timeoutMs, isOn } from './state.ts';
+import { isSince, startedPods, timeoutMs, runsOrIsAskedFor } from './state.ts';
 
 export type ReloadBudget = {
   /** Reserves budget for the pod. Returns false if none is left. */
@@ -43,7 +43,8 @@ export function createBudget(
       // A pod that is not Ready is unavailable already: it competes only with pods that are being
       // asked.
       const competing = ready ? unavailable : asked;
-      if (competing.size + (competing.has(uid) ? 0 : 1) > max) return false;
+      const countWithPod = competing.size + (competing.has(uid) ? 0 : 1);
+      if (countWithPod > max) return false;
       asked.add(uid);
       unavailable.add(uid);
       return true;
@@ -56,7 +57,7 @@ export function createBudget(
  * Names the unready pods that keep all `waiting` pods from reloading. Null if there is no such
  * block.
  */
-export function whyBlocked(snapshot: Snapshot, waiting: readonly TargetPod[]): Reason | null {
+export function whyReloadsWait(snapshot: Snapshot, waiting: readonly TargetPod[]): Reason | null {
   const { policy, pods } = snapshot;
   if (currentHold(snapshot) !== null) return null;
   const started = startedPods(pods);
@@ -93,7 +94,9 @@ function podsUnreadySinceStart({ pods, rollout, candidate }: Snapshot): readonly
     (pod) => pod.managed && startedAt !== null && wasReadySince(pod, startedAt),
   );
   // One canary may be lost with its node by chance. If there are more, the edit may be the cause.
-  const lostCanaries = unready.filter((pod) => pod.isLost && isOn(pod, candidate ?? ''));
+  const lostCanaries = unready.filter(
+    (pod) => pod.isLost && runsOrIsAskedFor(pod, candidate ?? ''),
+  );
   return [...unready.filter(({ isLost }) => !isLost), ...lostCanaries.slice(1)];
 }
 

@@ -6,6 +6,9 @@
  * Both limits come from the workload's strategy, and the policy's `maxUnavailable` caps each of
  * them. With a surge, some broken pods are not subtracted, so that they do not block the rollout. A
  * StatefulSet instead replaces one pod at a time.
+ *
+ * With a surge, we "detach" a pod: it leaves its ReplicaSet, and serves until the "successor" that
+ * the ReplicaSet creates for it is Ready.
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
@@ -27,6 +30,7 @@ export function replacementBudget(
   // Without a surge, each replacement takes a serving pod away, so every unready pod counts.
   const tolerated = surge > 0 ? countBroken(snapshot, owner, unready) : 0;
   const leaving = surge > 0 ? 0 : countLeaving(snapshot, owner);
+  // `stranded` counts the pods of a DaemonSet on lost nodes.
   const downCount = missing + stranded + unready.length + leaving - tolerated;
   if (kind === 'StatefulSet') return downCount === 0 ? 1 : 0;
   const allowedSurge = Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted));

@@ -32,11 +32,11 @@ import {
   isPinnedTo,
   isSince,
   reloadsInPlace,
-  reportsDue,
+  reportsDeadline,
   runsCandidate,
   runsStable,
 } from './state.ts';
-import { excuse, isUncured } from './uncured.ts';
+import { excuseUncuredPod, isUncured } from './uncured.ts';
 
 /** Stands for any revision that is neither stable nor the candidate. */
 const OTHER_REVISION = 'other';
@@ -50,7 +50,9 @@ export function assignRoles(snapshot: Snapshot): readonly TargetPod[] {
     if (pod.isLost) return { ...pod, role: 'ignored' };
     const placed = release === undefined ? pod : placeInRelease(snapshot, pod, release);
     const marked = markIfContentStays(snapshot, placed, isInOpenRelease);
-    return isUncured(snapshot, marked) ? excuse(snapshot, marked, isInOpenRelease) : marked;
+    return isUncured(snapshot, marked)
+      ? excuseUncuredPod(snapshot, marked, isInOpenRelease)
+      : marked;
   });
 }
 
@@ -95,8 +97,8 @@ function placeInOpenRelease(
   const startsInRollout = pod.pin?.isStarting || isSince(pod.bornAt, rollout.startedAt ?? 0);
   const hasContent = (isUnreported && startsInRollout) || runsCandidate(pod, snapshot);
   if (isNew && hasContent) return { ...countAs(pod, candidate), role: 'released' };
-  // An older one may have an earlier candidate, so the wave waits for its report.
-  if (isNew && isUnreported && now < reportsDue(snapshot))
+  // A sidecar from before this rollout may have an earlier candidate, so the wave awaits its report.
+  if (isNew && isUnreported && now < reportsDeadline(snapshot))
     return { ...countAs(pod, candidate), role: 'released', link: { kind: 'unreported' } };
 
   // Pods of the old template go back to stable, unless their successors would have the new
@@ -116,6 +118,8 @@ function placeInWaitingRelease(
     // All other ReplicaSets are being scaled down. Their pods are not on the stable target.
     return pod.template === from.name ? pod : { ...countAs(pod, OTHER_REVISION), role: 'ignored' };
   }
+  // A StatefulSet or DaemonSet creates each successor from the waiting template. So a pod is
+  // blocked from being replaced if that would change its spec.
   const keepsItsSpec = pod.template === template.name || isSameSpec;
   // The failing canary of an earlier template has nothing to lose, unless an edit comes next.
   const isFailedCanary =

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, change } from '../../../test/fleet/index.ts';
-import { isBroken, startsDue } from './state.ts';
+import { areAllPodsDown, startDeadlines } from './state.ts';
 
 const T = 1_000_000;
 // What is given to an app to start: 20 s of timeout, and 5 s for the answer on its way.
@@ -30,7 +30,7 @@ for (const [why, bornAt, startedAt, until] of [
 ] as const) {
   test(`a pod that is not Ready is ${until === null ? 'not starting any more' : 'starting'}: ${why}`, () => {
     const situation = fleetOf(bornAt, startedAt);
-    assert.deepEqual(startsDue(situation), until === null ? [] : [until]);
-    assert.equal(isBroken(situation), until === null);
+    assert.deepEqual(startDeadlines(situation), until === null ? [] : [until]);
+    assert.equal(areAllPodsDown(situation), until === null);
   });
 }

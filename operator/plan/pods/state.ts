@@ -5,6 +5,16 @@
  * - It reloads in place. It is "asked" for a revision until its sidecar answers with an "ack".
  * - It is replaced. Only such a pod has a `pin`, which says what config it was created with, and
  *   how its start went.
+ *
+ * These questions about an unready pod sound alike. For a pod that is replaced:
+ *
+ * | Question           | True if the pod is not Ready, and                             |
+ * | ------------------ | ------------------------------------------------------------- |
+ * | `isYetToServe`     | never was                                                     |
+ * | `hasLostReadiness` | was Ready before                                              |
+ * | `isCrashing`       | its containers end, or cannot start with their config         |
+ * | `hasFailed`        | has any trouble, or has used up its grace period              |
+ * | `isFailing`        | `hasFailed`, but not for an outside cause such as a full node |
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
@@ -81,13 +91,13 @@ export function hasFailed(
 /** The end of the time in which an unready pod may start or recover. */
 export function graceEndsAt(pod: TargetPod, policy: Policy): Millis {
   const { pin, bornAt, unreadySince } = pod;
-  return hasStopped(pod)
+  return hasLostReadiness(pod)
     ? (unreadySince ?? 0) + UNREADY_MS
     : (pin?.begunAt ?? bornAt) + timeoutMs(policy, pin);
 }
 
 /** The pod was Ready before, and is not Ready now. Known only for pods that are replaced. */
-export function hasStopped(pod: TargetPod): boolean {
+export function hasLostReadiness(pod: TargetPod): boolean {
   const { pin, unreadySince } = pod;
   if (isServing(pod) || pin?.begunAt == null) return false;
   const wasSeenReady = pin.firstReadyAt !== null;
@@ -99,7 +109,7 @@ export function hasStopped(pod: TargetPod): boolean {
  * The end of a new leader's wait for reports. The wait is never shorter than a reconnect. Otherwise
  * a late canary would lose its slot, and two pods would have the candidate.
  */
-export function reportsDue({ policy, leaderSince }: Clock): Millis {
+export function reportsDeadline({ policy, leaderSince }: Clock): Millis {
   return leaderSince + Math.max(timeoutMs(policy), REPORT_MS);
 }
 
@@ -121,7 +131,7 @@ export function unreportedPods(situation: PodsAndClock): readonly TargetPod[] {
 }
 
 export function isUnreported(clock: Clock, { link }: TargetPod): boolean {
-  return link.kind === 'unreported' && clock.now < reportsDue(clock);
+  return link.kind === 'unreported' && clock.now < reportsDeadline(clock);
 }
 
 /** The pod is replaced to get new config, and its running sidecar has not said which files it has. */
@@ -134,10 +144,12 @@ export function hasUnknownFiles({ pin }: TargetPod): boolean {
  * fix can land. Starting pods are not broken: their apps do not listen yet, and would refuse every
  * config.
  */
-export function isBroken(situation: PodsAndClock): boolean {
+export function areAllPodsDown(situation: PodsAndClock): boolean {
   const started = startedPods(situation.pods);
   return (
-    started.length > 0 && started.every(({ ready }) => !ready) && startsDue(situation).length === 0
+    started.length > 0 &&
+    started.every(({ ready }) => !ready) &&
+    startDeadlines(situation).length === 0
   );
 }
 
@@ -145,7 +157,7 @@ export function isBroken(situation: PodsAndClock): boolean {
  * For each pod that is still starting: the end of its start time. The time counts from the first
  * start, so a crash loop does not extend it.
  */
-export function startsDue({ pods, policy, now }: PodsAndClock): readonly Millis[] {
+export function startDeadlines({ pods, policy, now }: PodsAndClock): readonly Millis[] {
   return startedPods(pods)
     .filter(({ ready }) => !ready)
     .map(
@@ -156,7 +168,10 @@ export function startsDue({ pods, policy, now }: PodsAndClock): readonly Millis[
 }
 
 /** The pod is being asked for the revision, or runs it and is not being asked for another one. */
-export function isOn({ running, asked, isBehind }: TargetPod, revision: Revision): boolean {
+export function runsOrIsAskedFor(
+  { running, asked, isBehind }: TargetPod,
+  revision: Revision,
+): boolean {
   return (asked ?? running)?.revision === revision && isBehind !== true;
 }
 
@@ -213,7 +228,7 @@ export function isOnSuperseded(
  * it is being asked. A pod on an earlier stable waits for budget. A pod on a superseded revision
  * waits too, so that two good edits do not reload all pods at once.
  */
-export function isCalledBack(pod: TargetPod, snapshot: Snapshot): boolean {
+export function returnsAtOnce(pod: TargetPod, snapshot: Snapshot): boolean {
   const { running, asked } = pod;
   const { candidate, state } = snapshot;
   // If the pod's revision is unknown, stable is the safest one.
@@ -222,7 +237,8 @@ export function isCalledBack(pod: TargetPod, snapshot: Snapshot): boolean {
   // A pod that crashes on a superseded edit goes back before a healthy pod risks the next one.
   const hasCrashed =
     reloadsInPlace(pod) && isOnSuperseded(pod, snapshot) && isFailing(pod, snapshot);
-  return (candidate === null || hasCrashed) && running.at >= (state.stable?.since ?? 0);
+  const isNewerThanStable = running.at >= (state.stable?.since ?? 0);
+  return isNewerThanStable && (candidate === null || hasCrashed);
 }
 
 /** Since when the pod's sidecar is not connected; null while it is. */
@@ -273,7 +289,7 @@ export function wasEverReady({ ready, pin }: TargetPod): boolean {
 
 /** The pod does not serve, and is not known to have served before. */
 export function isYetToServe(pod: TargetPod): boolean {
-  return !isServing(pod) && !hasStopped(pod);
+  return !isServing(pod) && !hasLostReadiness(pod);
 }
 
 /** The pod of a generated policy has no sidecar, or one that does not reach the operator. */
@@ -294,7 +310,7 @@ export function cutOffAt(
   { link, ready, unreadySince, bornAt }: TargetPod,
 ): Millis | null {
   if (!clock.isGenerated || !ready || link.kind === 'connected') return null;
-  if (link.kind === 'unreported') return Math.max(reportsDue(clock), bornAt + REPORT_MS);
+  if (link.kind === 'unreported') return Math.max(reportsDeadline(clock), bornAt + REPORT_MS);
   // The containers on a dead node still look ready, but their pod does not.
   return unreadySince === null ? link.since + CUT_OFF_MS : null;
 }

@@ -11,7 +11,7 @@ import { hasFailed, runsCandidate } from './state.ts';
  * `outside` has the messages of pods that wait for something else, such as a node.
  * `next` has the pods that are yet to be replaced.
  */
-export function whyStuck(
+export function whyReplacementsWait(
   snapshot: Snapshot,
   outside: readonly string[],
   next: readonly TargetPod[],

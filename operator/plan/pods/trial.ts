@@ -18,7 +18,7 @@ const NO_STEP = { onStable: new Set<Uid>(), stableWanted: 0, restart: [] };
 export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]): Trial | null {
   const { rollout, stable, policy, now } = snapshot;
   if (rollout.kind !== 'Comparing' || stable === null) return null;
-  const pods = sortOutPods(snapshot, answers, rollout.since);
+  const pods = groupTrialPods(snapshot, answers, rollout.since);
   const { onStable, restarted, unhealthy, hasFailedAgain, isAnyReady, isAnyMissing } = pods;
   if (restarted.some(({ ready }) => ready))
     return { ...NO_STEP, verdict: 'keep', restart: unhealthy };
@@ -41,9 +41,9 @@ export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]):
   };
 }
 
-type TrialPods = ReturnType<typeof sortOutPods>;
+type TrialPods = ReturnType<typeof groupTrialPods>;
 
-function sortOutPods(snapshot: Snapshot, answers: readonly AnsweredPod[], since: Millis) {
+function groupTrialPods(snapshot: Snapshot, answers: readonly AnsweredPod[], since: Millis) {
   const pods = startedPods(snapshot.pods).filter(
     ({ pin, role }) => pin !== undefined && role === undefined,
   );

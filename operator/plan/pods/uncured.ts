@@ -9,7 +9,7 @@ import { currentRestart } from '../causes.ts';
 import { hasCandidate, type Snapshot } from '../snapshot.ts';
 import { readAnswer } from './answer.ts';
 import { hasRefused } from './attempts.ts';
-import { isOn } from './state.ts';
+import { runsOrIsAskedFor } from './state.ts';
 
 export function isUncured(snapshot: Snapshot, pod: TargetPod): boolean {
   if (!hasCandidate(snapshot)) return false;
@@ -21,12 +21,16 @@ export function isUncured(snapshot: Snapshot, pod: TargetPod): boolean {
   const isRefusing = hasRefused(pod, candidate, snapshot);
   // The pod has recovered without the candidate, so its refusal counts like any other.
   if (isRefusing && pod.ready) return false;
-  const wasTried = isOn(pod, candidate) || isRefusing;
+  const wasTried = runsOrIsAskedFor(pod, candidate) || isRefusing;
   return wasTried && readAnswer(snapshot, pod, candidate).kind === 'failed';
 }
 
 /** Sends an uncured pod back to stable, unless its replacement would be just the same. */
-export function excuse({ rollout }: Snapshot, pod: TargetPod, isInOpenRelease: boolean): TargetPod {
+export function excuseUncuredPod(
+  { rollout }: Snapshot,
+  pod: TargetPod,
+  isInOpenRelease: boolean,
+): TargetPod {
   const wouldComeBackTheSame = currentRestart(rollout) !== null || isInOpenRelease;
   return { ...pod, role: wouldComeBackTheSame ? 'ignored' : 'stable', isUncured: true };
 }

@@ -1,8 +1,10 @@
 /**
  * Handles pods that were created without a pin, because the webhook was away. They read the live
- * objects. To test whether the webhook is back, we replace one of them from time to time, and see
- * whether its successor has a pin. A pod that fails, or has refused content, is replaced too. A new
- * pod without a pin also makes the scale driver wait.
+ * objects, so they may have an edit that no wave has tested.
+ * - During a rollout, we replace one of them from time to time. If its successor has a pin, the
+ *   webhook is back (`unpinnedSince`).
+ * - A pod that fails, or that has refused content, is replaced at any time (`unpinnedPodToReplace`).
+ * - During a release, such a pod makes the scale driver wait (`webhookInDoubtUntil`).
  */
 
 import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
@@ -61,7 +63,7 @@ export function unpinnedSince(allPods: readonly TargetPod[], since: Millis): Unp
  * At most one unpinned pod that fails, or that started on refused content. Its successor is pinned
  * to stable if the webhook is back.
  */
-export function failedUnpinned(snapshot: Snapshot): readonly TargetPod[] {
+export function unpinnedPodToReplace(snapshot: Snapshot): readonly TargetPod[] {
   const { pods, now, stable, isWebhookAway } = snapshot;
   if (stable === null || isWebhookAway) return [];
   const failed = pods.filter((pod) => missedItsPin(pod) && hasFailed(pod, snapshot));

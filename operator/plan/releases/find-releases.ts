@@ -4,6 +4,10 @@
  * - `open`: the running rollout has a record of the template.
  * - `waiting`: the template has not passed, and needs-rollout.ts does not let it through.
  * - `passed`: any other, until the pods of older templates are gone.
+ *
+ * `owner.templates` has the newest template first. A "record" is what the status remembers of a
+ * release: see release-records.ts. The webhook "caps" a new ReplicaSet, so that it cannot grow before
+ * we have decided.
  */
 
 import type {
@@ -14,7 +18,7 @@ import type {
   Template,
 } from '../../../lib/model/situation.ts';
 import { findUndoTarget } from '../earlier-targets.ts';
-import { whyNothingToProtect } from '../pods/serving.ts';
+import { whyNothingToProtect } from '../pods/nothing-to-protect.ts';
 import { byOwner, servingDetached } from '../pods/state.ts';
 import { isActive, type Rollout } from '../rollout.ts';
 import type { Facts, Release, Snapshot } from '../snapshot.ts';
@@ -53,6 +57,7 @@ function findRelease(
   if (unfinished && isInRollout(unfinished, template, facts.rollout)) {
     return { ...release, stage: 'open', noWaves: unfinished.noWaves };
   }
+  // A new template is decided again after each edit. Any other only if its rollout has not passed.
   const isUndecided = isNew
     ? !hasPassedWith(facts.source, template, record)
     : unfinished !== undefined;

@@ -52,7 +52,7 @@ export function awaitsTemplateUntil(snapshot: Snapshot): Millis | null {
 function pairingEndsAt(snapshot: Snapshot, edited: NonNullable<Situation['edited']>): Millis {
   const { driver, isReplacingNext, workloads } = snapshot;
   const costsPod = driver.replacesPods || isReplacingNext;
-  if (costsPod || hasHadPair(snapshot)) return edited.last + PAIR_MS;
+  if (costsPod || isTemplateLikely(snapshot)) return edited.last + PAIR_MS;
   // This may be the first release of an app that reloads. A busy writer must not prolong that wait.
   const mayRelease = workloads.some(
     ({ templates, ownPace }) => templates.length > 0 && ownPace === undefined,
@@ -61,7 +61,7 @@ function pairingEndsAt(snapshot: Snapshot, edited: NonNullable<Situation['edited
 }
 
 /** Content and templates have changed together before, or a template is changing now. */
-function hasHadPair({ releases, stable, state: { earlier } }: Snapshot): boolean {
+function isTemplateLikely({ releases, stable, state: { earlier } }: Snapshot): boolean {
   if (releases.length > 0) return true;
 
   // The history has the latest target first, and stable came after that one.

@@ -67,7 +67,7 @@ function historyAfterPassing(
 }
 
 /** Returns the records after the releases have joined the rollout. */
-export function openReleases(
+export function recordOpened(
   records: readonly ReleaseRecord[],
   { candidate, number }: ActiveRollout,
   releases: readonly Release[],

@@ -9,7 +9,7 @@
 import type { Millis } from '../../../lib/model/policy.ts';
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Owner } from '../../../lib/model/situation.ts';
-import { mustRunAlone } from '../pods/serving.ts';
+import { mustRunAlone } from '../pods/nothing-to-protect.ts';
 import { countReached } from '../pods/shares.ts';
 import { bakingSince } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -32,6 +32,7 @@ export function affordableBakeMs(snapshot: Snapshot): Millis {
   return Math.max(Math.floor(leftMs), rollout.wave === 0 ? MIN_FIRST_BAKE_MS : 0);
 }
 
+/** How long the pods of later waves will take to start. A "round" is pods that start together. */
 function remainingStartsMs({ policy, rollout }: Snapshot, owner: Owner, bakeStart: Millis): Millis {
   const podsAtOnce = Math.max(1, owner.surge + owner.unavailable);
   const reach = policy.waves.map(({ upTo }) => countReached(upTo, owner.wanted));
@@ -41,5 +42,6 @@ function remainingStartsMs({ policy, rollout }: Snapshot, owner: Owner, bakeStar
   const measured = rounds.findLastIndex((count, wave) => count > 0 && wave <= rollout.wave);
   const waveMs = Math.max(0, bakeStart - (rollout.waves[measured]?.openedAt ?? bakeStart));
   const roundMs = waveMs / Math.max(1, rounds[measured] ?? 1);
-  return roundMs * rounds.slice(rollout.wave + 1).reduce((sum, count) => sum + count, 0);
+  const roundsLeft = rounds.slice(rollout.wave + 1).reduce((sum, count) => sum + count, 0);
+  return roundMs * roundsLeft;
 }

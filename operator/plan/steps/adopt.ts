@@ -12,7 +12,7 @@ import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import {
   byOwner,
   followsLiveSources,
-  hasStopped,
+  hasLostReadiness,
   isCutOff,
   isFailing,
   isServing,
@@ -88,20 +88,18 @@ export function adoptUnheldRelease(view: View): State | null {
  */
 function runsLiveContent(view: View): boolean {
   const { situation, releases, driver } = view;
-  if (!driver.replacesPods) return false;
+  const { workloads } = situation;
+  if (!driver.replacesPods || workloads.length === 0) return false;
   const podsOf = byOwner(situation.pods);
   const readsLive = ({ managed, pin }: TargetPod) =>
     managed && pin?.isPinned === false && !pin.mayBeOlder;
-  return (
-    situation.workloads.length > 0 &&
-    situation.workloads.every((owner) => {
-      const newPods = podsOf(owner).filter(({ template }) => template === owner.templates[0]?.name);
-      const hasOldPods = newPods.length < podsOf(owner).length;
-      const canStillBeHeld = hasOldPods && releases.some((it) => it.owner.name === owner.name);
-      const isHealthy = newPods.some(isServing) && !newPods.some((pod) => isFailing(pod, view));
-      return isHealthy && newPods.every(readsLive) && !canStillBeHeld;
-    })
-  );
+  return workloads.every((owner) => {
+    const newPods = podsOf(owner).filter(({ template }) => template === owner.templates[0]?.name);
+    const hasOldPods = newPods.length < podsOf(owner).length;
+    const canStillBeHeld = hasOldPods && releases.some((it) => it.owner.name === owner.name);
+    const isHealthy = newPods.some(isServing) && !newPods.some((pod) => isFailing(pod, view));
+    return isHealthy && newPods.every(readsLive) && !canStillBeHeld;
+  });
 }
 
 /**
@@ -113,7 +111,8 @@ export function adoptLiveEdit(view: View): State | null {
   const live = liveRevision(source);
   if (stable === null || live === null || isQuarantined(view, live)) return null;
   if (!doNewestPodsReadLive(view)) return null;
-  // A sidecar cannot copy a variable. Replacing its pod needs no connection.
+  // A sidecar that is cut off copies live files, but cannot change an environment variable. Such an
+  // edit gets its rollout, because replacing a pod needs no connection to its sidecar.
   const needsNewPods =
     view.isReplacingNext === true && view.pods.some((pod) => isCutOff(view, pod));
   if (needsNewPods && !hasCandidate(view)) return null;
@@ -154,7 +153,7 @@ function servesOnly(view: View, revision: Revision): boolean {
   // An only pod may be the canary of a rollout that was forgotten. If it never served, it proves
   // nothing.
   const onRevision = startedPods(pods).filter(({ running }) => running?.revision === revision);
-  const hasServed = onRevision.some((pod) => isServing(pod) || hasStopped(pod));
+  const hasServed = onRevision.some((pod) => isServing(pod) || hasLostReadiness(pod));
   const isOtherDeparting = departed.some(
     ({ state, on }) => state === 'serving' && !on.includes(revision),
   );

@@ -18,7 +18,7 @@ import { isRenewal, rollsOutWith } from '../renewals.ts';
 import { lastFailure, type State } from '../rollout.ts';
 import { hasExpiredCertificate, liveRevision, type Snapshot, type View } from '../snapshot.ts';
 import { isSameTarget, targetOf } from '../targets.ts';
-import { findUncuredFailure } from './before-and-after.ts';
+import { findPersistingFailure } from './before-and-after.ts';
 import { addToQuarantine, cutFailure, reasonOfFailure } from './quarantine.ts';
 
 /** A refused renewal is tried this often while stable does not work. */
@@ -115,7 +115,7 @@ function healthyAt(
  */
 export function reconsiderFailure(snapshot: Snapshot): State | null {
   const otherCause =
-    findOtherCause(snapshot) ?? findUncuredFailure(snapshot) ?? findLostNodeFailure(snapshot);
+    findOtherCause(snapshot) ?? findPersistingFailure(snapshot) ?? findLostNodeFailure(snapshot);
   const last = lastFailure(snapshot);
   if (otherCause === null || last === undefined) return null;
   const failure = cutFailure({ ...otherCause, reason: 'Undecided' });

@@ -18,9 +18,9 @@ import { nextInReleases } from '../drivers/release.ts';
 import { sayNextStart } from '../next-start.ts';
 import { sayLostPods } from '../pods/lost.ts';
 import { isLate } from '../pods/order.ts';
-import { settleDeadlines, whyBlocked } from '../pods/reload-budget.ts';
+import { settleDeadlines, whyReloadsWait } from '../pods/reload-budget.ts';
 import { runsCandidate } from '../pods/state.ts';
-import { whyStuck } from '../pods/stuck.ts';
+import { whyReplacementsWait } from '../pods/stuck.ts';
 import { bakingSince } from '../rollout.ts';
 import type { ActiveView, PodAnswer, Snapshot, View } from '../snapshot.ts';
 
@@ -67,9 +67,9 @@ function findBlocker(view: ActiveView, awaited: readonly AwaitedPod[]): Reason |
       view,
       awaited.map(({ pod }) => pod),
     ) ??
-    whyStuck(view, [...outside, ...paused, ...lost], withoutCandidate(view, awaited)) ??
+    whyReplacementsWait(view, [...outside, ...paused, ...lost], withoutCandidate(view, awaited)) ??
     // A release ignores PodDisruptionBudgets.
-    whyStuck({ ...view, budgets: [] }, [], nextInReleases(view))
+    whyReplacementsWait({ ...view, budgets: [] }, [], nextInReleases(view))
   );
 }
 
@@ -102,7 +102,7 @@ function sayRolling(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
   const rolling = next.length === 0 ? [] : rollingOwners(view).map(({ name }) => name);
   if (rolling.length > 0) return { reason: 'ReleaseInProgress', names: firstNames(rolling) };
   const yetToBeAsked = next.filter(({ asked }) => asked === null);
-  return whyBlocked(view, yetToBeAsked) ?? awaitingPods(candidate, rollout.wave, policy);
+  return whyReloadsWait(view, yetToBeAsked) ?? awaitingPods(candidate, rollout.wave, policy);
 }
 
 function withoutCandidate(view: View, awaited: readonly AwaitedPod[]): readonly TargetPod[] {

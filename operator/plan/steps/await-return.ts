@@ -7,14 +7,14 @@ import { readAnswer } from '../pods/answer.ts';
 import { hasRefused } from '../pods/attempts.ts';
 import { findAwaitedSuccessors } from '../pods/replacement-budget.ts';
 import {
-  isCalledBack,
+  returnsAtOnce,
   isFailing,
-  reportsDue,
+  reportsDeadline,
   runsStable,
   startedPods,
   unreportedPods,
 } from '../pods/state.ts';
-import { whyStuck } from '../pods/stuck.ts';
+import { whyReplacementsWait } from '../pods/stuck.ts';
 import { endAs, lastFailure, type State } from '../rollout.ts';
 import {
   pendingEdit,
@@ -37,7 +37,7 @@ const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set([
 /** Returning → Idle, when no pod is awaited any more. */
 export function awaitReturn(view: View, stable: Revision): StepResult {
   const { state, source, pods } = view;
-  if (unreportedPods(view).length > 0) return { state, wakeAt: reportsDue(view) };
+  if (unreportedPods(view).length > 0) return { state, wakeAt: reportsDeadline(view) };
   const returning = startedPods(pods).filter((pod) => hasToReturn(view, pod, stable));
   // A pod is back when it has applied stable. Whether it is healthy there does not matter here.
   const answers = returning.map((pod) =>
@@ -47,8 +47,8 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
   const deadline = earliest(answers.map((it) => (it.kind === 'awaited' ? it.until : null)));
   const isWaiting = awaited.length > 0 || describeDepartedOffStable(view, stable).length > 0;
 
-  // A fault of the sources is reported instead, if no deadline will end the wait. The same goes if
-  // no pod is left: another policy may have taken the pods over, so the outcome is unknown.
+  // The rollback may never end if its wait has no deadline, or if another policy has taken all pods
+  // over. A fault of the sources is then the more useful thing to report.
   const isOpenEnded = isWaiting ? deadline === null : pods.length === 0;
   if (source.kind === 'held' && isOpenEnded)
     return withReasons(state, [{ reason: source.reason, text: source.message }]);
@@ -85,7 +85,7 @@ function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
   if (isBack || isLeftToController(view, pod)) return false;
   switch (link.kind) {
     case 'connected':
-      return isCalledBack(pod, view) || isRefusing;
+      return returnsAtOnce(pod, view) || isRefusing;
     case 'away':
       return asked !== null || (running?.at ?? 0) >= (view.rollout.startedAt ?? 0);
     case 'unreported':
@@ -106,7 +106,7 @@ function sayWaiting(
   awaited: readonly TargetPod[],
 ): readonly Reason[] {
   const { state, source } = view;
-  const stuck = whyStuck(view, sayFailingSuccessors(view), awaited);
+  const stuck = whyReplacementsWait(view, sayFailingSuccessors(view), awaited);
   const next = pendingEdit(view);
   return joinReasons(
     source.kind === 'present' ? whyGoingBack(state, stable) : state.reasons,

@@ -22,6 +22,7 @@ export function planBaseline(snapshot: Snapshot): BaselinePlan | null {
   const { rollout, stable } = snapshot;
   if (stable === null || findErrorsGate(snapshot) === undefined || currentRestart(rollout) !== null)
     return null;
+  // A plan without pods measures nothing, and keeps the baseline that was taken before.
   const kept = { stable, rollout: rollout.number, pods: [] };
   if (!isActive(rollout)) return findDoubtfulFailure(snapshot) === undefined ? null : kept;
   const takesLastPods = rollout.kind === 'Rolling' && !reachesFurther(snapshot, ALL_AT_ONCE);
@@ -47,7 +48,7 @@ export function planRecheck(snapshot: Snapshot): Measure | null {
 }
 
 /** The last failure, if the rollback has not cured it. */
-export function findUncuredFailure(snapshot: Snapshot): Failure | null {
+export function findPersistingFailure(snapshot: Snapshot): Failure | null {
   const { measured, rollout } = snapshot;
   if (measured?.rollout !== rollout.number || measured.since !== returnedAt(snapshot)) return null;
   const last = lastComparison(measured.measurements.get(findErrorsGate(snapshot) ?? '') ?? []);
@@ -69,6 +70,7 @@ function returnedAt(snapshot: Snapshot): Millis | null {
     );
 }
 
+/** The last failure, if it is recent and something other than the change may have caused it. */
 function findDoubtfulFailure(snapshot: Snapshot) {
   const failure = lastFailure(snapshot);
   if (failure === undefined || causeOf(snapshot.rollout).isLastTry) return undefined;

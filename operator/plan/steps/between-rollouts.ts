@@ -7,7 +7,7 @@ import { isUnproved, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Quarantined, Reason, Revision } from '../../../lib/model/situation.ts';
 import { earliest, sentence } from '../../../lib/model/words.ts';
 import { settleDeadlines } from '../pods/reload-budget.ts';
-import { areAllUnmanaged, reportsDue, startedPods, unreportedPods } from '../pods/state.ts';
+import { areAllUnmanaged, reportsDeadline, startedPods, unreportedPods } from '../pods/state.ts';
 import { NO_ROLLOUT, type State } from '../rollout.ts';
 import { type StepResult, type View, withReasons } from '../snapshot.ts';
 import { hasOtherTemplate, secondTryAt } from './another-try.ts';
@@ -46,7 +46,7 @@ function reportPendingRevision(view: View, revision: Revision): StepResult {
   // The first stable target is chosen when the sidecars have said what they run: see adopt.ts.
   const awaitsFirstReports = stable === null && (hold === null || unreportedPods(view).length > 0);
   if (awaitsFirstReports)
-    return withReasons(state, [{ reason: 'AwaitingReports' }], reportsDue(view));
+    return withReasons(state, [{ reason: 'AwaitingReports' }], reportsDeadline(view));
   if (hold === null) return withPodsBehind(view, [{ reason: 'RevisionComesNext', revision }]);
   return withPodsBehind(view, [{ reason: 'RevisionWaits', revision }, ...hold.reasons], hold.until);
 }

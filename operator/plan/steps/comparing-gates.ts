@@ -45,9 +45,9 @@ export function judgeComparison(
 ): GateVerdict {
   const { leaderSince, now, rollout } = view;
   const verdict = weighComparison(view, gate, measurements);
-  const isInherited = leaderSince > (bakingSince(rollout) ?? now);
+  const hasLeaderChangedInBake = leaderSince > (bakingSince(rollout) ?? now);
   const hasNothingToCompare = isOnAllPods(view);
-  if (verdict.kind !== 'pass' || !isInherited || hasNothingToCompare) return verdict;
+  if (verdict.kind !== 'pass' || !hasLeaderChangedInBake || hasNothingToCompare) return verdict;
 
   const { isUnjudged: _, ...seen } = verdict;
   const waiting = { ...seen, kind: 'wait', message: 'a new leader is measuring again' } as const;
@@ -69,6 +69,7 @@ function weighComparison(
   const { kind: _kind, at: _at, state, ...details } = last;
   if (state === 'not judged') return judgeWithoutData(view, gate, last.message);
 
+  // A gate of the kind `values` queries Prometheus. The gate `errors` reads the pods directly.
   const isScraped = gate.kind === 'values';
   const extraMs = timeForEvidenceMs(view, last, isScraped);
   const until = watchedSince(view) + (isScraped ? SCRAPE_LAG_MS : 0) + (extraMs ?? 0);

@@ -6,7 +6,7 @@
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { countMissing } from '../pods/missing.ts';
-import { mustRunAlone } from '../pods/serving.ts';
+import { mustRunAlone } from '../pods/nothing-to-protect.ts';
 import { isPinnedTo } from '../pods/state.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { countUnreleased } from '../releases/reach.ts';

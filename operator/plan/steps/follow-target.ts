@@ -93,11 +93,9 @@ function cameWithCandidate(view: ActiveView, { owner, template }: ReleaseRecord)
     it !== undefined && Math.abs(it.since - (rollout.startedAt ?? 0)) < PAIR_MS;
 
   const isEdit = liveRevision(source) === candidate && candidate !== stable;
-  return (
-    isEdit &&
-    cameAtStart(templates[0]) &&
-    !cameAtStart(templates.find(({ name }) => name === template))
-  );
+  const [returned] = templates;
+  const abandoned = templates.find(({ name }) => name === template);
+  return isEdit && cameAtStart(returned) && !cameAtStart(abandoned);
 }
 
 /** The cause for `kubectl rollout undo`. The cause `Undo` is for `kubectl reload undo`. */
@@ -134,7 +132,7 @@ function mayCureStable(view: View): boolean {
   return view.pods.some((pod) => runsStable(pod, view) && isFailing(pod, view));
 }
 
-/** When the hold of such an edit ends by itself, or null. */
+/** When an edit that may cure stable is no longer held, and so interrupts the rollback. Or null. */
 export function interruptsRollbackAt(view: View): Millis | null {
   if (view.rollout.kind !== 'Returning' || !mayCureStable(view)) return null;
   return holdBeforeStart(view)?.until ?? null;

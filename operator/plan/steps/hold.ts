@@ -5,10 +5,10 @@ import type { Millis, Reason } from '../../../lib/model/situation.ts';
 /** `until`: the time when the hold ends by itself, or null. */
 export type Hold = { readonly reasons: readonly Reason[]; readonly until: Millis | null };
 
-export function untimed(...reasons: readonly Reason[]): Hold {
+export function holdIndefinitely(...reasons: readonly Reason[]): Hold {
   return { reasons, until: null };
 }
 
-export function timed(reason: Reason, until: Millis): Hold {
+export function holdUntil(reason: Reason, until: Millis): Hold {
   return { reasons: [reason], until };
 }

@@ -19,8 +19,8 @@ import { unpinnedSince } from '../pods/unpinned.ts';
 import { isRenewal } from '../renewals.ts';
 import { isActive } from '../rollout.ts';
 import { type ActiveSnapshot, hasCandidate, type Snapshot } from '../snapshot.ts';
-import { keepsItsPods } from '../way-back.ts';
-import { type Hold, timed, untimed } from './hold.ts';
+import { staysOnCandidateAfter } from '../way-back.ts';
+import { type Hold, holdUntil, holdIndefinitely } from './hold.ts';
 import { finishesFirst, hasWorkloadMovedOn, newerRevision } from './next-revision.ts';
 import {
   holdByEditRate,
@@ -77,19 +77,20 @@ export function currentStop(
   cause: Cause = currentCause(snapshot.rollout),
 ): Hold | null {
   const { policy, freeze, window } = snapshot;
-  if (policy.paused) return untimed({ reason: 'PolicyPaused' });
+  if (policy.paused) return holdIndefinitely({ reason: 'PolicyPaused' });
   const pause = pauseOfRollout(snapshot);
   if (pause !== null) return pause;
-  if (freeze !== null) return untimed({ reason: 'Frozen', text: freeze });
+  if (freeze !== null) return holdIndefinitely({ reason: 'Frozen', text: freeze });
   if (window.open || !cause.waitsForWindow) return null;
-  if (window.changesAt === null) return untimed({ reason: 'WindowInvalid', text: window.mistake });
-  return timed({ reason: 'WindowClosed', at: formatTime(window.changesAt) }, window.changesAt);
+  if (window.changesAt === null)
+    return holdIndefinitely({ reason: 'WindowInvalid', text: window.mistake });
+  return holdUntil({ reason: 'WindowClosed', at: formatTime(window.changesAt) }, window.changesAt);
 }
 
 function pauseOfRollout({ rollout }: Snapshot): Hold | null {
   const pause = rollout.heard.find(({ verb, refused }) => verb === 'pause' && refused === null);
   if (pause === undefined || !isActive(rollout)) return null;
-  return untimed({ reason: 'RolloutPaused', by: pause.by, text: pause.reason ?? '' });
+  return holdIndefinitely({ reason: 'RolloutPaused', by: pause.by, text: pause.reason ?? '' });
 }
 
 /**
@@ -107,20 +108,20 @@ export function holdsOnlyTheEdit({
 /** The pods belong to an older policy, so no rollout can move them, whatever its cause. */
 function holdByConflict({ source }: Snapshot): Hold | null {
   if (source.kind !== 'held' || source.reason !== 'PolicyConflict') return null;
-  return untimed({ reason: source.reason, text: source.message });
+  return holdIndefinitely({ reason: source.reason, text: source.message });
 }
 
 /** A fault of the sources holds each rollout that needs their content. */
 function holdBySources({ source }: Snapshot, { restart, bypassesSources }: Cause): Hold | null {
   if (source.kind !== 'held' || restart !== null) return null;
   if (bypassesSources && holdsOnlyTheEdit(source)) return null;
-  return untimed({ reason: source.reason, text: source.message });
+  return holdIndefinitely({ reason: source.reason, text: source.message });
 }
 
 function holdByNoRoom(snapshot: Snapshot): Hold | null {
   const noRoom = currentNoRoom(snapshot);
   if (noRoom === null) return null;
-  return timed(
+  return holdUntil(
     { reason: 'NoRoom', text: noRoom.message, at: formatTime(noRoom.until) },
     noRoom.until,
   );
@@ -131,8 +132,8 @@ function holdByFailure(snapshot: Snapshot): Hold | null {
   const { state, rollout } = snapshot;
   if (!isActive(rollout) || rollout.failed === null) return null;
   const failure = recallFailure(state, { ...rollout.candidate, ...rollout.failed });
-  const reason = keepsItsPods(snapshot, rollout.failed) ? 'NoWayBack' : 'AwaitingDecision';
-  return untimed(...(currentStop(snapshot)?.reasons ?? []), failure, { reason });
+  const reason = staysOnCandidateAfter(snapshot, rollout.failed) ? 'NoWayBack' : 'AwaitingDecision';
+  return holdIndefinitely(...(currentStop(snapshot)?.reasons ?? []), failure, { reason });
 }
 
 /**
@@ -142,7 +143,7 @@ function holdByFailure(snapshot: Snapshot): Hold | null {
 export function queuedRevision(snapshot: ActiveSnapshot, hold: Hold | null): Hold | null {
   const revision = newerRevision(snapshot);
   if (revision === null) return null;
-  if (finishesFirst(snapshot)) return untimed({ reason: 'RevisionComesAfter', revision });
+  if (finishesFirst(snapshot)) return holdIndefinitely({ reason: 'RevisionComesAfter', revision });
   const startHold = holdBeforeStart(snapshot);
   if (startHold === null) return null;
   const unsaid = isDeepStrictEqual(startHold.reasons, hold?.reasons) ? [] : startHold.reasons;
@@ -182,12 +183,12 @@ function holdByUnpinnedPods({ pods, now, candidate, rollout }: Snapshot): Hold |
   const successor = findUnpinnableSuccessor(pods, startedAt);
   if (successor !== undefined) {
     const text = `${successor.name} reads the live objects: ${successor.pin?.unpinnable}`;
-    return untimed({ reason: 'PodUnpinnable', text });
+    return holdIndefinitely({ reason: 'PodUnpinnable', text });
   }
   const unpinned = unpinnedSince(pods, startedAt);
   if (unpinned === null) return null;
   const { reason, nextTestAt } = unpinned;
-  return now < nextTestAt ? timed(reason, nextTestAt) : untimed(reason);
+  return now < nextTestAt ? holdUntil(reason, nextTestAt) : holdIndefinitely(reason);
 }
 
 /** Only in a workload with managed pods can a new pod be the successor of one that we replaced. */
@@ -209,10 +210,7 @@ export function doAllStartOnCandidate(snapshot: Snapshot): boolean {
   const isOpen = isActive(rollout) && rollout.kind !== 'Pending';
   // In a release, the content belongs to the template.
   const isBareEdit = releases.every(({ stage }) => stage === 'passed');
-  return (
-    (harm !== undefined || isOnlyPodStarting) &&
-    isOpen &&
-    isBareEdit &&
-    currentHold(snapshot) === null
-  );
+  const isNeverReplaced = harm !== undefined;
+  if (!isNeverReplaced && !isOnlyPodStarting) return false;
+  return isOpen && isBareEdit && currentHold(snapshot) === null;
 }

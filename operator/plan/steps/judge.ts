@@ -21,12 +21,12 @@ import {
   areAllUnmanaged,
   departsWithCandidate,
   isSince,
-  reportsDue,
+  reportsDeadline,
   startedPods,
-  startsDue,
+  startDeadlines,
   unreportedPods,
 } from '../pods/state.ts';
-import { whyStuck } from '../pods/stuck.ts';
+import { whyReplacementsWait } from '../pods/stuck.ts';
 import { openBakeMs } from '../pods/waves.ts';
 import { countUnreleased } from '../releases/reach.ts';
 import { affordableBakeMs } from '../releases/time-budget.ts';
@@ -46,7 +46,7 @@ type WaveVerdict = { readonly kind: 'pass' } | Wait | Evidence;
 export function judgeWave(view: ActiveView, isPromoted: boolean): WaveVerdict {
   const { pods, rollout, answers } = view;
   if (unreportedPods(view).length > 0)
-    return waitForPods(reportsDue(view), bakingSince(rollout), { reason: 'AwaitingReports' });
+    return waitForPods(reportsDeadline(view), bakingSince(rollout), { reason: 'AwaitingReports' });
 
   const evicted = findEvicted(view);
   if (evicted !== null) return { kind: 'fail', failure: evicted };
@@ -55,8 +55,8 @@ export function judgeWave(view: ActiveView, isPromoted: boolean): WaveVerdict {
   const unreleased = countUnreleased(view);
   const isWaveEmpty = answers.length === 0 && unreleased === 0;
   if (isWaveEmpty) {
-    const reason = whyStuck(view, sayLostPods(view), []) ?? nobodyReached(pods);
-    return waitForPods(earliest(startsDue(view)), null, reason);
+    const reason = whyReplacementsWait(view, sayLostPods(view), []) ?? nobodyReached(pods);
+    return waitForPods(earliest(startDeadlines(view)), null, reason);
   }
 
   const isBaking = rollout.kind === 'Baking';

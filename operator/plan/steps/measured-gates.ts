@@ -4,6 +4,8 @@
  *
  * A "fault" is one bad measurement. A gate fails after `failures` faults in a row, and a Job after
  * one. A gate that cannot be measured is `unknown`, or `pause` if a person has to fix it.
+ *
+ * The kinds are named for what they measure: `values` is a metrics query, and `answers` is HTTP.
  */
 
 import type {
@@ -69,7 +71,8 @@ function isDryRun(gate: Gate): boolean {
 
 function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[]): GateVerdict {
   if (gate.kind === 'errors') return judgeComparison(view, gate, measurements);
-  if (gate.kind === 'values' && gate.comparesControl && controlPods(view).length === 0)
+  const needsStablePods = gate.kind === 'values' && gate.comparesControl;
+  if (needsStablePods && controlPods(view).length === 0)
     return isOnAllPods(view)
       ? unjudged(gate, 'not judged: no pod is left to compare with')
       : verdictOf(gate, 'unknown', 'no pod is known to run stable');

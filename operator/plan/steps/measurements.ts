@@ -5,7 +5,7 @@
 import type { Uid } from '../../../lib/model/policy.ts';
 import type { Measurement, Millis, TargetPod } from '../../../lib/model/situation.ts';
 import { listSpares } from '../pods/spare.ts';
-import { isOn, runsCandidate, runsStable, startedPods } from '../pods/state.ts';
+import { runsOrIsAskedFor, runsCandidate, runsStable, startedPods } from '../pods/state.ts';
 import { bakingSince } from '../rollout.ts';
 import type { Snapshot, View } from '../snapshot.ts';
 
@@ -56,5 +56,5 @@ export function controlPods(snapshot: Snapshot): readonly Uid[] {
 export function isOnAllPods(snapshot: Snapshot): boolean {
   const { pods, candidate } = snapshot;
   if (listSpares(snapshot).length > 0) return false;
-  return candidate !== null && startedPods(pods).every((pod) => isOn(pod, candidate));
+  return candidate !== null && startedPods(pods).every((pod) => runsOrIsAskedFor(pod, candidate));
 }

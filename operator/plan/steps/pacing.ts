@@ -12,12 +12,15 @@ import { awaitsEditUntil, awaitsTemplateUntil } from '../releases/pairing.ts';
 import { nextRenewalAt, waitsForEdit } from '../renewals.ts';
 import { isActive } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { type Hold, timed, untimed } from './hold.ts';
+import { type Hold, holdUntil, holdIndefinitely } from './hold.ts';
 
 /** The time from the beginning of a rollout until another edit may supersede it. */
 const SUPERSEDE_MS: Millis = 5_000;
 
-/** A person may apply two sources and delete the pod at once: see next-start.ts. */
+/**
+ * The same where we replace no pod (`harm`, see next-start.ts). A person may edit two sources and
+ * delete the pod at once, and expects its successor to have both edits.
+ */
 const QUICK_SUPERSEDE_MS: Millis = 500;
 
 /** How often to poll whether another policy has passed the same edit, or still refuses it. */
@@ -30,16 +33,16 @@ export function holdByEditRate(snapshot: Snapshot): Hold | null {
   const { policy, edited, now, rollout } = snapshot;
   // Each rollout keeps its revision as an object. A writer in a loop must not fill the cluster with
   // them.
-  const supersedableAt =
-    (rollout.startedAt ?? 0) + (snapshot.harm ? QUICK_SUPERSEDE_MS : SUPERSEDE_MS);
+  const minAgeMs = snapshot.harm ? QUICK_SUPERSEDE_MS : SUPERSEDE_MS;
+  const supersedableAt = (rollout.startedAt ?? 0) + minAgeMs;
   if (isActive(rollout) && rollout.failed === null && now < supersedableAt)
-    return timed({ reason: 'JustBegun' }, supersedableAt);
+    return holdUntil({ reason: 'JustBegun' }, supersedableAt);
   const pair = holdForPair(snapshot);
   if (pair !== null) return pair;
   const { quietMs, maxWaitMs } = policy.trigger;
   if (edited !== null && quietMs > 0 && !isNextStart(snapshot)) {
     const until = Math.min(edited.last + quietMs, edited.first + maxWaitMs);
-    if (now < until) return timed({ reason: 'AwaitingQuiet' }, until);
+    if (now < until) return holdUntil({ reason: 'AwaitingQuiet' }, until);
   }
   return null;
 }
@@ -49,25 +52,25 @@ export function holdForPair(snapshot: Snapshot): Hold | null {
   const { source, now, stable } = snapshot;
   // With NextStart, the edit touches no pod of the old template.
   const templateUntil = isNextStart(snapshot) ? null : awaitsTemplateUntil(snapshot);
-  if (templateUntil !== null) return timed({ reason: 'AwaitingTemplate' }, templateUntil);
+  if (templateUntil !== null) return holdUntil({ reason: 'AwaitingTemplate' }, templateUntil);
   const isUnedited = source.kind === 'present' && source.revision === stable;
   const editUntil = Math.max(0, ...waitingReleases(snapshot).map(awaitsEditUntil));
-  return isUnedited && now < editUntil ? timed({ reason: 'AwaitingEdit' }, editUntil) : null;
+  return isUnedited && now < editUntil ? holdUntil({ reason: 'AwaitingEdit' }, editUntil) : null;
 }
 
 export function holdByInterval({ policy, now, rollout }: Snapshot): Hold | null {
   const next = (rollout.startedAt ?? 0) + policy.trigger.minIntervalMs;
   if (rollout.startedAt !== null && now < next)
-    return timed({ reason: 'AwaitingInterval', at: formatTime(next) }, next);
+    return holdUntil({ reason: 'AwaitingInterval', at: formatTime(next) }, next);
   return null;
 }
 
 /** Limits how often pods are replaced for what machines write. */
 export function holdOfRenewal(snapshot: Snapshot): Hold | null {
-  if (waitsForEdit(snapshot)) return untimed({ reason: 'RenewalComesAfter' });
+  if (waitsForEdit(snapshot)) return holdIndefinitely({ reason: 'RenewalComesAfter' });
   const at = nextRenewalAt(snapshot);
   if (at === null || snapshot.now >= at) return null;
-  return timed({ reason: 'RenewalWaits', at: formatTime(at) }, at);
+  return holdUntil({ reason: 'RenewalWaits', at: formatTime(at) }, at);
 }
 
 /**
@@ -79,6 +82,7 @@ export function holdByOtherPolicy({ turn, harm, now }: Snapshot): Hold | null {
   const cannotWait = harm !== undefined && turn?.kind === 'begun';
   if (turn === null || cannotWait) return null;
   const names = [turn.policy];
-  if (turn.kind === 'begun') return timed({ reason: 'AwaitingTurn', names }, now + TURN_POLL_MS);
-  return timed({ reason: 'RefusedElsewhere', names }, now + REFUSED_POLL_MS);
+  if (turn.kind === 'begun')
+    return holdUntil({ reason: 'AwaitingTurn', names }, now + TURN_POLL_MS);
+  return holdUntil({ reason: 'RefusedElsewhere', names }, now + REFUSED_POLL_MS);
 }

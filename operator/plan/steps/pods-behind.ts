@@ -12,7 +12,7 @@ import type {
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { earliest, firstNames } from '../../../lib/model/words.ts';
-import { isMidReload, settleDeadlines, whyBlocked } from '../pods/reload-budget.ts';
+import { isMidReload, settleDeadlines, whyReloadsWait } from '../pods/reload-budget.ts';
 import { isCutOff, reloadsInPlace, startedPods } from '../pods/state.ts';
 import { type StepResult, type View, withReasons } from '../snapshot.ts';
 import { currentStop } from './holds.ts';
@@ -41,7 +41,7 @@ function describePodsBehind(view: View, stable: Revision): readonly string[] {
   const behind = startedPods(view.pods).filter(
     ({ running }) => running !== null && running.revision !== stable,
   );
-  const mayReload = currentStop(view) === null && whyBlocked(view, behind) === null;
+  const mayReload = currentStop(view) === null && whyReloadsWait(view, behind) === null;
   const described = behind.flatMap((pod) => whyBehind(view, pod, mayReload) ?? []);
   return [...described, ...describeDepartedOffStable(view, stable)];
 }

@@ -23,7 +23,7 @@ export function failCandidate(view: ActiveView, state: State, fullFailure: Failu
   // If an undo fails, what it undid is quarantined too, unless the pods now return to just that.
   const withUndone = rollout.undone === stable ? state : quarantineUndone(view, state);
   const refused = addToQuarantine(view, withUndone, rollout.candidate, failure);
-  const returning = callBack(refused, reasonOfFailure(candidate, failure));
+  const returning = beginRollback(refused, reasonOfFailure(candidate, failure));
 
   const isTakenBack = failure.reason === 'Aborted' || failure.reason === 'Undone';
   const hadPodsOnEdit = rollout.kind !== 'Pending' && !causeOf(rollout).bypassesSources;
@@ -72,7 +72,7 @@ export function rememberUndone(
 /**
  * Active → Returning: the pods go back to stable. Without a stable target they stay as they are.
  */
-export function callBack(state: State, reason: Reason): State {
+export function beginRollback(state: State, reason: Reason): State {
   const record = { ...state.rollout, uncured: [] };
   const rollout =
     state.stable === null

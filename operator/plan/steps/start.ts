@@ -7,8 +7,8 @@ import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import type { NoWaves, Quarantined, Revision, StartCause } from '../../../lib/model/situation.ts';
 import { causeOf } from '../causes.ts';
 import { isRevert, wasStable } from '../earlier-targets.ts';
-import { findUnhealthy, hasNeverServed, isScaledToZero } from '../pods/serving.ts';
-import { followServingSpecs, openReleases } from '../releases/release-records.ts';
+import { findUnhealthy, hasNeverServed, isScaledToZero } from '../pods/nothing-to-protect.ts';
+import { followServingSpecs, recordOpened } from '../releases/release-records.ts';
 import { rollsOutWith, joinsRunningRenewal, isRenewal } from '../renewals.ts';
 import type { ActiveRollout, State } from '../rollout.ts';
 import type { Release, View } from '../snapshot.ts';
@@ -68,7 +68,7 @@ export function startRollout(view: View, state: State, start: Start): State {
     stable: followServingSpecs(view),
     rollout,
     quarantined: state.quarantined.filter((it) => !isTriedAgain(it)),
-    releases: openReleases(state.releases, rollout, taken),
+    releases: recordOpened(state.releases, rollout, taken),
     // `trigger.renewalInterval` counts from the first of several renewals that roll out together.
     renewedAt: renews && !joinsRunningRenewal(view) ? view.now : state.renewedAt,
     request: null,

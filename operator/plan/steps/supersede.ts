@@ -1,6 +1,14 @@
 /**
  * Handles an edit or a template that arrives during a rollout. It joins the rollout, ends it,
  * supersedes it, or waits. Each step returns the new state, or null to let the rollout go on.
+ *
+ * | What arrives                                      | The rollout                                  |
+ * | ------------------------------------------------- | -------------------------------------------- |
+ * | the sources go back to stable, or to a failure    | is rolled back                               |
+ * | another edit                                      | is superseded, unless it has to finish first |
+ * | a template in the first wave, or of the same spec | takes the template in                        |
+ * | a new pod spec in a later wave                    | begins again with it                         |
+ * | the next release in the last bake                 | may succeed at once: see early-success.ts    |
  */
 
 import { isQuarantined, openedWaves } from '../../../lib/model/progress.ts';
@@ -9,7 +17,7 @@ import { causeOf } from '../causes.ts';
 import { wasStable } from '../earlier-targets.ts';
 import { startedPods, unreportedPods } from '../pods/state.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
-import { MAX_RELEASES, openReleases } from '../releases/release-records.ts';
+import { MAX_RELEASES, recordOpened } from '../releases/release-records.ts';
 import { rollsOutWith } from '../renewals.ts';
 import { type State, withoutBake } from '../rollout.ts';
 import type { ActiveView, Release } from '../snapshot.ts';
@@ -21,7 +29,7 @@ import { isNearlyDone, isCompleteAndOvertaken, isRolledOutByKubernetes } from '.
 import { holdBeforeStart } from './holds.ts';
 import { finishesFirst, hasWorkloadMovedOn } from './next-revision.ts';
 import { addToQuarantine } from './quarantine.ts';
-import { callBack } from './roll-back.ts';
+import { beginRollback } from './roll-back.ts';
 import { describeStart, startIfAllowed, startRollout } from './start.ts';
 import { succeed } from './succeed.ts';
 
@@ -29,8 +37,8 @@ import { succeed } from './succeed.ts';
 export function followDuringRollout(view: ActiveView, live: Revision): State | null {
   const { state, rollout, stable, candidate, pods } = view;
   if (isCompleteAndOvertaken(view)) return succeed(view);
-  if (hasLostItsTemplate(view))
-    return callBack(state, { reason: 'GoingBack', revision: stable ?? '' });
+  if (isTemplateWithdrawn(view))
+    return beginRollback(state, { reason: 'GoingBack', revision: stable ?? '' });
   // The rollout is an undo, and the sources still have what it undoes.
   if (live === rollout.undone) return followTemplateInUndo(view, live);
   if (live !== candidate) return followNewerEdit(view, live);
@@ -54,7 +62,7 @@ function followTemplateInUndo(view: ActiveView, live: Revision): State | null {
 }
 
 /** The rollout was only for a template, which is no longer wanted. */
-function hasLostItsTemplate(view: ActiveView): boolean {
+function isTemplateWithdrawn(view: ActiveView): boolean {
   const { rollout, candidate, stable, releases } = view;
   // `kubectl rollout undo` changes the content, too, but only for the sake of the old template.
   const isRolloutUndo = rollout.undone !== null && causeOf(rollout).undoesAs === 'ReleaseUndone';
@@ -72,9 +80,9 @@ function followNewerEdit(view: ActiveView, revision: Revision): State | null {
   const withFailureKept =
     failed === null ? state : addToQuarantine(view, state, rollout.candidate, failed);
   if (revision === stable)
-    return callBack(withFailureKept, { reason: 'SourcesWentBack', revision });
+    return beginRollback(withFailureKept, { reason: 'SourcesWentBack', revision });
   if (isQuarantined(view, revision))
-    return callBack(withFailureKept, { reason: 'SourcesFailedBefore', revision });
+    return beginRollback(withFailureKept, { reason: 'SourcesFailedBefore', revision });
 
   const start = describeStart(view, revision);
   const waitsForFinish = finishesFirst(view) && failed === null && causeOf(start).waitsForFinish;
@@ -111,7 +119,7 @@ function addTemplates(view: ActiveView): State | null {
     candidate: targetOf(view, candidate, heldBack),
     canaries: [],
   };
-  return { ...state, rollout: joined, releases: openReleases(state.releases, joined, added) };
+  return { ...state, rollout: joined, releases: recordOpened(state.releases, joined, added) };
 }
 
 function mayJoin(view: ActiveView, added: readonly Release[]): boolean {

@@ -15,6 +15,7 @@ export function followUrgentMark(view: View): State | null {
   return { ...withMarksUsed(view), rollout: { ...view.rollout, isUrgent: true } };
 }
 
+/** Records the marks that the sources have now, so that they make no later edit urgent. */
 export function withMarksUsed(view: View): State {
   const { usedMarks } = view.state;
   const present = presentMarks(view);

@@ -38,7 +38,12 @@ export function recordCanaries(view: ActiveView): readonly Uid[] {
 }
 
 /** The failure of a wave that has lost too many canaries, or null. */
-export function findUsedUpWave({ rollout, candidate, pods, reached }: ActiveView): Failure | null {
+export function judgeLostCanaries({
+  rollout,
+  candidate,
+  pods,
+  reached,
+}: ActiveView): Failure | null {
   const isThere = (uid: Uid) => pods.some((pod) => pod.uid === uid && !pod.isLost);
   const lost = rollout.canaries.filter((uid) => !isThere(uid)).length;
   if (isLastWave(rollout) || lost < PODS_PER_SLOT * Math.max(1, reached.length)) return null;

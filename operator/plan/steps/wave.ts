@@ -16,11 +16,11 @@ import { earliest, formatDuration } from '../../../lib/model/words.ts';
 import { isCure } from '../pods/cure.ts';
 import { stableRecoveredAt } from '../pods/evidence.ts';
 import { recordNoRoom } from '../pods/no-room.ts';
-import { passesAtZero } from '../pods/serving.ts';
+import { passesAtZero } from '../pods/nothing-to-protect.ts';
 import { type ActiveRollout, enter, isActive, withoutBake } from '../rollout.ts';
 import type { ActiveView, StepResult } from '../snapshot.ts';
 import { withRollout } from '../view.ts';
-import { hasWayBack, keepsItsPods } from '../way-back.ts';
+import { hasWayBack, staysOnCandidateAfter } from '../way-back.ts';
 import { findPromoter } from './actions.ts';
 import type { Wait } from './await-pods.ts';
 import { currentHold, queuedRevision } from './holds.ts';
@@ -30,7 +30,12 @@ import { approvalNeeded, openWave } from './open-wave.ts';
 import { cutFailure, reasonOfFailure } from './quarantine.ts';
 import { failCandidate } from './roll-back.ts';
 import { succeed } from './succeed.ts';
-import { findUsedUpWave, outageDeadline, progressDeadline, recordCanaries } from './wave-limits.ts';
+import {
+  judgeLostCanaries,
+  outageDeadline,
+  progressDeadline,
+  recordCanaries,
+} from './wave-limits.ts';
 
 /** A failure without a way back is judged again this often: old restarts stop counting. */
 const RECOVERY_POLL_MS: Millis = 30_000;
@@ -65,7 +70,7 @@ function moveWave(recorded: ActiveView): StepResult {
   // No wave is open yet, so there is nothing to judge before the first one.
   if (recorded.rollout.kind === 'Pending') return moveOn(recorded, 'skipped');
   // Without a way back, the last failure is dropped here, and recorded again if it still lasts.
-  const view = keepsItsPods(recorded, recorded.rollout.failed)
+  const view = staysOnCandidateAfter(recorded, recorded.rollout.failed)
     ? withFailure(recorded, null)
     : recorded;
   const { rollout } = view;
@@ -99,11 +104,12 @@ function stayInWave(before: ActiveView, verdict: Wait, isPromoted: boolean): Ste
   // Even a promoted rollout succeeds only when its pods have the candidate.
   const needsItsPods = stage === 'pods' && isLastWave(rollout);
   if (isPromoted && !needsItsPods) return moveOn(view, 'skipped');
-  const usedUp = hasWayBack(view) && rollout.failed === null ? findUsedUpWave(view) : null;
+  const usedUp = hasWayBack(view) && rollout.failed === null ? judgeLostCanaries(view) : null;
   // Lost canaries prove nothing against the candidate, as a drain may be the cause. But each new
   // one is another risk, so a person decides.
   if (usedUp !== null) return wait(withFailure(view, usedUp));
 
+  // `pace` is from the last reconcile, so the deadline also rests in the one that ends a hold.
   const isDeadlinePaused =
     rollout.pace === 'Held' || isHeldBy(reasons) || isHeldBy(currentHold(view)?.reasons ?? []);
   const deadline = isDeadlinePaused ? null : progressDeadline(view);
@@ -155,7 +161,7 @@ function endTrial(view: ActiveView): ActiveView {
 /** Rolls the candidate back, or leaves that decision to a person, as `onFailure` says. */
 function fail(view: ActiveView, failure: Failure): StepResult {
   const { policy, state, rollout, now } = view;
-  if (keepsItsPods(view, failure)) return awaitRecovery(view, cutFailure(failure));
+  if (staysOnCandidateAfter(view, failure)) return awaitRecovery(view, cutFailure(failure));
   if (policy.onFailure === 'Rollback')
     return { state: failCandidate(view, state, failure), wakeAt: now };
   // The first failure stays recorded. Later failures change nothing while the rollout waits.

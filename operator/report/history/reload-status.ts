@@ -9,7 +9,7 @@ import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../../crds/kind.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { PODS_MAX, type Reload, type ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { isOn, isSince } from '../../plan/pods/state.ts';
+import { runsOrIsAskedFor, isSince } from '../../plan/pods/state.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { TargetPod, Millis, Plan, Progress } from '../../../lib/model/situation.ts';
 import { wavesOf } from '../../../lib/policy/policy-status.ts';
@@ -224,7 +224,7 @@ function countPods(
   return {
     asked: Math.max(
       progress?.waves.at(-1)?.pods ?? 0,
-      count((pod) => isOn(pod, revision) || pod.refused?.revision === revision),
+      count((pod) => runsOrIsAskedFor(pod, revision) || pod.refused?.revision === revision),
     ),
     applied: count((pod) => hasApplied(pod, revision)),
     refused: count(({ refused }) => refused?.revision === revision),

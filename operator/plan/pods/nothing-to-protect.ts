@@ -9,7 +9,7 @@ import type { NoWaves, Owner, TargetPod } from '../../../lib/model/situation.ts'
 import { isActive } from '../rollout.ts';
 import type { ActiveView, Facts, View } from '../snapshot.ts';
 import {
-  hasStopped,
+  hasLostReadiness,
   isFailing,
   isPinnedTo,
   isServing,
@@ -18,7 +18,9 @@ import {
   wasEverReady,
 } from './state.ts';
 
+/** The status has room for this many names of pods. */
 const MAX_UNHEALTHY = 16;
+/** A workload counts as being installed for this long after its creation. */
 const INSTALL_MS: Millis = 60_000;
 
 /** No pod runs, and none is wanted. The next pods should start on the present config. */
@@ -47,7 +49,8 @@ export function whyNothingToProtect(
   const others = judged.filter((pod) => !isCanary(pod));
   const failingDetached = owner.detached.length - owner.detachedReady;
   const failing = others.filter((pod) => isFailing(pod, facts)).length + failingDetached;
-  return failing > (others.length + owner.detached.length) / 2 ? 'Unhealthy' : null;
+  const total = others.length + owner.detached.length;
+  return failing > total / 2 ? 'Unhealthy' : null;
 }
 
 /**
@@ -82,7 +85,8 @@ export function isEmptyDeployment({ kind, templates, detached }: Owner): boolean
 export function hasNeverServed(view: View): boolean {
   if (view.workloads.some(({ detachedReady }) => detachedReady > 0)) return false;
   const pods = startedPods(view.situation.pods);
-  const wasNeverReady = (pod: TargetPod) => pod.pin?.firstReadyAt === null && !hasStopped(pod);
+  const wasNeverReady = (pod: TargetPod) =>
+    pod.pin?.firstReadyAt === null && !hasLostReadiness(pod);
   const failsOnStable = (pod: TargetPod) => isFailing(pod, view) && mayRunStable(pod, view);
   const isFirstTarget = view.state.earlier.length === 0;
   return isFirstTarget && pods.length > 0 && pods.every(wasNeverReady) && pods.every(failsOnStable);
