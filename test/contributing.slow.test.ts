@@ -77,7 +77,10 @@ test('a new gate and a new handle are five files each, and the types, the API an
   } catch (error) {
     assert.fail((error as { stdout?: string }).stdout || String(error));
   }
-  const definition = readFileSync(join(copy, 'crds/fleetreload.dev_reloadpolicies.yaml'), 'utf8');
+  const definition = readFileSync(
+    join(copy, 'charts/fleet-reload/definitions/fleetreload.dev_reloadpolicies.yaml'),
+    'utf8',
+  );
   assert.match(definition, /^ +tcp:$/m);
   assert.match(definition, /exactly one of restart, signal, .*\bline\b/);
 });

@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-const DEFINITIONS = globSync('crds/*.yaml');
+const DEFINITIONS = globSync('charts/fleet-reload/definitions/*.yaml');
 const options = {
   skip: spawnSync('go', ['version']).error ? 'needs Go, to build test/cluster/go/oldest' : false,
 };

@@ -111,7 +111,7 @@ for (const [found, says, message] of [
   [[definition()], null, 'somebody applied them by hand, and nobody can tell'],
   [
     [definition('0.2.0'), definition('0.1.0')],
-    'reloads.fleetreload.dev is of 0.1.0, the operator 0.2.0: upgrade the release with crds.install=true, or apply crds/ of 0.2.0',
+    'reloads.fleetreload.dev is of 0.1.0, the operator 0.2.0: upgrade the release with crds.install=true, or apply the CRDs of 0.2.0',
     'one of them was left out of an upgrade',
   ],
 ] as const)

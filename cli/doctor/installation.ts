@@ -209,7 +209,7 @@ export function crdSkew(found: readonly Labelled[], operators: readonly Operator
       labels[VERSION_LABEL] !== undefined && !versions.includes(labels[VERSION_LABEL]),
   );
   if (!mismatched || version === undefined) return null;
-  return `${mismatched.metadata.name} is of ${mismatched.metadata.labels?.[VERSION_LABEL]}, the operator ${version}: upgrade the release with crds.install=true, or apply crds/ of ${version}`;
+  return `${mismatched.metadata.name} is of ${mismatched.metadata.labels?.[VERSION_LABEL]}, the operator ${version}: upgrade the release with crds.install=true, or apply the CRDs of ${version}`;
 }
 
 export function sidecarSkew(

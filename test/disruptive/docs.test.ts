@@ -55,7 +55,7 @@ story('docs/guides/external-config.md does what it says', async ({ t }) => {
 
 story('the API server takes every example of every page', async () => {
   // The release has this kind only where it is turned on.
-  const definition = 'crds/fleetreload.dev_externalconfigs.yaml';
+  const definition = 'charts/fleet-reload/definitions/fleetreload.dev_externalconfigs.yaml';
   await kubectl(['apply', '-f', definition]);
   await kubectl(['wait', '--for=condition=Established', '--timeout=30s', '-f', definition]);
   for (const { page, line, text } of examples()) {

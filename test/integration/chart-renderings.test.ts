@@ -69,7 +69,7 @@ test('Secrets of a namespace that is none of the named ones are refused', async 
   await assert.rejects(render(...values), /secrets.namespaces names blog, and namespaces does not/);
 });
 
-test('by default the rendering is test/integration/charts/default.yaml, beside the definitions of crds/', async () => {
+test('by default the rendering is test/integration/charts/default.yaml, apart from the CRDs', async () => {
   isGolden(join(import.meta.dirname, 'charts/default.yaml'), await render('crds.install=false'));
 });
 

@@ -2,7 +2,10 @@ import { parseAllDocuments } from 'yaml';
 import { kubectl, onCluster } from './kubectl.ts';
 
 const FILES = ['reloadpolicies', 'reloadclasses', 'reloads', 'externalconfigs'].flatMap(
-  (plural) => ['-f', `${import.meta.dirname}/../../crds/fleetreload.dev_${plural}.yaml`],
+  (plural) => [
+    '-f',
+    `${import.meta.dirname}/../../charts/fleet-reload/definitions/fleetreload.dev_${plural}.yaml`,
+  ],
 );
 
 /** The kinds of our API, for tests of it alone. The operator's release brings them itself. */
