@@ -49,7 +49,7 @@ const atRest: ReloadPolicyStatus = {
   conditions: [ready],
   pods: { ...counts, confirmed: 0 },
   quarantined: [
-    { revision: CANDIDATE, at, reason: 'MemberRefused', message: 'it was refused', rollout: 6 },
+    { revision: CANDIDATE, at, reason: 'PodRefused', message: 'it was refused', rollout: 6 },
   ],
 };
 const underWay: ReloadPolicyStatus = {
@@ -112,7 +112,7 @@ const LINES: readonly (readonly [
     `retry ${CANDIDATE} --reason mended`,
     {
       ...underWay,
-      ...remembering({ failed: { reason: 'MemberRefused', message: 'it was refused' } }),
+      ...remembering({ failed: { reason: 'PodRefused', message: 'it was refused' } }),
     },
     /^web-7 was taken up/,
     /^no policy of shop has/,

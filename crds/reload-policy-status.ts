@@ -59,7 +59,7 @@ const Revision = z.object({
 const Quarantined = z.object({
   revision: revisionName('revision').describe('The revision that failed a gate.'),
   at: time.describe('When it failed.'),
-  reason: shortText.describe('A machine-readable reason for the failure, such as MemberRefused.'),
+  reason: shortText.describe('A machine-readable reason for the failure, such as PodRefused.'),
   message: messageField(LISTED_MESSAGE_MAX).describe(
     'A human-readable explanation of the failure. Messages in older entries are truncated.',
   ),

@@ -49,14 +49,14 @@ const CLUSTER: Readonly<Record<string, object>> = {
     spec: { replicas: 2 },
   },
   '/api/v1/namespaces/shop/pods/web-1': {
-    metadata: { uid: 'a', labels: { 'pod-template-hash': 'released-5d9c7b' } },
+    metadata: { uid: 'a', labels: { 'pod-template-hash': 'detached-5d9c7b' } },
     spec: { containers: [{ envFrom: [{ configMapRef: { name: 'web-0123456789abcdef' } }] }] },
   },
   [`${configMaps}/web-0123456789abcdef`]: {
-    metadata: { labels: { 'fleetreload.dev/kept': 'revision' } },
+    metadata: { labels: { 'fleetreload.dev/copy': 'revision' } },
   },
   [`${configMaps}/web-fedcba9876543210`]: {
-    metadata: { labels: { 'fleetreload.dev/kept': 'revision' } },
+    metadata: { labels: { 'fleetreload.dev/copy': 'revision' } },
   },
   [`${configMaps}/web`]: { metadata: {} },
 };

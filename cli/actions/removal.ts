@@ -21,7 +21,7 @@ import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/po
 import { type Referring, referencesIn } from '../../lib/kube/pod-spec.ts';
 import { BOUND_LABEL, REPLICA_SETS, removeBound } from '../../lib/kube/replica-sets.ts';
 import { type RawTemplate, stripTemplate, WORKLOADS } from '../../lib/kube/workloads.ts';
-import { KEPT_LABEL } from '../../lib/sources/revisions.ts';
+import { COPY_LABEL } from '../../lib/sources/revisions.ts';
 import { MANAGER, poll } from '../cluster/cluster.ts';
 import { CHART_LABEL, CRDS, DEPLOYMENTS, LEASES, WEBHOOKS } from '../cluster/operators.ts';
 
@@ -183,9 +183,9 @@ async function reattachPods(kube: Kube): Promise<readonly RemovalStep[]> {
 /** A copy that is in use gets its pods and workloads as owners, so Kubernetes deletes the copy after them. Other copies are deleted now. */
 async function deleteRevisionCopies(kube: Kube): Promise<readonly RemovalStep[]> {
   const [configMaps, caConfigMaps, secrets] = await Promise.all([
-    listObjects(kube, CONFIG_MAPS, { labelSelector: KEPT_LABEL }),
+    listObjects(kube, CONFIG_MAPS, { labelSelector: COPY_LABEL }),
     listObjects(kube, CONFIG_MAPS, { fieldSelector: 'metadata.name=fleetreload-ca' }),
-    listObjects(kube, SECRETS, { labelSelector: KEPT_LABEL }),
+    listObjects(kube, SECRETS, { labelSelector: COPY_LABEL }),
   ]);
   const copies = [
     ...[...configMaps, ...caConfigMaps].map(({ metadata }) => ({

@@ -34,7 +34,7 @@ function aPod(name: string, configMap: string, annotations: Readonly<Record<stri
 }
 
 test('of pods that restart in waves, each is shown with the revision that it is pinned to', async () => {
-  const slot = { 'fleetreload.dev/place': 'a' };
+  const slot = { 'fleetreload.dev/slot': 'a' };
   const pods = [
     aPod('web-1', `web-${NEW}`, slot),
     aPod('web-2', `web-${OLD}`, slot),

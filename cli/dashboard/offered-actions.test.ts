@@ -70,7 +70,7 @@ test('a failed rollout that waits for a person can be retried, though its revisi
   assert.ok(
     offered({
       ...rolling,
-      ...remembering({ failed: { reason: 'MemberRefused', message: 'web-b refused it' } }),
+      ...remembering({ failed: { reason: 'PodRefused', message: 'web-b refused it' } }),
     }).includes(`retry ${CANDIDATE} --policy web`),
   );
 });

@@ -111,19 +111,19 @@ const failedFor = (reason: string) => ({
 for (const [status, verdict, message] of [
   [{ ...rolling, bakeStartedAt: '2026-11-02T10:44:00Z' }, 'Pass', 'a wave bakes'],
   [rolling, null, 'the bake has not begun'],
-  [failedFor('MemberRestarted'), 'Fail', 'the canary crashed, and was rolled back'],
-  [failedFor('MemberNotReady'), 'Fail', 'the canary did not get Ready, and was rolled back'],
+  [failedFor('PodRestarted'), 'Fail', 'the canary crashed, and was rolled back'],
+  [failedFor('PodNotReady'), 'Fail', 'the canary did not get Ready, and was rolled back'],
   [failedFor('Undecided'), 'Fail', 'pods on stable failed, too'],
   [
     {
       ...rolling,
-      ...remembering({ failed: { reason: 'MemberRestarted', message: 'web-a failed' } }),
+      ...remembering({ failed: { reason: 'PodRestarted', message: 'web-a failed' } }),
     },
     'Fail',
     'a person has to decide',
   ],
   [failedFor('Aborted'), null, 'a person ended the rollout'],
-  [{ ...failedFor('MemberRestarted'), rollout: 8 }, null, 'an earlier rollout failed'],
+  [{ ...failedFor('PodRestarted'), rollout: 8 }, null, 'an earlier rollout failed'],
 ] as const)
   test(`the gate readiness has the verdict ${verdict}: ${message}`, () => {
     const { gates } = policyView({ policy: aPolicy(status), reloads: [], pods: [] });

@@ -231,7 +231,7 @@ function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
 }
 
 /** With these reasons, pods crashed or were not Ready. Undecided says that pods on stable may have the same problem. */
-const READINESS_FAILURES = ['MemberRestarted', 'MemberNotReady', 'Undecided'];
+const READINESS_FAILURES = ['PodRestarted', 'PodNotReady', 'Undecided'];
 
 /** Every policy has the gate `readiness`. The status has no verdict for it: a bake runs only while the gate passes. */
 function readinessView(status: Status): GateView {

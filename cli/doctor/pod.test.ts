@@ -195,7 +195,7 @@ const byDeployment = {
   ownerReferences: [{ kind: 'ReplicaSet', name: 'web-5d9c7b', controller: true }],
 };
 const HASH = { 'pod-template-hash': '5d9c7b' };
-const PINNED = { 'fleetreload.dev/place': 'p-1', 'fleetreload.dev/revision': STABLE };
+const PINNED = { 'fleetreload.dev/slot': 'p-1', 'fleetreload.dev/revision': STABLE };
 const byRollout = { ownerReferences: [{ kind: 'ReplicaSet', name: 'web-77', controller: true }] };
 
 for (const [metadata, isLabelled, says, message] of [

@@ -32,7 +32,7 @@ const Header = ruled(
 export type ServerAccess = z.output<typeof ServerAccess>;
 const ServerAccess = z.object({
   token: SecretKeyRef.optional().describe(
-    "The bearer token to send. The Secret must have a fleetreload.dev/prometheus annotation set to the server's origin, such as http://prometheus.monitoring:9090.",
+    "The bearer token to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as http://prometheus.monitoring:9090.",
   ),
   basicAuth: z
     .object({

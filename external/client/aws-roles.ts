@@ -8,7 +8,8 @@ import type { Ask } from '../../lib/http/ask.ts';
 import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import type { Locate } from './locate.ts';
-import { type Refused, refused, type Role, SEND_TO, RefusedError } from '../presets/preset.ts';
+import { SEND_TO } from '../../lib/kube/secret-keys.ts';
+import { type Refused, refused, type Role, RefusedError } from '../presets/preset.ts';
 import { Problem } from '../../lib/text/problem.ts';
 
 /** Returns the access key's id, its secret, and the session token. `origin` is the server that they are for. Throws if the API server fails. */

@@ -23,7 +23,6 @@ import {
   type ReadResult,
   type Refused,
   refused,
-  SEND_TO,
   type Server,
   TooManyValues,
 } from '../presets/preset.ts';
@@ -176,7 +175,7 @@ async function readCredentials(
       : ['tls.crt', 'tls.key'].map((key) => ({ secret: { ...secret, key } }));
   const values: string[] = [];
   for (const key of [...certificateKeys, ...server.login]) {
-    const read = await readSecretFor(origin, kube, namespace, key, SEND_TO);
+    const read = await readSecretFor(origin, kube, namespace, key);
     if (read instanceof Problem) return refused('LoginMissing', read.message);
     if (!certificateKeys.includes(key) && !/^[\x20-\x7e]+$/.test(read.value))
       return refused(

@@ -40,9 +40,6 @@ export type ServerAccess = {
 /** The AWS role of a ServiceAccount of the ExternalConfig's namespace. */
 export type Role = { readonly serviceAccount: string; readonly region: string };
 
-/** The annotation of a Secret or ServiceAccount that lists the origins that may get its login. */
-export const SEND_TO = 'fleetreload.dev/send-to';
-
 type HttpProtocol = {
   /** Builds a request. `since` comes from the last `ReadResult`. Null asks for the whole content. */
   readonly request: (since: string | null, login: readonly string[]) => Request | Promise<Request>;

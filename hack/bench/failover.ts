@@ -116,7 +116,7 @@ async function measureRestart(
 function isReplaced(pod: Pod | undefined): boolean {
   return (
     pod?.metadata.deletionTimestamp !== undefined ||
-    pod?.metadata.labels?.['pod-template-hash']?.startsWith('released-') === true
+    pod?.metadata.labels?.['pod-template-hash']?.startsWith('detached-') === true
   );
 }
 

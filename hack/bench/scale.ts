@@ -12,7 +12,7 @@ import {
 } from '../../lib/kube/pod-marks.ts';
 import { SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
 import { digestKeyOf, digestOf } from '../../lib/sources/content.ts';
-import { KEPT_LABEL, keptName, SOURCE_ANNOTATION } from '../../lib/sources/revisions.ts';
+import { COPY_LABEL, keptName, SOURCE_ANNOTATION } from '../../lib/sources/revisions.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import {
   containerNamed,
@@ -237,7 +237,7 @@ function objectsOf(namespace: string, name: string, digestKey: Buffer) {
     digestOf([{ key: 'app', bytes: Buffer.from(source.data.app) }], digestKey),
   );
   const marks = {
-    labels: { [KEPT_LABEL]: 'revision' },
+    labels: { [COPY_LABEL]: 'revision' },
     annotations: { [SOURCE_ANNOTATION]: name },
   };
   const copy = { ...source, immutable: true, metadata: metadataFor(namespace, copyName, marks) };

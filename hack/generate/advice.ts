@@ -7,11 +7,11 @@ const FIX_OR_RETRY = '[Fix the edit, or retry it](#an-edit-failed).';
 const SEE_NEXT = 'The rest of the message says why.';
 
 export const ADVICE: Readonly<Record<ReasonCode, string>> = {
-  MemberRefused: `The app rejected the edit, or the sidecar could not confirm the reload. The message has [the error](#a-reload-fails). ${FIX_OR_RETRY}`,
-  MemberLost:
+  PodRefused: `The app rejected the edit, or the sidecar could not confirm the reload. The message has [the error](#a-reload-fails). ${FIX_OR_RETRY}`,
+  PodLost:
     'A pod with the edit stopped answering, or was evicted. Check its node and its limits with `kubectl describe pod POD`. If the edit is not the cause, [retry it](#an-edit-failed).',
-  MemberRestarted: `A container restarted with the edit. Read \`kubectl logs POD --previous\`. ${FIX_OR_RETRY}`,
-  MemberNotReady: `A pod with the edit is not Ready. Read its log, and check its readiness probe. ${FIX_OR_RETRY}`,
+  PodRestarted: `A container restarted with the edit. Read \`kubectl logs POD --previous\`. ${FIX_OR_RETRY}`,
+  PodNotReady: `A pod with the edit is not Ready. Read its log, and check its readiness probe. ${FIX_OR_RETRY}`,
   GateFailed: `The message names the gate and its result. If the gate is wrong, correct the policy. ${FIX_OR_RETRY}`,
   WorseThanBefore: `The pods have done far worse since the change, and no pod was left on stable to compare with. They go back, unless that would stop an only pod or start an old image. If they stay, revert the change, or accept it with \`kubectl reload promote\`. If going back does not help, the change is tried once more.`,
   DeadlineExceeded:
@@ -22,7 +22,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'The workload went back to an earlier template, so its config went back, too. Revert the source if its content is wrong.',
   ComparingPods:
     'Wait: the edit is refused only if its pod alone fails. If both pods fail, look for a shared cause, such as a database.',
-  MembersNotBack:
+  PodsNotBack:
     'These pods may still run the bad edit. Follow [FleetReloadRollbackFailed](#fleetreloadrollbackfailed).',
   PreflightFailed:
     'No pod got the edit. Fix the source, or `spec.preflight`. `kubectl logs job/POLICY-preflight` has the output of a command; delete that Job to check again.',
@@ -35,7 +35,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   NoStable: 'The first config of this policy failed, so nothing is rolled back. Fix the source.',
 
   Unmanaged:
-    'These pods get each edit directly. Follow [FleetReloadUnmanagedMembers](#fleetreloadunmanagedmembers).',
+    'These pods get each edit directly. Follow [FleetReloadUnmanagedPods](#fleetreloadunmanagedpods).',
   BudgetExhausted:
     'Repair pods that are not Ready, add a replica, or relax the budget. One replica with `minAvailable: 1` never allows an eviction.',
   RefusedElsewhere: 'Fix the source, or retry the edit in the other policy.',
@@ -92,17 +92,16 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     "The policy is new. If this stays, read [the operator's log](#the-operator-logs-an-error).",
   AwaitingReports:
     'The leader has changed. If this lasts over a minute, see [FleetReloadNoLeader](#fleetreloadnoleader).',
-  AwaitingMembers: 'Wait. `kubectl reload get POLICY` lists the pods.',
-  NoMembers: 'Start the app, or correct `spec.targets`.',
-  NoMemberReady:
+  AwaitingPods: 'Wait. `kubectl reload get POLICY` lists the pods.',
+  AwaitingFirstPod: 'Start the app, or correct `spec.targets`.',
+  NoPodReady:
     'Run `kubectl describe pod POD`. If pods are Ready, [their sidecars are not connected](#a-sidecar-is-not-connected).',
   Baking: 'Wait. `kubectl reload promote POLICY` skips this bake and its gates.',
-  MemberRestarting:
-    'The policy allows this restart. The pod fails if it does not become Ready again.',
-  MembersNotReady: 'Repair these pods, and the rollout continues.',
+  PodRestarting: 'The policy allows this restart. The pod fails if it does not become Ready again.',
+  PodsNotReady: 'Repair these pods, and the rollout continues.',
   ReleaseInProgress: 'Wait. If this stays, run `kubectl describe` on the workload.',
   AwaitingStablePods: 'The second try starts by itself. Repair pods that are not Ready.',
-  MembersBehind:
+  PodsBehind:
     'These pods missed the rollout. They catch up when they are Ready and connected, and nothing holds the policy. Run `kubectl reload doctor POD`.',
   RevisionWaits: SEE_NEXT,
   RevisionComesNext: SEE_NEXT,

@@ -1,6 +1,6 @@
 /** Sorts ConfigMaps and Secrets by what they are for. It needs only their type and metadata. */
 
-import { KEPT_LABEL } from '../sources/revisions.ts';
+import { COPY_LABEL } from '../sources/revisions.ts';
 import { isRenewed, type SourceData } from '../sources/source-kinds.ts';
 
 /** `ignored`: a credential, a lock, one of our copies, or an object that the pods' controller writes. */
@@ -25,7 +25,7 @@ export function categorize({ type = '', metadata }: SourceData): Category {
   const { labels = {}, annotations = {} } = metadata;
   if (
     CREDENTIAL_TYPES.has(type) ||
-    KEPT_LABEL in labels ||
+    COPY_LABEL in labels ||
     TRUST_BUNDLE_LABEL in labels ||
     LEADER_LOCK_ANNOTATION in annotations
   )

@@ -46,7 +46,7 @@ test('volumes, items, projected volumes, subPath, env and envFrom of all contain
   assert.deepEqual(spec, parse(PINNED).spec);
   assert.deepEqual(metadata, {
     labels: { app: 'web' },
-    annotations: { 'fleetreload.dev/revision': 'cccccccccccccccc', 'fleetreload.dev/place': 'p-1' },
+    annotations: { 'fleetreload.dev/revision': 'cccccccccccccccc', 'fleetreload.dev/slot': 'p-1' },
   });
 });
 

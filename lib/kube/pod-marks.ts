@@ -74,13 +74,13 @@ export const MANAGED_BY = 'app.kubernetes.io/managed-by';
 /** This label is on the policies that the operator generates. */
 export const GENERATED_LABEL = 'fleetreload.dev/generated';
 /** A pinned pod refers to immutable copies of its config. This annotation has its slot: the leader's permission to start on them. */
-export const SLOT_ANNOTATION = 'fleetreload.dev/place';
+export const SLOT_ANNOTATION = 'fleetreload.dev/slot';
 /** An annotation that says why a pod could not be pinned. */
 export const UNPINNABLE_ANNOTATION = 'fleetreload.dev/unpinnable';
 /** An annotation that says why a pod got no sidecar, with a line for each policy. */
 export const LEFT_OUT_ANNOTATION = 'fleetreload.dev/left-out';
 /** To detach a pod from its ReplicaSet, this prefix is put before the hash in its label `pod-template-hash`. */
-export const DETACHED_PREFIX = 'released-';
+export const DETACHED_PREFIX = 'detached-';
 export const TEMPLATE_HASH = 'pod-template-hash';
 
 /** Without it, a cluster autoscaler keeps a node for a pod that no ReplicaSet has. */

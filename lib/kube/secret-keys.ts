@@ -5,8 +5,8 @@ import { type Kube, pathOf, SECRETS, type Metadata } from './client.ts';
 import { isKube } from './errors.ts';
 import { Problem } from '../text/problem.ts';
 
-/** This annotation of a Secret names the origin that its content may be sent to. Without it, a policy's author could read any Secret. */
-const PROMETHEUS_ANNOTATION = 'fleetreload.dev/prometheus';
+/** This annotation of a Secret or ServiceAccount names the origin that its credentials may be sent to. Without it, a policy's author could read any Secret. */
+export const SEND_TO = 'fleetreload.dev/send-to';
 
 type SecretKeyRef = { readonly secret: { readonly name: string; readonly key: string } };
 export type Secret = {
@@ -59,11 +59,10 @@ export function readSecretFor(
   kube: Pick<Kube, 'get'>,
   namespace: string,
   ref: SecretKeyRef,
-  annotation = PROMETHEUS_ANNOTATION,
 ): Promise<ValueOrProblem> {
   return readSecret(kube, namespace, ref, ({ metadata }) => {
-    if (originOf(metadata.annotations?.[annotation] ?? '') === origin) return null;
-    return `Secret ${ref.secret.name} does not let its content be sent to ${origin}: annotate it with ${annotation}=${origin}`;
+    if (originOf(metadata.annotations?.[SEND_TO] ?? '') === origin) return null;
+    return `Secret ${ref.secret.name} does not let its content be sent to ${origin}: annotate it with ${SEND_TO}=${origin}`;
   });
 }
 

@@ -1,4 +1,4 @@
-/** The reasons in a policy's status, and their messages. In the codes, "Member" means a pod that the policy selects. */
+/** The reasons in a policy's status, and their messages. */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Revision } from './policy.ts';
@@ -71,22 +71,22 @@ const HEALTHY = {
 const PROGRESSING = {
   AwaitingSources: reason([], () => 'waiting for the sources'),
   AwaitingReports: reason([], () => 'waiting for the pods to report to this leader'),
-  AwaitingMembers: reason(
+  AwaitingPods: reason(
     ['revision', 'wave', 'waves'],
     ({ revision, ...wave }) => `waiting for the pods of ${sayWave(wave)} to run ${revision}`,
   ),
-  NoMembers: reason([], () => 'waiting for pods: there are none'),
-  NoMemberReady: reason([], () => 'waiting: no pod is both connected and Ready'),
+  AwaitingFirstPod: reason([], () => 'waiting for pods: there are none'),
+  NoPodReady: reason([], () => 'waiting: no pod is both connected and Ready'),
   Baking: reason(
     ['revision', 'wave', 'waves', 'names'],
     ({ revision, names, ...wave }) =>
       `${sayWave(wave)} bakes: its pods run ${revision} and are Ready${names.length > 0 ? `, and these gates have to hold: ${names.join(', ')}` : ''}`,
   ),
-  MemberRestarting: reason(
+  PodRestarting: reason(
     ['wave', 'waves', 'text'],
     ({ text, ...wave }) => `${sayWave(wave)} bakes: ${text}`,
   ),
-  MembersNotReady: reason(
+  PodsNotReady: reason(
     ['limit', 'names'],
     ({ limit, names }) =>
       `maxUnavailable is ${limit}, and these stopped being Ready: ${sayNames(names)}`,
@@ -101,7 +101,7 @@ const PROGRESSING = {
     ({ revision }) =>
       `${revision} is tried once more when the pods on stable have been healthy for a while`,
   ),
-  MembersBehind: reason(
+  PodsBehind: reason(
     ['revision', 'names'],
     ({ revision, names }) =>
       `${revision} is stable, and these do not run it yet: ${sayNames(names)}`,
@@ -242,10 +242,10 @@ const PAUSED = {
 
 /** Something has failed. `text` has the details. */
 const DEGRADED = {
-  MemberRefused: reason(['revision', 'text'], ({ text }) => text),
-  MemberLost: reason(['revision', 'text'], ({ text }) => text),
-  MemberRestarted: reason(['revision', 'text'], ({ text }) => text),
-  MemberNotReady: reason(['revision', 'text'], ({ text }) => text),
+  PodRefused: reason(['revision', 'text'], ({ text }) => text),
+  PodLost: reason(['revision', 'text'], ({ text }) => text),
+  PodRestarted: reason(['revision', 'text'], ({ text }) => text),
+  PodNotReady: reason(['revision', 'text'], ({ text }) => text),
   GateFailed: reason(['revision', 'text'], ({ text }) => text),
   WorseThanBefore: reason(['revision', 'text'], ({ text }) => text),
   DeadlineExceeded: reason(['revision', 'text'], ({ text }) => text),
@@ -257,7 +257,7 @@ const DEGRADED = {
     ({ revision, text }) =>
       `no pod is left on stable, so two pods are replaced, one on stable and one on ${revision}: ${text}`,
   ),
-  MembersNotBack: reason(
+  PodsNotBack: reason(
     ['revision', 'text'],
     ({ revision, text }) => `these are not back on ${revision}: ${text}`,
   ),
@@ -310,10 +310,10 @@ export type Reason<Code extends ReasonCode = ReasonCode> = {
 
 /** Why a revision failed. */
 const FAILURES = [
-  'MemberRefused',
-  'MemberLost',
-  'MemberRestarted',
-  'MemberNotReady',
+  'PodRefused',
+  'PodLost',
+  'PodRestarted',
+  'PodNotReady',
   'GateFailed',
   'WorseThanBefore',
   'Undecided',
@@ -332,7 +332,7 @@ export function isUnproved(reason: string): boolean {
 
 /** Pods crashed on the revision, or were not Ready. */
 export function isHealthFailure(reason: string): boolean {
-  return reason === 'MemberNotReady' || reason === 'MemberRestarted';
+  return reason === 'PodNotReady' || reason === 'PodRestarted';
 }
 
 /** A person or a workload rollback took the revision back. The planner never retries such a revision by itself. */

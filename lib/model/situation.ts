@@ -225,7 +225,7 @@ export type UnwantedPod = {
 export type Deletion = 'allowed' | 'surplus' | 'deciding' | 'refused';
 
 /**
- * The label `fleetreload.dev/reach: <role>.<pods>` on a ReplicaSet. The webhook keeps the set's size within it.
+ * The label `fleetreload.dev/bound: <role>.<pods>` on a ReplicaSet. The webhook keeps the set's size within it.
  * - `candidate`, `refused`: at most `pods`.
  * - `stable`: at least the Deployment's replicas minus `pods`.
  * - `rest`: like `stable`, between rollouts. A Deployment without surge would lower the set before anybody has decided.

@@ -13,7 +13,7 @@ import type {
 
 /** The reason between the opening of a wave and its bake. It has no times and no counts of pods: these would change status on every reconcile. */
 export function awaitingPods(revision: Revision, wave: number, policy: Policy): Reason {
-  return { reason: 'AwaitingMembers', revision, ...countWave(wave, policy) };
+  return { reason: 'AwaitingPods', revision, ...countWave(wave, policy) };
 }
 
 /** The reason during a bake. How each gate stands is in `status.gates`. */

@@ -144,7 +144,7 @@ function progresses(): fc.Arbitrary<Progress> {
   const at = fc.integer({ min: 0, max: Date.parse('2999-12-31T23:59:59.999Z') });
   const words = (maxLength: number) =>
     fc.string({ maxLength, unit: 'binary' }).filter((text) => text.length <= maxLength);
-  const failure = fc.constantFrom('MemberRefused', 'GateFailed', 'DeadlineExceeded');
+  const failure = fc.constantFrom('PodRefused', 'GateFailed', 'DeadlineExceeded');
   const upTo = fc.oneof(
     fc.integer({ min: 1, max: 100_000 }),
     fc.integer({ min: 1, max: 100 }).map((percent) => `${percent}%` as const),
@@ -247,7 +247,7 @@ function progresses(): fc.Arbitrary<Progress> {
         plain({ reason: fc.constant('PolicyPaused' as const) }),
         plain({ reason: fc.constant('AwaitingApproval' as const), wave: count, waves: count }),
         plain({
-          reason: fc.constant('MembersBehind' as const),
+          reason: fc.constant('PodsBehind' as const),
           revision,
           names: fc.array(words(253), { maxLength: 4 }),
         }),

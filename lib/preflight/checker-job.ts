@@ -25,7 +25,7 @@ import type { SourceKind, RevisionContent } from '../sources/content.ts';
 import { kinds, type SourceData, sourcePath } from '../sources/source-kinds.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { selects } from '../kube/selector.ts';
-import { KEPT_LABEL } from '../sources/revisions.ts';
+import { COPY_LABEL } from '../sources/revisions.ts';
 import type { WorkloadId } from '../kube/workload-id.ts';
 import { Problem } from '../text/problem.ts';
 
@@ -68,7 +68,7 @@ export function createCheck(
   /** The Job's name. It is also the prefix of the names of the source copies. */
   const name = `${shortPolicyName(policyName)}-${isManual ? `plan-${randomBytes(3).toString('hex')}` : 'preflight'}`;
   /** Only the operator may set this label. It protects the source copies: without it, a user could swap in good content. */
-  const copyLabels = isManual ? {} : { [KEPT_LABEL]: 'check' };
+  const copyLabels = isManual ? {} : { [COPY_LABEL]: 'check' };
   const path = pathOf(JOBS, { namespace, name });
   /** The uid of the Job whose source copies all exist. */
   let completeJobUid: string | null = null;

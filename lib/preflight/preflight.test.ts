@@ -50,7 +50,7 @@ test('a check does not read what somebody else made under the name of its conten
   );
   assert.equal(jobs.isThere, false, 'the next Job reads an object of another name');
 
-  jobs.reads = { metadata: { labels: { 'fleetreload.dev/kept': 'check' } } };
+  jobs.reads = { metadata: { labels: { 'fleetreload.dev/copy': 'check' } } };
   await pass(10_000);
   assert.equal(verdict().kind, 'running', 'the leader before made it');
   assert.equal(jobs.made, 2);

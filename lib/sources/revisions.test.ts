@@ -108,4 +108,4 @@ test('ours is only what is immutable, and named by our own key after its bytes: 
     assert.equal(isKept('ConfigMap', other), false);
 });
 
-const MARK = { 'fleetreload.dev/kept': 'revision' };
+const MARK = { 'fleetreload.dev/copy': 'revision' };

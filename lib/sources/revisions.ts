@@ -21,7 +21,7 @@ import { MANAGED_BY, shortHash } from '../kube/pod-marks.ts';
 import { Problem } from '../text/problem.ts';
 
 /** This label is on every object that the operator stores. An object without it is never rewritten or collected. */
-export const KEPT_LABEL = 'fleetreload.dev/kept';
+export const COPY_LABEL = 'fleetreload.dev/copy';
 
 /** This annotation names the source of a copy. It tells a later policy which source a pinned pod reads. */
 export const SOURCE_ANNOTATION = 'fleetreload.dev/source';
@@ -149,17 +149,17 @@ export function createRevisions(
      */
     isKept: (kind: SourceKind, object: SourceData): boolean => {
       const { name, labels } = object.metadata;
-      if (labels?.[KEPT_LABEL] !== 'revision' || object.immutable !== true) return false;
+      if (labels?.[COPY_LABEL] !== 'revision' || object.immutable !== true) return false;
       return name.endsWith(`-${digestOf(kinds[kind].filesOf(object), digestKey)}`);
     },
     /** The fingerprint of the digest key. The status stores it with the revisions' names. */
     digestKey: keyFingerprint,
   };
 
-  /** Only accounts that may write a policy's status can set KEPT_LABEL, so the label is trusted as the status is. */
+  /** Only accounts that may write a policy's status can set COPY_LABEL, so the label is trusted as the status is. */
   async function readPin(namespace: string, kind: SourceKind, name: string) {
     const object = await kube.get<SourceData>(sourcePath(kind, namespace, name));
-    if (object?.metadata.labels?.[KEPT_LABEL] !== 'revision') return null;
+    if (object?.metadata.labels?.[COPY_LABEL] !== 'revision') return null;
     const files = kinds[kind].filesOf(object);
     return {
       digest: digestOf(files, digestKey),
@@ -229,7 +229,7 @@ export function createRevisions(
     const object = await kube.get<SourceData>(sourcePath(kind, namespace, copyName));
     if (object === null) return null;
     // The user who created the object could replace it later, while pods run on it.
-    if (object.metadata.labels?.[KEPT_LABEL] === undefined)
+    if (object.metadata.labels?.[COPY_LABEL] === undefined)
       return new Problem(`${kind} ${copyName} is not ours, and has the name of a revision`);
     const files = kinds[kind].filesOf(object);
     if (digestOf(files, digestKey) === digest)
@@ -254,7 +254,7 @@ export function metadataOf(
   role: 'revision' | 'stable',
   labels: SourceContent['labels'] = {},
 ) {
-  return { name, labels: { ...labels, [KEPT_LABEL]: role, [MANAGED_BY]: 'fleet-reload' } };
+  return { name, labels: { ...labels, [COPY_LABEL]: role, [MANAGED_BY]: 'fleet-reload' } };
 }
 
 /** The digest of an optional source that is absent. No object with this digest is ever created. */

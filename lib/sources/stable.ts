@@ -24,7 +24,7 @@ import {
   type VersionOf,
 } from './source-kinds.ts';
 import {
-  KEPT_LABEL,
+  COPY_LABEL,
   KEY_ANNOTATION,
   metadataOf,
   SOURCE_ANNOTATION,
@@ -38,9 +38,9 @@ import { formatRecord, type LiveHold, parseRecord, RECORD_ANNOTATION } from './s
 /**
  * This annotation has a keyed digest of the policy's name and all its sources. It shows objects that
  * are half written or edited. It cannot be checked for objects that name another key, as after a
- * restore. So the admission rule for KEPT_LABEL is what stops a forgery.
+ * restore. So the admission rule for COPY_LABEL is what stops a forgery.
  */
-const SIGNATURE_ANNOTATION = 'fleetreload.dev/together';
+const SIGNATURE_ANNOTATION = 'fleetreload.dev/signature';
 /** The source does not exist. An empty object takes the name, so that nobody else can make it. */
 const ABSENT_ANNOTATION = 'fleetreload.dev/absent';
 
@@ -321,7 +321,7 @@ function keyOf({ namespace, policy }: StableOwner): string {
 }
 
 function isOurs({ metadata }: SourceData): boolean {
-  return metadata.labels?.[KEPT_LABEL] === 'stable';
+  return metadata.labels?.[COPY_LABEL] === 'stable';
 }
 
 function isAbsent({ metadata }: SourceData): boolean {

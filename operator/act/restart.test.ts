@@ -200,7 +200,7 @@ test('once its ReplicaSet has let go of it, and no sooner, its Deployment become
   };
   const patch = [
     { op: 'test', path: '/metadata/uid', value: 'old' },
-    { op: 'test', path: '/metadata/labels/pod-template-hash', value: 'released-5d9c7b' },
+    { op: 'test', path: '/metadata/labels/pod-template-hash', value: 'detached-5d9c7b' },
     { op: 'add', path: '/metadata/ownerReferences', value: [deployment] },
   ];
   assert.deepEqual(called, [`patch ${POD} ${JSON.stringify(patch)}`]);
@@ -212,7 +212,7 @@ function open() {
     uid: 'old',
     name: 'old',
     namespace: 'shop',
-    labels: { app: 'web', 'pod-template-hash': 'released-5d9c7b' },
+    labels: { app: 'web', 'pod-template-hash': 'detached-5d9c7b' },
     phase: 'Running',
     terminating: false,
     bornAt: 0,

@@ -53,7 +53,7 @@ function aPolicy(
           {
             revision: made(failed).name,
             at: '2026-01-01T00:00:00Z',
-            reason: 'MemberRefused',
+            reason: 'PodRefused',
             message: 'it ended',
           },
         ],

@@ -93,7 +93,7 @@ test('a ConfigMap that is not there is a source where all pods start without it,
 
 test('the source behind a pin of an earlier policy is known by the copy that the pod refers to', async () => {
   const copy = {
-    labels: { 'fleetreload.dev/kept': 'revision' },
+    labels: { 'fleetreload.dev/copy': 'revision' },
     annotations: { 'fleetreload.dev/source': 'web' },
   };
   const refersTo = ['ConfigMap/web-0123456789abcdef'];

@@ -19,7 +19,7 @@ import {
   absentIn,
   isPin,
   isPinOf,
-  KEPT_LABEL,
+  COPY_LABEL,
   pinPrefixOf,
   SOURCE_ANNOTATION,
   withoutDigest,
@@ -165,7 +165,7 @@ export function createDiscovery(
     const object = await kube.get<SourceData>(sourcePath(kind, namespace, pin));
     const { labels = {}, annotations = {} } = object?.metadata ?? {};
     const annotated =
-      labels[KEPT_LABEL] === 'revision' ? (annotations[SOURCE_ANNOTATION] ?? '') : '';
+      labels[COPY_LABEL] === 'revision' ? (annotations[SOURCE_ANNOTATION] ?? '') : '';
     const name = annotated.length <= MAX_NAME_LENGTH ? annotated : '';
     sourceNamesByCopy.set(key, name, now() + CACHE.ttlMs);
     return name || null;

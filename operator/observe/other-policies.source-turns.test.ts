@@ -88,7 +88,7 @@ const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typ
     {
       ...AT_REST,
       revisions: [OLD, NEW],
-      quarantined: [{ revision: 'r2', reason: 'MemberRefused', message: '', at: '' }],
+      quarantined: [{ revision: 'r2', reason: 'PodRefused', message: '', at: '' }],
     },
     { kind: 'refused', policy: 'api' },
   ],

@@ -51,7 +51,7 @@ function nextOf(
 }
 
 test('a renewed certificate goes out beside the last good config, while a bad edit is in quarantine', () => {
-  const failed = [{ content: made('bad', 'may'), reason: 'MemberRefused' }] as const;
+  const failed = [{ content: made('bad', 'may'), reason: 'PodRefused' }] as const;
   const { revision, isRenewal, content } = nextOf(made('bad', 'august'), failed);
   assert.deepEqual([revision, isRenewal], [made('good', 'august').name, true]);
   assert.deepEqual(content, made('good', 'august').content);
@@ -64,7 +64,7 @@ test('an edit alone is an edit', () => {
 
 for (const [reason, why] of [
   ['Undone', 'a person took back'],
-  ['MemberRefused', 'failed beside two certificates'],
+  ['PodRefused', 'failed beside two certificates'],
 ] as const)
   test(`an edit that ${why} stays in quarantine beside the next certificate`, () => {
     const tries = [made('bad', 'march'), made('bad', 'april')].slice(reason === 'Undone' ? 1 : 0);

@@ -10,8 +10,8 @@ const rolling: Progress = { ...INITIAL_PROGRESS, rollout: 1, stable: 'r1', candi
 const failed: Progress = {
   ...rolling,
   candidate: null,
-  quarantined: [{ revision: 'r2', at: 5, reason: 'MemberRefused', message: 'no', rollout: 1 }],
-  reasons: [{ reason: 'MemberRefused', revision: 'r2', text: 'web-1 refused r2: no' }],
+  quarantined: [{ revision: 'r2', at: 5, reason: 'PodRefused', message: 'no', rollout: 1 }],
+  reasons: [{ reason: 'PodRefused', revision: 'r2', text: 'web-1 refused r2: no' }],
 };
 
 const acknowledged = (verb: Acknowledged['verb'], refused: string | null = null): Acknowledged => ({
@@ -58,7 +58,7 @@ const cases: [before: Progress | null, after: Progress, reason: string | null, w
     'RolloutStarted',
     'another candidate superseded it',
   ],
-  [rolling, failed, 'MemberRefused', 'the candidate is in quarantine'],
+  [rolling, failed, 'PodRefused', 'the candidate is in quarantine'],
   [
     rolling,
     { ...rolling, failed: { reason: 'GateFailed', message: 'no' }, phase: 'Degraded' },

@@ -220,7 +220,7 @@ function aCluster(
     looks: async () => void (seen = await withAppLogs(observed, context)),
     fails: async () => {
       const quarantined = [
-        { revision: 'r2', at: NOW, reason: 'MemberRefused', message: '', rollout: 2 },
+        { revision: 'r2', at: NOW, reason: 'PodRefused', message: '', rollout: 2 },
       ] as const;
       await keepFailedLog(observed, { ...rolling, candidate: null, quarantined }, context);
       return context.cache.failedLogs.get('p')?.log;

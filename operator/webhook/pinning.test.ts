@@ -77,7 +77,7 @@ test('a new pod starts on what the leader says, and on stable while the leader i
     const pinning = await pin({ policy: { ...policy, status }, pod: its, dryRun: false });
     assert.deepEqual(pinning.kind === 'pinned' && pinning.pod.metadata?.annotations, {
       'fleetreload.dev/revision': revision,
-      'fleetreload.dev/place': slot,
+      'fleetreload.dev/slot': slot,
     });
   }
 });
@@ -92,7 +92,7 @@ test('what a stranger writes on a pod makes the question no longer', async () =>
   const pod = {
     metadata: {
       labels: { app: 'web', 'pod-template-hash': long },
-      annotations: { 'fleetreload.dev/place': long },
+      annotations: { 'fleetreload.dev/slot': long },
       ownerReferences: [{ kind: 'ReplicaSet', name: `web-${long}`, controller: true }],
     },
     spec: {

@@ -13,7 +13,7 @@ import { aReload } from '../../operator/report/history/testing/a-shop.ts';
 
 const NAMESPACE = `collect-${process.pid}`;
 const TEN_MINUTES = 600_000;
-const KEPT = { 'fleetreload.dev/kept': 'revision' };
+const KEPT = { 'fleetreload.dev/copy': 'revision' };
 const KEY = Buffer.alloc(32, 7);
 const digestFor = (digit: number) =>
   digestOf([{ key: 'app.conf', bytes: Buffer.from(`v${digit}`) }], KEY);
@@ -56,7 +56,7 @@ test('after ten minutes goes what nothing refers to: no history, no pod, and not
     'configmaps',
     'web-stable',
     { data: { 'app.conf': 'v3' } },
-    { 'fleetreload.dev/kept': 'stable' },
+    { 'fleetreload.dev/copy': 'stable' },
   );
   await kube.create(at('pods'), {
     metadata: { name: 'mounts-2' },
@@ -89,7 +89,7 @@ test('what pods start on goes when its policy and its source are both gone', asy
   await kube.create(at('configmaps'), { metadata: { name: 'generated' } });
   for (const source of ['stays', 'gone', 'generated']) {
     const labels = {
-      'fleetreload.dev/kept': 'stable',
+      'fleetreload.dev/copy': 'stable',
       'fleetreload.dev/policy': source === 'generated' ? 'deployment-web' : 'deleted',
     };
     await kube.create(at('configmaps'), {

@@ -3,7 +3,7 @@ import { kubectl } from '../support/kubectl.ts';
 import { until } from '../support/until.ts';
 import { aPolicy, aSource, attack, type Tenant } from './attack.ts';
 
-const KEPT = 'fleetreload.dev/kept';
+const KEPT = 'fleetreload.dev/copy';
 const RULES = ['validatingadmissionpolicybinding', 'fleet-reload-kept', 'fleet-reload-kept-ca'];
 
 attack(

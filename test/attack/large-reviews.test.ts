@@ -38,7 +38,7 @@ attack(
     const ask = async () => {
       while (asked < REVIEWS) {
         const host = addresses[asked++ % addresses.length] ?? '';
-        const annotations = { 'fleetreload.dev/place': `${asked}${'x'.repeat(LENGTH)}` };
+        const annotations = { 'fleetreload.dev/slot': `${asked}${'x'.repeat(LENGTH)}` };
         const object = {
           ...spec.template,
           metadata: { ...spec.template.metadata, ...OF_REPLICA_SET, annotations },

@@ -25,7 +25,7 @@ attack(
       { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-5d9c7b', uid: 'a', controller: true },
     ];
     for (let i = 0; i < PODS; i++) {
-      const annotations = { 'fleetreload.dev/place': `${i}${'x'.repeat(2_800_000)}` };
+      const annotations = { 'fleetreload.dev/slot': `${i}${'x'.repeat(2_800_000)}` };
       const body = JSON.stringify({
         ...pod,
         metadata: { ...pod.metadata, name: 'Not_A_Name', ownerReferences, annotations },

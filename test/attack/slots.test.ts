@@ -9,7 +9,7 @@ attack(
   'a tenant copies the annotations of a pod into its template: a wave of one pod stays one pod',
   async ({ tenant }) => {
     const waves = [{ upTo: 1, bake: '10m' }, { upTo: '100%' }];
-    const slot = { 'fleetreload.dev/place': 'copied' };
+    const slot = { 'fleetreload.dev/slot': 'copied' };
     await tenant.apply(
       aSource('web-config', { a: '1' }),
       aPolicy('web', { handle: { restart: {} }, waves }),

@@ -74,7 +74,7 @@ async function useRealToken(inside: string, outside: string): Promise<void> {
   const thief = await connectAsAccount(SYSTEM, 'fleet-reload');
   const createSecret = (namespace: string, labels: object) =>
     thief.create(`/api/v1/namespaces/${namespace}/secrets`, {
-      metadata: { name: 'x-stable', labels: { 'fleetreload.dev/kept': 'stable', ...labels } },
+      metadata: { name: 'x-stable', labels: { 'fleetreload.dev/copy': 'stable', ...labels } },
     });
   const set = `/apis/apps/v1/namespaces/${outside}/replicasets/${await findSet()}`;
   try {

@@ -202,7 +202,7 @@ test('the gate readiness stays red after the rollback of a canary that crashed',
       revision: CANDIDATE,
       rollout: 7,
       at: '2026-11-02T10:44:00Z',
-      reason: 'MemberRestarted',
+      reason: 'PodRestarted',
       message: 'web-a failed',
     },
   ];

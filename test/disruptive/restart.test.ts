@@ -15,7 +15,7 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
       const old = fleet.pods().map(({ metadata }) => metadata.uid);
       const isGoing = ({ metadata }: Pod) =>
         metadata.deletionTimestamp !== undefined ||
-        metadata.labels?.['pod-template-hash']?.startsWith('released-');
+        metadata.labels?.['pod-template-hash']?.startsWith('detached-');
       await fleet.edit('2');
       await until(
         'a pod goes',

@@ -289,7 +289,7 @@ function floodOf(namespace: string, hosts: readonly string[]) {
       ownerReferences: [
         { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-5d9c7b', controller: true },
       ],
-      annotations: { 'fleetreload.dev/place': `${i}`.padEnd(3_000_000, 'x') },
+      annotations: { 'fleetreload.dev/slot': `${i}`.padEnd(3_000_000, 'x') },
     };
     const object = {
       metadata,

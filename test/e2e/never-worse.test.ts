@@ -17,7 +17,7 @@ const copies = async (fleet: StartingFleet) =>
       'get',
       'configmaps',
       '-l',
-      'fleetreload.dev/kept=revision',
+      'fleetreload.dev/copy=revision',
       '-o',
       'name',
     )

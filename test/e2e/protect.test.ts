@@ -173,7 +173,7 @@ story(
     assert.equal(await shop.versions(), '2,2');
     assert.ok(!shop.pods().some(isPinned));
     assert.equal(
-      await shop.run('get', 'configmaps', '-l', 'fleetreload.dev/kept', '-o', 'name'),
+      await shop.run('get', 'configmaps', '-l', 'fleetreload.dev/copy', '-o', 'name'),
       '',
     );
   },
@@ -193,7 +193,7 @@ story(
     await shop.isWhole(6);
     assert.ok(shop.pods().every(isPinned));
     const bounded = () =>
-      shop.run('get', 'replicasets', '-l', 'fleetreload.dev/reach', '-o', 'name');
+      shop.run('get', 'replicasets', '-l', 'fleetreload.dev/bound', '-o', 'name');
     await shop.run('set', 'env', 'deployment/api', 'RELEASE=2');
     await shop.wait(
       'the release is held',
@@ -205,7 +205,7 @@ story(
     await shop.wait('a pod is detached', () =>
       shop
         .pods()
-        .some(({ metadata }) => metadata.labels?.['pod-template-hash']?.startsWith('released-')),
+        .some(({ metadata }) => metadata.labels?.['pod-template-hash']?.startsWith('detached-')),
     );
 
     await shop.protect('-');
@@ -215,7 +215,7 @@ story(
     assert.ok(!shop.pods().some(isPinned));
     assert.equal(await bounded(), '');
     assert.equal(
-      await shop.run('get', 'configmaps', '-l', 'fleetreload.dev/kept', '-o', 'name'),
+      await shop.run('get', 'configmaps', '-l', 'fleetreload.dev/copy', '-o', 'name'),
       '',
     );
   },

@@ -160,7 +160,7 @@ suite('trouble in a release', { concurrency: 2 }, () => {
       await fleet.comesTo('v2 wrong');
       assert.equal(fleet.fewestReady(), 1);
       assert.equal(
-        await fleet.kubectl('get', 'replicaset', '-l', 'fleetreload.dev/reach', '-o', 'name'),
+        await fleet.kubectl('get', 'replicaset', '-l', 'fleetreload.dev/bound', '-o', 'name'),
         '',
       );
     },

@@ -82,7 +82,7 @@ const OUR_KINDS = ['Reload', 'Event', 'Lease', 'Job'];
 function isOurs({ kind, metadata: { name, labels = {} } }: Managed): boolean {
   return (
     OUR_KINDS.includes(kind) ||
-    'fleetreload.dev/kept' in labels ||
+    'fleetreload.dev/copy' in labels ||
     GENERATED_LABEL in labels ||
     (kind === 'ConfigMap' && name === 'fleetreload-ca')
   );
@@ -129,7 +129,7 @@ const RELEASE = [
 
 /** What the operator and the webhook change in the ReplicaSets of a release. */
 const BOUND =
-  /^f:spec f:replicas$|^f:metadata f:labels f:fleetreload\.dev\/reach$|^f:metadata f:annotations f:\S+\/(desired|max)-replicas$/;
+  /^f:spec f:replicas$|^f:metadata f:labels f:fleetreload\.dev\/bound$|^f:metadata f:annotations f:\S+\/(desired|max)-replicas$/;
 
 function leavesOf(fields: object): readonly string[] {
   return Object.entries(fields).flatMap(([name, below]: [string, object]) => {

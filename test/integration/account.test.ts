@@ -31,7 +31,7 @@ const SHOP = 'account-shop';
 const OUTSIDE = 'account-outside';
 const BOUND = 'account-bound';
 const NAME = 'account-fleet-reload';
-const KEPT = 'fleetreload.dev/kept';
+const KEPT = 'fleetreload.dev/copy';
 const NEEDED =
   /^(ServiceAccount|(Cluster)?Role(Binding)?|ValidatingAdmissionPolicy(Binding)?|MutatingWebhookConfiguration)$/;
 const CONFIGURATION = `/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/${NAME}`;
@@ -241,7 +241,7 @@ test("the operator generates policies in a protected namespace, and writes no pe
 });
 
 const DETACHED = {
-  labels: { 'pod-template-hash': 'released-5d9c7b' },
+  labels: { 'pod-template-hash': 'detached-5d9c7b' },
   annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' },
   ownerReferences: [
     { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: 'a', controller: true },
@@ -551,7 +551,7 @@ test('of a ReplicaSet the operator changes only the size and the bound, and the 
 
 /** For a Secret, our client keeps only the name of the rule that refused it. */
 const NOT_OPTED_IN = /account-opt-in' denied request($|: the namespace has not opted in)/;
-const PINNED = { 'fleetreload.dev/place': 'a-slot' };
+const PINNED = { 'fleetreload.dev/slot': 'a-slot' };
 const SHIELDED = { 'fleetreload.dev/refused-generation': '2' };
 const aStableCopy = (labels: object = {}, annotations: object = {}) => ({
   metadata: { name: 'x-stable', labels: { [KEPT]: 'stable', ...labels }, annotations },

@@ -87,7 +87,7 @@ for (const name of [REVISION, 'web-stable', 'fleetreload-ca'])
     const its = ['configmap', name, '-n', SHOP, '--as', TENANT];
     assert.match(await write(TENANT, 'replace', aConfigMap(name, MARKED, 'evil')), REFUSED);
     assert.match(await write(TENANT, 'replace', aConfigMap(name)), REFUSED);
-    assert.match(await refusalOf(['label', ...its, 'fleetreload.dev/kept-']), REFUSED);
+    assert.match(await refusalOf(['label', ...its, 'fleetreload.dev/copy-']), REFUSED);
     assert.match(await refusalOf(['delete', ...its]), REFUSED);
   });
 
@@ -103,7 +103,7 @@ test('a tenant marks none of their own objects, and names them as they like', as
       SHOP,
       '--as',
       TENANT,
-      'fleetreload.dev/kept=revision',
+      'fleetreload.dev/copy=revision',
     ]),
     REFUSED,
   );
@@ -151,8 +151,8 @@ test('a backup is restored by who may do everything, and the namespace goes with
 });
 
 const REFUSED = /the operator of Fleet Reload keeps/;
-const MARKED = { 'fleetreload.dev/kept': 'revision' };
-const STABLE = { 'fleetreload.dev/kept': 'stable' };
+const MARKED = { 'fleetreload.dev/copy': 'revision' };
+const STABLE = { 'fleetreload.dev/copy': 'stable' };
 const DRY = ['--dry-run=server'];
 const POLICY = {
   apiVersion: 'fleetreload.dev/v1alpha1',

@@ -91,7 +91,7 @@ function list({ api }: Context, plural: string, fieldSelector: unknown): readonl
     );
   if (plural !== 'configmaps') return [];
   return [...api.tables.configmaps.values()].filter(
-    ({ metadata }) => metadata.labels?.['fleetreload.dev/kept'] === 'revision',
+    ({ metadata }) => metadata.labels?.['fleetreload.dev/copy'] === 'revision',
   );
 }
 

@@ -370,7 +370,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   const fairReasons = [
     ...(gateResult === 'fail' ? ['GateFailed'] : []),
     ...(gateResult === 'no answer' ? ['DeadlineExceeded'] : []),
-    ...(seemsToStartLate(fleet) ? ['MemberNotReady'] : []),
+    ...(seemsToStartLate(fleet) ? ['PodNotReady'] : []),
   ];
   // With `onFailure: Pause`, the person aborts after such a failure.
   if (fairReasons.length > 0 && fleet.policy.onFailure === 'Pause') fairReasons.push('Aborted');

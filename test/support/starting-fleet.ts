@@ -124,7 +124,7 @@ export async function createStartingFleet(
 
 /** While a pod waits for its successor, it is released, and then its Deployment controls it. */
 function hasController({ metadata }: Pod): boolean {
-  if (metadata.labels?.['pod-template-hash']?.startsWith('released-')) return false;
+  if (metadata.labels?.['pod-template-hash']?.startsWith('detached-')) return false;
   return (
     metadata.ownerReferences?.some(({ controller, kind }) => controller && kind !== 'Deployment') ??
     false

@@ -60,7 +60,7 @@ groups:
           summary: 'pods of {{ $labels.policy }} in {{ $labels.namespace }} have run different revisions for {{ $value | humanizeDuration }}'
           runbook_url: docs/operations/troubleshooting.md#fleetreloadskew
 
-      - alert: FleetReloadUnmanagedMembers
+      - alert: FleetReloadUnmanagedPods
         expr: |
           max by (namespace, policy) (fleet_members{job="fleet-reload-metrics", state="total"})
           - max by (namespace, policy) (fleet_members{job="fleet-reload-metrics", state="protected"}) > 0
@@ -69,7 +69,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} pods of {{ $labels.policy }} in {{ $labels.namespace }} get edits without waves'
-          runbook_url: docs/operations/troubleshooting.md#fleetreloadunmanagedmembers
+          runbook_url: docs/operations/troubleshooting.md#fleetreloadunmanagedpods
 
       - alert: FleetReloadWorkloadsWithoutPolicy
         expr: max by (namespace) (unprotected_workloads{job="fleet-reload-metrics", reason="NoPolicy"}) > 0

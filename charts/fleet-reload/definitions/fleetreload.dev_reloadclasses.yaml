@@ -455,7 +455,7 @@ spec:
                                 minLength: 1
                                 maxLength: 4096
                               token:
-                                description: The bearer token to send. The Secret must have a fleetreload.dev/prometheus annotation set to the server's origin, such as http://prometheus.monitoring:9090.
+                                description: The bearer token to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as http://prometheus.monitoring:9090.
                                 type: object
                                 required:
                                   - secret
@@ -611,7 +611,7 @@ spec:
                                   - rule: self.matches("^\\$(\\.[A-Za-z_][-A-Za-z0-9_]*|\\[[0-9]{1,9}\\]|\\['[^']+'\\])*$")
                                     message: jsonPath must be a path such as $.config.version or $.items[0]['a name']
                               token:
-                                description: The bearer token to send. The Secret must have a fleetreload.dev/prometheus annotation set to the server's origin, such as http://prometheus.monitoring:9090.
+                                description: The bearer token to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as http://prometheus.monitoring:9090.
                                 type: object
                                 required:
                                   - secret

@@ -1488,7 +1488,7 @@ spec:
                                 minLength: 1
                                 maxLength: 4096
                               token:
-                                description: The bearer token to send. The Secret must have a fleetreload.dev/prometheus annotation set to the server's origin, such as http://prometheus.monitoring:9090.
+                                description: The bearer token to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as http://prometheus.monitoring:9090.
                                 type: object
                                 required:
                                   - secret
@@ -1644,7 +1644,7 @@ spec:
                                   - rule: self.matches("^\\$(\\.[A-Za-z_][-A-Za-z0-9_]*|\\[[0-9]{1,9}\\]|\\['[^']+'\\])*$")
                                     message: jsonPath must be a path such as $.config.version or $.items[0]['a name']
                               token:
-                                description: The bearer token to send. The Secret must have a fleetreload.dev/prometheus annotation set to the server's origin, such as http://prometheus.monitoring:9090.
+                                description: The bearer token to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as http://prometheus.monitoring:9090.
                                 type: object
                                 required:
                                   - secret
@@ -2391,7 +2391,7 @@ spec:
                         type: string
                         format: date-time
                       reason:
-                        description: A machine-readable reason for the failure, such as MemberRefused.
+                        description: A machine-readable reason for the failure, such as PodRefused.
                         type: string
                         maxLength: 64
                       message:

@@ -78,7 +78,7 @@
 {{- end }}
 {{- define "fleet-reload.secretRules" }}
   # The same access for Secret sources. Their copies are also Secrets, so they are protected by the same permissions.
-  # A metrics gate's token is only sent to the origin in its Secret's fleetreload.dev/prometheus annotation,
+  # A metrics gate's token is only sent to the origin in its Secret's fleetreload.dev/send-to annotation,
   # so policy authors cannot use the gate to read Secrets.
   - apiGroups: [""]
     resources: [secrets]

@@ -43,9 +43,9 @@ spec:
         resources: [configmaps, secrets]
   variables:
     - name: mark
-      expression: "object == null ? '' : object.metadata.?labels[?'fleetreload.dev/kept'].orValue('')"
+      expression: "object == null ? '' : object.metadata.?labels[?'fleetreload.dev/copy'].orValue('')"
     - name: markBefore
-      expression: "oldObject == null ? '' : oldObject.metadata.?labels[?'fleetreload.dev/kept'].orValue('')"
+      expression: "oldObject == null ? '' : oldObject.metadata.?labels[?'fleetreload.dev/copy'].orValue('')"
     # Each namespace has a ConfigMap with the CA that pods trust. The CA key, digest key and webhook keys are Secrets in the operator's namespace.
     - name: isCa
       expression: request.resource.resource == 'configmaps' && request.name == 'fleetreload-ca'
@@ -60,12 +60,12 @@ spec:
         || (variables.mark == 'revision' && request.name.matches('-[0-9a-f]{16}$'))
         || (variables.mark == 'stable' && request.name.endsWith('-stable'))
         || (variables.mark == 'check' && request.name.matches('-preflight-[0-9a-f]{8}-[0-9]+$'))
-      message: the operator makes only objects with its mark, fleetreload.dev/kept, and with a name that belongs to the mark
+      message: the operator makes only objects with its mark, fleetreload.dev/copy, and with a name that belongs to the mark
     - expression: >-
         variables.isCa || variables.isKey || request.operation != 'UPDATE' || (variables.markBefore == 'stable' && variables.mark == 'stable')
-      message: the operator changes no object but those that pods start on, which have the mark fleetreload.dev/kept=stable
+      message: the operator changes no object but those that pods start on, which have the mark fleetreload.dev/copy=stable
     - expression: variables.isCa || request.operation != 'DELETE' || variables.markBefore != ''
-      message: the operator deletes only objects with its mark, fleetreload.dev/kept
+      message: the operator deletes only objects with its mark, fleetreload.dev/copy
     # Kubernetes populates a service-account-token Secret with a token for whichever account the Secret names.
     - expression: >-
         request.operation != 'CREATE' || request.resource.resource != 'secrets'
@@ -74,7 +74,7 @@ spec:
     # Other tools load or copy Secrets based on labels and annotations. A denylist could never be complete, so these rules use an allowlist.
     - expression: >-
         request.operation == 'DELETE' || request.resource.resource != 'secrets' || object.metadata.?labels.orValue({}).all(key,
-        key in {{ concat (list "fleetreload.dev/kept" "fleetreload.dev/policy") $namedKeys | toJson }}
+        key in {{ concat (list "fleetreload.dev/copy" "fleetreload.dev/policy") $namedKeys | toJson }}
         || (key == 'app.kubernetes.io/managed-by' && object.metadata.labels[key] == 'fleet-reload')
         || (variables.isKey && oldObject != null && oldObject.metadata.?labels[?key] == object.metadata.?labels[?key]))
       message: a Secret of the operator has only its own labels, and those that the Helm value copyLabels names
@@ -120,9 +120,9 @@ spec:
     # The system-pods rule covers the operator's own namespace.
     - expression: >-
         variables.kind != 'Pod' || request.namespace == '{{ $own }}'
-        || oldObject.metadata.?annotations[?'fleetreload.dev/place'].hasValue()
+        || oldObject.metadata.?annotations[?'fleetreload.dev/slot'].hasValue()
         || oldObject.metadata.?annotations[?'fleetreload.dev/refused-generation'].hasValue()
-        || oldObject.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('released-')
+        || oldObject.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('detached-')
         || (variables.before.spec.containers + variables.before.spec.?initContainers.orValue([])).exists(container,
         container.name == 'fleet-reload' || container.name.startsWith('fleet-reload-for-'))
       message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator replaces only pods that are pinned, detached or have its sidecar
@@ -130,7 +130,7 @@ spec:
     - expression: variables.kind != 'Eviction' || request.dryRun
       message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator evicts no pod in it
     - expression: >-
-        variables.kind != 'ReplicaSet' || (!object.metadata.?labels[?'fleetreload.dev/reach'].hasValue()
+        variables.kind != 'ReplicaSet' || (!object.metadata.?labels[?'fleetreload.dev/bound'].hasValue()
         && dyn(object).spec.replicas == variables.before.spec.replicas && object.metadata.?annotations == oldObject.metadata.?annotations)
       message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator only removes the bound of a ReplicaSet
     - expression: variables.kind != 'Job'
@@ -164,7 +164,7 @@ spec:
       expression: object.metadata.?ownerReferences.orValue([])
     - name: ownersBefore
       expression: oldObject.metadata.?ownerReferences.orValue([])
-    # The ReplicaSet selects pods by this label. Adding the `released-` prefix detaches the pod, and the ReplicaSet creates a replacement.
+    # The ReplicaSet selects pods by this label. Adding the `detached-` prefix detaches the pod, and the ReplicaSet creates a replacement.
     - name: hash
       expression: variables.labels[?'pod-template-hash'].orValue('')
     - name: hashBefore
@@ -172,9 +172,9 @@ spec:
   validations:
     - expression: >-
         variables.hash == variables.hashBefore
-        || (variables.hashBefore != '' && variables.hash == 'released-' + variables.hashBefore)
-        || (variables.hash != '' && variables.hashBefore == 'released-' + variables.hash)
-      message: of a pod's label pod-template-hash, the operator changes only whether released- is in front
+        || (variables.hashBefore != '' && variables.hash == 'detached-' + variables.hashBefore)
+        || (variables.hash != '' && variables.hashBefore == 'detached-' + variables.hash)
+      message: of a pod's label pod-template-hash, the operator changes only whether detached- is in front
     - expression: >-
         [variables.labels, variables.labelsBefore].all(some, some.all(key, key == 'pod-template-hash'
         || (key == 'fleetreload.dev/leader' && request.namespace == '{{ $own }}')
@@ -187,9 +187,9 @@ spec:
     - expression: >-
         variables.owners.all(owner, owner in variables.ownersBefore || (owner.apiVersion == 'apps/v1' && owner.kind == 'Deployment'
         && owner.?controller.orValue(false) && !owner.?blockOwnerDeletion.orValue(false)
-        && object.metadata.?generateName.orValue('') == owner.name + '-' + variables.hash.replace('released-', '') + '-'))
+        && object.metadata.?generateName.orValue('') == owner.name + '-' + variables.hash.replace('detached-', '') + '-'))
       message: of a pod's owners, the operator adds only the pod's own Deployment
-    - expression: variables.owners == variables.ownersBefore || variables.hash.startsWith('released-') || variables.hashBefore.startsWith('released-')
+    - expression: variables.owners == variables.ownersBefore || variables.hash.startsWith('detached-') || variables.hashBefore.startsWith('detached-')
       message: of a pod's owners, the operator changes only those of a pod that it releases from its ReplicaSet
     - expression: >-
         variables.ownersBefore.all(owner, owner in variables.owners || !owner.?controller.orValue(false)
@@ -230,14 +230,14 @@ spec:
       expression: "[object, oldObject].map(it, it.metadata.?annotations.orValue({}))"
   validations:
     - expression: >-
-        variables.labels.all(some, some.all(key, key == 'fleetreload.dev/reach' || variables.labels[0][?key] == variables.labels[1][?key]))
+        variables.labels.all(some, some.all(key, key == 'fleetreload.dev/bound' || variables.labels[0][?key] == variables.labels[1][?key]))
         && variables.annotations.all(some, some.all(key, key in ['deployment.kubernetes.io/desired-replicas', 'deployment.kubernetes.io/max-replicas']
         || variables.annotations[0][?key] == variables.annotations[1][?key]))
         && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers
         && object.spec.template == oldObject.spec.template && object.spec.?minReadySeconds == oldObject.spec.?minReadySeconds
-      message: of a ReplicaSet, the operator changes only the label fleetreload.dev/reach, the size, and the annotations desired-replicas and max-replicas
+      message: of a ReplicaSet, the operator changes only the label fleetreload.dev/bound, the size, and the annotations desired-replicas and max-replicas
     - expression: >-
-        (!('fleetreload.dev/reach' in variables.labels[0]) && variables.annotations[0] == variables.annotations[1] && object.spec.replicas == oldObject.spec.replicas)
+        (!('fleetreload.dev/bound' in variables.labels[0]) && variables.annotations[0] == variables.annotations[1] && object.spec.replicas == oldObject.spec.replicas)
         || (request.userInfo.username != 'system:serviceaccount:{{ $own }}:{{ $name }}-webhook' && !(request.namespace in ['kube-system', '{{ $own }}'])
         && object.metadata.?ownerReferences.orValue([]).exists(owner, owner.kind == 'Deployment'))
       message: only the operator sizes and bounds a ReplicaSet, and only that of a Deployment outside kube-system and its own namespace
@@ -261,7 +261,7 @@ spec:
   validations:
     - expression: >-
         request.operation == 'UPDATE'
-        && !object.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('released-')
+        && !object.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('detached-')
       message: the operator replaces no pods in kube-system and in its own namespace
 {{- include "fleet-reload.bound" (list . "system-pods") }}
 ---

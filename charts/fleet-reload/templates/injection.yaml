@@ -86,7 +86,7 @@ webhooks:
     failurePolicy: Fail
     timeoutSeconds: 1
     sideEffects: None
-  # Paces workload controllers: keeps a ReplicaSet's size within its fleetreload.dev/reach label, and stops the StatefulSet and DaemonSet
+  # Paces workload controllers: keeps a ReplicaSet's size within its fleetreload.dev/bound label, and stops the StatefulSet and DaemonSet
   # controllers from deleting healthy pods. This entry always fails open, and never sees evictions or deletions by users.
   - name: hold.fleetreload.dev
     admissionReviewVersions: [v1]
@@ -116,17 +116,17 @@ spec:
   failurePolicy: Ignore
   matchConstraints:
     objectSelector:
-      matchExpressions: [{ key: fleetreload.dev/reach, operator: Exists }]
+      matchExpressions: [{ key: fleetreload.dev/bound, operator: Exists }]
     resourceRules:
       - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [replicasets] }
   variables:
     - name: bound
-      expression: object.metadata.?labels[?'fleetreload.dev/reach'].orValue('').split('.')
+      expression: object.metadata.?labels[?'fleetreload.dev/bound'].orValue('').split('.')
   validations:
     - expression: >-
         variables.bound[0] != 'refused' || object.spec.replicas <= int(variables.bound[1]) || object.spec.replicas <= oldObject.spec.replicas
         || object.spec.replicas >= int(object.metadata.annotations['deployment.kubernetes.io/desired-replicas'])
-      message: this pod template failed its rollout. Undo the release, release a fix, or remove the label fleetreload.dev/reach from this ReplicaSet
+      message: this pod template failed its rollout. Undo the release, release a fix, or remove the label fleetreload.dev/bound from this ReplicaSet
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

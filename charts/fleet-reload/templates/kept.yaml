@@ -53,7 +53,7 @@ spec:
   matchResources:
     objectSelector:
       matchExpressions:
-        - { key: fleetreload.dev/kept, operator: Exists }
+        - { key: fleetreload.dev/copy, operator: Exists }
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -86,9 +86,7 @@ export function aFailedShop(size: number): Api {
     rollout: 7,
     revisions,
     offenders,
-    quarantined: [
-      { revision: CANDIDATE, rollout: 7, at: ago(10), reason: 'MemberRefused', message },
-    ],
+    quarantined: [{ revision: CANDIDATE, rollout: 7, at: ago(10), reason: 'PodRefused', message }],
     waves: [
       { upTo: '1', pods: 1, openedAt: ago(9 * MINUTE), passedAt: ago(6.5 * MINUTE) },
       {

@@ -319,7 +319,7 @@ for (const [title, annotated] of strangers) {
       aBake(),
       never,
     );
-    const says = `Secret prom does not let its content be sent to ${address}: annotate it with fleetreload.dev/prometheus=${address}`;
+    const says = `Secret prom does not let its content be sent to ${address}: annotate it with fleetreload.dev/send-to=${address}`;
     assert.deepEqual(outcome, { kind: 'unknown', message: says, mistake: true });
     assert.equal(server.asked.length, 0);
   });
@@ -457,7 +457,7 @@ function aKube(data: Record<string, string> | Error | null, sendable: string | n
       if (data instanceof Error) throw data;
       if (data === null) return null;
       const metadata =
-        sendable === null ? {} : { annotations: { 'fleetreload.dev/prometheus': sendable } };
+        sendable === null ? {} : { annotations: { 'fleetreload.dev/send-to': sendable } };
       return {
         metadata,
         data: Object.fromEntries(

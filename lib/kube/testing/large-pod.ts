@@ -6,7 +6,7 @@ export const many = <T>(count: number, make: (i: number) => T): T[] =>
 /** Everything that people write of a pod is long, and there is much of it. `i`: no two are alike. */
 export function aLargePod(i: number, long: string, count: number): RawPod {
   const annotations = {
-    'fleetreload.dev/place': `${long}${i}`,
+    'fleetreload.dev/slot': `${long}${i}`,
     'fleetreload.dev/left-out': `${long}${i}`,
     more: `${long}${i}`,
   };

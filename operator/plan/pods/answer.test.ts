@@ -50,7 +50,7 @@ test('who was lost after it was asked is waited for from then on, and has failed
   );
   assert.deepEqual(lost(T + 30_000), {
     kind: 'failed',
-    failure: { reason: 'MemberLost', message: 'pod-1 was asked and has been away since' },
+    failure: { reason: 'PodLost', message: 'pod-1 was asked and has been away since' },
   });
 });
 

@@ -28,7 +28,7 @@ export function readAnswer(snapshot: Snapshot, observed: TargetPod, revision: Re
     ? readPodState(snapshot, pod, revision)
     : readSidecarAnswer(snapshot, pod, revision);
 
-  const isOnlyUnready = answer.kind === 'failed' && answer.failure.reason === 'MemberNotReady';
+  const isOnlyUnready = answer.kind === 'failed' && answer.failure.reason === 'PodNotReady';
   return isOnlyUnready && awaitsPerson(snapshot, pod)
     ? awaitOutsideCause(answer.failure.message)
     : answer;
@@ -67,18 +67,18 @@ function judgeStarts(
   const cause = ready ? undefined : pin.trouble?.cause;
   const detail = `on ${revision}: ${sayTrouble(pin)}`;
   // The pod refers to immutable objects, so a container that cannot start now will never start.
-  if (cause === 'config') return failedAnswer('MemberNotReady', `${name} failed ${detail}`);
+  if (cause === 'config') return failedAnswer('PodNotReady', `${name} failed ${detail}`);
 
   const { failedStarts, crashes } = countCrashes(pod);
   if (failedStarts > MAX_FAILED_STARTS)
-    return failedAnswer('MemberRestarted', `${name} failed ${detail}`);
+    return failedAnswer('PodRestarted', `${name} failed ${detail}`);
 
   if (crashes <= policy.restarts) return null;
   // The failure is reported after a delay, because pods on stable may be about to restart too.
   // Further crashes do not put it off.
   const firstOverLimit = restartsAfterReady(pod).toSorted((a, b) => a - b)[policy.restarts];
   const crashedAt = firstOverLimit ?? unreadySince ?? 0;
-  const failure = failedAnswer('MemberRestarted', `${name} restarted ${detail}`);
+  const failure = failedAnswer('PodRestarted', `${name} restarted ${detail}`);
   return awaitUntil(pod, now, crashedAt + UNREADY_MS, failure);
 }
 
@@ -105,7 +105,7 @@ function judgeReadiness(
   const { name, pin, ready, bornAt, unreadySince, startedAt: restarts } = pod;
   const { trouble, begunAt, readyAt } = pin;
   const failAt = (at: Millis, what: string) =>
-    awaitUntil(pod, now, at, failedAnswer('MemberNotReady', `${name} ${what}`));
+    awaitUntil(pod, now, at, failedAnswer('PodNotReady', `${name} ${what}`));
   if (ready) return { kind: 'applied' };
   if (readyAt !== null) {
     const message = `${name} is Ready, and has to stay so for its minReadySeconds`;

@@ -59,7 +59,7 @@ export function findLostNodeFailure(snapshot: Snapshot): Failure | null {
   const { rollout, workloads } = snapshot;
   const failure = lastFailure(snapshot);
   if (failure === undefined || causeOf(rollout).isLastTry) return null;
-  if (failure.reason !== 'MemberLost' && failure.reason !== 'GateFailed') return null;
+  if (failure.reason !== 'PodLost' && failure.reason !== 'GateFailed') return null;
 
   const wasLostThen = ({ lastLossAt = -Infinity }: Owner) =>
     Math.abs(lastLossAt - failure.at) <= NOTICE_MS;

@@ -37,10 +37,10 @@ export function readSidecarAnswer(
   const { policy, leaderSince, now } = snapshot;
   const { name, asked, refused, running } = pod;
   if (isExhausted(snapshot, pod, revision))
-    return failedAnswer('MemberRefused', `${name} refused ${revision}: ${refused?.message}`);
+    return failedAnswer('PodRefused', `${name} refused ${revision}: ${refused?.message}`);
   if (asked?.revision === revision) {
     const message = `${name} did not answer within ${policy.timeoutMs / 1000}s`;
-    return failAfterTimeout(snapshot, asked.at, 'MemberLost', message);
+    return failAfterTimeout(snapshot, asked.at, 'PodLost', message);
   }
 
   // A pod that is being asked for another revision may have left this one already.
@@ -49,7 +49,7 @@ export function readSidecarAnswer(
   if (disconnectedAt !== null) {
     const lastSeen = hasApplied ? `applied ${revision},` : 'was asked';
     const message = `${name} ${lastSeen} and has been away since`;
-    return failAfterTimeout(snapshot, disconnectedAt, 'MemberLost', message);
+    return failAfterTimeout(snapshot, disconnectedAt, 'PodLost', message);
   }
   if (!hasApplied) {
     const retryAt = nextTryAt(snapshot, pod);
@@ -57,7 +57,7 @@ export function readSidecarAnswer(
     return { kind: 'awaited', until, message: `${name} is yet to be asked` };
   }
   if (restartsSince(pod, running).length > policy.restarts)
-    return failedAnswer('MemberRestarted', `${name} restarted after it applied ${revision}`);
+    return failedAnswer('PodRestarted', `${name} restarted after it applied ${revision}`);
   return pod.ready ? { kind: 'applied' } : judgeUnreadyPod(snapshot, pod, running);
 }
 
@@ -72,7 +72,7 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
   const isInAllowedRestart = restarts.length > 0 && restarts.length <= policy.restarts;
   if (isInAllowedRestart) {
     const message = `${name} restarted after it applied ${revision}, and is not Ready since`;
-    return failAfterTimeout(snapshot, Math.max(...restarts), 'MemberNotReady', message);
+    return failAfterTimeout(snapshot, Math.max(...restarts), 'PodNotReady', message);
   }
 
   const notReady = `${name} applied ${revision}, and is not Ready`;
@@ -81,14 +81,14 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
   if (mayBeUnreportedRestart)
     return { kind: 'awaited', until: reportedBy, message: `${notReady} any more` };
   const wasReadyWhenBakeBegan = rollout.kind === 'Baking' && appliedAt <= rollout.since;
-  if (wasReadyWhenBakeBegan) return failedAnswer('MemberNotReady', `${notReady} any more`);
+  if (wasReadyWhenBakeBegan) return failedAnswer('PodNotReady', `${notReady} any more`);
   // The policy's timeout is for a reload. A start may take much longer, unless the app crashes.
   const isInCrashLoop = pod.startedAt.length > 2;
   const isStarting = running.proof === 'Booted' && snapshot.workloads.length > 0 && !isInCrashLoop;
   return failAfterTimeout(
     snapshot,
     appliedAt + (isStarting ? START_MS : 0),
-    'MemberNotReady',
+    'PodNotReady',
     notReady,
   );
 }

@@ -69,7 +69,7 @@ export function whyReloadsWait(snapshot: Snapshot, waiting: readonly TargetPod[]
   const unready = podsUnreadySinceStart(snapshot);
   if (unready.length < allowedUnavailable(policy.maxUnavailable, started.length)) return null;
   const names = firstNames(unready.map(({ name }) => name));
-  return { reason: 'MembersNotReady', limit: String(policy.maxUnavailable), names };
+  return { reason: 'PodsNotReady', limit: String(policy.maxUnavailable), names };
 }
 
 /** For each pod that is not Ready after a reload: the time until which that is allowed. */

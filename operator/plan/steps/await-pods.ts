@@ -86,7 +86,7 @@ function sayBaking(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
   const restarting = awaited.filter(({ pod }) => appliedBeforeBake(pod, view));
   if (restarting.length === 0) return baking(candidate, rollout.wave, policy);
   return {
-    reason: 'MemberRestarting',
+    reason: 'PodRestarting',
     ...countWave(rollout.wave, policy),
     text: sayAll(restarting),
   };

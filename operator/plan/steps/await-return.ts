@@ -70,7 +70,7 @@ function recordOutcome(view: View, stable: Revision, answers: readonly PodAnswer
   return {
     ...state,
     rollout: endAs(rollout, { kind: 'Idle', outcome: 'RollbackFailed' }),
-    reasons: [...reasons, { reason: 'MembersNotBack', revision: stable, text: sentence(failures) }],
+    reasons: [...reasons, { reason: 'PodsNotBack', revision: stable, text: sentence(failures) }],
   };
 }
 

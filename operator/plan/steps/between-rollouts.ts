@@ -77,7 +77,7 @@ function quarantineReasons(state: State, failed: Quarantined): readonly Reason[]
   // A rollback records its failure as the first reason: see await-return.ts.
   const [first, ...others] = reasons;
   if (first?.reason === failed.reason && first.revision === revision)
-    return [first, ...others.filter(({ reason }) => reason === 'MembersNotBack')];
+    return [first, ...others.filter(({ reason }) => reason === 'PodsNotBack')];
   return [
     { reason: 'InQuarantine', revision },
     recallFailure(state, failed),
@@ -104,7 +104,7 @@ function reportOnStable(view: View, stable: Revision): StepResult {
   );
   if (refusals.length > 0)
     return withReasons(state, [
-      { reason: 'MemberRefused', revision: stable, text: sentence(refusals) },
+      { reason: 'PodRefused', revision: stable, text: sentence(refusals) },
     ]);
   // No pod is managed, so the kubelets deliver every edit to all pods at once.
   if (areAllUnmanaged(pods) && !pods.every(({ readsLive }) => readsLive))

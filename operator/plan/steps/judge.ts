@@ -133,7 +133,7 @@ function findEvicted(view: ActiveView): Failure | null {
   const messages = evicted.map(
     ({ name }) => `the kubelet evicted ${name} on ${candidate}, because it exceeded its own limits`,
   );
-  return evicted.length > forgiven ? { reason: 'MemberLost', message: sentence(messages) } : null;
+  return evicted.length > forgiven ? { reason: 'PodLost', message: sentence(messages) } : null;
 }
 
 /**
@@ -156,7 +156,7 @@ function endUndecidedTrial({ rollout, candidate }: ActiveView): Evidence {
   const message = `pods failed on ${candidate}, and all fail on stable too`;
   return {
     kind: causeOf(rollout).isLastTry ? 'fail' : 'undecided',
-    failure: { reason: 'MemberNotReady', message },
+    failure: { reason: 'PodNotReady', message },
   };
 }
 
@@ -165,6 +165,6 @@ function endUndecidedTrial({ rollout, candidate }: ActiveView): Evidence {
  * before their policy.
  */
 function nobodyReached(pods: readonly TargetPod[]): Reason {
-  if (startedPods(pods).length > 0) return { reason: 'NoMemberReady' };
-  return { reason: areAllUnmanaged(pods) ? 'Unmanaged' : 'NoMembers' };
+  if (startedPods(pods).length > 0) return { reason: 'NoPodReady' };
+  return { reason: areAllUnmanaged(pods) ? 'Unmanaged' : 'AwaitingFirstPod' };
 }

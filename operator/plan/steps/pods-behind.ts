@@ -28,7 +28,7 @@ export function withPodsBehind(
   if (stable === null || behind.length === 0) return withReasons(view.state, reasons, until);
   const stop = currentStop(view);
   const joined = joinReasons(reasons, stop?.reasons, [
-    { reason: 'MembersBehind', revision: stable, names: firstNames(behind) },
+    { reason: 'PodsBehind', revision: stable, names: firstNames(behind) },
   ]);
   return withReasons(
     view.state,

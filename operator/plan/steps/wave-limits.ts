@@ -48,7 +48,7 @@ export function judgeLostCanaries({
   const lost = rollout.canaries.filter((uid) => !isThere(uid)).length;
   if (isLastWave(rollout) || lost < PODS_PER_SLOT * Math.max(1, reached.length)) return null;
   return {
-    reason: 'MemberLost',
+    reason: 'PodLost',
     message: `${lost} pods on ${candidate} were deleted or evicted before wave ${rollout.wave + 1} had passed`,
   };
 }

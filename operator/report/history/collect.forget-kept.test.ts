@@ -81,7 +81,7 @@ test('while a pod that is watched refers to it, the pods of the namespace are no
   });
 });
 
-const STABLE = { 'fleetreload.dev/kept': 'stable', 'fleetreload.dev/policy': 'gone' };
+const STABLE = { 'fleetreload.dev/copy': 'stable', 'fleetreload.dev/policy': 'gone' };
 const others = { 'api-2222222222222222': {}, 'api-stable': STABLE, 'api-config': STABLE };
 const reloads = [
   aReload('web-1'),

@@ -315,7 +315,7 @@ test('a record stays while what failed in it is in quarantine: only on it a retr
   const failed = {
     revision: 'r2',
     at: '2026-01-01T00:00:00Z',
-    reason: 'MemberRefused',
+    reason: 'PodRefused',
     message: 'web-1 refused it',
   };
   const all = [...records('RolledBack', 1, 3), ended('web-undo-x', 1)];

@@ -11,7 +11,7 @@ import type { SourceFile, SourceKind } from '../../../lib/sources/content.ts';
 import { kinds, type SourceData, sourcePath } from '../../../lib/sources/source-kinds.ts';
 import {
   isStableOf,
-  KEPT_LABEL,
+  COPY_LABEL,
   keptName,
   SOURCE_ANNOTATION,
   type SourceRef,
@@ -95,7 +95,7 @@ export async function collectRevisions(context: Collecting): Promise<void> {
 /** `path` lists one namespace, or all namespaces. */
 async function collectFrom(path: string, kind: SourceKind, context: Collecting): Promise<void> {
   const options = {
-    query: { labelSelector: `${KEPT_LABEL} in (revision,stable)` },
+    query: { labelSelector: `${COPY_LABEL} in (revision,stable)` },
     metadataOnly: true,
   };
   for await (const page of listInPages<StoredCopy>(context.kube, path, PAGE_SIZE, options)) {
@@ -230,7 +230,7 @@ async function isLeftover(
   const { namespace, labels, annotations } = metadata;
   const name = annotations?.[SOURCE_ANNOTATION];
   if (
-    labels?.[KEPT_LABEL] !== 'stable' ||
+    labels?.[COPY_LABEL] !== 'stable' ||
     name === undefined ||
     !isStableOf(name, metadata.name) ||
     hasPolicy(metadata, context)
@@ -394,18 +394,18 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
     const { name: objectName, labels } = object.metadata;
     if (objectName === CA_CONFIG_MAP || context.revisions.isKept(kind, object)) return true;
     return (
-      labels?.[KEPT_LABEL] === 'stable' && POLICY_LABEL in labels && objectName.endsWith('-stable')
+      labels?.[COPY_LABEL] === 'stable' && POLICY_LABEL in labels && objectName.endsWith('-stable')
     );
   }
 }
 
-/** All objects of the namespace that have KEPT_LABEL, as `Kind/name`. */
+/** All objects of the namespace that have COPY_LABEL, as `Kind/name`. */
 async function listLabelledObjects(
   namespace: string,
   { kube, sees }: CleanupContext,
 ): Promise<readonly string[]> {
   const names: string[] = [];
-  const options = { query: { labelSelector: KEPT_LABEL }, metadataOnly: true };
+  const options = { query: { labelSelector: COPY_LABEL }, metadataOnly: true };
   for (const kind of sees.secrets(namespace)
     ? (['ConfigMap', 'Secret'] as const)
     : (['ConfigMap'] as const))

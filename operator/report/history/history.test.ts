@@ -107,7 +107,7 @@ test('a record names the pods that had the revision, though they went back since
   const failed: Progress = {
     ...rolling,
     candidate: null,
-    quarantined: [{ revision: 'r2', at: NOW, reason: 'MemberRefused', message: 'no', rollout: 3 }],
+    quarantined: [{ revision: 'r2', at: NOW, reason: 'PodRefused', message: 'no', rollout: 3 }],
   };
   const shop = aShop();
   await shop.pass(policy, idle, { progress: rolling });
@@ -213,7 +213,7 @@ test('so is one whose pods are on their way back; and one that has ended is not'
   const back: Progress = {
     ...rolling,
     candidate: null,
-    quarantined: [{ revision: 'r2', at: NOW, reason: 'MemberRefused', message: 'no', rollout: 3 }],
+    quarantined: [{ revision: 'r2', at: NOW, reason: 'PodRefused', message: 'no', rollout: 3 }],
   };
   const shop = aShop();
   await shop.pass(policy, back, { progress: back });
@@ -335,7 +335,7 @@ test('a request that is taken up ends as its rollout does', async () => {
       ...done,
       request: UNDO,
       outcome: 'RolledBack',
-      reasons: [{ reason: 'MemberRefused', revision: 'r2', text: 'web-1 refused' }],
+      reasons: [{ reason: 'PodRefused', revision: 'r2', text: 'web-1 refused' }],
     },
   });
   assert.equal(shop.reloads.get('web-undo-x')?.status?.outcome, 'RolledBack');

@@ -12,7 +12,7 @@ const refusing = (refusal: string) => ({
 test('a rollout is one trace: its waves, with their gates, and the rollout above them', () => {
   const fleet = begun();
   const spans = trace(fleet, 60);
-  const wave = ['    AwaitingMembers', '    Baking', '    gate smoke'];
+  const wave = ['    AwaitingPods', '    Baking', '    gate smoke'];
   assert.deepEqual(tree(spans), ['rollout shop/web', '  wave 1', ...wave, '  wave 2', ...wave]);
   assert.equal(new Set(spans.map(({ traceId }) => traceId)).size, 1);
   assert.equal(new Set(spans.map(({ spanId }) => spanId)).size, spans.length);
@@ -26,12 +26,7 @@ test('a rollout is one trace: its waves, with their gates, and the rollout above
 test('a refusal is an error of the wave and of the rollout, and the way back has a span', () => {
   const fleet = begun();
   const spans = trace(fleet, 60, refusing('unknown key "timeot"'));
-  assert.deepEqual(tree(spans), [
-    'rollout shop/web',
-    '  wave 1',
-    '    AwaitingMembers',
-    '  way back',
-  ]);
+  assert.deepEqual(tree(spans), ['rollout shop/web', '  wave 1', '    AwaitingPods', '  way back']);
   assert.match(spans.find(({ name }) => name === 'wave 1')?.error ?? '', /unknown key "timeot"/);
   assert.equal(spans.at(-1)?.fields['fleetreload.outcome'], 'RolledBack');
 });

@@ -46,7 +46,7 @@ import {
 } from '../../../lib/policy/protection.ts';
 import { freezeIn } from '../../../lib/policy/planned-policy.ts';
 import { stripReload } from '../../observe/actions-and-requests.ts';
-import { KEPT_LABEL } from '../../../lib/sources/revisions.ts';
+import { COPY_LABEL } from '../../../lib/sources/revisions.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import { createConcernedPolicies } from './concerned-policies.ts';
 import {
@@ -106,7 +106,7 @@ const SHARED_FIELDS = [
   'users',
 ] as const;
 
-/** The prefix of a source's stored resourceVersion if it has KEPT_LABEL. That label is on every object that the operator stores. */
+/** The prefix of a source's stored resourceVersion if it has COPY_LABEL. That label is on every object that the operator stores. */
 export const KEPT_PREFIX = '+';
 
 const DEFAULT_NAMESPACE_STATE = stripNamespace({ metadata: {} });
@@ -282,7 +282,7 @@ export function watchObjects({
       ...(kind === 'Secret' && { ifRefused: 'do without' }),
       metadataOnly: true,
       strip: ({ metadata }) =>
-        (metadata.labels?.[KEPT_LABEL] === undefined ? '' : KEPT_PREFIX) + metadata.resourceVersion,
+        (metadata.labels?.[COPY_LABEL] === undefined ? '' : KEPT_PREFIX) + metadata.resourceVersion,
       onChange: touching(({ key }) => concerned.reading(kind, key)),
     });
   const versions = { ConfigMap: watchVersions('ConfigMap'), Secret: watchVersions('Secret') };

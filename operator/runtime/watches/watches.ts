@@ -88,7 +88,7 @@ export function createWatches(options: WatchOptions) {
     /** The object's resourceVersion, or null if it does not exist. */
     versionOf: (kind: Source['kind'], namespace: string, name: string): string | null =>
       findVersion(kind, namespace, name)?.replace(KEPT_PREFIX, '') ?? null,
-    /** Whether the object exists and has KEPT_LABEL, which is on every ConfigMap and Secret that the operator stores. */
+    /** Whether the object exists and has COPY_LABEL, which is on every ConfigMap and Secret that the operator stores. */
     isMarked: (kind: Source['kind'], namespace: string, name: string): boolean =>
       findVersion(kind, namespace, name)?.startsWith(KEPT_PREFIX) === true,
     /** The policies that select the pod, as `namespace/name`. */

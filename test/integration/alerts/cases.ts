@@ -162,14 +162,14 @@ export const CASES: readonly Case[] = [
     fires: null,
   },
   {
-    alert: 'FleetReloadUnmanagedMembers',
+    alert: 'FleetReloadUnmanagedPods',
     when: 'two pods came without the sidecar',
     series: { [pods('total')]: '5x40', [pods('protected')]: '3x40' },
     at: '30m',
     fires: { labels: WEB, says: '2 pods of web in shop get edits without waves' },
   },
   {
-    alert: 'FleetReloadUnmanagedMembers',
+    alert: 'FleetReloadUnmanagedPods',
     when: 'a pod without it was replaced soon',
     series: { [pods('total')]: '5x12 4x30', [pods('protected')]: '4x40' },
     at: '12m',

@@ -213,7 +213,7 @@ rules:
     resources: [pods/log]
     verbs: [get]
   # The same access for Secret sources. Their copies are also Secrets, so they are protected by the same permissions.
-  # A metrics gate's token is only sent to the origin in its Secret's fleetreload.dev/prometheus annotation,
+  # A metrics gate's token is only sent to the origin in its Secret's fleetreload.dev/send-to annotation,
   # so policy authors cannot use the gate to read Secrets.
   - apiGroups: [""]
     resources: [secrets]
@@ -842,7 +842,7 @@ webhooks:
     failurePolicy: Fail
     timeoutSeconds: 1
     sideEffects: None
-  # Paces workload controllers: keeps a ReplicaSet's size within its fleetreload.dev/reach label, and stops the StatefulSet and DaemonSet
+  # Paces workload controllers: keeps a ReplicaSet's size within its fleetreload.dev/bound label, and stops the StatefulSet and DaemonSet
   # controllers from deleting healthy pods. This entry always fails open, and never sees evictions or deletions by users.
   - name: hold.fleetreload.dev
     admissionReviewVersions: [v1]
@@ -898,9 +898,9 @@ spec:
         resources: [configmaps, secrets]
   variables:
     - name: mark
-      expression: "object == null ? '' : object.metadata.?labels[?'fleetreload.dev/kept'].orValue('')"
+      expression: "object == null ? '' : object.metadata.?labels[?'fleetreload.dev/copy'].orValue('')"
     - name: markBefore
-      expression: "oldObject == null ? '' : oldObject.metadata.?labels[?'fleetreload.dev/kept'].orValue('')"
+      expression: "oldObject == null ? '' : oldObject.metadata.?labels[?'fleetreload.dev/copy'].orValue('')"
     # Each namespace has a ConfigMap with the CA that pods trust. The CA key, digest key and webhook keys are Secrets in the operator's namespace.
     - name: isCa
       expression: request.resource.resource == 'configmaps' && request.name == 'fleetreload-ca'
@@ -915,12 +915,12 @@ spec:
         || (variables.mark == 'revision' && request.name.matches('-[0-9a-f]{16}$'))
         || (variables.mark == 'stable' && request.name.endsWith('-stable'))
         || (variables.mark == 'check' && request.name.matches('-preflight-[0-9a-f]{8}-[0-9]+$'))
-      message: the operator makes only objects with its mark, fleetreload.dev/kept, and with a name that belongs to the mark
+      message: the operator makes only objects with its mark, fleetreload.dev/copy, and with a name that belongs to the mark
     - expression: >-
         variables.isCa || variables.isKey || request.operation != 'UPDATE' || (variables.markBefore == 'stable' && variables.mark == 'stable')
-      message: the operator changes no object but those that pods start on, which have the mark fleetreload.dev/kept=stable
+      message: the operator changes no object but those that pods start on, which have the mark fleetreload.dev/copy=stable
     - expression: variables.isCa || request.operation != 'DELETE' || variables.markBefore != ''
-      message: the operator deletes only objects with its mark, fleetreload.dev/kept
+      message: the operator deletes only objects with its mark, fleetreload.dev/copy
     # Kubernetes populates a service-account-token Secret with a token for whichever account the Secret names.
     - expression: >-
         request.operation != 'CREATE' || request.resource.resource != 'secrets'
@@ -929,7 +929,7 @@ spec:
     # Other tools load or copy Secrets based on labels and annotations. A denylist could never be complete, so these rules use an allowlist.
     - expression: >-
         request.operation == 'DELETE' || request.resource.resource != 'secrets' || object.metadata.?labels.orValue({}).all(key,
-        key in ["fleetreload.dev/kept","fleetreload.dev/policy"]
+        key in ["fleetreload.dev/copy","fleetreload.dev/policy"]
         || (key == 'app.kubernetes.io/managed-by' && object.metadata.labels[key] == 'fleet-reload')
         || (variables.isKey && oldObject != null && oldObject.metadata.?labels[?key] == object.metadata.?labels[?key]))
       message: a Secret of the operator has only its own labels, and those that the Helm value copyLabels names
@@ -984,9 +984,9 @@ spec:
     # The system-pods rule covers the operator's own namespace.
     - expression: >-
         variables.kind != 'Pod' || request.namespace == 'fleet-reload-system'
-        || oldObject.metadata.?annotations[?'fleetreload.dev/place'].hasValue()
+        || oldObject.metadata.?annotations[?'fleetreload.dev/slot'].hasValue()
         || oldObject.metadata.?annotations[?'fleetreload.dev/refused-generation'].hasValue()
-        || oldObject.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('released-')
+        || oldObject.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('detached-')
         || (variables.before.spec.containers + variables.before.spec.?initContainers.orValue([])).exists(container,
         container.name == 'fleet-reload' || container.name.startsWith('fleet-reload-for-'))
       message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator replaces only pods that are pinned, detached or have its sidecar
@@ -994,7 +994,7 @@ spec:
     - expression: variables.kind != 'Eviction' || request.dryRun
       message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator evicts no pod in it
     - expression: >-
-        variables.kind != 'ReplicaSet' || (!object.metadata.?labels[?'fleetreload.dev/reach'].hasValue()
+        variables.kind != 'ReplicaSet' || (!object.metadata.?labels[?'fleetreload.dev/bound'].hasValue()
         && dyn(object).spec.replicas == variables.before.spec.replicas && object.metadata.?annotations == oldObject.metadata.?annotations)
       message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator only removes the bound of a ReplicaSet
     - expression: variables.kind != 'Job'
@@ -1037,7 +1037,7 @@ spec:
       expression: object.metadata.?ownerReferences.orValue([])
     - name: ownersBefore
       expression: oldObject.metadata.?ownerReferences.orValue([])
-    # The ReplicaSet selects pods by this label. Adding the `released-` prefix detaches the pod, and the ReplicaSet creates a replacement.
+    # The ReplicaSet selects pods by this label. Adding the `detached-` prefix detaches the pod, and the ReplicaSet creates a replacement.
     - name: hash
       expression: variables.labels[?'pod-template-hash'].orValue('')
     - name: hashBefore
@@ -1045,9 +1045,9 @@ spec:
   validations:
     - expression: >-
         variables.hash == variables.hashBefore
-        || (variables.hashBefore != '' && variables.hash == 'released-' + variables.hashBefore)
-        || (variables.hash != '' && variables.hashBefore == 'released-' + variables.hash)
-      message: of a pod's label pod-template-hash, the operator changes only whether released- is in front
+        || (variables.hashBefore != '' && variables.hash == 'detached-' + variables.hashBefore)
+        || (variables.hash != '' && variables.hashBefore == 'detached-' + variables.hash)
+      message: of a pod's label pod-template-hash, the operator changes only whether detached- is in front
     - expression: >-
         [variables.labels, variables.labelsBefore].all(some, some.all(key, key == 'pod-template-hash'
         || (key == 'fleetreload.dev/leader' && request.namespace == 'fleet-reload-system')
@@ -1060,9 +1060,9 @@ spec:
     - expression: >-
         variables.owners.all(owner, owner in variables.ownersBefore || (owner.apiVersion == 'apps/v1' && owner.kind == 'Deployment'
         && owner.?controller.orValue(false) && !owner.?blockOwnerDeletion.orValue(false)
-        && object.metadata.?generateName.orValue('') == owner.name + '-' + variables.hash.replace('released-', '') + '-'))
+        && object.metadata.?generateName.orValue('') == owner.name + '-' + variables.hash.replace('detached-', '') + '-'))
       message: of a pod's owners, the operator adds only the pod's own Deployment
-    - expression: variables.owners == variables.ownersBefore || variables.hash.startsWith('released-') || variables.hashBefore.startsWith('released-')
+    - expression: variables.owners == variables.ownersBefore || variables.hash.startsWith('detached-') || variables.hashBefore.startsWith('detached-')
       message: of a pod's owners, the operator changes only those of a pod that it releases from its ReplicaSet
     - expression: >-
         variables.ownersBefore.all(owner, owner in variables.owners || !owner.?controller.orValue(false)
@@ -1108,14 +1108,14 @@ spec:
       expression: "[object, oldObject].map(it, it.metadata.?annotations.orValue({}))"
   validations:
     - expression: >-
-        variables.labels.all(some, some.all(key, key == 'fleetreload.dev/reach' || variables.labels[0][?key] == variables.labels[1][?key]))
+        variables.labels.all(some, some.all(key, key == 'fleetreload.dev/bound' || variables.labels[0][?key] == variables.labels[1][?key]))
         && variables.annotations.all(some, some.all(key, key in ['deployment.kubernetes.io/desired-replicas', 'deployment.kubernetes.io/max-replicas']
         || variables.annotations[0][?key] == variables.annotations[1][?key]))
         && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers
         && object.spec.template == oldObject.spec.template && object.spec.?minReadySeconds == oldObject.spec.?minReadySeconds
-      message: of a ReplicaSet, the operator changes only the label fleetreload.dev/reach, the size, and the annotations desired-replicas and max-replicas
+      message: of a ReplicaSet, the operator changes only the label fleetreload.dev/bound, the size, and the annotations desired-replicas and max-replicas
     - expression: >-
-        (!('fleetreload.dev/reach' in variables.labels[0]) && variables.annotations[0] == variables.annotations[1] && object.spec.replicas == oldObject.spec.replicas)
+        (!('fleetreload.dev/bound' in variables.labels[0]) && variables.annotations[0] == variables.annotations[1] && object.spec.replicas == oldObject.spec.replicas)
         || (request.userInfo.username != 'system:serviceaccount:fleet-reload-system:fleet-reload-webhook' && !(request.namespace in ['kube-system', 'fleet-reload-system'])
         && object.metadata.?ownerReferences.orValue([]).exists(owner, owner.kind == 'Deployment'))
       message: only the operator sizes and bounds a ReplicaSet, and only that of a Deployment outside kube-system and its own namespace
@@ -1148,7 +1148,7 @@ spec:
   validations:
     - expression: >-
         request.operation == 'UPDATE'
-        && !object.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('released-')
+        && !object.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('detached-')
       message: the operator replaces no pods in kube-system and in its own namespace
 ---
 # Source: fleet-reload/templates/account.yaml
@@ -1371,17 +1371,17 @@ spec:
   failurePolicy: Ignore
   matchConstraints:
     objectSelector:
-      matchExpressions: [{ key: fleetreload.dev/reach, operator: Exists }]
+      matchExpressions: [{ key: fleetreload.dev/bound, operator: Exists }]
     resourceRules:
       - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [replicasets] }
   variables:
     - name: bound
-      expression: object.metadata.?labels[?'fleetreload.dev/reach'].orValue('').split('.')
+      expression: object.metadata.?labels[?'fleetreload.dev/bound'].orValue('').split('.')
   validations:
     - expression: >-
         variables.bound[0] != 'refused' || object.spec.replicas <= int(variables.bound[1]) || object.spec.replicas <= oldObject.spec.replicas
         || object.spec.replicas >= int(object.metadata.annotations['deployment.kubernetes.io/desired-replicas'])
-      message: this pod template failed its rollout. Undo the release, release a fix, or remove the label fleetreload.dev/reach from this ReplicaSet
+      message: this pod template failed its rollout. Undo the release, release a fix, or remove the label fleetreload.dev/bound from this ReplicaSet
 ---
 # Source: fleet-reload/templates/kept.yaml
 # Protects the operator's revisions, stable copies and CA. Anyone who could modify them could bypass waves, gates and approvals.
@@ -1701,7 +1701,7 @@ spec:
   matchResources:
     objectSelector:
       matchExpressions:
-        - { key: fleetreload.dev/kept, operator: Exists }
+        - { key: fleetreload.dev/copy, operator: Exists }
 ---
 # Source: fleet-reload/templates/kept.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2190,7 +2190,7 @@ spec:
         - name: clean-up
           image: localhost/fleet-reload-operator:dev
           imagePullPolicy: IfNotPresent
-          command: [/usr/bin/node, --input-type=module, --eval, "// Runs after `helm uninstall`. It marks each policy, and hands unfinished rollouts to Kubernetes.\n// NAMESPACES is empty for the whole cluster.\nimport { readFileSync } from 'node:fs';\nimport { setTimeout as sleep } from 'node:timers/promises';\n\nconst POLICIES = { group: 'apis/fleetreload.dev/v1alpha1', plural: 'reloadpolicies' };\nconst REPLICA_SETS = { group: 'apis/apps/v1', plural: 'replicasets' };\nconst PODS = { group: 'api/v1', plural: 'pods' };\nconst BOUND_LABEL = 'fleetreload.dev/reach';\nconst TEMPLATE_HASH = 'pod-template-hash';\nconst DETACHED_PREFIX = 'released-';\nconst SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict';\nconst METADATA_ONLY = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';\nconst SUCCESSOR_TIMEOUT_MS = 60_000;\n\nconst { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, NAMESPACES } = process.env;\nconst server = `https://$${KUBERNETES_SERVICE_HOST.replace(/.*:.*/, '[$$\u0026]')}:$${KUBERNETES_SERVICE_PORT}`;\nconst authorization = `Bearer $${readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8')}`;\n\nawait markPolicies();\n// Pods go back first, so that their Deployment counts them when it moves on.\nlet detached = await returnPods(await findDetachedPods());\nawait removeBounds();\nconst deadline = Date.now() + SUCCESSOR_TIMEOUT_MS;\nwhile (detached.length \u003e 0 \u0026\u0026 Date.now() \u003c deadline) {\n  await sleep(3_000);\n  detached = await returnPods(detached);\n}\nfor (const { namespace, name } of detached)\n  console.log(`Delete pod $${namespace}/$${name} when its successor is Ready: no ReplicaSet has it`);\n\n/** No operator writes the status any more, so it would say Healthy for ever. */\nasync function markPolicies() {\n  const message =\n    'Fleet Reload is uninstalled: pinned pods, and pods with the sidecar, ignore edits until you restart them (kubectl rollout restart). Revert a refused edit first: new pods get it';\n  const condition = {\n    status: 'False',\n    reason: 'Uninstalled',\n    message,\n    lastTransitionTime: new Date().toISOString(),\n  };\n  const conditions = ['Ready', 'Protected'].map((type) =\u003e ({ type, ...condition }));\n  const status = { phase: 'Degraded', message, protected: null, conditions };\n  const marked = [];\n  for await (const metadata of listEverywhere(POLICIES))\n    if (await patch(POLICIES, metadata, { status }, '/status'))\n      marked.push(`$${metadata.namespace}/$${metadata.name}`);\n  const examples = marked.slice(0, 5).join(', ');\n  if (marked.length \u003e 0)\n    console.log(`$${message}. Policies that stay: $${marked.length}, such as $${examples}`);\n}\n\n/**\n * Nothing enforces a bound any more, but the Deployment's controller notices that only at a write.\n * A refused template is no exception: it would roll out at the next event, when nobody is watching.\n */\nasync function removeBounds() {\n  for await (const set of listEverywhere(REPLICA_SETS, BOUND_LABEL)) {\n    await patch(REPLICA_SETS, set, { metadata: { labels: { [BOUND_LABEL]: null } } });\n    if (!set.labels[BOUND_LABEL].startsWith('refused.')) continue;\n    const undo = `kubectl rollout undo deployment/$${controllerOf(set)?.name} -n $${set.namespace}`;\n    console.log(\n      `Kubernetes is rolling out $${set.name}, which failed. Revert its config, and run: $${undo}`,\n    );\n  }\n}\n\nasync function findDetachedPods() {\n  const pods = [];\n  for await (const pod of listEverywhere(PODS, TEMPLATE_HASH))\n    if (pod.labels[TEMPLATE_HASH].startsWith(DETACHED_PREFIX) \u0026\u0026 !pod.deletionTimestamp)\n      pods.push(pod);\n  return pods;\n}\n\n/** A ReplicaSet that gets a pod back deletes one, and prefers one that is not Ready. */\nasync function returnPods(pods) {\n  const waiting = [];\n  for (const [namespace, podsOfNamespace] of Map.groupBy(pods, (pod) =\u003e pod.namespace)) {\n    const sets = await Array.fromAsync(list(REPLICA_SETS, namespace, TEMPLATE_HASH), stripSet);\n    for (const pod of podsOfNamespace)\n      if (isSafeToReturn(pod, sets)) await returnPod(pod);\n      else waiting.push(pod);\n  }\n  return waiting;\n}\n\n/** A ReplicaSet that wants no pods deletes the pod at once, so its successors must serve first. */\nfunction isSafeToReturn({ generateName }, sets) {\n  const own = sets.find(({ name }) =\u003e `$${name}-` === generateName);\n  if (own === undefined) return false;\n  if (own.size \u003e 0) return true;\n  const siblings = sets.filter(({ deployment }) =\u003e deployment === own.deployment);\n  return siblings.every(({ size, available }) =\u003e available \u003e= size);\n}\n\nfunction returnPod(pod) {\n  const metadata = {\n    uid: pod.uid,\n    labels: { [TEMPLATE_HASH]: pod.labels[TEMPLATE_HASH].slice(DETACHED_PREFIX.length) },\n    // We only ever write \"true\". Another value is the user's own.\n    ...(pod.annotations?.[SAFE_TO_EVICT] === 'true' \u0026\u0026 { annotations: { [SAFE_TO_EVICT]: null } }),\n    ownerReferences: null,\n  };\n  return patch(PODS, pod, { metadata });\n}\n\nfunction stripSet({ metadata, spec, status }) {\n  return {\n    name: metadata.name,\n    deployment: controllerOf(metadata)?.uid,\n    size: spec.replicas,\n    available: status.availableReplicas ?? 0,\n  };\n}\n\nfunction controllerOf({ ownerReferences = [] }) {\n  return ownerReferences.find(({ controller }) =\u003e controller);\n}\n\n/** Yields the metadata of the objects in all namespaces that the operator served. */\nasync function* listEverywhere(resource, labelSelector = '') {\n  for (const namespace of NAMESPACES.split(','))\n    for await (const { metadata } of list(resource, namespace, labelSelector, METADATA_ONLY))\n      yield metadata;\n}\n\nasync function* list(resource, namespace, labelSelector, accept = 'application/json') {\n  let next = '';\n  do {\n    const query = new URLSearchParams({ labelSelector, limit: '250', continue: next });\n    const page = await request(`$${pathOf(resource, namespace)}?$${query.toString()}`, { accept });\n    yield* page?.items ?? [];\n    next = page?.metadata.continue;\n  } while (next);\n}\n\nfunction patch(resource, { namespace, name }, body, subresource = '') {\n  const path = `$${pathOf(resource, namespace)}/$${name}$${subresource}`;\n  const headers = { 'content-type': 'application/merge-patch+json' };\n  return request(path, headers, { method: 'PATCH', body: JSON.stringify(body) });\n}\n\nfunction pathOf({ group, plural }, namespace) {\n  return `/$${group}$${namespace \u0026\u0026 `/namespaces/$${namespace}`}/$${plural}`;\n}\n\n/** Returns null after a refusal: one object must not stop the others, or fail the uninstall. */\nasync function request(path, headers, options = {}) {\n  const answer = await fetch(server + path, { ...options, headers: { ...headers, authorization } });\n  if (answer.ok) return await answer.json();\n  const text = await answer.text();\n  // The object was deleted meanwhile, or the policies went with their CRD.\n  if (answer.status !== 404) console.log(`The API server refused $${path}: $${text}`);\n  return null;\n}\n"]
+          command: [/usr/bin/node, --input-type=module, --eval, "// Runs after `helm uninstall`. It marks each policy, and hands unfinished rollouts to Kubernetes.\n// NAMESPACES is empty for the whole cluster.\nimport { readFileSync } from 'node:fs';\nimport { setTimeout as sleep } from 'node:timers/promises';\n\nconst POLICIES = { group: 'apis/fleetreload.dev/v1alpha1', plural: 'reloadpolicies' };\nconst REPLICA_SETS = { group: 'apis/apps/v1', plural: 'replicasets' };\nconst PODS = { group: 'api/v1', plural: 'pods' };\nconst BOUND_LABEL = 'fleetreload.dev/bound';\nconst TEMPLATE_HASH = 'pod-template-hash';\nconst DETACHED_PREFIX = 'detached-';\nconst SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict';\nconst METADATA_ONLY = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';\nconst SUCCESSOR_TIMEOUT_MS = 60_000;\n\nconst { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, NAMESPACES } = process.env;\nconst server = `https://$${KUBERNETES_SERVICE_HOST.replace(/.*:.*/, '[$$\u0026]')}:$${KUBERNETES_SERVICE_PORT}`;\nconst authorization = `Bearer $${readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8')}`;\n\nawait markPolicies();\n// Pods go back first, so that their Deployment counts them when it moves on.\nlet detached = await returnPods(await findDetachedPods());\nawait removeBounds();\nconst deadline = Date.now() + SUCCESSOR_TIMEOUT_MS;\nwhile (detached.length \u003e 0 \u0026\u0026 Date.now() \u003c deadline) {\n  await sleep(3_000);\n  detached = await returnPods(detached);\n}\nfor (const { namespace, name } of detached)\n  console.log(`Delete pod $${namespace}/$${name} when its successor is Ready: no ReplicaSet has it`);\n\n/** No operator writes the status any more, so it would say Healthy for ever. */\nasync function markPolicies() {\n  const message =\n    'Fleet Reload is uninstalled: pinned pods, and pods with the sidecar, ignore edits until you restart them (kubectl rollout restart). Revert a refused edit first: new pods get it';\n  const condition = {\n    status: 'False',\n    reason: 'Uninstalled',\n    message,\n    lastTransitionTime: new Date().toISOString(),\n  };\n  const conditions = ['Ready', 'Protected'].map((type) =\u003e ({ type, ...condition }));\n  const status = { phase: 'Degraded', message, protected: null, conditions };\n  const marked = [];\n  for await (const metadata of listEverywhere(POLICIES))\n    if (await patch(POLICIES, metadata, { status }, '/status'))\n      marked.push(`$${metadata.namespace}/$${metadata.name}`);\n  const examples = marked.slice(0, 5).join(', ');\n  if (marked.length \u003e 0)\n    console.log(`$${message}. Policies that stay: $${marked.length}, such as $${examples}`);\n}\n\n/**\n * Nothing enforces a bound any more, but the Deployment's controller notices that only at a write.\n * A refused template is no exception: it would roll out at the next event, when nobody is watching.\n */\nasync function removeBounds() {\n  for await (const set of listEverywhere(REPLICA_SETS, BOUND_LABEL)) {\n    await patch(REPLICA_SETS, set, { metadata: { labels: { [BOUND_LABEL]: null } } });\n    if (!set.labels[BOUND_LABEL].startsWith('refused.')) continue;\n    const undo = `kubectl rollout undo deployment/$${controllerOf(set)?.name} -n $${set.namespace}`;\n    console.log(\n      `Kubernetes is rolling out $${set.name}, which failed. Revert its config, and run: $${undo}`,\n    );\n  }\n}\n\nasync function findDetachedPods() {\n  const pods = [];\n  for await (const pod of listEverywhere(PODS, TEMPLATE_HASH))\n    if (pod.labels[TEMPLATE_HASH].startsWith(DETACHED_PREFIX) \u0026\u0026 !pod.deletionTimestamp)\n      pods.push(pod);\n  return pods;\n}\n\n/** A ReplicaSet that gets a pod back deletes one, and prefers one that is not Ready. */\nasync function returnPods(pods) {\n  const waiting = [];\n  for (const [namespace, podsOfNamespace] of Map.groupBy(pods, (pod) =\u003e pod.namespace)) {\n    const sets = await Array.fromAsync(list(REPLICA_SETS, namespace, TEMPLATE_HASH), stripSet);\n    for (const pod of podsOfNamespace)\n      if (isSafeToReturn(pod, sets)) await returnPod(pod);\n      else waiting.push(pod);\n  }\n  return waiting;\n}\n\n/** A ReplicaSet that wants no pods deletes the pod at once, so its successors must serve first. */\nfunction isSafeToReturn({ generateName }, sets) {\n  const own = sets.find(({ name }) =\u003e `$${name}-` === generateName);\n  if (own === undefined) return false;\n  if (own.size \u003e 0) return true;\n  const siblings = sets.filter(({ deployment }) =\u003e deployment === own.deployment);\n  return siblings.every(({ size, available }) =\u003e available \u003e= size);\n}\n\nfunction returnPod(pod) {\n  const metadata = {\n    uid: pod.uid,\n    labels: { [TEMPLATE_HASH]: pod.labels[TEMPLATE_HASH].slice(DETACHED_PREFIX.length) },\n    // We only ever write \"true\". Another value is the user's own.\n    ...(pod.annotations?.[SAFE_TO_EVICT] === 'true' \u0026\u0026 { annotations: { [SAFE_TO_EVICT]: null } }),\n    ownerReferences: null,\n  };\n  return patch(PODS, pod, { metadata });\n}\n\nfunction stripSet({ metadata, spec, status }) {\n  return {\n    name: metadata.name,\n    deployment: controllerOf(metadata)?.uid,\n    size: spec.replicas,\n    available: status.availableReplicas ?? 0,\n  };\n}\n\nfunction controllerOf({ ownerReferences = [] }) {\n  return ownerReferences.find(({ controller }) =\u003e controller);\n}\n\n/** Yields the metadata of the objects in all namespaces that the operator served. */\nasync function* listEverywhere(resource, labelSelector = '') {\n  for (const namespace of NAMESPACES.split(','))\n    for await (const { metadata } of list(resource, namespace, labelSelector, METADATA_ONLY))\n      yield metadata;\n}\n\nasync function* list(resource, namespace, labelSelector, accept = 'application/json') {\n  let next = '';\n  do {\n    const query = new URLSearchParams({ labelSelector, limit: '250', continue: next });\n    const page = await request(`$${pathOf(resource, namespace)}?$${query.toString()}`, { accept });\n    yield* page?.items ?? [];\n    next = page?.metadata.continue;\n  } while (next);\n}\n\nfunction patch(resource, { namespace, name }, body, subresource = '') {\n  const path = `$${pathOf(resource, namespace)}/$${name}$${subresource}`;\n  const headers = { 'content-type': 'application/merge-patch+json' };\n  return request(path, headers, { method: 'PATCH', body: JSON.stringify(body) });\n}\n\nfunction pathOf({ group, plural }, namespace) {\n  return `/$${group}$${namespace \u0026\u0026 `/namespaces/$${namespace}`}/$${plural}`;\n}\n\n/** Returns null after a refusal: one object must not stop the others, or fail the uninstall. */\nasync function request(path, headers, options = {}) {\n  const answer = await fetch(server + path, { ...options, headers: { ...headers, authorization } });\n  if (answer.ok) return await answer.json();\n  const text = await answer.text();\n  // The object was deleted meanwhile, or the policies went with their CRD.\n  if (answer.status !== 404) console.log(`The API server refused $${path}: $${text}`);\n  return null;\n}\n"]
           env:
             - { name: NAMESPACES, value: "" }
             - { name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt }
@@ -2281,17 +2281,17 @@ spec:
   validations:
     - expression: >-
         object.spec == oldObject.spec && object.metadata.?finalizers == oldObject.metadata.?finalizers
-        && variables.labels.all(some, some.all(key, key == (variables.isPod ? 'pod-template-hash' : 'fleetreload.dev/reach')
+        && variables.labels.all(some, some.all(key, key == (variables.isPod ? 'pod-template-hash' : 'fleetreload.dev/bound')
         || variables.labels[0][?key] == variables.labels[1][?key]))
         && variables.annotations.all(some, some.all(key, key == 'cluster-autoscaler.kubernetes.io/safe-to-evict'
         || variables.annotations[0][?key] == variables.annotations[1][?key]))
       message: the uninstall changes only what the operator has set
     - expression: >-
-        variables.isPod || (!('fleetreload.dev/reach' in variables.labels[0]) && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences)
+        variables.isPod || (!('fleetreload.dev/bound' in variables.labels[0]) && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences)
       message: the uninstall only removes the bound of a ReplicaSet
     - expression: >-
         !variables.isPod || (!has(object.metadata.ownerReferences)
-        && variables.labels[1][?'pod-template-hash'].orValue('') == 'released-' + variables.labels[0][?'pod-template-hash'].orValue(''))
+        && variables.labels[1][?'pod-template-hash'].orValue('') == 'detached-' + variables.labels[0][?'pod-template-hash'].orValue(''))
       message: the uninstall only gives a detached pod back to its ReplicaSet
 ---
 # Source: fleet-reload/templates/uninstalled.yaml

@@ -60,7 +60,7 @@ export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks
       const says = (code: string) => status.reasons?.some(({ reason }) => reason === code) ?? false;
       // Not by its word alone: nobody is there who could be told.
       const isAlone = says('Unmanaged') && ![...pods.values()].some(({ managed }) => managed);
-      const isWaiting = waitsForPerson(status) || isCutShort || says('NoMembers') || isAlone;
+      const isWaiting = waitsForPerson(status) || isCutShort || says('AwaitingFirstPod') || isAlone;
       check(
         'every rollout ends, unless it waits and says so (I14)',
         isOver || isWaiting,

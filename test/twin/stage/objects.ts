@@ -64,7 +64,7 @@ export function viewSet({ metadata, spec }: RawWorkload): SetView {
     revision: Number(metadata.annotations?.['deployment.kubernetes.io/revision']),
     replicas: spec.replicas ?? 0,
     desiredReplicas: Number(metadata.annotations?.['deployment.kubernetes.io/desired-replicas']),
-    bound: metadata.labels?.['fleetreload.dev/reach'] ?? null,
+    bound: metadata.labels?.['fleetreload.dev/bound'] ?? null,
   };
 }
 
