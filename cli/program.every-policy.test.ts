@@ -49,7 +49,13 @@ const atRest: ReloadPolicyStatus = {
   conditions: [ready],
   pods: { ...counts, confirmed: 0 },
   quarantined: [
-    { revision: CANDIDATE, at, reason: 'PodRefused', message: 'it was refused', rollout: 6 },
+    {
+      revision: CANDIDATE,
+      failureTime: at,
+      reason: 'PodRefused',
+      message: 'it was refused',
+      rollout: 6,
+    },
   ],
 };
 const underWay: ReloadPolicyStatus = {
@@ -238,7 +244,7 @@ function withDefaults(schema: Structural, value: unknown): unknown {
 /** An API server that has this policy, a pod and a source of it, and a rollout. Its operator does at once what it is told. */
 function apiOf(policy: object): Kube {
   let present = policy;
-  const reload = aReload(7, { pause: {} }, { answer: { at, reason: 'mended' } });
+  const reload = aReload(7, { pause: {} }, { answer: { time: at, reason: 'mended' } });
   const found = (path: string): object | null => {
     if (path.includes('/reloadpolicies')) return present;
     if (path.includes('/reloads')) return reload;

@@ -74,7 +74,7 @@ export const ExternalConfigStatus = z.object({
     .max(256)
     .optional()
     .describe('Who made the change, if the server reports it.'),
-  changedAt: time.optional().describe('When the ConfigMap or Secret was last written.'),
+  lastChangeTime: time.optional().describe('When the ConfigMap or Secret was last written.'),
   conditions: mapOf('type', z.array(Ready).max(1))
     .optional()
     .describe(
@@ -96,7 +96,7 @@ export const externalConfigKind: Kind = {
     { name: 'Reason', type: 'string', jsonPath: '.status.conditions[?(@.type=="Ready")].reason' },
     { name: 'Version', type: 'string', jsonPath: '.status.version' },
     {
-      name: 'Why',
+      name: 'Message',
       type: 'string',
       jsonPath: '.status.conditions[?(@.type=="Ready")].message',
       priority: 1,

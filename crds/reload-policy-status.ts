@@ -16,9 +16,9 @@ import {
 } from './rollout.ts';
 import { SOURCES_MAX } from './source.ts';
 
-/** The API server rejects longer lists. The operator keeps the newest entries of `quarantined`, and any entries of `offenders`. */
+/** The API server rejects longer lists. The operator keeps the newest entries of `quarantined`, and any entries of `failedPods`. */
 export const QUARANTINED_MAX = 20;
-export const OFFENDERS_MAX = 20;
+export const FAILED_PODS_MAX = 20;
 
 const count = () => z.int().min(0);
 const shortText = z.string().max(64);
@@ -58,7 +58,7 @@ const Revision = z.object({
 
 const Quarantined = z.object({
   revision: revisionName('revision').describe('The revision that failed a gate.'),
-  at: time.describe('When it failed.'),
+  failureTime: time.describe('When it failed.'),
   reason: shortText.describe('A machine-readable reason for the failure, such as PodRefused.'),
   message: messageField(LISTED_MESSAGE_MAX).describe(
     'A human-readable explanation of the failure. Messages in older entries are truncated.',
@@ -73,14 +73,15 @@ const Quarantined = z.object({
     .describe(
       'A digest of the pod specs that the revision failed with. The revision is retried if the pod spec changes.',
     ),
-  isFinal: z
+  final: z
     .boolean()
     .optional()
     .describe('Whether this was the second attempt, after which there is no automatic retry.'),
 });
 
 const SourceDelivery = z.object({
-  source: z.string().max(263).describe('The source, such as ConfigMap/web.'),
+  kind: SourceKind.describe('The kind of the source.'),
+  name: z.string().max(253).describe('The name of the source.'),
   delivery: z.string().max(16).describe('Watch, Reload, Restart, NextStart or Live.'),
   reason: z
     .string()
@@ -101,12 +102,12 @@ const ObservedSource = z.object({
     ),
 });
 
-const Offender = z.object({
-  member: z.string().max(253).describe("The pod's name."),
+const FailedPod = z.object({
+  name: z.string().max(253).describe("The pod's name."),
   message: messageField(LISTED_MESSAGE_MAX).describe(
     'The error that the pod reported or the operator observed.',
   ),
-  isFailing: z
+  failing: z
     .boolean()
     .optional()
     .describe('Whether the pod is currently failing, as opposed to having refused a revision.'),
@@ -144,7 +145,7 @@ const Gate = z.object({
   rates: z
     .object({
       unit: z
-        .enum(['%', 'per pod and minute'])
+        .enum(['Percent', 'PerPodPerMinute'])
         .describe('The unit of the rates: a percentage of requests, or errors per pod per minute.'),
       canary: z
         .array(z.number())
@@ -207,8 +208,8 @@ export const ReloadPolicyStatus = z.object({
     .min(1)
     .optional()
     .describe('The current or most recent wave, starting from 1. Absent until a wave has started.'),
-  startedAt: time.optional().describe('When the rollout began.'),
-  bakeStartedAt: time
+  startTime: time.optional().describe('When the rollout began.'),
+  bakeStartTime: time
     .optional()
     .describe('When the last pod in the current wave had applied the revision and was Ready.'),
   waves: WaveRecords.optional().describe('The waves that the rollout has started, in order.'),
@@ -235,9 +236,6 @@ export const ReloadPolicyStatus = z.object({
     .optional()
     .describe('Revisions that have failed and are being kept away from pods.'),
   pods: PodCounts.optional().describe('Pod counts, which can be up to 10 seconds old.'),
-  protected: shortText
-    .optional()
-    .describe('The number of protected pods out of the total, such as 27/27.'),
   deliveries: z
     .array(SourceDelivery)
     .max(SOURCES_MAX)
@@ -248,9 +246,9 @@ export const ReloadPolicyStatus = z.object({
     .max(SOURCES_MAX)
     .optional()
     .describe('The most recently observed version of each source, in the order of spec.sources.'),
-  offenders: z
-    .array(Offender)
-    .max(OFFENDERS_MAX)
+  failedPods: z
+    .array(FailedPod)
+    .max(FAILED_PODS_MAX)
     .optional()
     .describe('Up to 20 pods that refused or failed.'),
   memory: UncheckedMemory.optional().describe(

@@ -273,7 +273,7 @@ export const reloadPolicyKind: Kind = {
     { name: 'Wave', type: 'integer', jsonPath: '.status.wave' },
     { name: 'Up-to-date', type: 'integer', jsonPath: '.status.pods.applied' },
     { name: 'Pods', type: 'integer', jsonPath: '.status.pods.total' },
-    { name: 'Protected', type: 'string', jsonPath: '.status.protected' },
+    { name: 'Protected', type: 'integer', jsonPath: '.status.pods.protected' },
     { name: 'Message', type: 'string', jsonPath: '.status.message', priority: 1 },
     { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
   ],

@@ -32,7 +32,7 @@ const IMMUTABLE_FIELDS = [
   'sources',
   'change',
   'changedBy',
-  'because',
+  'reason',
   'by',
 ];
 const ACTIONS = ['abort', 'pause', 'promote', 'approve', 'retry'] as const;
@@ -117,7 +117,7 @@ export const ReloadSpec = ruled(
       .max(253)
       .optional()
       .describe('The field manager that edited the source, such as kubectl-client-side-apply.'),
-    because: messageField(MESSAGE_MAX).describe(
+    reason: messageField(MESSAGE_MAX).describe(
       'Why the rollout was started, such as "the sources changed".',
     ),
     by: by.optional(),
@@ -131,7 +131,7 @@ export const ReloadSpec = ruled(
 const RECEIVERS_MAX = 64;
 
 const PodCounts = z.object({
-  asked: z.int().min(0).describe('The number of pods that were assigned the revision.'),
+  assigned: z.int().min(0).describe('The number of pods that were assigned the revision.'),
   applied: z.int().min(0).describe('The number of pods that applied the revision.'),
   refused: z.int().min(0).describe('The number of pods that refused the revision.'),
 });
@@ -157,11 +157,10 @@ const Pods = z.object({
 const TEMPLATES_MAX = 50;
 
 const Template = z.object({
-  owner: z.string().max(270).describe('The workload, such as Deployment web.'),
-  template: z
+  name: z
     .string()
     .max(253)
-    .describe('Its ReplicaSet or ControllerRevision, such as web-5d9c7b.'),
+    .describe('The name of the ReplicaSet or ControllerRevision, such as web-5d9c7b.'),
 });
 
 const sha256 = () => z.string().max(64);
@@ -180,7 +179,7 @@ const RequestResult = z.object({
     .describe(
       'The reason given in the retry request that was handled. Changing the reason creates a new request.',
     ),
-  at: time.describe('When the request was handled.'),
+  time: time.describe('When the request was handled.'),
 });
 
 export type ReloadStatus = z.output<typeof ReloadStatus>;
@@ -201,8 +200,8 @@ export const ReloadStatus = z.object({
     .min(0)
     .optional()
     .describe('The wave that is waiting for approval. Zero or absent if there is none.'),
-  startedAt: time.optional().describe('When the rollout started.'),
-  finishedAt: time.optional().describe('When the rollout finished.'),
+  startTime: time.optional().describe('When the rollout started.'),
+  completionTime: time.optional().describe('When the rollout finished.'),
   waves: WaveRecords.optional().describe('The waves that the rollout started, in order.'),
   podCounts: PodCounts.optional().describe('Pod counts for the rollout.'),
   pods: Pods.optional().describe(
@@ -239,7 +238,7 @@ export const ReloadStatus = z.object({
   previous: sha256()
     .optional()
     .describe("The digest of the previous rollout's record, if that record existed."),
-  heard: AcknowledgedActions.optional().describe(
+  actions: AcknowledgedActions.optional().describe(
     'The results of abort, pause, promote and approve actions during the rollout.',
   ),
   templates: z
@@ -274,7 +273,7 @@ export const reloadKind: Kind = {
     { name: 'Policy', type: 'string', jsonPath: '.spec.policy' },
     { name: 'Revision', type: 'string', jsonPath: '.spec.revision' },
     { name: 'Outcome', type: 'string', jsonPath: '.status.outcome' },
-    { name: 'Why', type: 'string', jsonPath: '.spec.because', priority: 1 },
+    { name: 'Reason', type: 'string', jsonPath: '.spec.reason', priority: 1 },
     { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
   ],
 };

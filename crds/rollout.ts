@@ -71,14 +71,14 @@ export const actions = {
 } as const;
 
 const Acknowledged = z.object({
-  verb: z.enum(['abort', 'pause', 'promote', 'approve']).describe('The action.'),
+  action: z.enum(['abort', 'pause', 'promote', 'approve']).describe('The action.'),
   wave: wave().optional().describe('The wave, for promote and approve.'),
   by: z
     .string()
     .max(BY_MAX)
     .describe('The user, if admission checked the name. Otherwise the field manager of the write.'),
   reason: messageField(LISTED_MESSAGE_MAX).optional().describe('The reason that the user gave.'),
-  at: time.describe('When the operator handled the action.'),
+  time: time.describe('When the operator handled the action.'),
   refused: messageField(LISTED_MESSAGE_MAX)
     .optional()
     .describe('Why the operator refused the action. Absent if it was accepted.'),
@@ -139,8 +139,8 @@ const WaveRecord = z.object({
     .int()
     .min(0)
     .describe('The number of pods that the wave reached, including earlier waves.'),
-  openedAt: time.describe('When the wave opened.'),
-  passedAt: time.optional().describe('When its bake ended without a failure.'),
+  openTime: time.describe('When the wave opened.'),
+  passTime: time.optional().describe('When its bake ended without a failure.'),
   gates: z
     .string()
     .max(180)

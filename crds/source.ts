@@ -152,7 +152,13 @@ function uniqueNameRule(kind: 'configMap' | 'secret'): Rule<readonly SourceEntry
 
 /** The entry of `spec.sources` for a source such as `ConfigMap/web`, without defaults. */
 export function toSourceSpec(source: string, isOptional = false): object {
-  const [kind, name] = source.split('/');
+  const { kind, name } = parseSourceKey(source);
   const entry = { name, ...(isOptional && { optional: true }) };
   return kind === 'Secret' ? { secret: entry } : { configMap: entry };
+}
+
+/** Splits a key such as `ConfigMap/web`. */
+export function parseSourceKey(key: string): Pick<Source, 'kind' | 'name'> {
+  const [kind, name = ''] = key.split('/');
+  return { kind: kind === 'Secret' ? kind : 'ConfigMap', name };
 }

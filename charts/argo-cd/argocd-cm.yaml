@@ -8,15 +8,15 @@ data:
         return {status = health[status.outcome] or "Unknown", message = status.message}
     end
 
-    for _, heard in ipairs(status.heard or {}) do
-        if heard.verb == "pause" and heard.refused == nil and obj.spec.pause ~= nil then
-            return {status = "Suspended", message = "paused by " .. heard.by .. (heard.reason and ": " .. heard.reason or "")}
+    for _, entry in ipairs(status.actions or {}) do
+        if entry.action == "pause" and entry.refused == nil and obj.spec.pause ~= nil then
+            return {status = "Suspended", message = "paused by " .. entry.by .. (entry.reason and ": " .. entry.reason or "")}
         end
     end
     if (status.awaitsApproval or 0) > 0 then
         return {status = "Suspended", message = "wave " .. status.awaitsApproval .. " waits for approval"}
     end
-    return {status = "Progressing", message = obj.spec.because}
+    return {status = "Progressing", message = obj.spec.reason}
   resource.customizations.actions.fleetreload.dev_Reload: |
     discovery.lua: |
       -- A running rollout takes actions, and one that did not succeed takes retry. A person's request takes no action.

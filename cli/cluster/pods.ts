@@ -124,7 +124,7 @@ function reportFromPin(
   { slot, refersTo = [], bornAt }: Pod,
   { status = {} }: ReloadPolicy,
 ): PodReport {
-  const { candidateRevision, stableRevision, revisions = [], rollout = 0, startedAt = '' } = status;
+  const { candidateRevision, stableRevision, revisions = [], rollout = 0, startTime = '' } = status;
   // The pod runs a revision if each of its references to a copy of a source names the copy of that revision.
   const refersOnlyTo = ({ kind, name, digest }: (typeof revisions)[number]['sources'][number]) =>
     refersTo.every((ref) => {
@@ -141,7 +141,7 @@ function reportFromPin(
       ? { revision: '', proof: 'reads the live objects' }
       : { revision, proof: 'Booted' };
   // If the content stays the same, only a pod's age shows that the rollout has replaced it. Ages are in whole seconds.
-  const isOld = candidateRevision === stableRevision && bornAt + 1000 <= Date.parse(startedAt);
+  const isOld = candidateRevision === stableRevision && bornAt + 1000 <= Date.parse(startTime);
   const runsCandidate =
     slot !== undefined && revision !== '' && revision === candidateRevision && !isOld;
   return {

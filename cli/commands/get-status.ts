@@ -305,7 +305,7 @@ function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: T
       candidateRevision,
       candidateRevision && wave ? `${wave}/${spec.waves.length}` : '',
       pods ? `${pods.applied}/${pods.total}` : '',
-      status.protected ?? '',
+      pods?.protected === undefined ? '' : `${pods.protected}/${pods.total}`,
       metadata.creationTimestamp
         ? formatDuration(now - Date.parse(metadata.creationTimestamp))
         : '',

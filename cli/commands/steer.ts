@@ -281,7 +281,7 @@ async function goBack(
     return refused(
       `${name} is undone already: ${revision} was taken back. To go back further, pick a revision from \`kubectl reload history ${name}\`, and give it to --to`,
     );
-  const spec = { policy: name, revision, because: reason, ...(await readUserField(cluster)) };
+  const spec = { policy: name, revision, reason, ...(await readUserField(cluster)) };
   const request = {
     apiVersion: API_VERSION,
     kind: 'Reload',

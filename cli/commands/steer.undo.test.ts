@@ -38,7 +38,7 @@ async function undo(
   const kube: Partial<Kube> = {
     get: async <T>(path: string) => {
       if (path.includes('/reloads'))
-        return aReload(8, {}, { answer: { at, reason: 'undone', rollout: 8 } }) as T;
+        return aReload(8, {}, { answer: { time: at, reason: 'undone', rollout: 8 } }) as T;
       const status = writes.length > 0 ? after : before;
       return aPolicy({ ...status, ...remembering({ ...rememberedIn(status), heard }) }) as T;
     },
@@ -122,7 +122,7 @@ test('a second undo does not advise to bring the undone edit back', async () => 
     rollout: 5,
     reason: 'Undone',
     message: 'undone by alice',
-    at,
+    failureTime: at,
   } as const;
   const { writes, says } = await undo('', {
     ...healthy,
@@ -187,7 +187,7 @@ test('after a release that changed no content, it takes no edit back', async () 
   const release = aReload(
     7,
     { revision: STABLE },
-    { outcome: 'Succeeded', templates: [{ owner: 'Deployment web', template: 'web-1' }] },
+    { outcome: 'Succeeded', templates: [{ name: 'web-1' }] },
   );
   const { writes, says } = await undo(
     '',

@@ -85,7 +85,7 @@ async function queryLine(
     pods.filter((pod) => isOnCandidate(pod) === onCandidate).map(({ name }) => name);
   const podGroups = { canary: podNames(true), control: podNames(false) };
   const start =
-    Date.parse(status?.startedAt ?? status?.waves?.[0]?.openedAt ?? '') - TIME_BEFORE_ROLLOUT_MS;
+    Date.parse(status?.startTime ?? status?.waves?.[0]?.openTime ?? '') - TIME_BEFORE_ROLLOUT_MS;
   const body = new URLSearchParams({
     // Fills the query's placeholders with the pods' names. The other values are dummies.
     query: expandQuery(

@@ -30,7 +30,7 @@ test('each pod has its revision, and one that refused says why', () => {
     aTargetPod('web-c', null),
   ];
   const { pods } = policyView({
-    policy: aPolicy({ ...rolling, offenders: [] }),
+    policy: aPolicy({ ...rolling, failedPods: [] }),
     reloads: [],
     pods: targetPods,
   });
@@ -61,10 +61,10 @@ test('between rollouts, a pod whose log nobody read is on stable only where the 
 });
 
 test('the waves that are open have their times, and the others say what they need', () => {
-  const status = { ...rolling, bakeStartedAt: '2026-11-02T10:44:00Z' };
+  const status = { ...rolling, bakeStartTime: '2026-11-02T10:44:00Z' };
   const { waves } = policyView({ policy: aPolicy(status), reloads: [], pods: [] });
   assert.deepEqual(
-    waves.map(({ upTo, state, pods, bake }) => [upTo, state, pods, bake.startedAt, bake.ms]),
+    waves.map(({ upTo, state, pods, bake }) => [upTo, state, pods, bake.startTime, bake.ms]),
     [
       ['1', 'passed', 1, null, 2_000],
       ['50%', 'open', 2, '2026-11-02T10:44:00Z', 30_000],
@@ -91,7 +91,7 @@ test('the history has the newest rollout first, and those of other policies are 
 
 test('a rollout that is under way has no status yet: it began when its Reload was made', () => {
   const { history } = policyView({ policy: aPolicy(rolling), reloads: [aReload(7)], pods: [] });
-  assert.equal(history[0]?.startedAt, '2026-11-02T10:42:00Z');
+  assert.equal(history[0]?.startTime, '2026-11-02T10:42:00Z');
 });
 
 const failedFor = (reason: string) => ({
@@ -101,7 +101,7 @@ const failedFor = (reason: string) => ({
     {
       revision: CANDIDATE,
       rollout: 7,
-      at: '2026-11-02T10:44:00Z',
+      failureTime: '2026-11-02T10:44:00Z',
       reason,
       message: 'web-a failed',
     },
@@ -109,7 +109,7 @@ const failedFor = (reason: string) => ({
 });
 
 for (const [status, verdict, message] of [
-  [{ ...rolling, bakeStartedAt: '2026-11-02T10:44:00Z' }, 'Pass', 'a wave bakes'],
+  [{ ...rolling, bakeStartTime: '2026-11-02T10:44:00Z' }, 'Pass', 'a wave bakes'],
   [rolling, null, 'the bake has not begun'],
   [failedFor('PodRestarted'), 'Fail', 'the canary crashed, and was rolled back'],
   [failedFor('PodNotReady'), 'Fail', 'the canary did not get Ready, and was rolled back'],

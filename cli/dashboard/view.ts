@@ -29,7 +29,7 @@ export type PodView = {
   readonly message?: string | undefined;
 };
 
-/** One step of a rollout. The bake is the time for which the gates must pass. `bake.startedAt` is null unless the wave is baking now. */
+/** One step of a rollout. The bake is the time for which the gates must pass. `bake.startTime` is null unless the wave is baking now. */
 export type WaveView = {
   /** How many pods the wave reaches, such as `1` or `50%`. */
   readonly upTo: string;
@@ -41,11 +41,11 @@ export type WaveView = {
   readonly pods: number | null;
   readonly needsApproval: boolean;
   readonly approvedBy: string | null;
-  readonly openedAt: string | null;
-  readonly passedAt: string | null;
+  readonly openTime: string | null;
+  readonly passTime: string | null;
   /** What the gates saw in its bake. */
   readonly gates?: string;
-  readonly bake: { readonly startedAt: string | null; readonly ms: number };
+  readonly bake: { readonly startTime: string | null; readonly ms: number };
 };
 
 /** `verdict` is null if the status has no result of the gate. `line` is the chart of a metrics gate, or null if the CLI cannot query it. */
@@ -64,8 +64,8 @@ export type RolloutView = {
   readonly from: string | null;
   /** Null while the rollout runs. */
   readonly outcome: string | null;
-  readonly startedAt: string | null;
-  readonly finishedAt: string | null;
+  readonly startTime: string | null;
+  readonly completionTime: string | null;
   /** What started the rollout, and who edited the source. */
   readonly why: string;
   readonly message: string;
@@ -199,17 +199,17 @@ export function stableIfAllPodsRunIt({
 
 /** The waves that the current or last rollout opened, followed by the policy's remaining waves. */
 function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
-  const { waves = [], candidateRevision, bakeStartedAt = null } = status;
+  const { waves = [], candidateRevision, bakeStartTime = null } = status;
   const plannedWaves = toPlannerPolicy(spec).waves;
   const remainingWaves =
     rememberedIn(status).noWaves === null ? plannedWaves.slice(waves.length) : [];
   return [...waves, ...remainingWaves].map(({ upTo }, i): WaveView => {
-    const { pods = null, openedAt = null, passedAt = null, approvedBy, gates } = waves[i] ?? {};
+    const { pods = null, openTime = null, passTime = null, approvedBy, gates } = waves[i] ?? {};
     const isNewest = i === waves.length - 1;
     const isPromoted = !isNewest || status.outcome === 'Succeeded';
     const stateOfWave = (): WaveView['state'] => {
-      if (openedAt === null) return 'next';
-      if (passedAt) return 'passed';
+      if (openTime === null) return 'next';
+      if (passTime) return 'passed';
       if (isPromoted) return 'promoted';
       return candidateRevision ? 'open' : 'ended';
     };
@@ -219,11 +219,11 @@ function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
       pods,
       needsApproval: plannedWaves[i]?.approval ?? false,
       approvedBy: approvedBy === undefined ? null : oneLine(approvedBy),
-      openedAt,
-      passedAt,
+      openTime,
+      passTime,
       ...(gates !== undefined && { gates: oneLine(gates) }),
       bake: {
-        startedAt: isNewest && candidateRevision ? bakeStartedAt : null,
+        startTime: isNewest && candidateRevision ? bakeStartTime : null,
         ms: plannedWaves[i]?.bakeMs ?? 0,
       },
     };
@@ -238,7 +238,7 @@ function readinessView(status: Status): GateView {
   const failure = lastFailure(status);
   if (failure && READINESS_FAILURES.includes(failure.reason))
     return { name: 'readiness', verdict: 'Fail', message: oneLine(failure.message), line: null };
-  const verdict = status.candidateRevision && status.bakeStartedAt ? 'Pass' : null;
+  const verdict = status.candidateRevision && status.bakeStartTime ? 'Pass' : null;
   return {
     name: 'readiness',
     verdict,
@@ -284,9 +284,9 @@ function rolloutView({ metadata, spec, status = {} }: Reload): RolloutView {
     revision: spec.revision,
     from: spec.from ?? null,
     outcome: status.undoneIn === undefined ? (status.outcome ?? null) : 'Undone',
-    startedAt: status.startedAt ?? metadata.creationTimestamp ?? null,
-    finishedAt: status.finishedAt ?? null,
-    why: oneLine(withEditor(spec.because, spec.changedBy)),
+    startTime: status.startTime ?? metadata.creationTimestamp ?? null,
+    completionTime: status.completionTime ?? null,
+    why: oneLine(withEditor(spec.reason, spec.changedBy)),
     message: oneLine(status.message ?? ''),
   };
 }

@@ -255,7 +255,10 @@ function protectedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
 
 function describeDeliveries({ preview, policies }: WorkloadState): ProtectionRow['deliveries'] {
   const chosen =
-    preview?.deliveries.sources ?? policies.flatMap(({ status }) => status?.deliveries ?? []);
+    preview?.deliveries.sources ??
+    policies
+      .flatMap(({ status }) => status?.deliveries ?? [])
+      .map((it) => ({ ...it, source: keyOfSource(it) }));
   const written = policies.filter((it) => !isGenerated(it) && !takesNoPods(it));
   return [
     ...chosen.map(({ source, delivery, reason }) =>

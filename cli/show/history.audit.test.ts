@@ -11,10 +11,10 @@ function chain(last: number, historyLimit = 10): readonly Reload[] {
   const records: Reload[] = [];
   for (let rollout = 1; rollout <= last; rollout++) {
     const previous = records.at(-1)?.status?.digest;
-    const wave = { upTo: '100%', pods: 2, openedAt: '2026-11-02T10:42:00Z', approvedBy: 'alice' };
+    const wave = { upTo: '100%', pods: 2, openTime: '2026-11-02T10:42:00Z', approvedBy: 'alice' };
     const status: ReloadStatus = {
       outcome: 'Succeeded',
-      finishedAt: '2026-11-02T10:43:00Z',
+      completionTime: '2026-11-02T10:43:00Z',
       waves: [wave],
       pods: { applied: ['web-a', 'web-b'], refused: [] },
       historyLimit,
@@ -83,10 +83,12 @@ const cases: readonly [string, readonly Reload[], number, readonly RegExp[]][] =
     [/^rollout 2: its record is not the one that rollout 3 came after/],
   ],
   [
-    'a changed name in status.heard shows',
+    'a changed name in status.actions shows',
     [
       first,
-      changed(second, { heard: [{ verb: 'promote', by: 'mallory', at: '2026-11-02T10:42:30Z' }] }),
+      changed(second, {
+        actions: [{ action: 'promote', by: 'mallory', time: '2026-11-02T10:42:30Z' }],
+      }),
       third,
       fourth,
     ],

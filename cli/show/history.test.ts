@@ -12,12 +12,12 @@ const RELOADS = [
     {
       outcome: 'Succeeded',
       message: 'every wave passed',
-      startedAt: '2026-11-02T10:42:00Z',
-      finishedAt: '2026-11-02T10:43:30Z',
-      podCounts: { asked: 4, applied: 4, refused: 0 },
+      startTime: '2026-11-02T10:42:00Z',
+      completionTime: '2026-11-02T10:43:30Z',
+      podCounts: { assigned: 4, applied: 4, refused: 0 },
     },
   ),
-  aReload(7, {}, { startedAt: '2026-11-02T10:44:00Z', message: 'wave 1 of 3 bakes' }),
+  aReload(7, {}, { startTime: '2026-11-02T10:44:00Z', message: 'wave 1 of 3 bakes' }),
 ];
 
 test('the history has the newest rollout first, with what it took so far', () => {
@@ -75,14 +75,14 @@ function took(
   approved: readonly string[] = [],
   outcome = 'Succeeded' as const,
 ): Reload {
-  const openedAt = new Date(NOW).toISOString();
+  const openTime = new Date(NOW).toISOString();
   const records = Object.entries(seconds).map(([upTo, s]): Wave => {
     const approvedBy = approved.includes(upTo) ? { approvedBy: 'alice' } : {};
     return {
       upTo,
       pods: 1,
-      openedAt,
-      passedAt: new Date(NOW + s * 1000).toISOString(),
+      openTime,
+      passTime: new Date(NOW + s * 1000).toISOString(),
       ...approvedBy,
     };
   });

@@ -15,19 +15,21 @@ export function renderRollouts(
 ): string {
   const heads = ['ROLLOUT', 'REVISION', 'OUTCOME', 'TOOK', 'APPLIED', 'AGE', 'WHY'];
   const rows = reloads.toReversed().map(({ metadata, spec, status = {} }) => {
-    const { outcome = 'under way', startedAt, finishedAt, podCounts, message = '' } = status;
+    const { outcome = 'under way', startTime, completionTime, podCounts, message = '' } = status;
     return [
       String(spec.rollout),
       spec.revision,
       status.undoneIn === undefined ? outcome : `Undone in ${status.undoneIn}`,
-      startedAt
-        ? formatDuration((finishedAt ? Date.parse(finishedAt) : now) - Date.parse(startedAt))
+      startTime
+        ? formatDuration(
+            (completionTime ? Date.parse(completionTime) : now) - Date.parse(startTime),
+          )
         : '',
-      podCounts ? `${podCounts.applied}/${podCounts.asked}` : '',
+      podCounts ? `${podCounts.applied}/${podCounts.assigned}` : '',
       metadata.creationTimestamp
         ? formatDuration(now - Date.parse(metadata.creationTimestamp))
         : '',
-      withEditor(spec.because, spec.changedBy),
+      withEditor(spec.reason, spec.changedBy),
       ...(wide ? [spec.from ?? '', message] : []),
     ];
   });
@@ -130,11 +132,11 @@ function waveOverheads(
   { status }: Reload,
 ): readonly { readonly upTo: string; readonly ms: number }[] {
   const records = status?.waves ?? [];
-  return records.flatMap(({ upTo, openedAt, passedAt }, i) => {
+  return records.flatMap(({ upTo, openTime, passTime }, i) => {
     const bakeMs = waves.find((wave) => String(wave.upTo) === upTo)?.bakeMs;
-    if (passedAt === undefined || bakeMs === undefined || records[i + 1]?.approvedBy !== undefined)
+    if (passTime === undefined || bakeMs === undefined || records[i + 1]?.approvedBy !== undefined)
       return [];
-    return [{ upTo, ms: Math.max(0, Date.parse(passedAt) - Date.parse(openedAt) - bakeMs) }];
+    return [{ upTo, ms: Math.max(0, Date.parse(passTime) - Date.parse(openTime) - bakeMs) }];
   });
 }
 
@@ -150,15 +152,15 @@ function median(values: readonly number[]): number {
 /** Sealed: the Reload matches its digest. Changed: the Reload does not match, or its digest was removed. Open: the rollout has not ended. */
 type Seal = 'Sealed' | 'Changed' | 'Open';
 
-export type AuditRecord = Pick<Reload['spec'], 'revision' | 'from' | 'changedBy' | 'because'> &
+export type AuditRecord = Pick<Reload['spec'], 'revision' | 'from' | 'changedBy' | 'reason'> &
   Pick<
     ReloadStatus,
-    | 'startedAt'
-    | 'finishedAt'
+    | 'startTime'
+    | 'completionTime'
     | 'outcome'
     | 'podCounts'
     | 'pods'
-    | 'heard'
+    | 'actions'
     | 'historyLimit'
     | 'digest'
     | 'previous'
@@ -169,7 +171,7 @@ export type AuditRecord = Pick<Reload['spec'], 'revision' | 'from' | 'changedBy'
     readonly approvals: readonly {
       readonly wave: number;
       readonly by: string;
-      readonly openedAt: string;
+      readonly openTime: string;
     }[];
     readonly seal: Seal;
   };
@@ -221,30 +223,30 @@ export function auditReloads(
 
 function toAuditRecord(reload: Reload): AuditRecord {
   const { spec, status = {} } = reload;
-  const { revision, from, changedBy, because, rollout = 0 } = spec;
+  const { revision, from, changedBy, reason, rollout = 0 } = spec;
   const {
-    startedAt,
-    finishedAt,
+    startTime,
+    completionTime,
     outcome,
     podCounts,
     pods,
-    heard,
+    actions,
     historyLimit,
     digest,
     previous,
     waves = [],
   } = status;
-  const approvals = waves.flatMap(({ approvedBy, openedAt }, index) =>
-    approvedBy === undefined ? [] : [{ wave: index + 1, by: approvedBy, openedAt }],
+  const approvals = waves.flatMap(({ approvedBy, openTime }, index) =>
+    approvedBy === undefined ? [] : [{ wave: index + 1, by: approvedBy, openTime }],
   );
-  const cause = { rollout, revision, from, changedBy, because };
+  const cause = { rollout, revision, from, changedBy, reason };
   const result = {
-    startedAt,
-    finishedAt,
+    startTime,
+    completionTime,
     outcome,
     ended: status.message,
     approvals,
-    heard,
+    actions,
     podCounts,
     pods,
   };
@@ -299,7 +301,16 @@ export function auditTable(records: readonly AuditRecord[]): string {
   const rows = records
     .toReversed()
     .map(
-      ({ rollout, revision, changedBy = '', approvals, pods, finishedAt = '', outcome, seal }) => {
+      ({
+        rollout,
+        revision,
+        changedBy = '',
+        approvals,
+        pods,
+        completionTime = '',
+        outcome,
+        seal,
+      }) => {
         const approvers = [...new Set(approvals.map(({ by }) => by))].join(', ');
         const podCount =
           pods === undefined
@@ -311,7 +322,7 @@ export function auditTable(records: readonly AuditRecord[]): string {
           changedBy,
           approvers,
           podCount,
-          finishedAt,
+          completionTime,
           outcome ?? 'under way',
           seal,
         ];

@@ -3,6 +3,7 @@
  * Stable is the last revision that passed all waves. The candidate is the revision that is rolling out.
  */
 
+import { RATE_UNITS } from '../../lib/model/words.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
@@ -121,7 +122,7 @@ function gateBranch({
 }: NonNullable<ReloadPolicyStatus['gates']>[number]): Branch {
   const sides = rates === undefined ? [] : (['canary', 'stable'] as const);
   const row = (side: 'canary' | 'stable') =>
-    `${side}${rates?.[side].map((rate) => String(rate).padStart(5)).join('')} ${rates?.unit}`;
+    `${side}${rates?.[side].map((rate) => String(rate).padStart(5)).join('')} ${rates && RATE_UNITS[rates.unit]}`;
   return {
     line: [`gate ${oneLine(name)}  ${verdict}`],
     message,
@@ -151,16 +152,16 @@ type Wave = NonNullable<ReloadPolicyStatus['waves']>[number];
 
 function waveLine(
   number: number,
-  { upTo, pods, openedAt, passedAt, approvedBy }: Wave,
+  { upTo, pods, openTime, passTime, approvedBy }: Wave,
   isOpen: boolean,
 ): readonly Piece[] {
   const stateUnlessPassed = isOpen ? 'open' : 'promoted';
-  const state = passedAt
-    ? `done after ${formatDuration(Date.parse(passedAt) - Date.parse(openedAt))}`
+  const state = passTime
+    ? `done after ${formatDuration(Date.parse(passTime) - Date.parse(openTime))}`
     : stateUnlessPassed;
   const approved = approvedBy ? `, approved by ${oneLine(approvedBy)}` : '';
   return [
-    passedAt ? ['green', '✓'] : ['cyan', '●'],
+    passTime ? ['green', '✓'] : ['cyan', '●'],
     ` wave ${number}  up to ${upTo}  ${pods} in all, ${state}${approved}`,
   ];
 }
@@ -176,7 +177,7 @@ function waveIndexByPod(
     // An attempt starts with the rollout's number, as in `7.1`. A pod that starts during the rollout may get stable in the same attempt.
     if (!assignment?.attempt.startsWith(`${rollout}.`) || assignment.revision !== candidateRevision)
       continue;
-    const index = waves.findLastIndex(({ openedAt }) => Date.parse(openedAt) <= assignment.at);
+    const index = waves.findLastIndex(({ openTime }) => Date.parse(openTime) <= assignment.at);
     // A node's clock may be behind the operator's, so the assignment may seem older than the first wave.
     indexes.set(name, Math.max(0, index));
   }
@@ -234,12 +235,12 @@ export function describePod(pod: ObservedPod, status: ReloadPolicyStatus): PodSt
 function describeWithoutReadiness(pod: ObservedPod, status: ReloadPolicyStatus): PodState {
   const { name, managed, ready, failure, report } = pod;
   if (!managed) return { mark: ['yellow', '!'], state: 'takes no part' };
-  // `status.offenders` lists the pods that refused or failed. It is the only source if the pod's log was not read.
-  const offender = status.offenders?.find((it) => it.member === name);
+  // `status.failedPods` lists the pods that refused or failed. It is the only source if the pod's log was not read.
+  const failedPod = status.failedPods?.find((it) => it.name === name);
   // A crash shows in the pod before the operator has judged it.
-  if (offender?.isFailing || failure)
-    return { mark: ['red', '✗'], state: 'fails', message: offender?.message ?? failure };
-  const failureInStatus = offender?.message;
+  if (failedPod?.failing || failure)
+    return { mark: ['red', '✗'], state: 'fails', message: failedPod?.message ?? failure };
+  const failureInStatus = failedPod?.message;
   if (report === null || report instanceof Problem)
     return {
       mark: failureInStatus ? ['red', '✗'] : ['dim', '?'],

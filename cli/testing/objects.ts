@@ -48,8 +48,7 @@ export const healthy: ReloadPolicyStatus = {
   message: 'every pod is on stable',
   stableRevision: STABLE,
   rollout: 0,
-  pods: counts,
-  protected: '4/5',
+  pods: { ...counts, protected: 4 },
 };
 
 /** Rollout 7: its canary has passed, and two pods are in the second wave. */
@@ -62,13 +61,13 @@ export const rolling: ReloadPolicyStatus = {
   wave: 2,
   ...remembering({ startedBy: { kind: 'Edit' } }),
   waves: [
-    { upTo: '1', pods: 1, openedAt: '2026-11-02T10:42:00Z', passedAt: '2026-11-02T10:42:04Z' },
-    { upTo: '50%', pods: 2, openedAt: '2026-11-02T10:43:00Z', approvedBy: 'alice' },
+    { upTo: '1', pods: 1, openTime: '2026-11-02T10:42:00Z', passTime: '2026-11-02T10:42:04Z' },
+    { upTo: '50%', pods: 2, openTime: '2026-11-02T10:43:00Z', approvedBy: 'alice' },
   ],
   pods: { ...counts, assigned: 2, applied: 1, confirmed: 1, refused: 1 },
-  offenders: [
+  failedPods: [
     {
-      member: 'web-b',
+      name: 'web-b',
       message: `refused ${CANDIDATE}: nginx master 7 kept its workers 12, 13 for 3s after SIGHUP`,
     },
   ],
@@ -95,7 +94,7 @@ export function aReload(
       revision: CANDIDATE,
       from: STABLE,
       changedBy: 'kubectl-client-side-apply',
-      because: 'the sources changed',
+      reason: 'the sources changed',
       ...spec,
     },
     status,

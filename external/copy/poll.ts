@@ -331,6 +331,6 @@ function contentStatus({ content, isWritten }: Copied, now: number) {
   return {
     version: content.version,
     changedBy: content.changedBy,
-    ...(isWritten && { changedAt: timeOf(now) }),
+    ...(isWritten && { lastChangeTime: timeOf(now) }),
   };
 }

@@ -95,7 +95,7 @@ export async function perform(act: Act, observer: Observer, load: Load): Promise
       .filter(({ firedAt }) => firedAt !== null && firedAt >= applied.answeredAt).length,
     reached: Math.max(
       servedBy,
-      reload?.status?.podCounts?.asked ?? 0,
+      reload?.status?.podCounts?.assigned ?? 0,
       new Set(answers.map(({ pod }) => pod)).size,
     ),
     servedBy,
@@ -109,7 +109,7 @@ export async function perform(act: Act, observer: Observer, load: Load): Promise
 async function waitForFinishedReload(rollout: number): Promise<Reload> {
   const done = await until(async () => {
     const reload = await readReload(rollout);
-    return reload.status?.finishedAt ? reload : null;
+    return reload.status?.completionTime ? reload : null;
   }, 10);
   return done ?? (await readReload(rollout));
 }

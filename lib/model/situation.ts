@@ -372,7 +372,7 @@ export type Comparison = {
   readonly message: string;
   /** The error rates of the last intervals, oldest first. */
   readonly rates?: {
-    readonly unit: '%' | 'per pod and minute';
+    readonly unit: 'Percent' | 'PerPodPerMinute';
     readonly canary: number[];
     readonly stable: number[];
   };

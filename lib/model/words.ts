@@ -113,3 +113,6 @@ export function earliest(times: readonly (Millis | null)[]): Millis | null {
   const known = times.filter((time) => time !== null);
   return known.length === 0 ? null : Math.min(...known);
 }
+
+/** The unit of an error rate, as it follows a number in a message. */
+export const RATE_UNITS = { Percent: '%', PerPodPerMinute: 'per pod and minute' } as const;

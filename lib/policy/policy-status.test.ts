@@ -87,7 +87,7 @@ test('a detached pod that still serves is counted', () => {
     { ...nobody, progress: INITIAL_PROGRESS, pods: [refusing('web-1', 'r2')], departing: 1 },
     undefined,
   );
-  assert.deepEqual([status.pods?.total, status.pods?.ready, status.protected], [2, 2, '0/2']);
+  assert.deepEqual([status.pods?.total, status.pods?.ready, status.pods?.protected], [2, 2, 0]);
 });
 
 test('all that the planner remembers can be written to a status and read back without loss', () => {
@@ -107,7 +107,7 @@ const MADE_OF_OTHER_FACTS = [
   'pods',
   'protected',
   'observedSources',
-  'offenders',
+  'failedPods',
   'conditions',
 ];
 

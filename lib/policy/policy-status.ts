@@ -5,10 +5,11 @@
  */
 
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
+import { parseSourceKey } from '../../crds/source.ts';
 import type { SourceDelivery } from '../model/delivery.ts';
 import { cut } from '../text/cut.ts';
 import type { Memory, StoredProgress } from '../../crds/memory.ts';
-import { OFFENDERS_MAX, type ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { FAILED_PODS_MAX, type ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type {
   Assignment,
   GateVerdict,
@@ -74,7 +75,6 @@ export function buildStatus(
   const { reasons = [] } = stored;
   // The public phase and reasons then differ from the planner's own, which go into the memory.
   const hasFindings = verdict.phase !== phase || verdict.findings.length > 0;
-  const pods = countPods(facts);
   const nonEmptyMemory = Object.entries(facts.memory).filter(
     ([, value]) => typeof value !== 'object' || Object.keys(value).length > 0,
   );
@@ -87,10 +87,14 @@ export function buildStatus(
     reasons: [...cutTexts(verdict.findings), ...reasons].slice(0, REASONS_MAX),
     ...(facts.sourceRevision !== undefined && { sourceRevision: facts.sourceRevision }),
     revisions: facts.revisions.map(revisionInStatus),
-    pods,
-    protected: `${pods.protected}/${pods.total}`,
+    pods: countPods(facts),
     observedSources: [...facts.observed],
-    ...(deliveries.length > 0 && { deliveries: [...deliveries] }),
+    ...(deliveries.length > 0 && {
+      deliveries: deliveries.map(({ source, ...choice }) => ({
+        ...parseSourceKey(source),
+        ...choice,
+      })),
+    }),
     ...(gates.length > 0 && {
       gates: gates.map(({ gate, kind, message, rates, isUnjudged }) => ({
         name: gate,
@@ -99,7 +103,7 @@ export function buildStatus(
         ...(rates && { rates }),
       })),
     }),
-    offenders: listOffenders(facts),
+    failedPods: listFailedPods(facts),
     conditions: verdict.conditions.map((it) => {
       const last = before?.conditions?.find(
         ({ type, status }) => type === it.type && status === it.status,
@@ -189,11 +193,11 @@ function countAssignedPod(
 }
 
 /** Lists the pods that refused the candidate, stable, or the revision that was quarantined last, and then the pods that fail. */
-function listOffenders({
+function listFailedPods({
   pods,
   progress,
   verdict,
-}: StatusFacts): NonNullable<ReloadPolicyStatus['offenders']> {
+}: StatusFacts): NonNullable<ReloadPolicyStatus['failedPods']> {
   const relevantRevisions = [
     progress.candidate,
     progress.stable,
@@ -204,19 +208,19 @@ function listOffenders({
       refused && relevantRevisions.includes(refused.revision)
         ? [
             {
-              member: name,
+              name: name,
               message: cut(`refused ${refused.revision}: ${refused.message}`, LISTED_MESSAGE_MAX),
             },
           ]
         : [],
     )
-    .toSorted((a, b) => (a.member < b.member ? -1 : 1));
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const failing = verdict.failing.map(({ name, message }) => ({
-    member: name,
+    name: name,
     message: cut(message, LISTED_MESSAGE_MAX),
-    isFailing: true,
+    failing: true,
   }));
-  return [...refusing, ...failing].slice(0, OFFENDERS_MAX);
+  return [...refusing, ...failing].slice(0, FAILED_PODS_MAX);
 }
 
 /** A reconcile has fewer reasons than this. */
@@ -227,7 +231,12 @@ export function rememberedIn(status: ReloadPolicyStatus | undefined): Omit<Progr
   const { failed, ...remembered } = { ...INITIAL_PROGRESS, ...status?.memory?.progress };
   return { ...remembered, failed: failed && { ...failed, reason: readFailure(failed.reason) } };
 }
-type Public = Extract<keyof ReloadPolicyStatus, keyof Progress> | 'stable' | 'candidate';
+type Public =
+  | Extract<keyof ReloadPolicyStatus, keyof Progress>
+  | 'stable'
+  | 'candidate'
+  | 'startedAt'
+  | 'bakeStartedAt';
 
 /** Reads the planner's progress from a status. Returns null if the policy was never planned. */
 export function progressOf(status: ReloadPolicyStatus | undefined): Progress | null {
@@ -240,20 +249,20 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
     stable: status.stableRevision ?? null,
     candidate: status.candidateRevision ?? null,
     wave: (status.wave ?? 1) - 1,
-    startedAt: parseTime(status.startedAt),
-    bakeStartedAt: parseTime(status.bakeStartedAt),
-    waves: (status.waves ?? []).map(({ upTo, pods, openedAt, passedAt, approvedBy, gates }) => ({
+    startedAt: parseTime(status.startTime),
+    bakeStartedAt: parseTime(status.bakeStartTime),
+    waves: (status.waves ?? []).map(({ upTo, pods, openTime, passTime, approvedBy, gates }) => ({
       upTo: shareOf(upTo),
       pods,
-      openedAt: Date.parse(openedAt),
-      passedAt: parseTime(passedAt),
+      openedAt: Date.parse(openTime),
+      passedAt: parseTime(passTime),
       approvedBy: approvedBy ?? null,
       ...(gates !== undefined && { gates }),
     })),
     quarantined: (status.quarantined ?? []).map(
-      ({ at, reason, rollout = 0, isFinal, ...entry }) => ({
+      ({ failureTime, reason, rollout = 0, final: isFinal, ...entry }) => ({
         ...entry,
-        at: Date.parse(at),
+        at: Date.parse(failureTime),
         reason: readFailure(reason),
         rollout,
         ...(isFinal && { isFinal }),
@@ -300,13 +309,14 @@ function storeProgress(progress: Progress): ReloadPolicyStatus {
     ...(outcome !== null && { outcome }),
     // The status counts waves from 1, the planner from 0.
     ...((waves.length > 0 || wave > 0) && { wave: wave + 1 }),
-    ...(startedAt !== null && { startedAt: timeOf(startedAt) }),
-    ...(bakeStartedAt !== null && { bakeStartedAt: timeOf(bakeStartedAt) }),
+    ...(startedAt !== null && { startTime: timeOf(startedAt) }),
+    ...(bakeStartedAt !== null && { bakeStartTime: timeOf(bakeStartedAt) }),
     waves: wavesOf(progress),
     ...(undone !== null && { undone }),
-    quarantined: quarantined.map(({ at, message, rollout: failedIn, ...entry }) => ({
+    quarantined: quarantined.map(({ at, message, rollout: failedIn, isFinal, ...entry }) => ({
       ...entry,
-      at: timeOf(at),
+      failureTime: timeOf(at),
+      ...(isFinal && { final: true }),
       message: cut(message, LISTED_MESSAGE_MAX),
       ...(failedIn > 0 && { rollout: failedIn }),
     })),
@@ -326,8 +336,8 @@ export function wavesOf({ waves }: Progress): NonNullable<ReloadPolicyStatus['wa
   return waves.slice(-WAVES_MAX).map(({ upTo, pods, openedAt, passedAt, approvedBy, gates }) => ({
     upTo: String(upTo),
     pods,
-    openedAt: timeOf(openedAt),
-    ...(passedAt !== null && { passedAt: timeOf(passedAt) }),
+    openTime: timeOf(openedAt),
+    ...(passedAt !== null && { passTime: timeOf(passedAt) }),
     ...(approvedBy !== null && { approvedBy: cut(approvedBy, APPROVED_BY_MAX) }),
     ...(gates !== undefined && { gates }),
   }));

@@ -227,19 +227,13 @@ function isDeparting(pod: Pod): boolean {
   return pod.readySince !== undefined && pod.isJob !== true && !isTargetPod(pod);
 }
 
-function countsOf({ pods, offenders, conditions, memory }: ReloadPolicyStatus = {}) {
-  return [pods, offenders, conditions, memory?.progress?.['edits']];
+function countsOf({ pods, failedPods, conditions, memory }: ReloadPolicyStatus = {}) {
+  return [pods, failedPods, conditions, memory?.progress?.['edits']];
 }
 
 /** The status without the fields that cause no write by themselves: counts, measurements, the epoch, and the time of the last progress. */
 function urgentFields(status: ReloadPolicyStatus | undefined) {
-  const {
-    pods: _pods,
-    protected: _protected,
-    offenders: _offenders,
-    message: _message,
-    ...uncounted
-  } = status ?? {};
+  const { pods: _pods, failedPods: _offenders, message: _message, ...uncounted } = status ?? {};
   const {
     reasons = [],
     conditions = [],

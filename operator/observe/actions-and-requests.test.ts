@@ -126,12 +126,12 @@ test('a retry is said to the Reload of the rollout that failed', () => {
 });
 
 test('what was answered is not asked again; a retry for another reason is another one', () => {
-  assert.deepEqual(asked(aReload('web-x', {}, { answer: { at, rollout: 3 } })), []);
+  assert.deepEqual(asked(aReload('web-x', {}, { answer: { time: at, rollout: 3 } })), []);
   const retried = (reason: string) =>
     aReload(
       'web-7',
       { retry: { reason } },
-      { answer: { at, refused: 'not now', reason: 'first' } },
+      { answer: { time: at, refused: 'not now', reason: 'first' } },
     );
   assert.deepEqual(asked(retried('first')), []);
   assert.equal(asked(retried('second'))[0]?.reason, 'second');
@@ -259,7 +259,7 @@ test('of a Reload is kept who said what, and neither how its waves went nor whos
   const revision = '0123456789abcdef';
   const status = {
     outcome: 'Succeeded',
-    podCounts: { asked: 1, applied: 1, refused: 0 },
+    podCounts: { assigned: 1, applied: 1, refused: 0 },
     waves: [],
   } as const;
   const reload = aReload(

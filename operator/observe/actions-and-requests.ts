@@ -79,7 +79,7 @@ function readRequest(reload: Reload, kept: readonly Revision[]): RevisionRequest
       missing: null,
     };
   }
-  const { by, reason } = readAttribution(reload, 'revision', { by: spec.by, reason: spec.because });
+  const { by, reason } = readAttribution(reload, 'revision', { by: spec.by, reason: spec.reason });
   const missing = kept.includes(revision) ? null : notKept(revision, kept);
   return {
     reload: requestName(reload),
@@ -160,7 +160,7 @@ const USER_FIELDS: readonly UserField[] = [
 
 const CACHED_STATUS = [
   'outcome',
-  'heard',
+  'actions',
   'answer',
   'templates',
   'change',

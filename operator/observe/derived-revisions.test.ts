@@ -52,7 +52,7 @@ function aPolicy(
         quarantined: [
           {
             revision: made(failed).name,
-            at: '2026-01-01T00:00:00Z',
+            failureTime: '2026-01-01T00:00:00Z',
             reason: 'PodRefused',
             message: 'it ended',
           },

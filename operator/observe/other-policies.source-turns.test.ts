@@ -56,7 +56,7 @@ const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typ
   ],
   [
     'has passed its first wave: this one follows',
-    { ...ROLLING, waves: [{ upTo: '1', passedAt: 'now' } as never] },
+    { ...ROLLING, waves: [{ upTo: '1', passTime: 'now' } as never] },
     null,
   ],
   [
@@ -64,7 +64,7 @@ const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typ
     {
       ...ROLLING,
       phase: 'Paused',
-      waves: [{ upTo: '1', openedAt: '1969-12-31T23:50:00Z' } as never],
+      waves: [{ upTo: '1', openTime: '1969-12-31T23:50:00Z' } as never],
     },
     null,
   ],
@@ -73,7 +73,7 @@ const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typ
     {
       ...ROLLING,
       phase: 'Paused',
-      waves: [{ upTo: '1', openedAt: '1969-12-31T23:50:01Z' } as never],
+      waves: [{ upTo: '1', openTime: '1969-12-31T23:50:01Z' } as never],
     },
     { kind: 'begun', policy: 'api' },
   ],
@@ -88,7 +88,7 @@ const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typ
     {
       ...AT_REST,
       revisions: [OLD, NEW],
-      quarantined: [{ revision: 'r2', reason: 'PodRefused', message: '', at: '' }],
+      quarantined: [{ revision: 'r2', reason: 'PodRefused', message: '', failureTime: '' }],
     },
     { kind: 'refused', policy: 'api' },
   ],
@@ -98,7 +98,7 @@ const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typ
       ...AT_REST,
       revisions: [OLD, NEW],
       quarantined: [
-        { revision: 'r2', reason: 'Undecided', message: '', at: '1970-01-01T00:00:00Z' },
+        { revision: 'r2', reason: 'Undecided', message: '', failureTime: '1970-01-01T00:00:00Z' },
       ],
     },
     { kind: 'begun', policy: 'api' },
@@ -108,7 +108,7 @@ const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typ
     {
       ...AT_REST,
       revisions: [OLD, NEW],
-      quarantined: [{ revision: 'r2', reason: 'Undone', message: '', at: '' }],
+      quarantined: [{ revision: 'r2', reason: 'Undone', message: '', failureTime: '' }],
     },
     null,
   ],

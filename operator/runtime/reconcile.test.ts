@@ -36,7 +36,7 @@ const ENDING = ReloadPolicy.parse({
     stableRevision: r1.name,
     candidateRevision: r2.name,
     rollout: 3,
-    startedAt: '2026-01-31T23:59:00.000Z',
+    startTime: '2026-01-31T23:59:00.000Z',
     revisions: [kept(r1), kept(r2)],
   },
 });
@@ -49,7 +49,7 @@ const RECORD = {
     resourceVersion: '1',
     creationTimestamp: '2026-01-31T23:59:00Z',
   },
-  spec: { policy: 'web', rollout: 3, revision: r2.name, because: 'the sources changed' },
+  spec: { policy: 'web', rollout: 3, revision: r2.name, reason: 'the sources changed' },
 };
 
 test('a rollout’s end is counted once, though its Reload cannot be written at first', async () => {

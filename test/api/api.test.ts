@@ -165,10 +165,10 @@ test('the largest status is let in as it is, whatever is said in it', async () =
   }
 });
 
-test('a status of too many offenders is refused', async () => {
+test('a status of too many failed pods is refused', async () => {
   await create(policy('offended', parse(GOOD_SPEC)));
-  const offenders = Array.from({ length: 21 }, (_, i) => ({
-    member: `pod-${i}`,
+  const failedPods = Array.from({ length: 21 }, (_, i) => ({
+    name: `pod-${i}`,
     message: 'refused',
   }));
   const { stderr } = await run([
@@ -178,9 +178,9 @@ test('a status of too many offenders is refused', async () => {
     '--subresource=status',
     '--type=merge',
     '-p',
-    JSON.stringify({ status: { offenders } }),
+    JSON.stringify({ status: { failedPods } }),
   ]);
-  assert.match(stderr, /(status\.)?offenders: Too many: 21: must have at most 20 items/);
+  assert.match(stderr, /(status\.)?failedPods: Too many: 21: must have at most 20 items/);
 });
 
 test('a write of status leaves the spec, and a write of the spec leaves the status', async () => {
@@ -206,7 +206,6 @@ test('kubectl get shows how far a policy is', async () => {
     stableRevision: '000000000000000a',
     candidateRevision: '000000000000000b',
     wave: 2,
-    protected: '9/10',
     message: 'wave 2 bakes',
     conditions: [
       {
@@ -221,7 +220,7 @@ test('kubectl get shows how far a policy is', async () => {
   await patch(
     'rp',
     'shown',
-    { status: { ...status, pods: { ...fullStatus().pods, applied: 5, total: 10 } } },
+    { status: { ...status, pods: { ...fullStatus().pods, applied: 5, protected: 9, total: 10 } } },
     '--subresource=status',
   );
   assert.deepEqual((await columns('rp', 'shown')).slice(0, 1), [
@@ -261,7 +260,7 @@ test('kubectl get shows how far a policy is', async () => {
     '2',
     '5',
     '10',
-    '9/10',
+    '9',
     'wave 2 bakes',
   ];
   assert.deepEqual(row?.slice(0, -1), shown);

@@ -24,7 +24,7 @@ test('a Reload is a record: its status can be written, what it records cannot be
       { kind: 'Secret', name: 'checkout-tls' },
     ],
     changedBy: 'kubectl-client-side-apply',
-    because: 'the sources changed',
+    reason: 'the sources changed',
     by: 'alice',
   };
   const created = await createRecord('checkout-7', spec);
@@ -32,24 +32,24 @@ test('a Reload is a record: its status can be written, what it records cannot be
   const status = {
     outcome: 'RolledBack',
     message: 'wave 0: pod-1 refused',
-    startedAt: '2026-11-24T22:41:07.123Z',
-    finishedAt: '2026-11-24T22:41:09.000Z',
-    waves: [{ upTo: '1', pods: 1, openedAt: '2026-11-24T22:41:07.123Z', approvedBy: 'alice' }],
-    podCounts: { asked: 1, applied: 0, refused: 1 },
-    heard: [
-      { verb: 'approve', wave: 1, by: 'alice', at: '2026-11-24T22:41:07.123Z' },
+    startTime: '2026-11-24T22:41:07.123Z',
+    completionTime: '2026-11-24T22:41:09.000Z',
+    waves: [{ upTo: '1', pods: 1, openTime: '2026-11-24T22:41:07.123Z', approvedBy: 'alice' }],
+    podCounts: { assigned: 1, applied: 0, refused: 1 },
+    actions: [
+      { action: 'approve', wave: 1, by: 'alice', time: '2026-11-24T22:41:07.123Z' },
       {
-        verb: 'pause',
+        action: 'pause',
         by: 'field manager kubectl-patch',
         reason: 'lunch',
-        at: '2026-11-24T22:41:08.123Z',
+        time: '2026-11-24T22:41:08.123Z',
         refused: 'the rollout has ended: RolledBack',
       },
     ],
     answer: {
       refused: 'nothing that failed in rollout 7 is in quarantine',
       reason: 'mended',
-      at: '2026-11-24T22:41:10.000Z',
+      time: '2026-11-24T22:41:10.000Z',
     },
   };
   const written = await patch('rl', 'checkout-7', { status }, '--subresource=status');
@@ -64,7 +64,7 @@ test('a Reload is a record: its status can be written, what it records cannot be
     fromSources: [],
     sources: null,
     changedBy: 'me',
-    because: 'another',
+    reason: 'another',
     by: null,
   };
   for (const [field, value] of Object.entries(others)) {
@@ -162,14 +162,14 @@ test('of a rollout that has ended only retry can still be said', async () => {
   const answered = await patch(
     'rl',
     'web-5',
-    { status: { answer: { rollout: 6, at: '2026-11-24T22:41:10.000Z' } } },
+    { status: { answer: { rollout: 6, time: '2026-11-24T22:41:10.000Z' } } },
     '--subresource=status',
   );
   assert.equal(answered.status.answer.rollout, 6);
 });
 
 test("a rollout's Reload is named after it, and a request is not:", async (t) => {
-  const request = { policy: 'web', revision: '3f2a9c01d2e4b6a8', because: 'the new one is slow' };
+  const request = { policy: 'web', revision: '3f2a9c01d2e4b6a8', reason: 'the new one is slow' };
   const operators =
     "metadata.name: Invalid value: a Reload with spec.rollout is the operator's, and its name is <policy>-<rollout>";
   const users =
@@ -214,7 +214,7 @@ test('whoever says something says it in their own name:', async (t) => {
   const lie = reload('web-undo', {
     policy: 'web',
     revision: '3f2a9c01d2e4b6a8',
-    because: 'for bob',
+    reason: 'for bob',
     by: 'bob',
   });
   // The API server takes a moment to follow.
@@ -295,7 +295,7 @@ test('whoever says something says it in their own name:', async (t) => {
 test('a Reload of something that is no revision is refused', async () => {
   const { stderr } = await run(
     ['create', '-f', '-'],
-    reload('bad', { policy: 'checkout', revision: 'latest', sources: [], because: '' }),
+    reload('bad', { policy: 'checkout', revision: 'latest', sources: [], reason: '' }),
   );
   assert.equal(
     alike(stderr.trimEnd()),
@@ -314,7 +314,7 @@ test('kubectl get shows how a rollout ended, and why it was begun', async () => 
   assert.deepEqual(
     (await columns('rl', 'shown-1', '-o', 'wide')).map((row) => row.slice(0, -1)),
     [
-      ['NAME', 'POLICY', 'REVISION', 'OUTCOME', 'WHY'],
+      ['NAME', 'POLICY', 'REVISION', 'OUTCOME', 'REASON'],
       ['shown-1', 'shown', '000000000000000b', 'Succeeded', 'the sources changed'],
     ],
   );
@@ -341,7 +341,7 @@ function rollout(policyName: string, n: number) {
     revision: '3f2a9c01d2e4b6a8',
     rollout: n,
     sources: [],
-    because: 'the sources changed',
+    reason: 'the sources changed',
   };
 }
 

@@ -47,7 +47,7 @@ async function made(namespace: string, by: string): Promise<string> {
     policy: 'web',
     revision: '3f2a9c01d2e4b6a8',
     rollout: 1,
-    because: 'the sources changed',
+    reason: 'the sources changed',
   };
   const record = {
     apiVersion: 'fleetreload.dev/v1alpha1',

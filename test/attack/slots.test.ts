@@ -29,7 +29,7 @@ attack(
     await tenant.edit('web-config', { a: '2' });
     await until(
       'the canary bakes',
-      async () => (await status())?.bakeStartedAt !== undefined,
+      async () => (await status())?.bakeStartTime !== undefined,
       120_000,
     );
     await scale(0);

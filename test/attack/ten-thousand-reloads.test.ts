@@ -14,6 +14,6 @@ function aRequest(name: string): object {
     apiVersion: 'fleetreload.dev/v1alpha1',
     kind: 'Reload',
     metadata: { name },
-    spec: { policy: 'web', revision: '0123456789abcdef', because: 'a tenant asks for it' },
+    spec: { policy: 'web', revision: '0123456789abcdef', reason: 'a tenant asks for it' },
   };
 }

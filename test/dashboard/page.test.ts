@@ -154,7 +154,7 @@ test('an outage comes first, a failed gate stays red, and names do not overprint
     {
       revision: CANDIDATE,
       rollout: 7,
-      at: '2026-11-02T10:44:00Z',
+      failureTime: '2026-11-02T10:44:00Z',
       reason: 'GateFailed',
       message: 'gate health: it answered 500',
     } as const,
@@ -201,7 +201,7 @@ test('the gate readiness stays red after the rollback of a canary that crashed',
     {
       revision: CANDIDATE,
       rollout: 7,
-      at: '2026-11-02T10:44:00Z',
+      failureTime: '2026-11-02T10:44:00Z',
       reason: 'PodRestarted',
       message: 'web-a failed',
     },

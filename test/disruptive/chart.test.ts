@@ -33,7 +33,7 @@ withTwoPods(
         await fleet.edit(page('v2'));
         await fleet.until(
           'the canary has it',
-          (status) => status.rollout === rollout && status.bakeStartedAt !== undefined,
+          (status) => status.rollout === rollout && status.bakeStartTime !== undefined,
         );
         await withOtherReplicas(fleet.operator, () => applyOperator(['logLevel=debug']));
 

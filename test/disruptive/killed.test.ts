@@ -27,7 +27,7 @@ story("the operator is killed while the canary's ack is awaited", async (fleet) 
 
 story('the operator is killed in the bake', async (fleet) => {
   const old = await begin(fleet, appConfig('v2'));
-  await fleet.until('the canary bakes', (it) => it.wave === 1 && it.bakeStartedAt !== undefined);
+  await fleet.until('the canary bakes', (it) => it.wave === 1 && it.bakeStartTime !== undefined);
   await killOperator(fleet);
   await succeeds(fleet, old, 'v2');
 });
@@ -75,7 +75,7 @@ story(
   async (fleet) => {
     const { operator } = fleet;
     const old = await begin(fleet, appConfig('v2'));
-    await fleet.until('the canary bakes', (it) => it.wave === 1 && it.bakeStartedAt !== undefined);
+    await fleet.until('the canary bakes', (it) => it.wave === 1 && it.bakeStartTime !== undefined);
     const [before, frozen] = [operator.identity(), operator.leader()];
     const pid = pidOf(frozen, 'operator');
     const ended = await counted(frozen, ENDED);

@@ -166,7 +166,7 @@ story('two rollouts are told, traced and audited', async (stage) => {
       const [first, second] = records;
       assert.match(first?.changedBy ?? '', /^kubectl/);
       assert.deepEqual(
-        [first?.approvals[0]?.by, first?.heard?.[0]?.verb],
+        [first?.approvals[0]?.by, first?.actions?.[0]?.action],
         ['field manager kubectl-patch', 'approve'],
       );
       assert.deepEqual(
@@ -198,7 +198,7 @@ story('two rollouts are told, traced and audited', async (stage) => {
           '-p',
           JSON.stringify([step]),
         ]);
-      await edit({ op: 'replace', path: '/status/heard/0/by', value: 'bob' });
+      await edit({ op: 'replace', path: '/status/actions/0/by', value: 'bob' });
       await finds(/^rollout 1: its record was changed/);
       await edit({ op: 'remove', path: '/status/digest' });
       await finds(/^rollout 1: its record is not the one that rollout 2 came after/m);

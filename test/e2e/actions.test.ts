@@ -129,7 +129,7 @@ withFourPods(
     await say(fleet, rollout, { promote: { wave: 2 } });
     await fleet.until(
       'wave 2 bakes',
-      ({ wave, bakeStartedAt }) => wave === 2 && bakeStartedAt !== undefined,
+      ({ wave, bakeStartTime }) => wave === 2 && bakeStartTime !== undefined,
     );
     assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 1, 1]);
     await say(fleet, rollout, { promote: { wave: 1 } });
@@ -188,7 +188,7 @@ withTwoPods('a person may let what was aborted be tried again, and says why', as
   await say(fleet, rollout, { retry: { by: 'alice', reason: 'it is the right day' } }, ALICE_IS);
   const { spec, status } = await fleet.ended(rollout + 1);
   assert.deepEqual(
-    [status?.outcome, spec.because],
+    [status?.outcome, spec.reason],
     ['Succeeded', 'retried by alice: it is the right day'],
   );
   assert.deepEqual(since(before, fleet.told()), each(before, 1));
@@ -233,7 +233,7 @@ withTwoPods(
     const request = await requestFor(fleet, older, 'v2 is slow', ALICE_IS, 'alice');
     const { spec, status } = await fleet.ended(last + 1);
     assert.deepEqual(
-      [status?.outcome, spec.revision, spec.because],
+      [status?.outcome, spec.revision, spec.reason],
       ['Succeeded', older, 'undone by alice: v2 is slow'],
     );
     await fleet.serves('v1');
@@ -325,16 +325,16 @@ async function say(
 }
 
 type Status = NonNullable<Reload['status']>;
-type Acknowledged = NonNullable<Status['heard']>[number];
+type Acknowledged = NonNullable<Status['actions']>[number];
 
 async function acknowledged(
   fleet: Fleet,
   rollout: number,
-  action: Acknowledged['verb'],
+  action: Acknowledged['action'],
   is: (acknowledged: Acknowledged) => boolean,
 ): Promise<Acknowledged> {
   const find = async () =>
-    (await fleet.reload(rollout))?.status?.heard?.find((it) => it.verb === action && is(it));
+    (await fleet.reload(rollout))?.status?.actions?.find((it) => it.action === action && is(it));
   await until(`${action} was heard on web-${rollout}`, async () => (await find()) !== undefined);
   return (await find()) as Acknowledged;
 }
@@ -343,13 +343,13 @@ async function acknowledged(
 async function requestFor(
   { namespace }: Fleet,
   revision: string,
-  because: string,
+  reason: string,
   as: readonly string[] = [],
   by?: string,
 ): Promise<string> {
   const made = await kubectl(
     ['create', '-n', namespace, '-f', '-', '-o', 'jsonpath={.metadata.name}', ...as],
-    reloadOf(revision, { generateName: 'web-undo-' }, { because, ...(by && { by }) }),
+    reloadOf(revision, { generateName: 'web-undo-' }, { reason, ...(by && { by }) }),
   );
   return made.trim();
 }
@@ -368,7 +368,7 @@ async function answered(
 function reloadOf(
   revision: string,
   metadata: object,
-  spec: object = { because: 'just so' },
+  spec: object = { reason: 'just so' },
 ): string {
   return JSON.stringify({
     apiVersion: 'fleetreload.dev/v1alpha1',

@@ -127,7 +127,7 @@ withTwoPods('who approves says every verb to a rollout, and freezes nothing', as
   assert.equal(await approver("approve web --reason 'it looks good'"), 0);
   await fleet.until(
     'the canary bakes',
-    ({ wave, bakeStartedAt }) => wave === 1 && bakeStartedAt !== undefined,
+    ({ wave, bakeStartTime }) => wave === 1 && bakeStartTime !== undefined,
   );
   assert.equal(await approver('promote web'), 0);
   assert.equal(await approver("abort web --reason 'wrong day'"), 0);

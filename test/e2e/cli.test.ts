@@ -168,7 +168,7 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
     await reload('promote web');
     await fleet.until(
       'wave 2 bakes',
-      ({ wave, bakeStartedAt }) => wave === 2 && bakeStartedAt !== undefined,
+      ({ wave, bakeStartTime }) => wave === 2 && bakeStartTime !== undefined,
     );
     await reload('promote web --full');
     assert.equal((await fleet.ended(first)).status?.outcome, 'Succeeded');

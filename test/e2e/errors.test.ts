@@ -163,7 +163,7 @@ suite('signals and baselines', { concurrency: true }, () => {
     using _ = sendOrders(fleet, () => path);
     await hasServed(fleet);
     await fleet.edit(appConfig('v2'));
-    await until('the bake has begun', () => fleet.status().bakeStartedAt !== undefined);
+    await until('the bake has begun', () => fleet.status().bakeStartTime !== undefined);
     path = '/orders?outage';
     await says(fleet, /the rollback did not help/);
     await says(fleet, /is stable: .*not judged: .* failed/);

@@ -89,7 +89,7 @@ story(
     await fleet.edit(appConfig('v2'));
     await fleet.until(
       'the canary bakes',
-      (it) => it.rollout === rollout && it.wave === 1 && it.bakeStartedAt !== undefined,
+      (it) => it.rollout === rollout && it.wave === 1 && it.bakeStartTime !== undefined,
     );
     const [canary = ''] = Object.entries(since(before, fleet.told())).flatMap(([name, count]) =>
       count > 0 ? [name] : [],

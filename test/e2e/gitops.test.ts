@@ -92,7 +92,7 @@ withTwoPods('paused by an action it is suspended, and by another one it goes on'
   );
   await until(
     'its Reload says so',
-    async () => (await reloadOf(fleet, rollout)).status?.heard !== undefined,
+    async () => (await reloadOf(fleet, rollout)).status?.actions !== undefined,
   );
   const reload = await reloadOf(fleet, rollout);
   await looks(reload, { argoCd: 'Suspended' }, /paused by field manager \S+: we look at errors/);
@@ -167,7 +167,7 @@ withOnePod(
     assert.deepEqual(await enabled(refused), ['retry']);
     await act(fleet, rollout, 'retry', { reason: 'it is there now' });
     assert.equal(
-      (await fleet.ended(rollout + 1)).spec.because.replace(/field manager [^ :]+/, 'somebody'),
+      (await fleet.ended(rollout + 1)).spec.reason.replace(/field manager [^ :]+/, 'somebody'),
       'retried by somebody: it is there now',
     );
     const source = JSON.parse(
@@ -235,7 +235,7 @@ withOnePod('a mistake in the policy that only a person can mend is degraded', as
 });
 
 withoutPods('a request that is refused is degraded, and takes no verb', async (fleet) => {
-  const spec = { policy: 'web', revision: '0123456789abcdef', because: 'just so' };
+  const spec = { policy: 'web', revision: '0123456789abcdef', reason: 'just so' };
   const request = JSON.stringify({
     apiVersion: 'fleetreload.dev/v1alpha1',
     kind: 'Reload',

@@ -47,7 +47,7 @@ story(
   async (fleet) => {
     const old = fleet.told();
     await fleet.edit(page('v2'));
-    await fleet.until('the canary bakes', ({ bakeStartedAt }) => bakeStartedAt !== undefined);
+    await fleet.until('the canary bakes', ({ bakeStartTime }) => bakeStartTime !== undefined);
     const began = performance.now();
     await kubectl(['delete', 'reloadpolicy', 'web', '-n', fleet.namespace, '--timeout=5s']);
     console.log(`kubectl delete reloadpolicy took ${Math.round(performance.now() - began)} ms`);

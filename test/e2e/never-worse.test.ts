@@ -324,7 +324,7 @@ story(
       apiVersion: 'fleetreload.dev/v1alpha1',
       kind: 'Reload',
       metadata: { name: 'undo' },
-      spec: { policy: 'web', revision, because: 'it is slow' },
+      spec: { policy: 'web', revision, reason: 'it is slow' },
     });
     await fleet.until('it is undone', ({ stableRevision }) => stableRevision === revision);
     const waits = ({ message = '' }) =>

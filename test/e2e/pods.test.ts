@@ -133,7 +133,7 @@ async function canaryBakes(
   await fleet.edit(appConfig(version));
   await fleet.until(
     'the canary bakes',
-    (it) => it.rollout === rollout && it.wave === 1 && it.bakeStartedAt !== undefined,
+    (it) => it.rollout === rollout && it.wave === 1 && it.bakeStartTime !== undefined,
   );
   const [canary, ...more] = Object.entries(since(old, fleet.told())).flatMap(([name, count]) =>
     count > 0 ? [name] : [],

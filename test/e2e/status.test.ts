@@ -22,7 +22,8 @@ story(
     await fleet.whole(2);
     await fleet.until(
       'both pods are protected',
-      (it) => it.protected === '2/2' && conditionsOf(it)['Protected'] === 'True',
+      (it) =>
+        it.pods?.protected === 2 && it.pods.total === 2 && conditionsOf(it)['Protected'] === 'True',
     );
 
     const name = fleet.pods()[0]?.metadata.name;
@@ -93,7 +94,10 @@ story(
   async ({ namespace, cluster }) => {
     const fleet = await createStartingFleet(namespace, { replicas: 1, adopted: true }, cluster);
     assert.deepEqual(
-      [fleet.status().protected, conditionsOf(fleet.status())['Protected']],
+      [
+        `${fleet.status().pods?.protected}/${fleet.status().pods?.total}`,
+        conditionsOf(fleet.status())['Protected'],
+      ],
       ['0/1', 'False'],
     );
     const policy = await kubectl(['apply', 'view-last-applied', 'rp/web', '-n', namespace]);

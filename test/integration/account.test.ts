@@ -848,7 +848,7 @@ function aReload(name: string, spec: object): object {
     apiVersion: 'fleetreload.dev/v1alpha1',
     kind: 'Reload',
     metadata: { name },
-    spec: { policy: 'web', revision: '0123456789abcdef', because: 'a test', ...spec },
+    spec: { policy: 'web', revision: '0123456789abcdef', reason: 'a test', ...spec },
   };
 }
 

@@ -72,7 +72,7 @@ story(
     await fleet.edit(slowPoison('v4'));
     await fleet.until(
       'the canary bakes',
-      (status) => status.rollout === rollout && status.bakeStartedAt !== undefined,
+      (status) => status.rollout === rollout && status.bakeStartTime !== undefined,
     );
     // The way back is open all the same.
     await kubectl([

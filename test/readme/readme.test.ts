@@ -53,12 +53,12 @@ async function play(stage: Stage): Promise<void> {
 
   // Nothing listens on this port. Orders fail, and the probe stays green.
   await shop.upgrade('backendPort=8082');
-  await waitFor('the canary is baking', () => status().bakeStartedAt !== undefined);
+  await waitFor('the canary is baking', () => status().bakeStartTime !== undefined);
   await waitFor('clients see its errors', () => answers.includes('failed: 502'));
 
   // The worst case: the next leader finds that the bake time is over, and has measured nothing.
   const firstLeader = operator.identity();
-  const bakeEnd = Date.parse(status().bakeStartedAt ?? '') + BAKE_MS;
+  const bakeEnd = Date.parse(status().bakeStartTime ?? '') + BAKE_MS;
   await scaleOperator(0);
   await waitFor('the bake time is over, without a leader', () => Date.now() > bakeEnd);
   assert.equal(status().phase, 'Progressing', 'the first leader must not have judged the canary');

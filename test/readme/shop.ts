@@ -31,7 +31,10 @@ export async function createShop(stage: Stage) {
   await until('the Deployment has a policy', () => status().stableRevision !== undefined, 60_000);
   await kubectl(['rollout', 'restart', 'deployment', '-n', namespace]);
   await kubectl(['rollout', 'status', 'deployment/web', '-n', namespace, '--timeout=2m']);
-  const isProtected = () => status().protected === '4/4' && status().phase === 'Healthy';
+  const isProtected = () => {
+    const { pods, phase } = status();
+    return pods?.protected === 4 && pods.total === 4 && phase === 'Healthy';
+  };
   await until('all pods are protected', isProtected, 60_000);
 
   const everyPod = new Map<string, Pod>();

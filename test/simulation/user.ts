@@ -154,7 +154,7 @@ export function request(context: Context, name: string, text: Text): void {
     apiVersion: API_VERSION,
     kind: 'Reload',
     metadata: { name, namespace: NAMESPACE, ...metadataIn(api, wall()) },
-    spec: { policy: POLICY, revision: revisionFor(text).name, because: 'so it shall be' },
+    spec: { policy: POLICY, revision: revisionFor(text).name, reason: 'so it shall be' },
   });
   put(api, 'reloads', name, reload);
   context.promises.said(reload);

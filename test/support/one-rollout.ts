@@ -34,7 +34,7 @@ export function canaryBakeStarts(fleet: Fleet): readonly string[] {
     ...new Set(
       fleet
         .statuses()
-        .flatMap(({ wave, bakeStartedAt }) => (wave === 1 && bakeStartedAt ? [bakeStartedAt] : [])),
+        .flatMap(({ wave, bakeStartTime }) => (wave === 1 && bakeStartTime ? [bakeStartTime] : [])),
     ),
   ];
 }
@@ -48,7 +48,7 @@ export async function canaryBakes(
   await fleet.edit(appConfig(version));
   await fleet.until(
     'the canary bakes',
-    (it) => it.rollout === rollout && it.wave === 1 && it.bakeStartedAt !== undefined,
+    (it) => it.rollout === rollout && it.wave === 1 && it.bakeStartTime !== undefined,
   );
   return canaryOf(fleet, old);
 }

@@ -29,7 +29,7 @@ spec:
         - name: Version
           type: string
           jsonPath: .status.version
-        - name: Why
+        - name: Message
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].message
           priority: 1
@@ -1624,7 +1624,7 @@ spec:
                   description: Who made the change, if the server reports it.
                   type: string
                   maxLength: 256
-                changedAt:
+                lastChangeTime:
                   description: When the ConfigMap or Secret was last written.
                   type: string
                   format: date-time

@@ -42,8 +42,8 @@ spec:
           type: integer
           jsonPath: .status.pods.total
         - name: Protected
-          type: string
-          jsonPath: .status.protected
+          type: integer
+          jsonPath: .status.pods.protected
         - name: Message
           type: string
           jsonPath: .status.message
@@ -2218,11 +2218,11 @@ spec:
                   description: The current or most recent wave, starting from 1. Absent until a wave has started.
                   type: integer
                   minimum: 1
-                startedAt:
+                startTime:
                   description: When the rollout began.
                   type: string
                   format: date-time
-                bakeStartedAt:
+                bakeStartTime:
                   description: When the last pod in the current wave had applied the revision and was Ready.
                   type: string
                   format: date-time
@@ -2235,7 +2235,7 @@ spec:
                     required:
                       - upTo
                       - pods
-                      - openedAt
+                      - openTime
                     properties:
                       upTo:
                         description: The size of the wave as specified in the policy at the time, such as 1 or 10%.
@@ -2245,11 +2245,11 @@ spec:
                         description: The number of pods that the wave reached, including earlier waves.
                         type: integer
                         minimum: 0
-                      openedAt:
+                      openTime:
                         description: When the wave opened.
                         type: string
                         format: date-time
-                      passedAt:
+                      passTime:
                         description: When its bake ended without a failure.
                         type: string
                         format: date-time
@@ -2309,8 +2309,8 @@ spec:
                             description: "The unit of the rates: a percentage of requests, or errors per pod per minute."
                             type: string
                             enum:
-                              - "%"
-                              - per pod and minute
+                              - Percent
+                              - PerPodPerMinute
                           canary:
                             description: The error rates of pods on the candidate revision.
                             type: array
@@ -2375,7 +2375,7 @@ spec:
                     type: object
                     required:
                       - revision
-                      - at
+                      - failureTime
                       - reason
                       - message
                     properties:
@@ -2386,7 +2386,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches("^[0-9a-f]{16}$")
                             message: "revision must be a revision's name: 16 hex digits"
-                      at:
+                      failureTime:
                         description: When it failed.
                         type: string
                         format: date-time
@@ -2407,7 +2407,7 @@ spec:
                         description: A digest of the pod specs that the revision failed with. The revision is retried if the pod spec changes.
                         type: string
                         maxLength: 64
-                      isFinal:
+                      final:
                         description: Whether this was the second attempt, after which there is no automatic retry.
                         type: boolean
                 pods:
@@ -2467,10 +2467,6 @@ spec:
                       description: The number of pods whose app containers are all ready.
                       type: integer
                       minimum: 0
-                protected:
-                  description: The number of protected pods out of the total, such as 27/27.
-                  type: string
-                  maxLength: 64
                 deliveries:
                   description: How edits to each source reach the pods. Only set for generated policies.
                   type: array
@@ -2478,14 +2474,21 @@ spec:
                   items:
                     type: object
                     required:
-                      - source
+                      - kind
+                      - name
                       - delivery
                       - reason
                     properties:
-                      source:
-                        description: The source, such as ConfigMap/web.
+                      kind:
+                        description: The kind of the source.
                         type: string
-                        maxLength: 263
+                        enum:
+                          - ConfigMap
+                          - Secret
+                      name:
+                        description: The name of the source.
+                        type: string
+                        maxLength: 253
                       delivery:
                         description: Watch, Reload, Restart, NextStart or Live.
                         type: string
@@ -2519,17 +2522,17 @@ spec:
                         description: The most recently observed resourceVersion. Use it to check whether the operator has seen an edit.
                         type: string
                         maxLength: 64
-                offenders:
+                failedPods:
                   description: Up to 20 pods that refused or failed.
                   type: array
                   maxItems: 20
                   items:
                     type: object
                     required:
-                      - member
+                      - name
                       - message
                     properties:
-                      member:
+                      name:
                         description: The pod's name.
                         type: string
                         maxLength: 253
@@ -2537,7 +2540,7 @@ spec:
                         description: The error that the pod reported or the operator observed.
                         type: string
                         maxLength: 180
-                      isFailing:
+                      failing:
                         description: Whether the pod is currently failing, as opposed to having refused a revision.
                         type: boolean
                 memory:

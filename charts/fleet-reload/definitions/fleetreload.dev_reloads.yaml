@@ -29,9 +29,9 @@ spec:
         - name: Outcome
           type: string
           jsonPath: .status.outcome
-        - name: Why
+        - name: Reason
           type: string
-          jsonPath: .spec.because
+          jsonPath: .spec.reason
           priority: 1
         - name: Age
           type: date
@@ -59,7 +59,7 @@ spec:
               required:
                 - policy
                 - revision
-                - because
+                - reason
               properties:
                 policy:
                   description: The name of the policy, in the same namespace.
@@ -151,7 +151,7 @@ spec:
                   description: The field manager that edited the source, such as kubectl-client-side-apply.
                   type: string
                   maxLength: 253
-                because:
+                reason:
                   description: Why the rollout was started, such as "the sources changed".
                   type: string
                   maxLength: 512
@@ -257,8 +257,8 @@ spec:
                   message: "spec.change is a record and does not change: make a new Reload"
                 - rule: "(has(self.changedBy) ? has(oldSelf.changedBy) && self.changedBy == oldSelf.changedBy : !has(oldSelf.changedBy))"
                   message: "spec.changedBy is a record and does not change: make a new Reload"
-                - rule: "(has(self.because) ? has(oldSelf.because) && self.because == oldSelf.because : !has(oldSelf.because))"
-                  message: "spec.because is a record and does not change: make a new Reload"
+                - rule: "(has(self.reason) ? has(oldSelf.reason) && self.reason == oldSelf.reason : !has(oldSelf.reason))"
+                  message: "spec.reason is a record and does not change: make a new Reload"
                 - rule: "(has(self.by) ? has(oldSelf.by) && self.by == oldSelf.by : !has(oldSelf.by))"
                   message: "spec.by is a record and does not change: make a new Reload"
                 - rule: has(self.rollout) || (!has(self.abort) && !has(self.pause) && !has(self.promote) && !has(self.approve) && !has(self.retry))
@@ -289,11 +289,11 @@ spec:
                   description: The wave that is waiting for approval. Zero or absent if there is none.
                   type: integer
                   minimum: 0
-                startedAt:
+                startTime:
                   description: When the rollout started.
                   type: string
                   format: date-time
-                finishedAt:
+                completionTime:
                   description: When the rollout finished.
                   type: string
                   format: date-time
@@ -306,7 +306,7 @@ spec:
                     required:
                       - upTo
                       - pods
-                      - openedAt
+                      - openTime
                     properties:
                       upTo:
                         description: The size of the wave as specified in the policy at the time, such as 1 or 10%.
@@ -316,11 +316,11 @@ spec:
                         description: The number of pods that the wave reached, including earlier waves.
                         type: integer
                         minimum: 0
-                      openedAt:
+                      openTime:
                         description: When the wave opened.
                         type: string
                         format: date-time
-                      passedAt:
+                      passTime:
                         description: When its bake ended without a failure.
                         type: string
                         format: date-time
@@ -336,11 +336,11 @@ spec:
                   description: Pod counts for the rollout.
                   type: object
                   required:
-                    - asked
+                    - assigned
                     - applied
                     - refused
                   properties:
-                    asked:
+                    assigned:
                       description: The number of pods that were assigned the revision.
                       type: integer
                       minimum: 0
@@ -417,18 +417,18 @@ spec:
                   description: The digest of the previous rollout's record, if that record existed.
                   type: string
                   maxLength: 64
-                heard:
+                actions:
                   description: The results of abort, pause, promote and approve actions during the rollout.
                   type: array
                   maxItems: 4
                   items:
                     type: object
                     required:
-                      - verb
+                      - action
                       - by
-                      - at
+                      - time
                     properties:
-                      verb:
+                      action:
                         description: The action.
                         type: string
                         enum:
@@ -449,7 +449,7 @@ spec:
                         description: The reason that the user gave.
                         type: string
                         maxLength: 180
-                      at:
+                      time:
                         description: When the operator handled the action.
                         type: string
                         format: date-time
@@ -464,22 +464,17 @@ spec:
                   items:
                     type: object
                     required:
-                      - owner
-                      - template
+                      - name
                     properties:
-                      owner:
-                        description: The workload, such as Deployment web.
-                        type: string
-                        maxLength: 270
-                      template:
-                        description: Its ReplicaSet or ControllerRevision, such as web-5d9c7b.
+                      name:
+                        description: The name of the ReplicaSet or ControllerRevision, such as web-5d9c7b.
                         type: string
                         maxLength: 253
                 answer:
                   description: The result of a request, or of retry.
                   type: object
                   required:
-                    - at
+                    - time
                   properties:
                     refused:
                       description: Why the operator refused the request. Absent if it was accepted.
@@ -494,7 +489,7 @@ spec:
                       description: The reason given in the retry request that was handled. Changing the reason creates a new request.
                       type: string
                       maxLength: 180
-                    at:
+                    time:
                       description: When the request was handled.
                       type: string
                       format: date-time

@@ -40,7 +40,7 @@ async function markPolicies() {
     lastTransitionTime: new Date().toISOString(),
   };
   const conditions = ['Ready', 'Protected'].map((type) => ({ type, ...condition }));
-  const status = { phase: 'Degraded', message, protected: null, conditions };
+  const status = { phase: 'Degraded', message, pods: null, conditions };
   const marked = [];
   for await (const metadata of listEverywhere(POLICIES))
     if (await patch(POLICIES, metadata, { status }, '/status'))

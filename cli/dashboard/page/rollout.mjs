@@ -49,12 +49,12 @@ function saysReach({ upTo, pods }) {
   return `up to ${upTo}${pods ? ` (${count(pods, 'pod')})` : ''}`;
 }
 
-function saysState({ state, openedAt, passedAt, needsApproval, bake }, now) {
+function saysState({ state, openTime, passTime, needsApproval, bake }, now) {
   switch (state) {
     case 'passed':
-      return `done after ${span(Date.parse(passedAt) - Date.parse(openedAt))}`;
+      return `done after ${span(Date.parse(passTime) - Date.parse(openTime))}`;
     case 'open':
-      return `open for ${span(now - Date.parse(openedAt))}`;
+      return `open for ${span(now - Date.parse(openTime))}`;
     case 'promoted':
       return 'promoted: the rollout did not wait for it';
     case 'ended':
@@ -68,7 +68,7 @@ function saysState({ state, openedAt, passedAt, needsApproval, bake }, now) {
 function bars({ pods, bake }, onCandidate, now) {
   const reached = onCandidate === null ? null : Math.min(onCandidate, pods);
   const bakedMs =
-    bake.startedAt === null ? 0 : Math.min(bake.ms, Math.max(0, now - Date.parse(bake.startedAt)));
+    bake.startTime === null ? 0 : Math.min(bake.ms, Math.max(0, now - Date.parse(bake.startTime)));
   const saysBake =
     bakedMs < bake.ms
       ? `bakes: ${span(bakedMs)} of ${span(bake.ms)}`
@@ -78,7 +78,7 @@ function bars({ pods, bake }, onCandidate, now) {
     reached !== null &&
       pods > 0 &&
       bar('pods', `${reached} of ${count(pods, 'pod')} on the candidate`, reached / pods),
-    bake.startedAt === null
+    bake.startTime === null
       ? h('div.bar-says', {}, `The bake of ${span(bake.ms)} begins when all of them run it.`)
       : bar('bake', saysBake, bake.ms === 0 ? 1 : bakedMs / bake.ms),
   ];
@@ -167,6 +167,7 @@ function plot(name, shapes, left, right) {
 
 /** The error rates of the last intervals, on one scale from 0. */
 function ratesChart(name, { unit, canary, stable }) {
+  const suffix = unit === 'Percent' ? '%' : 'per pod and minute';
   const high = Math.max(...canary, ...stable) || 1;
   const points = (rates) =>
     rates
@@ -181,7 +182,7 @@ function ratesChart(name, { unit, canary, stable }) {
   return h(
     'div.chart',
     {},
-    plot(name, shapes, `stable ${stable.at(-1)} ${unit}`, `canary ${canary.at(-1)} ${unit}`),
+    plot(name, shapes, `stable ${stable.at(-1)} ${suffix}`, `canary ${canary.at(-1)} ${suffix}`),
   );
 }
 
@@ -204,12 +205,12 @@ export function history({ history: all, failed }, compared, now) {
 }
 
 function historyItem(
-  { rollout, revision, from, outcome, startedAt, finishedAt, why, message },
+  { rollout, revision, from, outcome, startTime, completionTime, why, message },
   { failed, compared, now },
 ) {
   const isGoingBack = outcome === null && revision === failed;
   const [symbol, tone] = OUTCOMES[outcome] ?? (isGoingBack ? OUTCOMES.RolledBack : ['●', 'busy']);
-  const [start, end] = [Date.parse(startedAt), finishedAt ? Date.parse(finishedAt) : now];
+  const [start, end] = [Date.parse(startTime), completionTime ? Date.parse(completionTime) : now];
   const compare = {
     type: 'button',
     'data-compare': rollout,
@@ -219,10 +220,10 @@ function historyItem(
     h('b', {}, `Rollout ${rollout}`),
     from && h('button.link', compare, `${short(from)} → ${short(revision)}`),
     h(`span.${tone}`, {}, outcome ?? (isGoingBack ? 'rolling back' : 'under way')),
-    startedAt &&
+    startTime &&
       h(
         'time',
-        { datetime: startedAt, title: new Date(start).toLocaleString() },
+        { datetime: startTime, title: new Date(start).toLocaleString() },
         `${span(now - start)} ago`,
       ),
   ];
@@ -235,7 +236,7 @@ function historyItem(
       'div.state',
       {},
       why,
-      startedAt && ` · took ${span(end - start)}${finishedAt ? '' : ' so far'}`,
+      startTime && ` · took ${span(end - start)}${completionTime ? '' : ' so far'}`,
     ),
     message && !['Succeeded', 'Undone'].includes(outcome) && h('div.reason', {}, message),
   );

@@ -22,13 +22,13 @@ export function aBakingShop(size: number): Api {
   const status: ReloadPolicyStatus = {
     ...rolling,
     revisions,
-    offenders: [],
+    failedPods: [],
     message: `wave 2 of 3 bakes: its pods run ${CANDIDATE} and are Ready, and these gates have to hold: health, errors`,
-    startedAt: ago(6 * MINUTE),
-    bakeStartedAt: ago(50),
+    startTime: ago(6 * MINUTE),
+    bakeStartTime: ago(50),
     waves: [
-      { upTo: '1', pods: 1, openedAt: ago(6 * MINUTE), passedAt: ago(3 * MINUTE) },
-      { upTo: '50%', pods: reach, openedAt: ago(2 * MINUTE), approvedBy: 'alice' },
+      { upTo: '1', pods: 1, openTime: ago(6 * MINUTE), passTime: ago(3 * MINUTE) },
+      { upTo: '50%', pods: reach, openTime: ago(2 * MINUTE), approvedBy: 'alice' },
     ],
     gates: [
       { name: 'errors', verdict: 'Pass', message: 'holds' },
@@ -60,7 +60,7 @@ export function aBakingShop(size: number): Api {
   return apiWith(
     {
       reloadpolicies: [web, aNeighbour()],
-      reloads: [aReload(7, {}, { startedAt: ago(6 * MINUTE) }), ...earlierReloads()],
+      reloads: [aReload(7, {}, { startTime: ago(6 * MINUTE) }), ...earlierReloads()],
       pods: [...ranks.keys()].map((name) => aPod(name)),
     },
     {
@@ -75,27 +75,29 @@ export function aBakingShop(size: number): Api {
 export function aFailedShop(size: number): Api {
   const ranks = rankPods(size);
   const mistake = 'nginx: [emerg] host not found in upstream "shop-v2"';
-  const offenders = [...ranks.keys()]
+  const failedPods = [...ranks.keys()]
     .slice(0, 3)
-    .map((member) => ({ member, message: `refused ${CANDIDATE}: ${mistake}` }));
-  const message = `${offenders[0]?.member} refused ${CANDIDATE}: ${mistake}`;
+    .map((name) => ({ name, message: `refused ${CANDIDATE}: ${mistake}` }));
+  const message = `${failedPods[0]?.name} refused ${CANDIDATE}: ${mistake}`;
   const status: ReloadPolicyStatus = {
     phase: 'Degraded',
     message,
     stableRevision: STABLE,
     rollout: 7,
     revisions,
-    offenders,
-    quarantined: [{ revision: CANDIDATE, rollout: 7, at: ago(10), reason: 'PodRefused', message }],
+    failedPods,
+    quarantined: [
+      { revision: CANDIDATE, rollout: 7, failureTime: ago(10), reason: 'PodRefused', message },
+    ],
     waves: [
-      { upTo: '1', pods: 1, openedAt: ago(9 * MINUTE), passedAt: ago(6.5 * MINUTE) },
+      { upTo: '1', pods: 1, openTime: ago(9 * MINUTE), passTime: ago(6.5 * MINUTE) },
       {
         upTo: '1%',
         pods: Math.ceil(size / 100),
-        openedAt: ago(6.5 * MINUTE),
-        passedAt: ago(MINUTE),
+        openTime: ago(6.5 * MINUTE),
+        passTime: ago(MINUTE),
       },
-      { upTo: '10%', pods: Math.ceil(size / 10), openedAt: ago(MINUTE) },
+      { upTo: '10%', pods: Math.ceil(size / 10), openTime: ago(MINUTE) },
     ],
   };
   const waves = [1, '1%', '10%', '50%', '100%'].map((upTo, i) => ({
@@ -104,20 +106,20 @@ export function aFailedShop(size: number): Api {
   }));
   const logs = (pod: string) => {
     const rank = ranks.get(pod) ?? 0;
-    if (rank < offenders.length) return aLog(STABLE, '6.1') + aLog(CANDIDATE, '7.1', mistake);
-    return rank < offenders.length + size * 0.04 ? aLog(CANDIDATE, '7.1') : aLog(STABLE, '6.1');
+    if (rank < failedPods.length) return aLog(STABLE, '6.1') + aLog(CANDIDATE, '7.1', mistake);
+    return rank < failedPods.length + size * 0.04 ? aLog(CANDIDATE, '7.1') : aLog(STABLE, '6.1');
   };
   return apiWith(
     {
       reloadpolicies: [aPolicy(status, 'web', { waves, gates: { http: [health] } }), aNeighbour()],
-      reloads: [aReload(7, {}, { startedAt: ago(9 * MINUTE) }), ...earlierReloads().slice(0, 1)],
+      reloads: [aReload(7, {}, { startTime: ago(9 * MINUTE) }), ...earlierReloads().slice(0, 1)],
       pods: [...ranks.keys()].map((name) => aPod(name)),
     },
     { found: { ...aCopy(STABLE, 'shop', '60s'), ...aCopy(CANDIDATE, 'shop-v2', '60s') }, logs },
   );
 }
 
-/** Two pods without a sidecar. The canary of rollout 7 is in CrashLoopBackOff, and the status has no offender yet. */
+/** Two pods without a sidecar. The canary of rollout 7 is in CrashLoopBackOff, and the status has no failed pod yet. */
 export function aCrashingShop(status: ReloadPolicyStatus): Api {
   const pinned = (name: string, revision: string, container: object) => ({
     metadata: {
@@ -139,7 +141,7 @@ export function aCrashingShop(status: ReloadPolicyStatus): Api {
     state: { waiting: { reason: 'CrashLoopBackOff' } },
     lastState: { terminated: { exitCode: 1 } },
   };
-  const web = aPolicy({ ...status, revisions, offenders: [] }, 'web', { handle: { restart: {} } });
+  const web = aPolicy({ ...status, revisions, failedPods: [] }, 'web', { handle: { restart: {} } });
   return apiWith({
     reloadpolicies: [web],
     reloads: [],
@@ -169,15 +171,15 @@ function earlierReloads(): readonly object[] {
     aReload(
       6,
       { revision: STABLE, from: BEFORE },
-      { outcome: 'Succeeded', startedAt: ago(130 * MINUTE), finishedAt: ago(112 * MINUTE) },
+      { outcome: 'Succeeded', startTime: ago(130 * MINUTE), completionTime: ago(112 * MINUTE) },
     ),
     aReload(
       5,
       { revision: REFUSED, from: BEFORE },
       {
         outcome: 'RolledBack',
-        startedAt: ago(190 * MINUTE),
-        finishedAt: ago(190 * MINUTE - 4),
+        startTime: ago(190 * MINUTE),
+        completionTime: ago(190 * MINUTE - 4),
         message,
       },
     ),

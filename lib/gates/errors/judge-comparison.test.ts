@@ -200,7 +200,7 @@ test('the verdict has the numbers that a person can check, and the rates of each
     state: 'suspect',
     message:
       'web-7 failed 212 of 640 requests (33 %); 4 pods on stable failed 1 of 2,580, by http_requests_total',
-    rates: { unit: '%', canary: [33, 33, 33, 33], stable: [0, 0, 0, 0.16] },
+    rates: { unit: 'Percent', canary: [33, 33, 33, 33], stable: [0, 0, 0, 0.16] },
   });
 });
 

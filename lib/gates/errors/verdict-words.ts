@@ -1,5 +1,6 @@
 /** Renders the verdicts of the gate `errors`. Each names its signals, its counts and their source. */
 
+import { RATE_UNITS } from '../../model/words.ts';
 import type { Comparison as Verdict } from '../../model/situation.ts';
 import type { Comparison } from './comparison.ts';
 import { hasLead, type Test } from './sequential-test.ts';
@@ -24,7 +25,7 @@ export function sayFault(
     const done = whole(canary.requests - canary.errors);
     return `${who} did almost no work: ${done}, against ${whole(canary.requests)} ${usually}, ${by}`;
   }
-  const rate = (count: Count) => `${shownRate(signal, count)} ${unitOf(signal)}`;
+  const rate = (count: Count) => `${shownRate(signal, count)} ${RATE_UNITS[unitOf(signal)]}`;
   const amount = ({ errors, requests }: Count) =>
     signal.per === 'seconds' ? whole(errors) : `${whole(errors)} of ${whole(requests)}`;
   const noun = signal.per === 'seconds' ? 'errors' : 'requests';
@@ -86,7 +87,7 @@ export function chartRates({ signal, intervals }: Test): NonNullable<Verdict['ra
 }
 
 function unitOf({ per }: Signal) {
-  return per === 'seconds' ? 'per pod and minute' : '%';
+  return per === 'seconds' ? 'PerPodPerMinute' : 'Percent';
 }
 
 function shownRate(signal: Signal, count: Count): number {

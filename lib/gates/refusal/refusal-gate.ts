@@ -46,7 +46,7 @@ export function refusalGate(
     measure: async ({ policy, measure }, signal): Promise<Outcome> => {
       const { namespace } = policy.metadata;
       const waveOpenedAt =
-        Date.parse(policy.status?.waves?.at(-1)?.openedAt ?? '') || measure.since;
+        Date.parse(policy.status?.waves?.at(-1)?.openTime ?? '') || measure.since;
 
       for (const { uid, name } of reachable(measure, podOf).slice(0, MAX_PODS)) {
         const startedAt = now();

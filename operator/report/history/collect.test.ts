@@ -314,7 +314,7 @@ test('renewals push out no record that undo needs', async () => {
 test('a record stays while what failed in it is in quarantine: only on it a retry can be said', async () => {
   const failed = {
     revision: 'r2',
-    at: '2026-01-01T00:00:00Z',
+    failureTime: '2026-01-01T00:00:00Z',
     reason: 'PodRefused',
     message: 'web-1 refused it',
   };

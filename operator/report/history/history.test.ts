@@ -63,7 +63,7 @@ test('a rollout that nobody speaks to costs two writes: its record is made, and 
     sources: madeOf('2'),
     from: 'r1',
     fromSources: madeOf('1'),
-    because: 'the sources changed',
+    reason: 'the sources changed',
   });
   assert.equal(status?.outcome, 'Succeeded');
   assert.deepEqual(
@@ -156,9 +156,12 @@ test('a record is sealed with what was heard and with the history limit, and an 
     },
   });
   const { status = {}, ...record } = shop.reloads.get('web-3') ?? aReload('none');
-  assert.deepEqual([status.heard?.map(({ verb }) => verb), status.historyLimit], [['approve'], 10]);
+  assert.deepEqual(
+    [status.actions?.map(({ action }) => action), status.historyLimit],
+    [['approve'], 10],
+  );
   assert.equal(status.digest, sealOf(record, status));
-  assert.notEqual(status.digest, sealOf(record, { ...status, heard: [] }));
+  assert.notEqual(status.digest, sealOf(record, { ...status, actions: [] }));
 });
 
 test('what the watch does not tell of yet is neither made nor closed twice', async () => {
@@ -234,20 +237,20 @@ test('what was heard stands on the record, also what was refused, until it is ta
     ],
   };
   await shop.pass(policy, rolling, { progress: said });
-  assert.deepEqual(shop.reloads.get('web-3')?.status?.heard, [
-    { verb: 'pause', by: 'alice', at: '2026-02-01T00:00:00.000Z' },
+  assert.deepEqual(shop.reloads.get('web-3')?.status?.actions, [
+    { action: 'pause', by: 'alice', time: '2026-02-01T00:00:00.000Z' },
     {
-      verb: 'approve',
+      action: 'approve',
       wave: 1,
       by: 'alice',
-      at: '2026-02-01T00:00:00.000Z',
+      time: '2026-02-01T00:00:00.000Z',
       refused: 'wave 1 is open already',
     },
   ]);
   await shop.pass(policy, said, { progress: said });
   assert.equal(shop.writes.length, 1);
   await shop.pass(policy, said, { progress: rolling });
-  assert.deepEqual(shop.reloads.get('web-3')?.status?.heard, []);
+  assert.deepEqual(shop.reloads.get('web-3')?.status?.actions, []);
 });
 
 test('a record counts pods that restarted on its revision', async () => {
@@ -282,7 +285,7 @@ test('a superseded record says what it reached, though its last count was never 
   const { outcome, message, podCounts } = shop.reloads.get('web-3')?.status ?? {};
   assert.deepEqual(
     [outcome, message, podCounts],
-    ['Superseded', 'superseded by web-4', { asked: 2, applied: 2, refused: 0 }],
+    ['Superseded', 'superseded by web-4', { assigned: 2, applied: 2, refused: 0 }],
   );
 });
 
@@ -328,7 +331,7 @@ test('a request that is taken up ends as its rollout does', async () => {
   const wished = { ...rolling, request: UNDO };
   await shop.pass(policy, idle, { progress: wished, answer: { reload: UNDO, refused: null } });
   assert.deepEqual(shop.reloads.get('web-undo-x')?.status, {
-    answer: { at: '2026-02-01T00:00:00.000Z', rollout: 3 },
+    answer: { time: '2026-02-01T00:00:00.000Z', rollout: 3 },
   });
   await shop.pass(policy, wished, {
     progress: {
@@ -351,7 +354,7 @@ test('a request to stay on what was adopted begins no rollout, names none, and i
     { progress: stays, answer: { reload: UNDO, refused: null } },
   );
   const { answer, outcome } = shop.reloads.get('web-undo-x')?.status ?? {};
-  assert.deepEqual(answer, { at: '2026-02-01T00:00:00.000Z' });
+  assert.deepEqual(answer, { time: '2026-02-01T00:00:00.000Z' });
   assert.equal(outcome, 'Succeeded');
 });
 
@@ -368,7 +371,7 @@ test('a retry is answered on the Reload that failed: with its rollout where one 
     answer,
   });
   assert.deepEqual(begun.reloads.get('web-2')?.status?.answer, {
-    at: '2026-02-01T00:00:00.000Z',
+    time: '2026-02-01T00:00:00.000Z',
     rollout: 3,
     reason: 'fixed',
   });
@@ -384,7 +387,7 @@ test('a retry is answered on the Reload that failed: with its rollout where one 
     answer,
   });
   assert.deepEqual(lifted.reloads.get('web-2')?.status?.answer, {
-    at: '2026-02-01T00:00:00.000Z',
+    time: '2026-02-01T00:00:00.000Z',
     reason: 'fixed',
   });
 });
@@ -447,7 +450,7 @@ function outcomes(reloads: ReadonlyMap<string, ReturnType<typeof aReload>>) {
   return Object.fromEntries(
     [...reloads].map(([name, { status }]) => [
       name,
-      [status?.outcome, status?.answer?.rollout, status?.heard],
+      [status?.outcome, status?.answer?.rollout, status?.actions],
     ]),
   );
 }
@@ -494,7 +497,7 @@ test('the record of a renewal says why pods were replaced, and its end has nothi
   await shop.pass(policy, renewing, { progress: { ...done, stable: 'r1', reasons } });
   const { spec, status } = shop.reloads.get('web-3') ?? aReload('none');
   assert.deepEqual(
-    [spec.revision, spec.from, spec.because],
+    [spec.revision, spec.from, spec.reason],
     ['r1', 'r1', 'a machine renewed a source'],
   );
   assert.equal(status?.message, 'r1 is stable: 2 pods stayed Ready for 30s');

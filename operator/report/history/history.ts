@@ -102,7 +102,7 @@ function forgetWritten(
 
 function cachedFields({
   outcome,
-  heard,
+  actions,
   answer,
   templates,
   digest,
@@ -110,7 +110,7 @@ function cachedFields({
   change,
   awaitsApproval,
 }: ReloadStatus): ReloadStatus {
-  return { outcome, heard, answer, templates, digest, undoneIn, change, awaitsApproval };
+  return { outcome, actions, answer, templates, digest, undoneIn, change, awaitsApproval };
 }
 
 async function createReload(
@@ -169,7 +169,7 @@ function reloadSpecOf(
     ...(fromSources && { fromSources }),
     ...(change !== undefined && { change }),
     ...(changedBy !== null && { changedBy }),
-    because: cut(sayStart(after.startedBy), MESSAGE_MAX),
+    reason: cut(sayStart(after.startedBy), MESSAGE_MAX),
     ...actionsIn(after),
   };
 }

@@ -2,7 +2,7 @@
  * Computes the status of a Reload object. There are two kinds:
  * - A record, named `<policy>-<n>`, is the history of rollout n. When the rollout ends, the record is sealed with a digest.
  * - A request has any other name. A person creates it to ask for a rollout.
- * The field `heard` lists the actions of people, such as pause or abort, that the operator has acknowledged.
+ * The field `actions` lists the actions of people, such as pause or abort, that the operator has acknowledged.
  */
 
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../../crds/kind.ts';
@@ -110,7 +110,7 @@ function answerTo(
   const isRequest = rolloutOf(reload) === null;
   const reason =
     isRequest || retry === undefined ? null : readAttribution(reload, 'retry', retry).reason;
-  const base = { at: timeOf(now), ...(reason !== null && { reason }) };
+  const base = { time: timeOf(now), ...(reason !== null && { reason }) };
   if (answer.refused !== null)
     return { answer: { ...base, refused: cut(answer.refused, MESSAGE_MAX) } };
   // A retry that only lifts a quarantine starts no rollout. A request to stay on the adopted revision starts none either.
@@ -121,23 +121,23 @@ function answerTo(
 /** A request ends with the rollout that it began, or at once where it was refused. */
 function endOfRequest({ answer }: ReloadStatus, transition: Transition): ReloadStatus {
   if (answer === undefined) return {};
-  const finishedAt = timeOf(transition.now);
+  const completionTime = timeOf(transition.now);
   if (answer.refused !== undefined)
     return {
       outcome: 'Aborted',
       message: cut(`refused: ${answer.refused}`, MESSAGE_MAX),
-      finishedAt,
+      completionTime,
     };
   const { policy, after, statusOfRollout } = transition;
   const { rollout } = answer;
   if (rollout === undefined)
-    return { outcome: 'Succeeded', message: 'the fleet stays on what is stable', finishedAt };
+    return { outcome: 'Succeeded', message: 'the fleet stays on what is stable', completionTime };
   if (rollout === after.rollout) return outcomeFields(after, transition);
   const outcome = statusOfRollout(rollout)?.outcome ?? 'Superseded';
   return {
     outcome,
     message: `it ended as Reload ${policy.metadata.name}-${rollout} says`,
-    finishedAt,
+    completionTime,
   };
 }
 
@@ -145,7 +145,7 @@ function endOfRequest({ answer }: ReloadStatus, transition: Transition): ReloadS
 function finalRecordFields(
   reload: Reload,
   rollout: number,
-  { heard }: ReloadStatus,
+  { actions }: ReloadStatus,
   transition: Transition,
 ): ReloadStatus {
   const { spec, status } = reload;
@@ -175,7 +175,7 @@ function finalRecordFields(
     ),
     ...(transition.pods?.rollout === rollout && { pods: transition.pods.pods }),
     ...(transition.failedLog?.rollout === rollout && { log: transition.failedLog.log }),
-    ...(heard !== undefined && { heard }),
+    ...(actions !== undefined && { actions }),
     historyLimit: transition.policy.spec.revisionHistoryLimit,
     ...(previousDigest !== undefined && { previous: previousDigest }),
   };
@@ -188,9 +188,9 @@ function progressOfRollout(rollout: number, { before, after }: Transition): Prog
   return rollout === before?.rollout ? before : null;
 }
 
-function timeFields(progress: Progress): Pick<ReloadStatus, 'waves' | 'startedAt'> {
+function timeFields(progress: Progress): Pick<ReloadStatus, 'waves' | 'startTime'> {
   const { startedAt } = progress;
-  return { waves: wavesOf(progress), ...(startedAt !== null && { startedAt: timeOf(startedAt) }) };
+  return { waves: wavesOf(progress), ...(startedAt !== null && { startTime: timeOf(startedAt) }) };
 }
 
 function outcomeFields({ outcome, reasons }: Progress, { now }: Transition): ReloadStatus {
@@ -198,7 +198,7 @@ function outcomeFields({ outcome, reasons }: Progress, { now }: Transition): Rel
   const own = reasons[0]?.reason === 'Succeeded' ? reasons.slice(0, 1) : reasons;
   return outcome === null
     ? {}
-    : { outcome, message: cut(sayReasons(own), MESSAGE_MAX), finishedAt: timeOf(now) };
+    : { outcome, message: cut(sayReasons(own), MESSAGE_MAX), completionTime: timeOf(now) };
 }
 
 function supersededFields(
@@ -208,7 +208,7 @@ function supersededFields(
 ): ReloadStatus {
   const failed = ownProgress?.failed ? `; it had failed: ${ownProgress.failed.message}` : '';
   const message = cut(`superseded by ${policy.metadata.name}-${rollout}${failed}`, MESSAGE_MAX);
-  return { outcome: 'Superseded', message, finishedAt: timeOf(now) };
+  return { outcome: 'Superseded', message, completionTime: timeOf(now) };
 }
 
 /**
@@ -222,7 +222,7 @@ function countPods(
 ): NonNullable<ReloadStatus['podCounts']> {
   const count = (matches: (pod: TargetPod) => boolean) => targetPods.filter(matches).length;
   return {
-    asked: Math.max(
+    assigned: Math.max(
       progress?.waves.at(-1)?.pods ?? 0,
       count((pod) => runsOrIsAskedFor(pod, revision) || pod.refused?.revision === revision),
     ),
@@ -279,7 +279,7 @@ function releasedTemplates(
   if (rollout !== after.rollout || after.candidate !== spec.revision) return {};
   const templates = after.releases
     .filter((it) => it.rollout === rollout)
-    .map(({ owner, template }) => ({ owner, template }));
+    .map(({ template }) => ({ name: template }));
   return templates.length === 0 ? {} : { templates };
 }
 
@@ -287,17 +287,17 @@ function acknowledgedIn(
   rollout: number,
   currentStatus: ReloadStatus,
   { before, after }: Transition,
-): Pick<ReloadStatus, 'heard'> {
+): Pick<ReloadStatus, 'actions'> {
   const progress = [after, before].find((it) => it?.rollout === rollout);
-  if (!progress || (progress.heard.length === 0 && (currentStatus.heard ?? []).length === 0))
+  if (!progress || (progress.heard.length === 0 && (currentStatus.actions ?? []).length === 0))
     return {};
-  const heard = progress.heard.map(({ verb, wave, by, reason, at, refused }) => ({
-    verb,
+  const actions = progress.heard.map(({ verb, wave, by, reason, at, refused }) => ({
+    action: verb,
     ...(wave !== null && { wave }),
     by,
     ...(reason !== null && { reason }),
-    at: timeOf(at),
+    time: timeOf(at),
     ...(refused !== null && { refused: cut(refused, LISTED_MESSAGE_MAX) }),
   }));
-  return { heard };
+  return { actions };
 }

@@ -10,7 +10,7 @@ const message: Message = {
   policy: 'web',
   rollout: 3,
   revision: 'r2',
-  because: 'web-1 said "<!channel> & more"',
+  reason: 'web-1 said "<!channel> & more"',
   text: 'shop/web, rollout 3 failed: web-1 said "<!channel> & more"',
 };
 
@@ -27,7 +27,7 @@ test('a CloudEvent has the attributes that version 1.0 asks for', () => {
     time: '2026-02-01T00:00:00Z',
     datacontenttype: 'application/json',
   });
-  assert.equal((data as Message).because, message.because);
+  assert.equal((data as Message).reason, message.reason);
 });
 
 test('what an app says calls nobody in a chat', () => {
@@ -39,8 +39,8 @@ test('what an app says calls nobody in a chat', () => {
 test('a template stays JSON, whatever is put into it', () => {
   const { body } = FORMATS.Webhook(
     message,
-    '{"summary":"{{ policy }}: {{because}}","wave":"{{wave}}"}',
+    '{"summary":"{{ policy }}: {{reason}}","wave":"{{wave}}"}',
   );
-  assert.deepEqual(JSON.parse(body), { summary: `web: ${message.because}`, wave: '' });
+  assert.deepEqual(JSON.parse(body), { summary: `web: ${message.reason}`, wave: '' });
   assert.deepEqual(JSON.parse(FORMATS.Webhook(message, '').body), message);
 });

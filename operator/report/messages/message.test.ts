@@ -8,7 +8,7 @@ const waits = aPolicy({ rollout: 3, reasons: [{ reason: 'AwaitingApproval', wave
 const done = {
   outcome: 'Succeeded',
   message: 'every wave passed',
-  finishedAt: '2026-02-01T00:00:00Z',
+  completionTime: '2026-02-01T00:00:00Z',
 } as const;
 
 const cases: readonly [
@@ -81,7 +81,7 @@ test('a person’s request is no rollout', () => {
 test('who has to approve gets the command, in words that are one line', () => {
   const reload = aReload(
     'web-3',
-    { because: 'the sources\nchanged' },
+    { reason: 'the sources\nchanged' },
     { messages: { team: 'Started' } },
   );
   const message = dueMessages(reload, waits, { name: 'team' }, 'prod')[0]?.message;
@@ -89,6 +89,6 @@ test('who has to approve gets the command, in words that are one line', () => {
     message?.text,
     'prod: shop/web, rollout 3 waits for approval of wave 2: kubectl reload approve web -n shop --wave 2',
   );
-  assert.equal(message?.because, 'the sources changed');
+  assert.equal(message?.reason, 'the sources changed');
   assert.equal(message?.id, 'uid-web-3-AwaitingApproval-2');
 });

@@ -33,7 +33,7 @@ const Message = z.object({
   change: z.string().optional(),
   changedBy: z.string().optional(),
   /** Why the rollout began, or why it ended with this outcome. */
-  because: z.string(),
+  reason: z.string(),
   /** For AwaitingApproval: the wave, and the command that approves it. */
   wave: z.number().optional(),
   command: z.string().optional(),
@@ -107,9 +107,9 @@ function messageOf(
   const change = status.change ?? spec.change;
   const isApproval = kind === 'AwaitingApproval' && wave !== null;
   const isAboutEnd = kind !== 'Started' && !isApproval;
-  const { finishedAt, message, digest }: typeof status = isAboutEnd ? status : {};
-  const time = kind === 'Started' ? creationTimestamp : finishedAt;
-  const because = oneLine(message ?? spec.because);
+  const { completionTime, message, digest }: typeof status = isAboutEnd ? status : {};
+  const time = kind === 'Started' ? creationTimestamp : completionTime;
+  const reason = oneLine(message ?? spec.reason);
   const command = isApproval
     ? `kubectl reload approve ${policy} -n ${namespace} --wave ${wave}`
     : undefined;
@@ -128,7 +128,7 @@ function messageOf(
     ...(from !== undefined && { from }),
     ...(change !== undefined && { change: oneLine(change) }),
     ...(changedBy !== undefined && { changedBy: oneLine(changedBy) }),
-    because,
+    reason,
     ...(isApproval && { wave }),
     ...(command !== undefined && { command }),
     ...(digest !== undefined && { digest }),
@@ -138,19 +138,19 @@ function messageOf(
   function describe(): string {
     switch (kind) {
       case 'Started':
-        return `began with ${revision}: ${because}${changedBy === undefined ? '' : ` (edited by ${oneLine(changedBy)})`}`;
+        return `began with ${revision}: ${reason}${changedBy === undefined ? '' : ` (edited by ${oneLine(changedBy)})`}`;
       case 'AwaitingApproval':
         return `waits for approval of wave ${wave}: ${command}`;
       case 'Succeeded':
-        return `succeeded: ${because}`;
+        return `succeeded: ${reason}`;
       case 'RolledBack':
-        return `failed, and was rolled back${from === undefined ? '' : ` to ${from}`}: ${because}`;
+        return `failed, and was rolled back${from === undefined ? '' : ` to ${from}`}: ${reason}`;
       case 'RollbackFailed':
-        return `failed, and could not be rolled back. A person has to look: ${because}`;
+        return `failed, and could not be rolled back. A person has to look: ${reason}`;
       case 'Aborted':
-        return `was aborted: ${because}`;
+        return `was aborted: ${reason}`;
       case 'Superseded':
-        return `ended early: ${because}`;
+        return `ended early: ${reason}`;
     }
   }
 }

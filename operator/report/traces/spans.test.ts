@@ -41,7 +41,7 @@ test('each stage of a wave has a span, so that the time has a reason', () => {
     [(hold?.end ?? 0) - (hold?.start ?? 0), hold?.parentId],
     [19_000, spans.find(({ name }) => name === 'wave 2')?.spanId],
   );
-  assert.match(String(hold?.fields['fleetreload.because']), /incident 7/);
+  assert.match(String(hold?.fields['fleetreload.message']), /incident 7/);
 });
 
 test('a fleet at rest has no spans', () => {

@@ -127,7 +127,7 @@ function stageSpan(
   { reasons }: Progress,
   now: Millis,
 ): Span {
-  const fields = { 'fleetreload.because': sayReasons(reasons) };
+  const fields = { 'fleetreload.message': sayReasons(reasons) };
   const ids = idsOf(rolloutRef, `${reason} ${since}`, wave === 0 ? 'rollout' : `wave ${wave}`);
   return { ...ids, name: reason, start: since, end: now, fields, error: null };
 }
@@ -160,7 +160,7 @@ function rolloutSpan(
       'fleetreload.revision': revision,
       ...(change !== undefined && { 'fleetreload.change': change }),
       'fleetreload.outcome': outcome ?? undefined,
-      'fleetreload.because': message,
+      'fleetreload.message': message,
     },
     error: isHealthy ? null : message,
   };
@@ -193,7 +193,7 @@ function waveSpans(
       name: `gate ${gate}`,
       start: bakeStartedAt ?? now,
       end: now,
-      fields: { 'fleetreload.verdict': kind, 'fleetreload.because': message },
+      fields: { 'fleetreload.verdict': kind, 'fleetreload.message': message },
       error: kind === 'fail' ? message : null,
     })),
   ];

@@ -77,7 +77,7 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
       // A source that is Live gets another delivery if it is created.
       const isAwaited = ({ status }: ReloadPolicy) =>
         status?.deliveries?.some(
-          ({ source, reason }) => reason === 'Missing' && source === `${kind}/${objectName}`,
+          (it) => it.reason === 'Missing' && it.kind === kind && it.name === objectName,
         ) ?? false;
       const isFollowed = (policy: ReloadPolicy) =>
         policy.spec.sources.length > 0

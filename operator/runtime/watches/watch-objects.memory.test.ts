@@ -160,7 +160,7 @@ function aRequest(text: Text): object {
     spec: {
       policy: 'web',
       revision: '0123456789abcdef',
-      because: text(0),
+      reason: text(0),
       sources: sourcesFrom(0),
       fromSources: sourcesFrom(64),
     },

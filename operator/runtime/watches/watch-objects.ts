@@ -143,7 +143,7 @@ export function watchObjects({
       const reload = intern(stripReload(raw), 'apiVersion');
       return {
         ...reload,
-        spec: intern(reload.spec, 'sources', 'fromSources', 'changedBy', 'because'),
+        spec: intern(reload.spec, 'sources', 'fromSources', 'changedBy', 'reason'),
       };
     },
     onChange: ({ object }) =>

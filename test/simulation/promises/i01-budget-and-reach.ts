@@ -86,7 +86,7 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
     const isLost = ({ managed, unreadySince, containers }: KubePod) =>
       managed &&
       (unreadySince ?? 0) >
-        Math.max(Date.parse(status.startedAt ?? ''), containers[0]?.starts[0] ?? Infinity);
+        Math.max(Date.parse(status.startTime ?? ''), containers[0]?.starts[0] ?? Infinity);
     const away = pods.filter(
       (it) => (isLive(it) && isMidReload(it.uid)) || (isReady && !isAllReady(it) && isLost(it)),
     );

@@ -107,7 +107,7 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
       : millis((waves.find((it) => String(it.upTo) === upTo) ?? waves.at(-1))?.bake ?? '0s');
     // A clock that was set back since makes no bake longer.
     const since =
-      before.bakeStartedAt === undefined ? at : Math.min(at, Date.parse(before.bakeStartedAt));
+      before.bakeStartTime === undefined ? at : Math.min(at, Date.parse(before.bakeStartTime));
     check(
       'a wave opens only when the bake is over (I2)',
       at - since >= bakeMs,

@@ -74,9 +74,9 @@ function stepIn({
   rollout,
   wave,
   candidateRevision,
-  bakeStartedAt,
+  bakeStartTime,
   outcome,
   memory,
 }: ReloadPolicyStatus) {
-  return [rollout, wave, candidateRevision, bakeStartedAt, outcome, memory?.progress?.['heard']];
+  return [rollout, wave, candidateRevision, bakeStartTime, outcome, memory?.progress?.['heard']];
 }

@@ -12,7 +12,7 @@ export function wrongGates(
     measured !== null &&
     measured.rollout === status.rollout &&
     measured.wave === (status.wave ?? 1) - 1 &&
-    measured.since === Date.parse(status.bakeStartedAt ?? '');
+    measured.since === Date.parse(status.bakeStartTime ?? '');
   const last = (name: string): Measurement | undefined =>
     isOfIt ? measured.measurements.get(name)?.at(-1) : undefined;
   // Without anybody on stable there is nothing to compare with.

@@ -47,9 +47,9 @@ export function rolloutsAreCounted({
             rememberedIn(after).noWaves === 'GoingBack',
           () => `${after.candidateRevision} is a candidate`,
         );
-        const sinceMs = Date.parse(after.startedAt ?? '') - Date.parse(before.startedAt ?? '');
+        const sinceMs = Date.parse(after.startTime ?? '') - Date.parse(before.startTime ?? '');
         const isSoon =
-          before.startedAt !== undefined &&
+          before.startTime !== undefined &&
           sinceMs < millis(observed.policy?.spec.trigger.minInterval ?? '0s');
         check(
           'rollouts begin minInterval apart, but for a person and the way back',

@@ -137,7 +137,7 @@ export function aReload(
     spec: {
       policy: 'web',
       revision: 'r2',
-      because: rollout ? 'the sources changed' : 'the new one is slow',
+      reason: rollout ? 'the sources changed' : 'the new one is slow',
       ...(rollout && { rollout: Number(rollout) }),
       ...spec,
     },
