@@ -88,16 +88,16 @@ export async function bundledFiles({
   );
 }
 
-export function imageOf(
-  { path, flags }: Program,
-  files: Image['files'],
-  ref: string,
-  base: Base,
-): Image {
+export function imageOf(program: Program, files: Image['files'], ref: string, base: Base): Image {
+  return { ref, base, files, ...processOf(program) };
+}
+
+/** How an image starts its program. `make generate` copies this into the Dockerfile. */
+export function processOf({
+  path,
+  flags,
+}: Program): Pick<Image, 'entrypoint' | 'env' | 'user' | 'dir'> {
   return {
-    ref,
-    base,
-    files,
     // SIGUSR1 would open Node's inspector, which lets anyone who connects run code.
     entrypoint: ['/usr/bin/node', '--disable-sigusr1', ...flags, `/${path}`],
     env: Object.entries(MALLOC_ENV).map(([key, value]) => `${key}=${value}`),

@@ -1,0 +1,42 @@
+# The images of the operator and the sidecar. `make install` and `make images` build them, or:
+#
+#     docker build --target operator --tag fleet-reload-operator .
+#     docker build --target sidecar --tag fleet-reload-sidecar .
+
+# An image with npm, and with Node.js 24 at /usr/local/bin/node.
+ARG NODE_IMAGE=node:24-slim
+# The base of our images. It needs only the libraries that this Node.js loads.
+ARG BASE_IMAGE=${NODE_IMAGE}
+
+# Only this stage runs commands, so a build for another architecture needs no emulator.
+FROM --platform=${BUILDPLATFORM} ${NODE_IMAGE} AS build
+WORKDIR /src
+COPY package.json package-lock.json .npmrc ./
+RUN npm ci --ignore-scripts
+COPY . .
+RUN node hack/images/write-bundles.ts /out
+
+FROM ${NODE_IMAGE} AS nodejs
+
+FROM ${BASE_IMAGE} AS runtime
+# Mode 711 hides the sidecar's token and memory from other containers of its pod. See SECURITY.md.
+COPY --from=nodejs --chmod=711 /usr/local/bin/node /usr/bin/node
+ENV NODE_ENV=production
+
+# `make generate` writes the rest of this file from hack/images/programs.ts.
+
+FROM runtime AS operator
+COPY --from=build /out/operator/ /
+WORKDIR /app
+USER 65532
+ENV MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=65536 MALLOC_TRIM_THRESHOLD_=65536
+ENTRYPOINT ["/usr/bin/node", "--disable-sigusr1", "--max-semi-space-size=16", "--heap-growing-percent=20", "--external-memory-accounted-in-global-limit", "--max-old-space-size=4096", "/app/operator.mjs"]
+CMD []
+
+FROM runtime AS sidecar
+COPY --from=build /out/sidecar/ /
+WORKDIR /app
+USER 65532
+ENV MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=65536 MALLOC_TRIM_THRESHOLD_=65536
+ENTRYPOINT ["/usr/bin/node", "--disable-sigusr1", "--max-semi-space-size=1", "--max-old-space-size=32", "--jitless", "--expose-gc", "/app/sidecar.cjs"]
+CMD []
