@@ -6,9 +6,12 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 
 /** Runs each text as a test file in a `node --test` of its own. Returns the closing lines, and their exit code. */
-function runAndSummarize(t: TestContext, ...texts: readonly string[]) {
+function runAndSummarize(t: TestContext, texts: readonly string[], env = {}) {
   const folder = createFolder(t);
-  const options = { env: { TEST_RESULTS: join(folder, 'results') }, encoding: 'utf8' } as const;
+  const options = {
+    env: { ...env, TEST_RESULTS: join(folder, 'results') },
+    encoding: 'utf8',
+  } as const;
   for (const [i, text] of texts.entries()) {
     const file = join(folder, `${i}.test.mjs`);
     writeFileSync(file, `import { test } from 'node:test';\n${text}`);
@@ -32,7 +35,7 @@ test('the closing lines count the tests of all runs, and have the start and the 
     { length: 20 },
     (_, n) => `test('bad ${n}', () => { throw new Error(${JSON.stringify(message)}); });`,
   );
-  const { stdout, status } = runAndSummarize(t, `test('good', () => {});`, failing.join('\n'));
+  const { stdout, status } = runAndSummarize(t, [`test('good', () => {});`, failing.join('\n')]);
   assert.equal(status, 1);
   assert.ok(stdout.split('\n').length < 100);
   assert.match(
@@ -40,6 +43,14 @@ test('the closing lines count the tests of all runs, and have the start and the 
     /The first one: bad 0 \(.*1\.test\.mjs\)\n.*the assertion\n[^]*the last line of the operator\n/,
   );
   assert.match(stdout, /^ℹ tests 21\nℹ suites 0\nℹ pass 1\nℹ fail 20$/m);
+});
+
+test('the closing lines name a skipped test, and with NO_SKIPS it fails the run', (t) => {
+  const texts = [`test('mounts', { skip: 'needs root' }); test('runs', { skip: false });`];
+  const { stdout, status } = runAndSummarize(t, texts);
+  assert.equal(status, 0);
+  assert.match(stdout, /^\nLeft out \(needs root\):\n  mounts\nℹ tests 2/);
+  assert.equal(runAndSummarize(t, texts, { NO_SKIPS: '1' }).status, 1);
 });
 
 for (const isolation of ['none', 'process'])

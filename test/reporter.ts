@@ -11,7 +11,8 @@ import { inspect } from 'node:util';
 
 type Failure = { readonly kind: 'failure'; readonly title: string; readonly details: string };
 type Counts = { readonly kind: 'counts'; readonly counts: Readonly<Record<string, number>> };
-type Result = Failure | Counts;
+type Skip = { readonly kind: 'skip'; readonly title: string; readonly reason: string };
+type Result = Failure | Counts | Skip;
 
 /** The name of each count in Node's own summary, and in its event. */
 const COUNTS = {
@@ -40,6 +41,12 @@ async function* recordResults(events: AsyncIterable<TestEvent>): AsyncGenerator<
         kind: 'failure',
         title: `${data.name} (${testFile(data)})`,
         details: describe(data.details.error),
+      });
+    if (type === 'test:pass' && data.skip !== undefined && data.skip !== false)
+      record({
+        kind: 'skip',
+        title: data.name,
+        reason: data.skip === true ? 'no reason is given' : data.skip,
       });
     if (type === 'test:summary' && data.file === undefined) {
       record({ kind: 'counts', counts: data.counts });
@@ -81,7 +88,7 @@ function describe({ cause, message }: Error): string {
   return text.replaceAll(/^\s+at .*node:.*$/gm, '');
 }
 
-function record(result: Result): void {
+export function record(result: Result): void {
   appendFileSync(process.env['TEST_RESULTS'] ?? '/dev/null', `${JSON.stringify(result)}\n`);
 }
 
@@ -104,6 +111,15 @@ function summarize(results: readonly Result[]): readonly string[] {
   ];
 }
 
+/** Lists what did not run, grouped by the reason. */
+function describeSkips(skips: readonly Skip[]): readonly string[] {
+  return [...Map.groupBy(skips, ({ reason }) => reason)].flatMap(([reason, group]) => [
+    `Left out (${reason}):`,
+    ...group.slice(0, MAX_TITLES).map(({ title }) => `  ${title}`),
+    ...(group.length > MAX_TITLES ? [`  and ${group.length - MAX_TITLES} more`] : []),
+  ]);
+}
+
 /** Keeps the start, which has the assertion, and the end, which has the state of the cluster. */
 function shorten(details: string): readonly string[] {
   const lines = details
@@ -117,6 +133,10 @@ function shorten(details: string): readonly string[] {
 if (import.meta.main) {
   const lines = readFileSync(process.env['TEST_RESULTS'] ?? '/dev/null', 'utf8').split('\n');
   const results = lines.filter((line) => line !== '').map((line) => JSON.parse(line) as Result);
-  console.log(`\n${summarize(results).join('\n')}`);
+  const skips = results.filter((result) => result.kind === 'skip');
+  if (process.env['NO_SKIPS'])
+    for (const { title, reason } of skips)
+      results.push({ kind: 'failure', title: `no test may be skipped: ${title}`, details: reason });
+  console.log(`\n${[...describeSkips(skips), ...summarize(results)].join('\n')}`);
   if (results.some(({ kind }) => kind === 'failure')) process.exitCode = 1;
 }

@@ -1,5 +1,5 @@
 #!/bin/bash
-# check.sh: all that CI runs: the static checks, and `make test`. No keyboard, a fresh clone, root.
+# check.sh: all that CI runs: the static checks, and `make test`. No keyboard, a fresh clone, root. A skipped test fails it.
 . "$(dirname "$0")/lib.sh"
 needs cluster
 cd "$ROOT"
@@ -15,11 +15,12 @@ step() {
   echo "── $*"
   "$@"
 }
-generated() { find crds docs charts lib/delivery -type f -exec cksum {} + | sort; }
+generated() { find Dockerfile crds docs charts lib/delivery -type f -exec cksum {} + | sort; }
 before=$(generated)
 step node hack/generate/crds.ts
 step node hack/generate/profiles.ts
 step node hack/generate/charts.ts
+step node hack/generate/dockerfile.ts
 step node hack/generate/reference-pages.ts
 diff <(echo "$before") <(generated) || {
   echo 'The generated files are not those of the sources: commit what `make generate` wrote.' >&2
@@ -31,4 +32,4 @@ step biome format
 finish_tier shell_scripts
 finish_tier audit
 echo "── static: $(passed $SECONDS)"
-exec hack/make/test.sh
+NO_SKIPS=1 exec hack/make/test.sh

@@ -1,5 +1,6 @@
 #!/bin/bash
 # test.sh: the tests without a cluster, then those of the API and a story for each promise, on one cluster with one install. It ends after the first tier that fails.
+# Where that cluster cannot run, it runs the other tests, and says what it left out. NO_SKIPS=1 makes that a failure.
 # test.sh --all: then also the other tests that CONTRIBUTING.md lists, whichever of them fail. KEEP=1 keeps the clusters, which are named test and readme.
 . "$(dirname "$0")/lib.sh"
 all=''
@@ -7,7 +8,11 @@ all=''
 if [ -n "$all" ]; then
   needs go
   export HYGIENE=1
-else needs cluster; fi
+elif [ -n "${NO_SKIPS:-}" ]; then
+  needs cluster
+elif ! needs cluster 2>/dev/null; then
+  exec "$ROOT/hack/make/unit.sh" --instead-of-all
+fi
 alone test
 packages
 cd "$ROOT"

@@ -20,6 +20,9 @@ tier() {
   return $failed
 }
 
+# skip_tier NAME REASON: lists a tier as left out in the closing lines.
+skip_tier() { printf '{"kind":"skip","title":"%s","reason":"%s"}\n' "$1" "$2" >>"$TEST_RESULTS"; }
+
 # start_tier NAME [NICENESS]: runs a tier in the background. `finish_tier NAME` waits for it, and prints its output.
 start_tier() {
   declare -gA TIER_LOGS TIER_PIDS
@@ -48,10 +51,11 @@ abort_tier() {
 
 # node_test MINUTES ARG...: one run of `node --test`. A run that hangs is ended after MINUTES, and Node then names the tests that still ran.
 node_test() {
-  local minutes=$1 status=0
+  local minutes=$1 status=0 run=(nice -n "${NICENESS:-0}")
   shift
-  timeout --foreground --kill-after=10 "${minutes}m" nice -n "${NICENESS:-0}" \
-    node --test --import=./test/setup.ts --test-reporter=./test/reporter.ts "$@" 8>&- || status=$?
+  # macOS has no `timeout`.
+  if command -v timeout >/dev/null; then run=(timeout --foreground --kill-after=10 "${minutes}m" "${run[@]}"); fi
+  "${run[@]}" node --test --import=./test/setup.ts --test-reporter=./test/reporter.ts "$@" 8>&- || status=$?
   # A run can fail although no test did, for example by an error after its last test.
   if [ $status -gt 1 ] || { [ $status = 1 ] && ! grep -q '^{"kind":"failure"' "$TEST_RESULTS"; }; then
     printf '{"kind":"failure","title":"node --test ended with code %s","details":"%s"}\n' $status \
@@ -60,14 +64,23 @@ node_test() {
   return $status
 }
 
+# select_files PATTERN...: sets FILES to the tests that this system can run.
+select_files() {
+  FILES=("$@")
+  [ "$(uname -s)" != Linux ] || return 0
+  local portable
+  portable=$(node test/portable-files.ts "$@") || exit
+  read -ra FILES <<<"$(tr '\n' ' ' <<<"$portable")"
+}
+
 PROGRAMS_WITH_TESTS='crds,lib,operator,sidecar,external,cli,hack'
 
 # Most unit tests take less time than a process needs to start, so many files share a process. Many tests wait, so each core gets two processes.
 units() {
   local shards=$((2 * JOBS)) shard pids=() failed=0 name='!(*.memory|*.slow).test.ts'
+  select_files "{$PROGRAMS_WITH_TESTS}/**/$name" "test/$name" "test/{apps,fleet,old-sidecars,outages,scenarios,support,twin}/**/$name"
   for shard in $(seq $shards); do
-    node_test 10 --test-isolation=none --test-shard="$shard/$shards" \
-      "{$PROGRAMS_WITH_TESTS}/**/$name" "test/$name" "test/{apps,fleet,old-sidecars,outages,scenarios,support,twin}/**/$name" 8>&- &
+    node_test 10 --test-isolation=none --test-shard="$shard/$shards" "${FILES[@]}" 8>&- &
     pids+=($!)
   done
   for shard in "${pids[@]}"; do wait "$shard" || failed=1; done
@@ -78,7 +91,10 @@ SIMULATION_HEAP=(--min-semi-space-size=64 --max-semi-space-size=64)
 # All files start at once, so that no long one is left alone at the end.
 simulations() { node_test 15 "${SIMULATION_HEAP[@]}" --test-concurrency=8 'test/simulation/*.test.ts'; }
 # These keep a core busy, measure memory or take 10 s and more: each file has a process of its own.
-fuzz() { node_test 10 --test-concurrency="$JOBS" 'test/fuzz/*.test.ts'; }
+fuzz() {
+  select_files 'test/fuzz/*.test.ts'
+  node_test 10 --test-concurrency="$JOBS" "${FILES[@]}"
+}
 slow() { node_test 15 --test-concurrency="$JOBS" "{$PROGRAMS_WITH_TESTS,test}/**/*.{slow,memory}.test.ts"; }
 
 # The tiers below need a cluster. `api` needs one without our chart.

@@ -1,11 +1,17 @@
 #!/bin/bash
 # unit.sh: the tests that need no cluster. A few of them need root.
+# unit.sh --instead-of-all: also reports the other tiers of `make test` as left out.
 . "$(dirname "$0")/lib.sh"
 needs packages
 packages
 cd "$ROOT"
 . hack/make/tiers.sh
 begin_tests
+if [ "${1:-}" = --instead-of-all ]; then
+  for name in api promises new_operator readme; do
+    skip_tier $name 'these tiers need the embedded cluster, and `make cluster` says why it cannot run here'
+  done
+fi
 tier units
 tier fuzz
 tier simulations
