@@ -6,5 +6,5 @@ packages
 cd "$ROOT"
 # VitePress finds links to missing pages, but not to missing headings.
 node --test test/docs-links.test.ts
-npx --yes vitepress@1.6.4 build hack/site
-echo 'The site is in dist/site. To look at it: npx vitepress@1.6.4 preview hack/site'
+hack/locked-tool.sh hack/site vitepress build hack/site
+echo 'The site is in dist/site. To look at it: hack/locked-tool.sh hack/site vitepress preview hack/site'
