@@ -1,37 +1,62 @@
 /**
  * Installs the demo in a cluster, and observes its rollouts: the policy's status, the operator's log, the Reloads, and each pod.
- * By default the cluster runs on this machine and has the images. For another cluster, hack/make/demo-there.sh sets DEMO_REGISTRY
- * (has the images) and DEMO_PROXY (a `kubectl proxy`).
+ * By default the cluster runs on this machine and has the images. For another cluster, hack/install/demo.ts sets DEMO_IMAGES,
+ * and requests go through `kubectl proxy`.
  */
 
 import { readFileSync } from 'node:fs';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { helm, kubectl, applyText, installOperator, follow, waitUntilAdopted } from './kubectl.ts';
+import {
+  helm,
+  kubectl,
+  applyText,
+  installOperator,
+  follow,
+  until,
+  waitUntilAdopted,
+} from './kubectl.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { fetchOnce } from './load.ts';
+import { type ImageRef, imageValues } from '../install/images.ts';
 import { live } from './screen.ts';
 
-const { DEMO_REGISTRY: registry = 'localhost', DEMO_PROXY: proxy } = process.env;
+type Images = Readonly<Record<'operator' | 'sidecar' | 'demo', ImageRef>>;
+const IMAGES = JSON.parse(process.env['DEMO_IMAGES'] ?? 'null') as Images | null;
 const EXAMPLE = 'examples/nginx';
-const PROXIED_NAMESPACE_URL = `${proxy}/api/v1/namespaces/shop`;
+
+/** The URL of the namespace behind `kubectl proxy`, once `install` has started one. */
+let proxy: string | undefined;
 
 /** With a proxy, each request goes through the user's API server, so the rate is lower. */
-export const REQUESTS_A_SECOND = proxy === undefined ? 100 : 20;
+export const REQUESTS_A_SECOND = IMAGES === null ? 100 : 20;
 
-/** Helm values that set the registry. The chart's default is `localhost`. */
-const IMAGE_VALUES = `image.repository=${registry}/fleet-reload-operator,sidecar.image.repository=${registry}/fleet-reload-sidecar`;
+/** Returns the image that stands for an image of the embedded cluster. */
+function replaceImage(local: string): string {
+  if (IMAGES === null) return local;
+  const { repository, tag } = local.includes('sidecar') ? IMAGES.sidecar : IMAGES.demo;
+  return `${repository}:${tag}`;
+}
 
-/** Runs `kubectl apply`, after it has replaced the registry of the images in the files. */
+async function startProxy(signal: AbortSignal): Promise<void> {
+  const onLine = (line: string) => {
+    const address = /127\.0\.0\.1:\d+/.exec(line)?.[0];
+    if (address) proxy = `http://${address}/api/v1/namespaces/shop`;
+  };
+  follow(['proxy', '--port=0'], onLine, signal);
+  if (!(await until(() => proxy, 30))) throw new Error('kubectl proxy did not start');
+}
+
+/** Runs `kubectl apply`, after it has replaced the images in the files. */
 async function applyFiles(...files: readonly string[]): Promise<void> {
   await applyText(
     files
-      .map((it) => readFileSync(it, 'utf8').replaceAll('image: localhost/', `image: ${registry}/`))
+      .map((it) => readFileSync(it, 'utf8').replaceAll(/(?<=image: )localhost\/\S+/g, replaceImage))
       .join('\n---\n'),
   );
 }
 
 export async function serviceUrl(): Promise<string> {
-  if (proxy !== undefined) return `${PROXIED_NAMESPACE_URL}/services/web:http/proxy/`;
+  if (proxy !== undefined) return `${proxy}/services/web:http/proxy/`;
   return `http://${await kubectl('get', 'service', 'web', '-n', 'shop', '-o', 'jsonpath={.spec.clusterIP}')}/`;
 }
 
@@ -49,17 +74,19 @@ export async function podUrls(app: string): Promise<readonly string[]> {
     if (podIP === undefined) return [];
     return proxy === undefined
       ? `http://${podIP}:8080/`
-      : `${PROXIED_NAMESPACE_URL}/pods/${metadata.name}:8080/proxy/`;
+      : `${proxy}/pods/${metadata.name}:8080/proxy/`;
   });
 }
 
 /** Installs the operator, the nginx pods and the plain pods. Throws if they do not become ready. */
-export async function install(): Promise<void> {
+export async function install(signal: AbortSignal): Promise<void> {
+  if (IMAGES) await startProxy(signal);
+  const images = IMAGES ? imageValues(IMAGES.operator, IMAGES.sidecar) : [];
   const rolledOut = (name: string) =>
     kubectl('rollout', 'status', `deployment/${name}`, '-n', 'shop', '--timeout=120s');
   live('the operator');
   // `nginx -t` runs in a Job.
-  await installOperator('--set', 'jobGate=true', '--set', 'crds.keep=false', '--set', IMAGE_VALUES);
+  await installOperator('--set', 'jobGate=true', '--set', 'crds.keep=false', ...images);
   await applyFiles(
     `${EXAMPLE}/1-namespace.yaml`,
     `${EXAMPLE}/2-config.yaml`,
@@ -81,7 +108,7 @@ export async function installCheckout(values: string, timeout: string): Promise<
     '-n',
     'shop',
     '--set',
-    `registry=${registry},${values}`,
+    `image=${replaceImage('localhost/nginx:1')},${values}`,
     '--wait',
     `--timeout=${timeout}`,
   ];

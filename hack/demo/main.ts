@@ -17,7 +17,7 @@ await runAsMain(runDemo);
 /** Returns true if every promise was kept. */
 async function runDemo(signal: AbortSignal): Promise<boolean> {
   const startedAt = Date.now();
-  await install();
+  await install(signal);
   const requests = startLoad(await serviceUrl(), REQUESTS_A_SECOND, signal);
   const observer = createObserver(signal);
   if (!(await until(() => observer.status().phase, 20)))

@@ -1,8 +1,8 @@
 /**
  * Builds the images of the operator and the sidecar into dist/images/*.tar. The local cluster already has their base, so it is left out.
- * `--whole` writes archives with the base in dist/images/whole, for any other cluster. A file is written only if its bytes change.
+ * A file is written only if its bytes change.
  *
- *     test/cluster/images.sh --make node && node hack/images/build.ts [--whole]
+ *     test/cluster/images.sh --make node && node hack/images/build.ts
  */
 
 import assert from 'node:assert/strict';
@@ -14,8 +14,7 @@ import { type Base, archive, untar } from './archive.ts';
 import { bundledFiles, imageOf, PROGRAMS } from './programs.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-const includesBase = process.argv.includes('--whole');
-const { base, layer } = readBase(
+const base = readBase(
   join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'fleet-reload/images/node.tar'),
 );
 
@@ -37,8 +36,8 @@ async function writeImage(
     `${repository}:${tag}`,
     base,
   );
-  const file = join(ROOT, 'dist/images', includesBase ? 'whole' : '', `${name}.tar`);
-  const bytes = archive(image, includesBase ? layer : undefined);
+  const file = join(ROOT, 'dist/images', `${name}.tar`);
+  const bytes = archive(image);
   if (existsSync(file) && readFileSync(file).equals(bytes)) return;
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(`${file}.${process.pid}`, bytes);
@@ -49,7 +48,7 @@ async function writeImage(
 type Config = { architecture: string; config: { Env: string[] }; rootfs: { diff_ids: [string] } };
 
 /** The base is a docker archive of one uncompressed layer, so that the layer's digest is also its diff ID. */
-function readBase(file: string): { readonly base: Base; readonly layer: Buffer } {
+function readBase(file: string): Base {
   const files = untar(readFileSync(file));
   const read = (path: string) => files.get(path) ?? assert.fail(`${file} has no ${path}`);
   const [manifest] = JSON.parse(read('manifest.json').toString()) as [
@@ -57,8 +56,5 @@ function readBase(file: string): { readonly base: Base; readonly layer: Buffer }
   ];
   const { architecture, config, rootfs } = JSON.parse(read(manifest.Config).toString()) as Config;
   const layer = read(manifest.Layers[0]);
-  return {
-    base: { digest: rootfs.diff_ids[0], size: layer.length, architecture, env: config.Env },
-    layer,
-  };
+  return { digest: rootfs.diff_ids[0], size: layer.length, architecture, env: config.Env };
 }

@@ -59,9 +59,13 @@ cluster_env() {
 
 kubeconfig() { echo "${XDG_STATE_HOME:-${HOME:-/root}/.local/state}/fleet-reload/$1/kubeconfig"; }
 
-# images [--whole]: the operator's and the sidecar's, made where their code changed.
-# shellcheck disable=SC2120 # images.sh passes the argument
+# images: the operator's and the sidecar's, made where their code changed. DOCKERFILE=1 builds them with a container engine.
 images() {
   progress 'the base image' "$ROOT/test/cluster/images.sh" --make node
-  progress 'our images' node "$ROOT/hack/images/build.ts" "$@"
+  if [ -n "${DOCKERFILE:-}" ]; then
+    progress 'our images, from the Dockerfile' make -C "$ROOT" images REGISTRY=
+    cp "$ROOT"/dist/images/whole/*.tar "$ROOT/dist/images"
+  else
+    progress 'our images' node "$ROOT/hack/images/build.ts"
+  fi
 }

@@ -1,9 +1,11 @@
 #!/bin/bash
-# demo.sh: the story of the README on a cluster of its own, which goes with it (KEEP=1 keeps it);
-# with REGISTRY or KIND on the one that KUBECONFIG names.
-[ -z "${REGISTRY:-}${KIND:-}" ] || exec "$(dirname "$0")/demo-there.sh"
+# demo.sh: the demo on a cluster of its own (KEEP=1 keeps it): the embedded one where that can run, and otherwise kind.
+# With REGISTRY, it uses the cluster of the current context.
 . "$(dirname "$0")/lib.sh"
-needs cluster
+if [ -n "${REGISTRY:-}" ] || ! needs cluster 2>/dev/null; then
+  [ -n "${REGISTRY:-}" ] || echo 'The demo uses kind. The embedded cluster cannot run here: `make cluster` says why.'
+  exec "$ROOT/hack/make/npm.sh" node hack/install/demo.ts
+fi
 alone demo
 packages
 cluster_fresh demo

@@ -20,7 +20,7 @@ spec:
       securityContext: { runAsNonRoot: true, runAsUser: 101, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: nginx
-          image: {{ .Values.registry }}/nginx:1
+          image: {{ .Values.image }}
           readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 }
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           volumeMounts: [{ name: config, mountPath: /etc/nginx/conf.d }, { name: tmp, mountPath: /tmp }]

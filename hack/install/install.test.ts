@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { install } from './install.ts';
+import { aMachine } from './testing/a-machine.ts';
+
+for (const [context, minikube, load] of [
+  ['kind-my-dev', '', 'kind load image-archive --name my-dev'],
+  ['k3d-dev', '', 'k3d image import --cluster dev'],
+  ['work', 'work work', 'minikube image load --profile work'],
+] as const)
+  test(`on the context ${context}, the images arrive by ${load}`, async (t) => {
+    const outputs = { 'current-context': context, minikube };
+    const { machine, commands, messages } = aMachine(t, { outputs });
+    await install(machine);
+    assert.ok(messages[0]?.startsWith(`Context: ${context} `));
+    assert.deepEqual(
+      commands.filter((command) => !/^(docker|helm)/.test(command)),
+      [`${load} operator.tar`, `${load} sidecar.tar`],
+    );
+  });
+
+test('the chart gets the images that were built for the nodes and pushed to REGISTRY', async (t) => {
+  const { machine, commands } = aMachine(t, {
+    env: { REGISTRY: 'example.com/team/' },
+    outputs: { architecture: 'arm64 arm64' },
+    failing: /^docker info/,
+  });
+  await install(machine);
+  assert.match(commands[0] ?? '', /^podman build .*--platform=linux\/arm64/);
+  assert.ok(commands.includes('podman push example.com/team/fleet-reload-sidecar:0123456789ab'));
+  assert.match(
+    commands.at(-1) ?? '',
+    /sidecar.image.repository=example.com\/team\/fleet-reload-sidecar,sidecar.image.tag=0123456789ab,/,
+  );
+});
+
+test('the install stays on the context that the user agreed to', async (t) => {
+  const { machine } = aMachine(t, { env: { KUBECONFIG: 'mine', HELM_KUBECONTEXT: 'production' } });
+  await install(machine);
+  const [first = '', second] = machine.env['KUBECONFIG']?.split(':') ?? [];
+  assert.match(readFileSync(first, 'utf8'), /"current-context":"kind-dev"/);
+  assert.deepEqual([second, machine.env['HELM_KUBECONTEXT']], ['mine', 'kind-dev']);
+});
+
+for (const [options, message, reason] of [
+  [{ answer: '' }, /Nothing was changed/, 'the user only presses Enter'],
+  [{ answer: null, env: { YES: '0' } }, /add YES=1/, 'nobody can be asked'],
+  [{ outputs: { 'current-context': 'prod' } }, /REGISTRY=/, 'the images cannot reach the nodes'],
+  [{ outputs: { architecture: 'amd64 arm64' } }, /make release/, 'some nodes could not run them'],
+  [{ outputs: { 'helm version': 'v3.19.0' } }, /Helm 4:\n.*linux-amd64/, 'Helm is too old'],
+  [{ failing: /^kind/ }, /kind-linux-amd64/, 'kind is missing'],
+  [{ failing: / info/ }, /A running docker/, 'Docker is stopped'],
+  [{ failing: /buildx|podman|buildah|dnf/ }, /apt-get install docker-buildx/, 'buildx is missing'],
+  [
+    { platform: 'darwin', failing: /./ },
+    /brew install kubectl[^]*brew install helm[^]*brew install podman/,
+    'a Mac lacks all tools',
+  ],
+] as const)
+  test(`nothing is built or installed if ${reason}`, async (t) => {
+    const { machine, commands } = aMachine(t, options);
+    await assert.rejects(install(machine), message);
+    assert.deepEqual(commands, []);
+  });

@@ -1,0 +1,80 @@
+/** The cluster of the current context, and the way in which images reach its nodes. */
+
+import { writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { type Machine, SetupError } from './machine.ts';
+import { requireTools } from './tools.ts';
+
+/** `name` is the name of the local cluster, or the registry with its path. */
+export type Destination = {
+  readonly kind: 'registry' | 'kind' | 'k3d' | 'minikube';
+  readonly name: string;
+};
+
+export type Target = {
+  readonly context: string;
+  readonly server: string;
+  readonly architecture: string;
+  readonly destination: Destination;
+};
+
+/** Later commands use this cluster, even if the user switches the context in another terminal. */
+export function selectTarget(machine: Machine): Target {
+  if (!machine.succeeds('kubectl', 'config', 'current-context'))
+    throw new SetupError(
+      'kubectl has no current context. Choose one with `kubectl config use-context`, or run `kind create cluster`.',
+    );
+  const context = machine.read('kubectl', 'config', 'current-context');
+  pinContext(machine, context);
+  const destination = registryOf(machine) ?? findLocalCluster(machine, context);
+  if (destination.kind !== 'registry') requireTools(machine, [destination.kind]);
+  const output = '--output=jsonpath={.clusters[0].cluster.server}';
+  const server = machine.read('kubectl', 'config', 'view', '--minify', output);
+  const [architecture = machine.architecture, ...others] = readNodes(
+    machine,
+    'status.nodeInfo.architecture',
+  );
+  if (others.length > 0)
+    throw new SetupError(
+      `The nodes are ${architecture} and ${others.join(' and ')}, and this command builds for one architecture. Use \`make release\`: see docs/operations/publishing.md.`,
+    );
+  return { context, server, architecture, destination };
+}
+
+export function describeTarget({ context, server, destination: { kind, name } }: Target): string {
+  const way = kind === 'registry' ? 'pushed to' : `loaded into the ${kind} cluster`;
+  return `Context: ${context} (${server})\nImages:  built here, and ${way} ${name}`;
+}
+
+export function registryOf({ env }: Machine): Destination | null {
+  const name = env['REGISTRY']?.replace(/\/+$/, '');
+  if (name?.includes('://'))
+    throw new SetupError('Write REGISTRY without a scheme, such as registry.example.com/team.');
+  return name ? { kind: 'registry', name } : null;
+}
+
+/** The first file in KUBECONFIG that names a current context wins. */
+function pinContext({ env, folder }: Machine, context: string): void {
+  const file = join(folder, 'context');
+  const config = { apiVersion: 'v1', kind: 'Config', 'current-context': context };
+  writeFileSync(file, JSON.stringify(config));
+  env['KUBECONFIG'] = file + delimiter + (env['KUBECONFIG'] || join(homedir(), '.kube/config'));
+  env['HELM_KUBECONTEXT'] = context;
+}
+
+function findLocalCluster(machine: Machine, context: string): Destination {
+  for (const kind of ['kind', 'k3d'] as const)
+    if (context.startsWith(`${kind}-`)) return { kind, name: context.slice(kind.length + 1) };
+  const [profile] = readNodes(machine, String.raw`metadata.labels.minikube\.k8s\.io/name`);
+  if (profile !== undefined) return { kind: 'minikube', name: profile };
+  throw new SetupError(
+    `The context ${context} is not kind, k3d or minikube. Name a registry that you can push to and its nodes can pull from:\n    make install REGISTRY=registry.example.com/team`,
+  );
+}
+
+/** Returns the distinct values of a field of the nodes. */
+function readNodes(machine: Machine, field: string): readonly string[] {
+  const text = machine.read('kubectl', 'get', 'nodes', `--output=jsonpath={.items[*].${field}}`);
+  return [...new Set(text.match(/\S+/g))];
+}
