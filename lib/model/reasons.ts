@@ -271,7 +271,7 @@ const DEGRADED = {
   TemplateRefused: reason(
     ['names', 'text'],
     ({ names, text }) =>
-      `the new template of ${text} is held back${names.length > 0 ? `, but Kubernetes made these pods on it: ${sayNames(names)}` : ''}. Run kubectl rollout undo ${text.toLowerCase().replace(' ', '/')}, or release a fix`,
+      `the new template of ${text} is held back${names.length > 0 ? `, but Kubernetes made these pods on it: ${sayNames(names)}` : ''}. Roll the release back, or release a fix`,
   ),
   InQuarantine: introduction(['revision'], ({ revision }) => `${revision} is in quarantine`),
   NoStable: introduction(
