@@ -214,11 +214,23 @@ export const ReloadStatus = z.object({
       lines: z
         .array(messageField(MESSAGE_MAX))
         .max(LOG_LINES_MAX)
-        .describe('The last log lines, oldest first.'),
+        .describe(
+          'The last log lines and the errors before them, oldest first. Empty if the log is encrypted.',
+        ),
+      encrypted: z
+        .object({
+          data: z.string().max(32_768).describe('The lines, encrypted with AES-256-GCM.'),
+          keyName: z.string().max(253).describe('The name of the LogKey.'),
+          keyVersion: z.string().max(64).describe('The resourceVersion of the LogKey.'),
+        })
+        .optional()
+        .describe(
+          "The log of a pod that has access to a Secret. `kubectl reload get` decrypts it for users who are allowed to read the pod's log.",
+        ),
     })
     .optional()
     .describe(
-      'The end of the log from a container that failed with the revision. Absent if the pod has access to a Secret or the operator is not allowed to read its log.',
+      'The end of the log from a container that failed with the revision. Absent if the operator is not allowed to read its log.',
     ),
   undoneIn: rolloutNumber({ atLeast: 1 })
     .optional()

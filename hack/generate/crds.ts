@@ -7,6 +7,7 @@ import { HANDLES } from '../../crds/handles/handle.ts';
 import { definition, structural, type Structural } from '../../crds/structural.ts';
 import { externalConfigKind } from '../../crds/external-config.ts';
 import { GROUP, type Kind, API_VERSION } from '../../crds/kind.ts';
+import { logKeyKind } from '../../crds/log-key.ts';
 import { reloadKind } from '../../crds/reload.ts';
 import { reloadClassKind, reloadPolicyKind } from '../../crds/reload-policy.ts';
 
@@ -16,6 +17,7 @@ export const KINDS: readonly Kind[] = [
   reloadPolicyKind,
   reloadClassKind,
   reloadKind,
+  logKeyKind,
   externalConfigKind,
 ];
 

@@ -202,11 +202,18 @@ function containerTrouble({ name, state, lastState }: ContainerStatus): Trouble 
     SLOW_CACHE_MESSAGE.test(waiting.message ?? '')
   )
     return null;
-  return {
-    cause: 'config',
-    message: `container ${name} does not start (${waiting.reason})`,
-    words: cleanMessage(waiting.message),
-  };
+  return startTrouble(name, waiting);
+}
+
+/** This message of the kubelet has only names from the pod's spec, so it is safe for a pod with Secrets. */
+const MISSING_KEY = /^couldn't find key [-.\w]{1,253} in (ConfigMap|Secret) [-./\w]{1,317}$/;
+
+function startTrouble(name: string, waiting: NonNullable<ContainerState['waiting']>): Trouble {
+  const message = `container ${name} does not start (${waiting.reason})`;
+  const words = cleanMessage(waiting.message);
+  return MISSING_KEY.test(waiting.message ?? '')
+    ? { cause: 'config', message: `${message}: ${words}`, words: null }
+    : { cause: 'config', message, words };
 }
 
 /** Returns the message as one short line without control characters, or null if it is empty. */

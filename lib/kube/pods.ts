@@ -75,6 +75,8 @@ export type Pod = {
   readonly sidecars?: readonly string[];
   /** The app's containers; not the init containers, of which our sidecar is one. */
   readonly containers: readonly Container[];
+  /** The user's init container for which a Pending pod is waiting. */
+  readonly initializing?: Container;
   /** The user's own native sidecars, which a handle may name. Absent where there are none. */
   readonly nativeSidecars?: readonly Container[];
   /** The ConfigMaps and Secrets that it refers to: `ConfigMap/web`. Absent where there are none. */
@@ -163,6 +165,7 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
       .filter(({ name }) => !isSidecar(name))
       .slice(0, MAX_CONTAINERS)
       .map((container) => containerOf(container, known)),
+    ...findInitializing(status),
     ...nativeSidecarsOf(spec, status, before?.nativeSidecars),
     ...configOf(metadata, spec, sidecars.managed || sidecars.sidecars !== undefined, before),
     ...healthOf(status, before),
@@ -171,6 +174,18 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     ...recallLoss(before),
   };
   return isMarkedLost(status) ? asLost(pod, pod.unreadySince) : pod;
+}
+
+function findInitializing({
+  phase,
+  initContainerStatuses = [],
+}: PodStatus = {}): Pick<Pod, 'initializing'> {
+  if (phase !== 'Pending') return {};
+  const last = initContainerStatuses.findLast(
+    (it) => startsOf([it.state, it.lastState]).length > 0,
+  );
+  if (last === undefined || last.ready || isSidecar(last.name)) return {};
+  return { initializing: containerOf(last, new Map()) };
 }
 
 function recallLoss(before?: Pod): Pick<Pod, 'wasLostAt'> {

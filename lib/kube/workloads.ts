@@ -100,6 +100,11 @@ export type RawWorkload = KubeObject & {
   };
   readonly status?: {
     readonly observedGeneration?: number;
+    readonly replicas?: number;
+    readonly updatedReplicas?: number;
+    readonly availableReplicas?: number;
+    readonly updatedNumberScheduled?: number;
+    readonly numberAvailable?: number;
     readonly desiredNumberScheduled?: number;
     readonly numberMisscheduled?: number;
     readonly currentRevision?: string;

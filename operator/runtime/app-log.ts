@@ -1,9 +1,9 @@
-/** Quotes an app's log in a policy's status and in a Reload, to show why an edit failed. Text that could contain a Secret is never quoted. */
+/** Quotes an app's log in a policy's status and in a Reload, to show why an edit failed. Text that could contain a Secret is left out or encrypted. */
 
-import { text as textOf } from 'node:stream/consumers';
 import { handleKindIn, handleKeys, signalTarget } from '../../crds/handles/handle.ts';
 import { firstLine, mayQuote, withoutQuotes } from '../../lib/text/one-line.ts';
-import type { Kube, Query } from '../../lib/kube/client.ts';
+import type { Kube } from '../../lib/kube/client.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
 import { hasSecret } from '../../lib/kube/pod-spec.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -14,20 +14,13 @@ import type { TargetPod, Millis, Progress } from '../../lib/model/situation.ts';
 import type { Context } from './context.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
 import type { Watches } from './watches/watches.ts';
-import { LOG_LINES_MAX } from '../../crds/reload.ts';
+import { isErrorLine, MAX_BYTES, readFailedLog, readLog } from '../../lib/kube/pod-log.ts';
+import { encryptLog } from '../../lib/policy/encrypted-log.ts';
 import { isByPerson } from '../../lib/model/reasons.ts';
 
 /** The most pods whose log is read in one reconcile. The other pods usually logged the same error. */
 const MAX_LOGS_PER_RECONCILE = 3;
-const MAX_BYTES = 64 * 1024;
 const MAX_LINE_LENGTH = 200;
-const TIMEOUT_MS = 2000;
-const ERROR_WORDS =
-  /\b(emerg|alert|crit|critical|err|error|fatal|panic|invalid|unknown|unexpected|cannot|failed|failure|exception)\b/i;
-/** Lines of an access log are skipped, because a request's path may contain such a word. */
-const ACCESS_LOG_LINE = /"[A-Z]+ \S+ HTTP\//;
-/** `stripVTControlCharacters` is not used: it takes seconds for 64 KiB of escapes that never end. */
-const COLOUR = new RegExp(`${String.fromCodePoint(0x1b)}\\[[0-9;]{0,32}[A-Za-z]`, 'g');
 /** A timestamp at the start of a line, such as `2026/12/19 18:04:11 `. */
 const LEADING_TIMESTAMP = /^[-\d/:.,+TZ ]+ /;
 
@@ -115,26 +108,32 @@ export async function keepFailedLog(
   const pod = pods.get(
     (canaries.find(({ ready, refused }) => !ready || refused !== null) ?? canaries[0])?.uid ?? '',
   );
-  if (pod === undefined || !mayQuoteLog(pod, policies)) return;
-  const {
-    name: container = '',
-    endedAt = null,
-    starts = [],
-  } = pod.containers.find(({ ready }) => !ready) ?? pod.containers[0] ?? {};
-  // A container that runs again has the crash in its previous log.
-  const query = {
-    container,
-    previous: endedAt === null && starts.length > 1,
-    tailLines: LOG_LINES_MAX,
-    limitBytes: MAX_BYTES,
-  };
-  const text = await readLog(kube, pod, query).catch(() => '');
-  const lines = text.split('\n').flatMap((line) => firstLine(line, MAX_LINE_LENGTH) || []);
-  if (lines.length > 0)
-    cache.failedLogs.set(policy.metadata.uid, {
-      rollout,
-      log: { pod: pod.name, container, lines: lines.slice(-LOG_LINES_MAX) },
+  const log = pod && (await readFailedLog(kube, pod).catch(() => null));
+  if (!log || log.lines.length === 0) return;
+  const logs = mayQuoteLog(pod, policies) ? cache.failedLogs : cache.logsToEncrypt;
+  logs.set(policy.metadata.uid, { rollout, log });
+}
+
+/** Encrypts a failed log that could contain a Secret. It runs after the rollback has begun, and an error only loses the log. */
+export async function encryptFailedLog(
+  { policy: { metadata } }: Observed,
+  { kube, cache, reloads, log }: Pick<Context, 'kube' | 'cache' | 'reloads' | 'log'>,
+): Promise<void> {
+  const { uid, namespace, name } = metadata;
+  const failed = cache.logsToEncrypt.get(uid);
+  const reload = failed && reloads.get(`${namespace}/${name}-${failed.rollout}`);
+  if (!reload) return;
+  cache.logsToEncrypt.delete(uid);
+  try {
+    cache.failedLogs.set(uid, {
+      ...failed,
+      log: await encryptLog(kube, reload.metadata, failed.log),
     });
+  } catch (error) {
+    // The message of an admission webhook could quote the key.
+    const reason = error instanceof KubeError ? error.reason : 'Unknown';
+    log.warn({ policy: `${namespace}/${name}`, reason }, 'could not create a LogKey');
+  }
 }
 
 /** The candidate, if it fails in this reconcile. Null also if a person took it back. */
@@ -171,24 +170,10 @@ async function findErrorLine(
   for (const previous of [false, true]) {
     // The log line is optional, so a missing right, a missing container or a timeout is ignored.
     const text = await readLog(kube, pod, { ...query, previous }).catch(() => '');
-    const line = text.split('\n').find((it) => ERROR_WORDS.test(it) && !ACCESS_LOG_LINE.test(it));
+    const line = text.split('\n').find(isErrorLine);
     if (line !== undefined) return firstLine(line.replace(LEADING_TIMESTAMP, ''), MAX_LINE_LENGTH);
   }
   return null;
-}
-
-/** Reads a container's log, and removes colours. `kube.watch` is used because it returns the raw stream. */
-async function readLog(
-  kube: Pick<Kube, 'watch'>,
-  { namespace, name }: Pod,
-  query: Query,
-): Promise<string> {
-  const path = `/api/v1/namespaces/${namespace}/pods/${name}/log`;
-  const log = await kube.watch(path, {
-    query: { ...query, watch: undefined },
-    signal: AbortSignal.timeout(TIMEOUT_MS),
-  });
-  return (await textOf(log)).replaceAll(COLOUR, '');
 }
 
 /** The rate at which refusals of one namespace may be compared with policies. 100,000 comparisons take up to 0.3 s. */

@@ -58,6 +58,8 @@ export function createLeaderCache(now: () => Millis) {
     podsOnCandidate: new Map<string, PodsOnCandidate>(),
     /** The log of a container that failed in the last failed rollout, for the rollout's history. */
     failedLogs: new Map<string, FailedLog>(),
+    /** Such a log that could contain a Secret, until it is encrypted. */
+    logsToEncrypt: new Map<string, FailedLog>(),
     /** The current stage of the rollout, for its trace. */
     stages: new Map<string, Stage | null>(),
   };

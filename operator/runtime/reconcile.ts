@@ -5,7 +5,7 @@ import { forgetKept } from '../report/history/collect.ts';
 import { keepHistory } from '../report/history/history.ts';
 import { emitEvent } from '../../lib/kube/kube-events.ts';
 import { type Observed, observe } from '../observe/observe.ts';
-import { keepFailedLog, withAppLogs } from './app-log.ts';
+import { encryptFailedLog, keepFailedLog, withAppLogs } from './app-log.ts';
 import { plan } from '../plan/plan.ts';
 import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
@@ -90,6 +90,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   if (hasLeft) return null;
 
   await removeFailed(observed, planned.exempted, context);
+  await encryptFailedLog(observed, context);
   await keepHistory(observed, policy, planned, context);
   if (!isObserving && context.isLabelled(policy.metadata.namespace))
     await writeStableCopies(observed, planned.progress, context);

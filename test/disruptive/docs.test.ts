@@ -24,6 +24,7 @@ test('docs/tutorials/quickstart.md does what it says', async (t) => {
   );
   const definitions = [
     'reloadpolicies.fleetreload.dev',
+    'logkeys.fleetreload.dev',
     'reloadclasses.fleetreload.dev',
     'reloads.fleetreload.dev',
   ];

@@ -1,7 +1,7 @@
 import { parseAllDocuments } from 'yaml';
 import { kubectl, onCluster } from './kubectl.ts';
 
-const FILES = ['reloadpolicies', 'reloadclasses', 'reloads', 'externalconfigs'].flatMap(
+const FILES = ['reloadpolicies', 'reloadclasses', 'reloads', 'logkeys', 'externalconfigs'].flatMap(
   (plural) => [
     '-f',
     `${import.meta.dirname}/../../charts/fleet-reload/definitions/fleetreload.dev_${plural}.yaml`,

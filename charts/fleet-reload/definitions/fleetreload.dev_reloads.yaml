@@ -378,7 +378,7 @@ spec:
                       type: integer
                       minimum: 1
                 log:
-                  description: The end of the log from a container that failed with the revision. Absent if the pod has access to a Secret or the operator is not allowed to read its log.
+                  description: The end of the log from a container that failed with the revision. Absent if the operator is not allowed to read its log.
                   type: object
                   required:
                     - pod
@@ -394,12 +394,32 @@ spec:
                       type: string
                       maxLength: 63
                     lines:
-                      description: The last log lines, oldest first.
+                      description: The last log lines and the errors before them, oldest first. Empty if the log is encrypted.
                       type: array
                       maxItems: 20
                       items:
                         type: string
                         maxLength: 512
+                    encrypted:
+                      description: The log of a pod that has access to a Secret. `kubectl reload get` decrypts it for users who are allowed to read the pod's log.
+                      type: object
+                      required:
+                        - data
+                        - keyName
+                        - keyVersion
+                      properties:
+                        data:
+                          description: The lines, encrypted with AES-256-GCM.
+                          type: string
+                          maxLength: 32768
+                        keyName:
+                          description: The name of the LogKey.
+                          type: string
+                          maxLength: 253
+                        keyVersion:
+                          description: The resourceVersion of the LogKey.
+                          type: string
+                          maxLength: 64
                 undoneIn:
                   description: The later rollout that undid this revision after it had succeeded.
                   type: integer

@@ -74,6 +74,10 @@
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]
+  # Store the key for the encrypted log of a failed pod that uses a Secret.
+  - apiGroups: [fleetreload.dev]
+    resources: [logkeys]
+    verbs: [create]
   {{- end }}
 {{- end }}
 {{- define "fleet-reload.secretRules" }}

@@ -88,6 +88,8 @@ export async function keepHistory(
       .patch(reloadsAt(namespace, metadata.name, 'status'), body, 'merge')
       .catch(nullIf('NotFound'));
     context.cache.reloads.written.set(metadata.uid, cachedFields(status));
+    // Cached Reloads have no log, so it would be written again in each reconcile.
+    if (status.log !== undefined) context.cache.failedLogs.delete(policy.metadata.uid);
   }
 }
 

@@ -75,6 +75,7 @@ export function buildReloadStatus(
   const running = {
     ...withTemplates,
     ...approval,
+    ...(transition.failedLog?.rollout === rollout && { log: transition.failedLog.log }),
     ...acknowledgedIn(rollout, currentStatus, transition),
   };
   return { ...running, ...finalRecordFields(reload, rollout, running, transition) };
@@ -174,7 +175,6 @@ function finalRecordFields(
       spec.revision,
     ),
     ...(transition.pods?.rollout === rollout && { pods: transition.pods.pods }),
-    ...(transition.failedLog?.rollout === rollout && { log: transition.failedLog.log }),
     ...(actions !== undefined && { actions }),
     historyLimit: transition.policy.spec.revisionHistoryLimit,
     ...(previousDigest !== undefined && { previous: previousDigest }),

@@ -212,6 +212,10 @@ rules:
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]
+  # Store the key for the encrypted log of a failed pod that uses a Secret.
+  - apiGroups: [fleetreload.dev]
+    resources: [logkeys]
+    verbs: [create]
   # The same access for Secret sources. Their copies are also Secrets, so they are protected by the same permissions.
   # A metrics gate's token is only sent to the origin in its Secret's fleetreload.dev/send-to annotation,
   # so policy authors cannot use the gate to read Secrets.
@@ -252,6 +256,23 @@ rules:
   - apiGroups: [fleetreload.dev]
     resources: [reloadclasses]
     verbs: [get, list, watch]
+---
+# Source: fleet-reload/templates/log-keys.yaml
+# An update never returns the stored key, even without the policy above. Do not add patch or delete, which can return it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: fleet-reload-log-keys
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+rules:
+  - apiGroups: [fleetreload.dev]
+    resources: [logkeys]
+    verbs: [update]
 ---
 # Source: fleet-reload/templates/roles.yaml
 # Adds Fleet Reload resources to the built-in user roles.
@@ -377,6 +398,21 @@ subjects:
   - { kind: ServiceAccount, name: fleet-reload, namespace: fleet-reload-system }
   - { kind: ServiceAccount, name: fleet-reload-webhook, namespace: fleet-reload-system }
   # Users need to read the class that their policies inherit from, and a namespaced Role cannot grant that.
+  - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated" }
+---
+# Source: fleet-reload/templates/log-keys.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: fleet-reload-log-keys
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: fleet-reload-log-keys }
+subjects:
   - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated" }
 ---
 # Source: fleet-reload/templates/webhook.yaml
@@ -1447,6 +1483,39 @@ spec:
       message: >-
         the operator of Fleet Reload keeps such names free: pods refer to them in place of a source that is not there. Take another name
 ---
+# Source: fleet-reload/templates/log-keys.yaml
+# The log of a failed pod that uses a Secret is encrypted in its Reload. `kubectl reload get` requests the key with a dry-run update.
+# This policy denies the update. Its message contains the key if the user is allowed to read the log of that pod.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fleet-reload-log-keys
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [fleetreload.dev], apiVersions: ["*"], operations: [UPDATE], resources: [logkeys] }
+  variables:
+    - name: mayReadLog
+      expression: authorizer.group('').resource('pods').subresource('log').namespace(request.namespace).name(oldObject.spec.pod).check('get').allowed()
+  validations:
+    # The garbage collector must be able to remove finalizers.
+    - expression: request.dryRun || authorizer.requestResource.check('delete').allowed()
+      reason: Forbidden
+      message: a LogKey cannot be changed
+    - expression: "!request.dryRun || variables.mayReadLog"
+      reason: Forbidden
+      message: you need the permission get on pods/log
+    - expression: "!(request.dryRun && variables.mayReadLog)"
+      reason: Forbidden
+      messageExpression: "'the key is ' + oldObject.spec.key"
+---
 # Source: fleet-reload/templates/verbs.yaml
 # Users can only act under their own name: spec.by, and the by field of each action, must match the requesting user.
 # Modified actions are checked again, so nobody can change an action while keeping another user's name on it.
@@ -1738,6 +1807,21 @@ metadata:
     helm.sh/chart: fleet-reload-0.1.0
 spec:
   policyName: fleet-reload-absent
+  validationActions: [Deny]
+---
+# Source: fleet-reload/templates/log-keys.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: fleet-reload-log-keys
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.1.0
+spec:
+  policyName: fleet-reload-log-keys
   validationActions: [Deny]
 ---
 # Source: fleet-reload/templates/verbs.yaml

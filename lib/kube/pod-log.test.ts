@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
+import { test } from 'node:test';
+import type { PodStatus } from './containers.ts';
+import { readFailedLog } from './pod-log.ts';
+import { stripPod } from './pods.ts';
+
+const crashed = { terminated: { exitCode: 1, startedAt: '2026-11-02T10:42:00Z' } };
+
+function read(status: PodStatus, lines: readonly string[]) {
+  const pod = stripPod({ metadata: { name: 'web', uid: 'web', resourceVersion: '1' }, status });
+  return readFailedLog({ watch: async () => Readable.from([lines.join('\n')]) }, pod);
+}
+
+test('the log is that of the init container for which the pod is waiting', async () => {
+  const initContainerStatuses = [{ name: 'migrate', state: crashed }, { name: 'later' }];
+  const status = { phase: 'Pending', initContainerStatuses, containerStatuses: [{ name: 'app' }] };
+  assert.equal((await read(status, ['no table'])).container, 'migrate');
+});
+
+test('an error is kept although a long stack trace follows it', async () => {
+  const frames = Array<string>(40).fill('  raise error');
+  const { lines } = await read({}, ['starting', "KeyError: 'PORT'", ...frames, 'exiting']);
+  assert.deepEqual([lines[0], lines.at(-1), lines.length], ["KeyError: 'PORT'", 'exiting', 16]);
+});

@@ -1,0 +1,79 @@
+/**
+ * Keeps a log that may contain Secrets, for exactly the users who may read the log of its pod.
+ * The Reload has the encrypted lines, and a LogKey has the key. The chart's log-keys.yaml hands the key out.
+ */
+
+import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
+import { API_VERSION } from '../../crds/kind.ts';
+import type { ReloadStatus } from '../../crds/reload.ts';
+import { type Kube, type KubeObject, pathOf } from '../kube/client.ts';
+import { KubeError } from '../kube/errors.ts';
+
+export type AppLog = NonNullable<ReloadStatus['log']>;
+
+const LOG_KEYS = { apiVersion: API_VERSION, plural: 'logkeys' };
+const TYPE = { apiVersion: API_VERSION, kind: 'LogKey' };
+const CIPHER = 'aes-256-gcm';
+const IV_BYTES = 12;
+const TAG_BYTES = 16;
+const KEY_IN_ANSWER = /the key is ([0-9a-f]{64})/;
+
+/** Encrypts the lines with a new key, which is deleted with the Reload. */
+export async function encryptLog(
+  kube: Pick<Kube, 'create'>,
+  { namespace, name, uid }: Readonly<Record<'namespace' | 'name' | 'uid', string>>,
+  { pod, container, lines }: AppLog,
+): Promise<AppLog> {
+  const key = randomBytes(32);
+  const { metadata } = await kube.create<KubeObject>(pathOf(LOG_KEYS, { namespace }), {
+    ...TYPE,
+    metadata: {
+      generateName: `${name}-`,
+      ownerReferences: [{ apiVersion: API_VERSION, kind: 'Reload', name, uid }],
+    },
+    spec: { pod, key: key.toString('hex') },
+  });
+  const data = encrypt(lines.join('\n'), key);
+  const encrypted = { data, keyName: metadata.name, keyVersion: metadata.resourceVersion };
+  return { pod, container, lines: [], encrypted };
+}
+
+/** Returns the lines of a log. Throws if the log is encrypted and the user does not get its key. */
+export async function decryptLog(
+  kube: Pick<Kube, 'replace'>,
+  namespace: string,
+  { pod, lines, encrypted }: AppLog,
+): Promise<string[]> {
+  if (encrypted === undefined) return lines;
+  const { data, keyName: name, keyVersion: resourceVersion } = encrypted;
+  const request = { ...TYPE, metadata: { name, resourceVersion }, spec: { pod, key: '' } };
+  try {
+    await kube.replace(pathOf(LOG_KEYS, { namespace, name }), request, {
+      query: { dryRun: 'All' },
+    });
+  } catch (error) {
+    // An admission policy can answer only by denying the request.
+    const key = error instanceof KubeError ? KEY_IN_ANSWER.exec(error.message)?.[1] : undefined;
+    if (key === undefined) throw error;
+    return decrypt(data, Buffer.from(key, 'hex')).split('\n');
+  }
+  throw new Error('the admission policy for LogKeys is not installed');
+}
+
+function encrypt(text: string, key: Buffer): string {
+  const iv = randomBytes(IV_BYTES);
+  const cipher = createCipheriv(CIPHER, key, iv);
+  return Buffer.concat([iv, cipher.update(text), cipher.final(), cipher.getAuthTag()]).toString(
+    'base64',
+  );
+}
+
+function decrypt(data: string, key: Buffer): string {
+  const bytes = Buffer.from(data, 'base64');
+  const decipher = createDecipheriv(CIPHER, key, bytes.subarray(0, IV_BYTES));
+  decipher.setAuthTag(bytes.subarray(-TAG_BYTES));
+  return Buffer.concat([
+    decipher.update(bytes.subarray(IV_BYTES, -TAG_BYTES)),
+    decipher.final(),
+  ]).toString();
+}
