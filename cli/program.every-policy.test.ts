@@ -78,8 +78,10 @@ const LINES: readonly (readonly [
   says: RegExp,
   ofUnseen: RegExp,
 ])[] = [
-  ['list -o wide', underWay, /^NAME .*\nweb +Progressing .* 2\/3 /, /^NAME .*\nweb /],
+  ['get -o wide', underWay, /^NAME .*\nweb +Progressing .* 2\/3 /, /^NAME .*\nweb /],
   ['get web', underWay, /^web +Progressing/, /^web +no operator has looked yet/],
+  ['diff web', underWay, /^web: from 3f2a\w+ to 9c01/, /^revision \w+ is no longer kept/],
+  ['retry web --reason mended', atRest, /^web-6 was taken up/, /^web has no revision in/],
   ['get web -o yaml', atRest, /^apiVersion: /, /^apiVersion: /],
   ['dashboard -o json', underWay, /"phase": "Progressing"/, /"phase": null/],
   ['history web', atRest, /^ROLLOUT .*\n7 /, /^ROLLOUT .*\n7 /],
@@ -133,7 +135,7 @@ const LINES: readonly (readonly [
   ['status', atRest, /^no workload in shop reads/, /^no workload in shop reads/],
   ['init deploy/web', atRest, /^there is no Deployment web/, /^there is no Deployment web/],
   ['version', atRest, /^plugin: .*\noperator: not installed/, /^plugin: /],
-  ['migrate', atRest, /^no workload has annotations/, /^no workload has annotations/],
+  ['init --migrate', atRest, /^no workload has annotations/, /^no workload has annotations/],
   [
     'pin web --timeout 0s',
     atRest,
@@ -176,6 +178,14 @@ for (const [title, spec] of Object.entries(SPECS)) {
     for (const [line, , , says] of LINES) assert.match(await said(line, spec), says, line);
   });
 }
+
+test('each command answers the same for a policy, its workload, and the name of that workload', async () => {
+  const spec = { targets: { workload: { kind: 'Deployment', name: 'store' } } };
+  const namesPolicy = /^(?!wait)(\w+) web( |$)/;
+  for (const [line, status, says] of LINES.filter(([line]) => namesPolicy.test(line)))
+    for (const name of ['store', 'deployment/store'])
+      assert.match(await said(line.replace(' web', ` ${name}`), spec, status), says, line);
+});
 
 const POD = {
   metadata: {
@@ -246,7 +256,7 @@ function apiOf(policy: object): Kube {
   let present = policy;
   const reload = aReload(7, { pause: {} }, { answer: { time: at, reason: 'mended' } });
   const found = (path: string): object | null => {
-    if (path.includes('/reloadpolicies')) return present;
+    if (/\/reloadpolicies(\/web)?$/.test(path)) return present;
     if (path.includes('/reloads')) return reload;
     // The live one has an edit; those that are kept are alike.
     if (path.includes('/configmaps'))

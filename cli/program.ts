@@ -1,12 +1,12 @@
 /** Builds the command line of `kubectl reload` from its commands, and completes words for the shell. */
 
 import { Command, type Option } from 'commander';
-import { createCluster, type ClusterFlags } from './cluster/cluster.ts';
+import { createCluster, allContexts, type Cluster, type ClusterFlags } from './cluster/cluster.ts';
 import type { CommandEntry, CommandContext } from './commands/command.ts';
 import { doctor, version } from './commands/doctor.ts';
 import { diff, history } from './commands/history-diff.ts';
-import { init, inject, lint, migrate } from './commands/manifests.ts';
-import { get, list, status } from './commands/get-status.ts';
+import { init, inject, lint } from './commands/manifests.ts';
+import { get, status } from './commands/get-status.ts';
 import { leave, pin, uninstall } from './commands/pin-leave.ts';
 import { plan } from './commands/plan.ts';
 import {
@@ -23,37 +23,20 @@ import {
 import { wait } from './commands/wait.ts';
 import { dashboard } from './dashboard/dashboard-command.ts';
 import type { Outcome } from './terminal/outcome.ts';
+import type { KubeObject } from '../lib/kube/client.ts';
+import { formatWorkload, listWorkloads, releaseOf } from './cluster/workloads.ts';
 import { listPolicies, readRevisions } from './cluster/objects.ts';
 
-/** All commands, in the order of --help. */
-export const commands: readonly CommandEntry[] = [
-  status,
-  list,
-  get,
-  dashboard,
-  history,
-  diff,
-  plan,
-  wait,
-  approve,
-  pause,
-  resume,
-  promote,
-  abort,
-  retry,
-  undo,
-  freeze,
-  unfreeze,
-  doctor,
-  init,
-  lint,
-  inject,
-  migrate,
-  pin,
-  leave,
-  uninstall,
-  version,
-];
+/** The sections of --help. */
+const GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
+  Troubleshooting: [status, get, diff, history, dashboard, doctor],
+  Recovery: [undo, abort, retry, freeze, unfreeze],
+  Rollout: [approve, pause, resume, promote],
+  Pipeline: [lint, plan, wait],
+  Setup: [init, inject, pin, leave, uninstall, version],
+};
+
+export const commands: readonly CommandEntry[] = Object.values(GROUPS).flat();
 
 export function createProgram(
   context: CommandContext = { open: createCluster, end: printOutcome },
@@ -63,8 +46,17 @@ export function createProgram(
     .description(
       'Look at and steer the rollouts of Fleet Reload: a ConfigMap or Secret reaches one pod first, then the others.',
     )
+    .configureHelp({ subcommandTerm: (command) => command.name() })
+    .addHelpText(
+      'after',
+      '\nName a workload as deployment/web or web, or use the name of its policy.',
+    )
     .exitOverride();
-  for (const { add } of commands) add(program, context);
+  for (const [title, entries] of Object.entries(GROUPS)) {
+    program.commandsGroup(`${title} Commands:`);
+    for (const { add } of entries) add(program, context);
+  }
+  program.helpCommand('help [command]', 'Show the options of a command');
   return program;
 }
 
@@ -76,27 +68,57 @@ function printOutcome({ stdout, stderr, exitCode }: Outcome): void {
 
 /** This directive of kubectl turns off the completion of file names. */
 const NO_FILES = ':4\n';
+const FILES = ':0\n';
 
 /** The output of `kubectl_complete-reload`: one candidate a line, then a directive for the shell. Errors of the cluster give no candidates. */
 export async function completeForKubectl(words: readonly string[]): Promise<string> {
+  const program = createProgram();
+  const command = program.commands.find((it) => it.name() === words[0]);
+  if (command && optionWithValue(command, words.at(-2))?.flags.endsWith('<file>')) return FILES;
   const names = (argument: string) => listNames(argument, parseFlags(words)).catch(() => null);
-  const found = await completions(createProgram(), words, names);
+  const found = await completions(program, words, names);
   return found.map((it) => `${it}\n`).join('') + NO_FILES;
 }
 
+type Lister = (cluster: Cluster) => Promise<readonly string[]>;
+
+const policyNames: Lister = async (cluster) =>
+  (await listPolicies(cluster)).map(({ metadata }) => metadata.name);
+const revisionNames: Lister = async (cluster) => [...(await readRevisions(cluster)).keys()];
+const workloadNames: Lister = async (cluster) =>
+  (await listWorkloads(cluster)).flatMap(({ kind, metadata: { name } }) => [
+    name,
+    formatWorkload(kind, name),
+  ]);
+const releaseNames: Lister = async (cluster) =>
+  (await listWorkloads(cluster)).flatMap((it) => releaseOf(it) ?? []);
+const namespaceNames: Lister = async ({ kube }) =>
+  (await kube.list<KubeObject>('/api/v1/namespaces')).items.map(({ metadata }) => metadata.name);
+
+/** By the name of an argument or option. */
+const LISTERS: Readonly<Record<string, readonly Lister[]>> = {
+  name: [workloadNames, policyNames],
+  workload: [workloadNames],
+  policy: [policyNames],
+  revision: [revisionNames],
+  from: [revisionNames],
+  to: [revisionNames],
+  release: [releaseNames],
+  namespace: [namespaceNames],
+};
+
 async function listNames(argument: string, flags: ClusterFlags): Promise<readonly string[] | null> {
-  if (!['name', 'revision', 'from', 'to'].includes(argument)) return null;
+  if (argument === 'context') return await allContexts(flags);
+  const listers = argument.split('|').flatMap((it) => LISTERS[it] ?? []);
+  if (listers.length === 0) return null;
   const cluster = await createCluster(flags);
-  try {
-    if (argument === 'name')
-      return (await listPolicies(cluster)).map(({ metadata }) => metadata.name);
-    return [...(await readRevisions(cluster)).keys()];
-  } finally {
-    await cluster.kube.close();
-  }
+  const lists = await Promise.all(listers.map((list) => list(cluster).catch(() => [])));
+  await cluster.kube.close();
+  return [...new Set(lists.flat())];
 }
 
-function parseFlags(words: readonly string[]): ClusterFlags {
+function parseFlags(typed: readonly string[]): ClusterFlags {
+  const words = typed.flatMap((word) => /^(-[-a-z]+)=(.*)$/.exec(word)?.slice(1) ?? word);
   // If the flag is absent, the index is past the end, and the value is undefined.
   const valueAfter = (...flags: readonly string[]) =>
     words[words.findIndex((word) => flags.includes(word)) + 1 || words.length];
@@ -112,7 +134,7 @@ function parseFlags(words: readonly string[]): ClusterFlags {
   };
 }
 
-/** Lists the values for a command's first argument. Returns null if that argument names no object. */
+/** Lists the values for a command's first argument or for an option. Returns null if it names no object. */
 type ListNames = (argument: string) => Promise<readonly string[] | null>;
 
 /** The candidates for the last word, which may be empty. */
@@ -135,7 +157,7 @@ async function findCandidates(
   const command = program.commands.find((it) => it.name() === previousWords[0]);
   if (!command) return previousWords.length === 0 ? program.commands.map((it) => it.name()) : [];
   const option = optionWithValue(command, previousWords.at(-1));
-  if (option) return option.argChoices ?? [];
+  if (option) return option.argChoices ?? (await names(option.name())) ?? [];
   if (words.at(-1)?.startsWith('-')) return command.options.flatMap(({ long }) => long ?? []);
   const [argument] = command.registeredArguments;
   // True if each word after the command is an option or an option's value. `previousWords[i]` is the word before `word`.
@@ -147,6 +169,7 @@ async function findCandidates(
 
 function optionWithValue({ options }: Command, word: string | undefined): Option | undefined {
   return options.find(
-    (option) => [option.short, option.long].includes(word) && !option.isBoolean(),
+    (option) =>
+      word !== undefined && [option.short, option.long].includes(word) && !option.isBoolean(),
   );
 }

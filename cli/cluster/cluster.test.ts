@@ -29,31 +29,31 @@ contexts:
 for (const [title, args, status, says] of [
   [
     'an API server that is away',
-    ['list'],
+    ['get'],
     1,
     /^the API server does not answer: connect ECONNREFUSED 127\.0\.0\.1:1\n$/,
   ],
   [
     'a context that is not there',
-    ['list', '--context', 'hre'],
+    ['get', '--context', 'hre'],
     2,
     /^the kubeconfig has no context 'hre': it has here, there\n$/,
   ],
   [
     'a kubeconfig that is not there',
-    ['list', '--kubeconfig', '/nowhere'],
+    ['get', '--kubeconfig', '/nowhere'],
     2,
     /^ENOENT: no such file or directory, open '\/nowhere'\n$/,
   ],
   [
     'a kubeconfig that is none',
-    ['list', '--kubeconfig', join(FOLDER, 'broken')],
+    ['get', '--kubeconfig', join(FOLDER, 'broken')],
     2,
     /^the kubeconfig is no YAML: [^\n]+ \(\d:\d\)\n$/,
   ],
   [
     'a format that is not there',
-    ['list', '-o', 'table'],
+    ['get', '-o', 'table'],
     2,
     /^error: option '-o, --output <format>' argument 'table' is invalid\. Allowed/,
   ],

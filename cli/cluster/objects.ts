@@ -29,6 +29,9 @@ import {
   readClass,
   splitOwnSpec,
 } from '../../lib/policy/read-policy.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
+import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
+import { findWorkload, parseWorkload, requireAtMostOne } from './workloads.ts';
 import { gatesIn } from '../../crds/gates/gates.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 
@@ -65,14 +68,39 @@ export async function listPoliciesIn(
   }
 }
 
-/** Throws a message for the user if the policy does not exist. */
+/** `name` is the name of a policy or of its workload. Throws a message for the user if the policy does not exist. */
 export async function getPolicy(cluster: Cluster, name: string): Promise<ReloadPolicy> {
-  const policy = await findPolicy(cluster, name);
+  const policy = await resolvePolicy(cluster, name);
   if (policy !== null) return policy;
   // A user may have the right to get policies, but not to list them.
   const names = (await listPolicies(cluster).catch(() => [])).map(({ metadata }) => metadata.name);
   throw new Error(
-    `there is no ReloadPolicy ${name} in the namespace ${cluster.namespace}${suggestName(name, names)}`,
+    `there is no ReloadPolicy ${name.includes('/') ? 'for ' : ''}${name} in the namespace ${cluster.namespace}${suggestName(name, names)}`,
+  );
+}
+
+/** The policy of that name, or else the policy of the workload `web` or `deployment/web`. */
+export async function resolvePolicy(cluster: Cluster, typed: string): Promise<ReloadPolicy | null> {
+  const named = typed.includes('/') ? null : await findPolicy(cluster, typed);
+  return (
+    named ??
+    requireAtMostOne(typed, await listWorkloadPolicies(cluster, typed), (it) => it.metadata.name)
+  );
+}
+
+async function listWorkloadPolicies(
+  cluster: Cluster,
+  typed: string,
+): Promise<readonly ReloadPolicy[]> {
+  const candidates = parseWorkload(typed);
+  const policies = await listPolicies(cluster);
+  const workload = await findWorkload(cluster, typed).catch(nullIf('Forbidden'));
+  if (workload !== null) return indexPolicies(policies)(readProtectable(workload.kind, workload));
+  // An approver may not read workloads, and still finds a policy that names one.
+  return policies.filter(({ spec: { targets } }) =>
+    candidates.some(
+      ({ kind, name }) => targets.workload?.kind === kind && targets.workload.name === name,
+    ),
   );
 }
 
@@ -157,6 +185,27 @@ export function readContents(
       if (object === null)
         throw new Error(`${kind} ${copyName} is gone: somebody deleted a revision that is kept`);
       return { kind, name, digest, files: filesOf(object) };
+    }),
+  );
+}
+
+/** Reads the sources as they are now. The resourceVersion stands in for the digest, which only the operator can compute. */
+export function readLiveContents(
+  { kube, namespace }: Cluster,
+  { status }: ReloadPolicy,
+): Promise<readonly SourceContent[]> {
+  return Promise.all(
+    (status?.observedSources ?? []).map(async ({ kind, name }) => {
+      const { plural, filesOf } = kinds[kind];
+      const object = await kube.get<SourceData>(
+        pathOf({ apiVersion: 'v1', plural }, { namespace, name }),
+      );
+      return {
+        kind,
+        name,
+        digest: object?.metadata.resourceVersion ?? null,
+        files: object ? filesOf(object) : [],
+      };
     }),
   );
 }

@@ -23,6 +23,8 @@ import { Problem } from '../../lib/text/problem.ts';
 export type Help = {
   /** `approve <name>` */
   readonly usage: string;
+  /** The command's line in the list of commands. */
+  readonly summary: string;
   readonly description: string;
   readonly example: string;
   readonly options?: readonly Option[];
@@ -213,7 +215,7 @@ function defineCommand<O extends object>(
 ): CommandEntry {
   const { usage, description, example, options = [], exitCodes = EXIT_CODES } = help;
   const add: CommandEntry['add'] = (program, context) => {
-    const command = program.command(usage).description(description);
+    const command = program.command(usage).summary(help.summary).description(description);
     for (const option of [...options, ...commonOptions]) command.addOption(option);
     command.addHelpText('after', `\nExample:\n  ${example}\n\nExit codes: ${exitCodes}`);
     command.action(async () =>

@@ -6,8 +6,10 @@ import { nullIf } from '../../lib/kube/errors.ts';
 import { pathOf, PODS } from '../../lib/kube/client.ts';
 import { hasOptInLabel, isSidecar } from '../../lib/kube/pod-marks.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { listPolicies } from '../cluster/objects.ts';
-import { readSidecarReport } from '../cluster/pods.ts';
+import { findPolicy, listPolicies } from '../cluster/objects.ts';
+import { findWorkload } from '../cluster/workloads.ts';
+import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
+import { isReady, listPods, readSidecarReport } from '../cluster/pods.ts';
 import {
   type Finding,
   renderFinding,
@@ -27,8 +29,10 @@ import { Problem } from '../../lib/text/problem.ts';
 
 export const doctor = clusterCommand<{ readonly system?: string }>(
   {
-    usage: 'doctor [pod]',
-    description: 'find out what is wrong in the cluster, or with a pod, and what to change',
+    usage: 'doctor [pod|name]',
+    summary: 'Check the installation or a pod',
+    description:
+      'find out what is wrong in the cluster, or with a pod, and what to change. For a workload, check a pod that is not Ready, or else its first pod',
     example: 'kubectl reload doctor web-6d5f7c9b84-8x2lq',
     options: [
       new Option(
@@ -38,7 +42,8 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
     ],
     exitCodes: '0 nothing is wrong; 1 something is wrong; 2 the command line is wrong.',
   },
-  async ({ cluster, args: [pod], options: { system } }) => {
+  async ({ cluster, args: [typed], options: { system } }) => {
+    const pod = typed && (await choosePod(cluster, typed));
     const findings = [
       await checkRights(cluster),
       ...(await checkInstallation(cluster, system)),
@@ -54,6 +59,29 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
     };
   },
 );
+
+async function choosePod(cluster: Cluster, typed: string): Promise<string> {
+  const { kube, namespace } = cluster;
+  const name = typed.replace(/^pods?\//, '');
+  const isPod = !name.includes('/') && (await kube.get(pathOf(PODS, { namespace, name }))) !== null;
+  if (isPod) return name;
+  const pods = await listPodsByName(cluster, name);
+  const pod = pods.find((it) => !isReady(it)) ?? pods[0];
+  if (pod === undefined) throw new Error(`there is no pod ${name} in the namespace ${namespace}`);
+  return pod.name;
+}
+
+/** The pods of a policy or of a workload, which may have no policy. */
+async function listPodsByName(cluster: Cluster, name: string): Promise<readonly Pod[]> {
+  const policy = name.includes('/') ? null : await findPolicy(cluster, name);
+  if (policy !== null) return await listPods(cluster, policy);
+  const workload = await findWorkload(cluster, name);
+  if (workload === null) return [];
+  const { items } = await cluster.kube.list<RawPod>(pathOf(PODS, { namespace: cluster.namespace }));
+  return items
+    .map((it) => stripPod(it))
+    .filter(({ owner }) => owner?.kind === workload.kind && owner.name === workload.metadata.name);
+}
 
 async function checkNamedPod(cluster: Cluster, name: string): Promise<readonly Finding[]> {
   const { kube, namespace } = cluster;
@@ -82,6 +110,7 @@ async function checkNamedPod(cluster: Cluster, name: string): Promise<readonly F
 export const version = clusterCommand(
   {
     usage: 'version',
+    summary: 'Print the versions of the plugin and the operator',
     description: 'print the versions of this plugin and of the operator',
     example: 'kubectl reload version',
   },

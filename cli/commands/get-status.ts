@@ -1,4 +1,4 @@
-/** The commands that show the state of policies: `list`, `status` and `get`. */
+/** The commands that show the state of policies: `status` and `get`. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Option } from 'commander';
@@ -13,6 +13,9 @@ import {
   findReload,
 } from '../cluster/objects.ts';
 import { previewProtection, type ProtectionRow, readProtection } from '../doctor/protection.ts';
+import { readFailure } from '../cluster/failure.ts';
+import { formatWorkload, parseWorkload } from '../cluster/workloads.ts';
+import { renderFailure } from '../show/failure.ts';
 import { observePods } from '../cluster/pods.ts';
 import { fileOption, parseObjects, readFiles } from '../manifests/files.ts';
 import { buildPolicyTree } from '../show/policy-tree.ts';
@@ -28,9 +31,9 @@ import {
   renderTree,
   formatDuration,
 } from '../show/screen.ts';
-import { done, Misuse, type Outcome, toProblem } from '../terminal/outcome.ts';
+import { done, Misuse, misused, type Outcome, toProblem } from '../terminal/outcome.ts';
 import {
-  clusterCommand,
+  type ClusterCall,
   type ContextsCall,
   filesOrClusterCommand,
   multiClusterCommand,
@@ -38,33 +41,25 @@ import {
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { Problem } from '../../lib/text/problem.ts';
 
-type ListOptions = { readonly allNamespaces?: true; readonly output?: Format };
+type ListOptions = { readonly allNamespaces?: boolean; readonly output?: Format };
 const LIST_OPTIONS = [new Option('-A, --all-namespaces', 'of all namespaces'), outputOption()];
 
-export const list = multiClusterCommand<ListOptions>(
-  {
-    usage: 'list',
-    description: 'list the policies of a namespace, and how far each rollout is',
-    example: 'kubectl reload list -A -o wide',
-    options: LIST_OPTIONS,
-  },
-  async ({ cluster, options: { allNamespaces: everywhere = false, output } }) => {
-    const policies = await listPolicies(cluster, { everywhere });
-    const text = renderStructured(asList(policies), output);
-    if (text !== null) return done(text);
-    if (policies.length > 0)
-      return done(
-        renderPolicies(policies, { everywhere, wide: output === 'wide', now: Date.now() }),
-      );
-    return done(
-      '',
-      everywhere
-        ? 'there is no ReloadPolicy'
-        : `there is no ReloadPolicy in the namespace ${cluster.namespace}`,
-    );
-  },
-  listInContexts,
-);
+async function list({
+  cluster,
+  options: { allNamespaces: everywhere = false, output },
+}: ClusterCall<ListOptions>): Promise<Outcome> {
+  const policies = await listPolicies(cluster, { everywhere });
+  const text = renderStructured(asList(policies), output);
+  if (text !== null) return done(text);
+  if (policies.length > 0)
+    return done(renderPolicies(policies, { everywhere, wide: output === 'wide', now: Date.now() }));
+  return done(
+    '',
+    everywhere
+      ? 'there is no ReloadPolicy'
+      : `there is no ReloadPolicy in the namespace ${cluster.namespace}`,
+  );
+}
 
 /** A cluster that takes longer is printed later, in a table of its own. */
 const FIRST_TABLE_MS = 2000;
@@ -102,20 +97,21 @@ export const status = filesOrClusterCommand<
   ListOptions & { readonly filename?: readonly string[] }
 >(
   {
-    usage: 'status',
+    usage: 'status [name]',
+    summary: 'Show what is broken, and what is protected',
     description:
-      'show for each workload how an edit arrives, what judges it, and what stays unprotected. It also works before you add the label or install the operator',
+      'show which workloads are down or have a failed edit. Then show for each workload how an edit arrives, what judges it, and what stays unprotected. It also works before you add the label or install the operator',
     example: 'helm template shop ./chart | kubectl reload status -f -',
     options: [
       ...LIST_OPTIONS,
       fileOption('a file of manifests, or - for stdin, in place of the cluster; repeatable'),
     ],
   },
-  ({ options: { filename, output } }) => {
+  ({ args: [name], options: { filename, output } }) => {
     if (filename === undefined) return null;
     const manifests = parseObjects(readFiles(filename)).flatMap(({ value }) => value ?? []);
     if (manifests.length === 0) throw new Misuse('these files contain no manifest');
-    const rows = previewProtection(manifests);
+    const rows = selectRows(previewProtection(manifests), name);
     const hasOneNamespace = new Set(rows.map(({ namespace }) => namespace)).size <= 1;
     return showProtection(rows, output, ' in these files', [
       ...(hasOneNamespace ? ['NAMESPACE'] : []),
@@ -123,15 +119,38 @@ export const status = filesOrClusterCommand<
       'PROTECTED',
     ]);
   },
-  async ({ cluster, options: { allNamespaces: everywhere = false, output } }) => {
-    const rows = await readProtection(cluster, everywhere);
+  async ({ cluster, args: [name], options: { allNamespaces: everywhere = false, output } }) => {
+    const rows = selectRows(await readProtection(cluster, everywhere), name);
     return everywhere
       ? showProtection(rows, output, '', [])
       : showProtection(rows, output, ` in ${cluster.namespace}`, ['NAMESPACE']);
   },
 );
 
-/** One table has the workloads, and a second one their sources. */
+function selectRows(
+  rows: readonly ProtectionRow[],
+  typed: string | undefined,
+): readonly ProtectionRow[] {
+  if (typed === undefined) return rows;
+  const names = parseWorkload(typed).map(({ kind, name }) => formatWorkload(kind, name));
+  const selected = rows.filter(
+    (row) => names.includes(row.workload) || row.policies.includes(typed),
+  );
+  if (selected.length === 0) throw new Error(`there is no workload ${typed} that reads config`);
+  return selected;
+}
+
+/** Workloads that are down come first. */
+function renderProblems(rows: readonly ProtectionRow[]): readonly string[] {
+  return rows
+    .flatMap(({ workload, problem }) => (problem === null ? [] : { workload, ...problem }))
+    .toSorted((a, b) => Number(b.isDown) - Number(a.isDown))
+    .map(
+      ({ workload, message, command }) => `✗ ${workload} ${oneLine(message)}\n  See: ${command}`,
+    );
+}
+
+/** After the problems, one table has the workloads, and a second one their sources. */
 function showProtection(
   rows: readonly ProtectionRow[],
   output: Format | undefined,
@@ -170,6 +189,7 @@ function showProtection(
 
   return done(
     [
+      ...renderProblems(rows),
       ...render(['NAMESPACE', 'WORKLOAD', 'POLICY', 'PROTECTED', 'JUDGED BY', 'GAP'], workloads),
       ...render(['NAMESPACE', 'WORKLOAD', 'SOURCE', 'DELIVERY', 'WHY'], sources),
       ...(isPreview
@@ -179,26 +199,38 @@ function showProtection(
   );
 }
 
-type GetOptions = { readonly watch?: true; readonly output?: Format };
+type GetOptions = ListOptions & { readonly watch?: true };
 
-export const get = clusterCommand<GetOptions>(
+export const get = multiClusterCommand<GetOptions>(
   {
-    usage: 'get <name>',
+    usage: 'get [name]',
+    summary: "List rollouts, or show one with the app's error",
     description:
-      'show a policy as a tree: its rollout, its waves, and which pod runs which revision, and why',
+      "show a policy as a tree: its rollout, its waves, and which pod runs which revision. After a failure, also show the app's log and the next step. Without a name, list the policies",
     example: 'kubectl reload get web -w',
     options: [
       new Option(
         '-w, --watch',
         'go on until Ctrl-C: a terminal shows the present state, a pipe gets a line for each change',
       ),
-      outputOption(),
+      ...LIST_OPTIONS,
     ],
   },
-  async ({ cluster, args: [name = ''], options: { watch: shouldWatch, output }, screen }) => {
+  async (call) => {
+    const { cluster, args, screen } = call;
+    const { watch: shouldWatch, allNamespaces, output } = call.options;
+    const [name] = args;
+    if (name === undefined) return shouldWatch ? misused('--watch needs a name') : await list(call);
+    if (allNamespaces) return misused('a name needs one namespace: use -n in place of -A');
     if (shouldWatch) return await watch(cluster, name, screen);
     const text = output && renderStructured(await getPolicy(cluster, name), output);
     return done(text ?? (await renderPolicyTree(cluster, name, screen)));
+  },
+  async (call) => {
+    const isList = call.args.length === 0 && !call.options.watch;
+    return isList
+      ? await listInContexts(call)
+      : misused('a name and --watch need one context: use --context');
   },
 );
 
@@ -217,22 +249,34 @@ async function watch(cluster: Cluster, name: string, screen: Screen): Promise<Ou
     draw(
       screen.rows === null
         ? renderSummary(await getPolicy(cluster, name))
-        : await renderPolicyTree(cluster, name, screen),
+        : await renderPolicyTree(cluster, name, screen, screen.columns ?? undefined),
     );
     await sleep(REDRAW_INTERVAL_MS, null, { signal: interrupted.signal }).catch(() => {});
   }
   return done('');
 }
 
-/** Reads a policy, its current or last rollout, and its pods, and renders them as a tree. */
-async function renderPolicyTree(cluster: Cluster, name: string, screen: Screen): Promise<string> {
+/** Reads a policy, its current or last rollout, and its pods, and renders them as a tree. `maxColumns` cuts the lines below it. */
+async function renderPolicyTree(
+  cluster: Cluster,
+  name: string,
+  screen: Screen,
+  maxColumns?: number,
+): Promise<string> {
   const policy = await getPolicy(cluster, name);
   const { rollout = 0 } = policy.status ?? {};
-  const [reload, pods] = await Promise.all([
-    rollout === 0 ? null : findReload(cluster, `${name}-${rollout}`),
+  const [reload, pods, failure] = await Promise.all([
+    rollout === 0 ? null : findReload(cluster, `${policy.metadata.name}-${rollout}`),
     observePods(cluster, policy).catch(problemIfForbidden),
+    readFailure(cluster, policy),
   ]);
-  return renderTree(buildPolicyTree({ policy, reload, pods }), screen);
+  const tree = renderTree(buildPolicyTree({ policy, reload, pods }), screen);
+  return (
+    tree +
+    renderFailure(failure)
+      .map((line) => `${line.slice(0, maxColumns)}\n`)
+      .join('')
+  );
 }
 
 /** An approver may have the right to read the policy, but not its pods. */

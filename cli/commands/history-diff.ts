@@ -4,17 +4,27 @@ import { Option } from 'commander';
 import {
   getPolicy,
   expandRevision,
+  indexRevisions,
   listReloads,
   readContents,
+  readLiveContents,
   readRevisions,
   rolloutsOf,
 } from '../cluster/objects.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { renderChanges } from '../show/changes.ts';
 import { auditReloads, auditTable, renderObservedEdits, renderRollouts } from '../show/history.ts';
-import { done, refused } from '../terminal/outcome.ts';
+import { done, type Outcome, refused } from '../terminal/outcome.ts';
 import { clusterCommand } from './command.ts';
-import { type Format, asList, outputOption, renderStructured } from '../show/screen.ts';
+import {
+  type Format,
+  type Screen,
+  asList,
+  outputOption,
+  renderStructured,
+} from '../show/screen.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { timeOf } from '../../crds/kind.ts';
 
 export const history = clusterCommand<{
@@ -24,6 +34,7 @@ export const history = clusterCommand<{
 }>(
   {
     usage: 'history <name>',
+    summary: 'List earlier rollouts',
     description:
       'list the rollouts of a policy, newest first. `undo --to` can go back to their revisions',
     example: 'kubectl reload history web -o wide',
@@ -39,8 +50,9 @@ export const history = clusterCommand<{
       outputOption(),
     ],
   },
-  async ({ cluster, args: [name = ''], options: { output, observed, audit } }) => {
-    const policy = await getPolicy(cluster, name);
+  async ({ cluster, args: [typed = ''], options: { output, observed, audit } }) => {
+    const policy = await getPolicy(cluster, typed);
+    const { name } = policy.metadata;
     if (observed) {
       const { edits } = rememberedIn(policy.status);
       if (edits.length === 0)
@@ -81,12 +93,14 @@ export const history = clusterCommand<{
 
 export const diff = clusterCommand(
   {
-    usage: 'diff <from> <to>',
+    usage: 'diff <name|from> [to]',
+    summary: 'Show what an edit changed',
     description:
-      'show the difference between two revisions: lines of ConfigMaps, and for Secrets only key names and sizes',
-    example: 'kubectl reload diff 3f2a9c01d2e4b6a8 9c01d2e4b6a83f2a',
+      'show the edit that is rolling out or has failed, or else the last edit. With two revisions, show their difference. The output has lines of ConfigMaps, and for Secrets only key names and sizes',
+    example: 'kubectl reload diff web',
   },
-  async ({ cluster, args: [from = '', to = ''], screen }) => {
+  async ({ cluster, args: [from = '', to], screen }) => {
+    if (to === undefined) return await diffLastEdit(cluster, from, screen);
     const sourcesByRevision = await readRevisions(cluster);
     const [before, after] = [from, to].map((typed) =>
       sourcesByRevision.get(expandRevision(typed, sourcesByRevision.keys())),
@@ -103,3 +117,45 @@ export const diff = clusterCommand(
     return done(text === '' ? 'nothing differs' : text);
   },
 );
+
+async function diffLastEdit(cluster: Cluster, typed: string, { paint }: Screen): Promise<Outcome> {
+  const policy = await getPolicy(cluster, typed);
+  const { name } = policy.metadata;
+  const {
+    stableRevision,
+    sourceRevision,
+    candidateRevision = sourceRevision,
+  } = policy.status ?? {};
+  const rollouts = rolloutsOf(name, await listReloads(cluster));
+  const last = rollouts.findLast(({ spec }) => spec.from !== spec.revision)?.spec;
+  const [from, to] =
+    candidateRevision === stableRevision
+      ? [last?.from, last?.revision]
+      : [stableRevision, candidateRevision];
+  if (from === undefined) return done('', `no edit of ${name} is recorded`);
+
+  const revisions = indexRevisions([policy], rollouts);
+  const [before, after] = [revisions.get(from), revisions.get(to ?? '')];
+  if (before === undefined) return refused(`revision ${from} is no longer kept`);
+  // An edit has no copy until its rollout begins.
+  const contents = await Promise.all(
+    after === undefined
+      ? [readContents(cluster, before), readLiveContents(cluster, policy)]
+      : [
+          readContents(cluster, changed(before, after)),
+          readContents(cluster, changed(after, before)),
+        ],
+  );
+  const text = renderChanges(...contents, paint);
+  return done(`${name}: from ${from} to ${to ?? 'the live sources'}\n${text || 'nothing differs'}`);
+}
+
+/** Unchanged sources are not read, so a user without access to Secrets still sees the edit of a ConfigMap. */
+function changed(
+  sources: readonly SourceRef[],
+  others: readonly SourceRef[],
+): readonly SourceRef[] {
+  const identify = ({ kind, name, digest }: SourceRef) => `${kind}/${name} ${digest}`;
+  const unchanged = new Set(others.map(identify));
+  return sources.filter((source) => !unchanged.has(identify(source)));
+}

@@ -1,4 +1,4 @@
-/** The commands that check or print manifests: `lint`, `inject`, `migrate` and `init`. */
+/** The commands that check or print manifests: `lint`, `inject` and `init`. */
 
 import { Option } from 'commander';
 import { DELIVERY_ANNOTATION } from '../../lib/kube/pod-marks.ts';
@@ -8,18 +8,19 @@ import { injectInto } from '../manifests/inject.ts';
 import { lintFiles } from '../manifests/lint.ts';
 import { type AnnotatedObject, migrateObjects, readNamespace } from '../migrate/migrate.ts';
 import { previewLabel, readSurroundings, type Surroundings } from '../preview/label.ts';
-import { filesOrClusterCommand, offlineCommand, clusterCommand } from './command.ts';
+import { filesOrClusterCommand, offlineCommand } from './command.ts';
 import { stringify } from 'yaml';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { WorkloadRef } from '../../crds/reload-policy.ts';
 import { type InjectOptions } from '../../lib/inject/inject.ts';
-import { pathOf } from '../../lib/kube/client.ts';
-import { type RawWorkload, WORKLOADS } from '../../lib/kube/workloads.ts';
-import { done, Misuse, type Outcome, refused } from '../terminal/outcome.ts';
+import { findWorkload, parseWorkload } from '../cluster/workloads.ts';
+import type { RawWorkload } from '../../lib/kube/workloads.ts';
+import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 
 export const lint = offlineCommand<{ readonly filename: readonly string[] }>(
   {
     usage: 'lint',
+    summary: 'Find mistakes in policy files',
     description: 'find mistakes in policies in files. It needs no cluster',
     example: 'kubectl reload lint -f policy.yaml -f web.yaml',
     options: [fileOption().makeOptionMandatory()],
@@ -37,6 +38,7 @@ type InjectFlags = InjectOptions & {
 export const inject = offlineCommand<InjectFlags>(
   {
     usage: 'inject',
+    summary: 'Add the sidecar to manifests',
     description:
       'print your manifests with the sidecar added, as our admission webhook would add it to pods. Comments and the order of fields are kept',
     example: 'kubectl reload inject -f policy.yaml -f web.yaml > injected.yaml',
@@ -60,54 +62,43 @@ export const inject = offlineCommand<InjectFlags>(
     injectInto(readFiles(filename), readFiles(policy), { image, operator }),
 );
 
-export const migrate = filesOrClusterCommand<{ readonly filename?: readonly string[] }>(
-  {
-    usage: 'migrate',
-    description:
-      'print policies that replace the annotations of these tools: Stakater Reloader, wave-k8s and the Spring Cloud configuration watcher. stderr lists annotations that have no equivalent',
-    example: 'kubectl reload migrate -n shop > policies.yaml',
-    options: [
-      fileOption('a file of manifests, or - for stdin, in place of the cluster; repeatable'),
-    ],
-    exitCodes:
-      '0 done; 1 there is nothing to migrate, or the API server refused; 2 the files or the command line are wrong.',
-  },
-  ({ options: { filename } }) =>
-    filename === undefined
-      ? null
-      : migrateObjects(
-          parseObjects(readFiles(filename)).map(({ value }) => value as AnnotatedObject),
-        ),
-  async ({ cluster }) => migrateObjects(await readNamespace(cluster)),
-);
+type InitOptions = { readonly migrate?: true; readonly filename?: readonly string[] };
 
-const SHORT_KINDS: Readonly<Record<string, string>> = {
-  deploy: 'deployment',
-  sts: 'statefulset',
-  ds: 'daemonset',
-};
-
-export const init = clusterCommand(
+export const init = filesOrClusterCommand<InitOptions>(
   {
-    usage: 'init <workload>',
+    usage: 'init [workload]',
+    summary: 'Print a policy for a workload',
     description:
       'print a policy for a workload. For a well-known image such as nginx, the policy reloads the app and restarts no pod',
     example: 'kubectl reload init deployment/web -n shop > policy.yaml',
+    options: [
+      new Option(
+        '--migrate',
+        'print policies for all workloads that have annotations of Stakater Reloader, wave-k8s or the Spring Cloud configuration watcher. stderr lists annotations that have no equivalent',
+      ),
+      fileOption(
+        'with --migrate: a file of manifests, or - for stdin, in place of the cluster; repeatable',
+      ),
+    ],
   },
-  async ({ cluster, args: [workload = ''] }) => {
-    const { kube, namespace } = cluster;
-    const [typed = '', name] = workload.split('/');
-    const word = typed.toLowerCase().replace(/\.apps$/, '');
-    const found = WORKLOADS.find(({ plural }) =>
-      [plural, plural.slice(0, -1)].includes(SHORT_KINDS[word] ?? word),
+  ({ args, options: { migrate = false, filename } }) => {
+    const hasWorkload = args.length > 0;
+    if (migrate === hasWorkload) return misused('give either a workload or --migrate');
+    if (filename === undefined) return null;
+    if (!migrate) return misused('--filename needs --migrate');
+    return migrateObjects(
+      parseObjects(readFiles(filename)).map(({ value }) => value as AnnotatedObject),
     );
-    if (found === undefined || !name)
-      throw new Misuse('name the workload as deployment/NAME, statefulset/NAME or daemonset/NAME');
-    const path = pathOf({ apiVersion: 'apps/v1', plural: found.plural }, { namespace, name });
-    const object = await kube.get<RawWorkload>(path);
-    if (object === null)
-      return refused(`there is no ${found.kind} ${name} in the namespace ${namespace}`);
-    return proposePolicy(found.kind, object, await readSurroundings(cluster, namespace));
+  },
+  async ({ cluster, args: [typed] }) => {
+    if (typed === undefined) return migrateObjects(await readNamespace(cluster));
+    const { namespace } = cluster;
+    const workload = await findWorkload(cluster, typed);
+    if (workload === null) {
+      const names = parseWorkload(typed).map(({ kind, name }) => `${kind} ${name}`);
+      return refused(`there is no ${names.join(' or ')} in the namespace ${namespace}`);
+    }
+    return proposePolicy(workload.kind, workload, await readSurroundings(cluster, namespace));
   },
 );
 

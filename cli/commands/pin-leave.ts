@@ -14,7 +14,7 @@ import {
   readsLive,
 } from '../../lib/inject/claim.ts';
 import { sayDeliveryReason } from '../../lib/model/delivery.ts';
-import { judgeProgress, readSourceVersions } from './wait.ts';
+import { judgeProgress, readSourceVersions } from '../cluster/progress.ts';
 import { type Cluster, poll } from '../cluster/cluster.ts';
 import { findPolicy, listPolicies, getPolicy } from '../cluster/objects.ts';
 import { done, Misuse, refused, describeError } from '../terminal/outcome.ts';
@@ -32,6 +32,7 @@ const TIMEOUT_ADVICE = 'The operator goes on. Say the same again to wait for it'
 export const pin = clusterCommand<Options>(
   {
     usage: 'pin [name]',
+    summary: 'Replace pods that are not protected yet',
     description:
       'replace pods that have no pin, in waves. Such pods read your sources directly, so a bad edit can reach all of them at once. A pod has no pin if it is older than its policy, or was created while our admission webhook was down',
     example: 'kubectl reload pin --all -n shop',
@@ -106,6 +107,7 @@ async function pinPods(cluster: Cluster, name: string, timeout: string): Promise
 export const leave = clusterCommand<Options>(
   {
     usage: 'leave [name]',
+    summary: 'Return pods to their live config',
     description:
       'stop using Fleet Reload for an app. Its pods are replaced, in waves, by pods that read your sources directly. Then the command deletes the policy and its copies of your config',
     example: 'kubectl reload leave web -n shop',
@@ -187,6 +189,7 @@ async function warnOfFailedSources(
 export const uninstall = clusterCommand<{ readonly yes?: boolean }>(
   {
     usage: 'uninstall',
+    summary: 'Remove Fleet Reload safely',
     description:
       'remove Fleet Reload from the cluster, even if the operator is broken or gone. Running pods stay as they are. Without --yes it only says what it would do',
     example: 'kubectl reload uninstall --yes',

@@ -47,6 +47,7 @@ type Options = Omit<ProposalArguments, 'name'> & { readonly check?: true };
 export const plan = clusterCommand<Options>(
   {
     usage: 'plan [name]',
+    summary: 'Preview the rollout of an edit',
     description:
       'show what a rollout would do, with the sources in the cluster or with edited files. No pod is changed',
     example: 'kubectl reload plan web --with edited.yaml --check',

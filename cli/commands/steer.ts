@@ -22,6 +22,7 @@ import {
   listPolicies,
   listReloads,
   readRevisions,
+  resolvePolicy,
 } from '../cluster/objects.ts';
 import { done, refused, type Outcome } from '../terminal/outcome.ts';
 import { clusterCommand, multiClusterCommand } from './command.ts';
@@ -60,6 +61,7 @@ function parseWave(text: string): number {
 export const approve = clusterCommand<WithReason & { readonly wave?: number }>(
   {
     usage: 'approve <name>',
+    summary: 'Approve the next wave',
     description: 'approve a wave that waits for approval',
     example: "kubectl reload approve web --reason 'the canary looks good'",
     options: [
@@ -88,6 +90,7 @@ export const approve = clusterCommand<WithReason & { readonly wave?: number }>(
 export const pause = clusterCommand<WithReason>(
   {
     usage: 'pause <name>',
+    summary: 'Pause a rollout',
     description:
       'pause the rollout until you run resume. Pods that have the edit keep it, and no other pod gets it',
     example: "kubectl reload pause web --reason 'we look at errors'",
@@ -106,6 +109,7 @@ export const pause = clusterCommand<WithReason>(
 export const resume = clusterCommand(
   {
     usage: 'resume <name>',
+    summary: 'Resume a paused rollout',
     description: 'end a pause: the rollout goes on',
     example: 'kubectl reload resume web',
   },
@@ -124,6 +128,7 @@ export const resume = clusterCommand(
 export const promote = clusterCommand<WithReason & { readonly full?: true }>(
   {
     usage: 'promote <name>',
+    summary: 'Skip the current bake, or all bakes',
     description:
       'open the next wave now, without waiting for bake, gates or approval. If the last wave is open, the rollout ends when all pods have the edit. A pause, a freeze or a closed window still makes the rollout wait',
     example: "kubectl reload promote web --full --reason 'this edit fixes the outage'",
@@ -158,6 +163,7 @@ export const promote = clusterCommand<WithReason & { readonly full?: true }>(
 export const abort = clusterCommand<WithReason>(
   {
     usage: 'abort <name>',
+    summary: 'Stop a rollout and roll it back',
     description:
       'end the rollout: pods with the edit go back to the last good config, and the edit is in quarantine',
     example: "kubectl reload abort web --reason 'wrong cluster'",
@@ -184,6 +190,7 @@ function abortRollout(
 export const freeze = multiClusterCommand<WithReason>(
   {
     usage: 'freeze <namespace>',
+    summary: 'Hold all rollouts of a namespace',
     description:
       "make all rollouts of a namespace wait until you run unfreeze. For the whole cluster, name the operator's namespace. Automatic rollback and abort still work",
     example: "kubectl reload freeze shop --reason 'the audit is on'",
@@ -200,6 +207,7 @@ export const freeze = multiClusterCommand<WithReason>(
 export const unfreeze = multiClusterCommand(
   {
     usage: 'unfreeze <namespace>',
+    summary: 'End a freeze',
     description: 'end a freeze: rollouts go on, if their windows are open',
     example: 'kubectl reload unfreeze shop',
   },
@@ -214,6 +222,7 @@ export const unfreeze = multiClusterCommand(
 export const undo = clusterCommand<WithReason & { readonly to?: string; readonly now?: true }>(
   {
     usage: 'undo <name>',
+    summary: 'Go back to an earlier revision',
     description:
       'take back an edit. If the edit is still rolling out, undo is the same as abort, and needs no --now. Otherwise the pods go back to the previous stable revision, without bakes and gates. Your sources are not reverted: their content stays in quarantine until you edit them or run retry',
     example: "kubectl reload undo web --reason 'v7 takes the shop down'",
@@ -231,10 +240,11 @@ export const undo = clusterCommand<WithReason & { readonly to?: string; readonly
   },
   async ({
     cluster,
-    args: [name = ''],
+    args: [typed = ''],
     options: { to: typedRevision, now: skipWaits, reason = 'undone' },
   }) => {
-    const policy = await getPolicy(cluster, name);
+    const policy = await getPolicy(cluster, typed);
+    const { name } = policy.metadata;
     const to =
       typedRevision && expandRevision(typedRevision, (await readRevisions(cluster)).keys());
     const progress = progressOf(policy.status);
@@ -323,10 +333,11 @@ type RetryOptions = { readonly reason: string; readonly policy?: string };
 
 export const retry = clusterCommand<RetryOptions>(
   {
-    usage: 'retry <revision>',
+    usage: 'retry <name|revision>',
+    summary: 'Try a failed edit again',
     description:
-      'take a revision out of quarantine. If the sources still have this content, it rolls out again',
-    example: "kubectl reload retry 9c01d2e4b6a83f2a --reason 'the disk is empty again'",
+      'take a revision out of quarantine: the one that you name, or the last one that failed in a workload. If the sources still have this content, it rolls out again',
+    example: "kubectl reload retry web --reason 'the disk is empty again'",
     options: [
       new Option(
         '--reason <text>',
@@ -338,7 +349,11 @@ export const retry = clusterCommand<RetryOptions>(
       ),
     ],
   },
-  async ({ cluster, args: [revision = ''], options: { reason, policy } }) => {
+  async ({ cluster, args: [typed = ''], options: { reason, policy: typedPolicy } }) => {
+    const named = await resolvePolicy(cluster, typed);
+    const revision = named === null ? typed : retryableRevisions(named.status).at(-1)?.revision;
+    if (revision === undefined) return refused(`${typed} has no revision in quarantine`);
+    const policy = (typedPolicy ? await getPolicy(cluster, typedPolicy) : named)?.metadata.name;
     const reloadNames = (await listPolicies(cluster)).flatMap(({ metadata: { name }, status }) => {
       const retryable = retryableRevisions(status);
       const revisions = retryable.map((it) => it.revision);

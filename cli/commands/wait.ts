@@ -2,22 +2,32 @@
 
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
-import { findPolicy, getPolicy, describeUnproved } from '../cluster/objects.ts';
-import { done, type Outcome, refused } from '../terminal/outcome.ts';
+import { getPolicy, resolvePolicy } from '../cluster/objects.ts';
+import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import { type ClusterCall, multiClusterCommand, runInEach, timeoutOption } from './command.ts';
 import { poll, type Cluster } from '../cluster/cluster.ts';
-import { CHANGE } from '../../crds/names.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { sourcesOf } from '../../crds/source.ts';
-import { KubeError } from '../../lib/kube/errors.ts';
-import { pathOf } from '../../lib/kube/client.ts';
-import { objectFor } from '../../lib/sources/names.ts';
+import { readFailure } from '../cluster/failure.ts';
+import {
+  judgeProgress,
+  type Progress,
+  readSourceVersions,
+  type SourceVersions,
+} from '../cluster/progress.ts';
+import { judgeRelease, type WorkloadProgress } from '../cluster/release.ts';
+import { renderFailure } from '../show/failure.ts';
+import { Problem } from '../../lib/text/problem.ts';
 
-type Options = { readonly for: 'succeeded'; readonly timeout: string; readonly change?: string };
+type Options = {
+  readonly for: 'succeeded';
+  readonly timeout: string;
+  readonly change?: string;
+  readonly release?: string;
+};
 
 export const wait = multiClusterCommand<Options>(
   {
-    usage: 'wait <name>',
+    usage: 'wait [name]',
+    summary: 'Wait for the verdict on an edit or a Helm release',
     description:
       'wait until all pods have the current content of the sources. If the rollout fails, the command ends at once',
     example:
@@ -28,6 +38,10 @@ export const wait = multiClusterCommand<Options>(
         '--change <name>',
         "first wait until the policy's spec.change has this value, for a commit that is still on its way",
       ),
+      new Option(
+        '--release <name>',
+        'in place of a name: wait for all workloads of a Helm release, and for their new pod templates',
+      ).conflicts('change'),
       timeoutOption('how long to wait at most', '10m'),
     ],
     exitCodes:
@@ -42,6 +56,68 @@ export const wait = multiClusterCommand<Options>(
 
 /** `failure` is aborted when the edit has failed in any cluster. Later clusters will never get that edit, so waiting for them ends, too. */
 async function waitInCluster(
+  call: ClusterCall<Options>,
+  failure: AbortController,
+): Promise<Outcome> {
+  const { release, timeout } = call.options;
+  const hasName = call.args.length > 0;
+  if (hasName === (release !== undefined)) return misused('give either a name or --release');
+  return release === undefined
+    ? await waitForPolicy(call, failure)
+    : await waitForRelease(call.cluster, release, timeout, failure);
+}
+
+const RELEASE_POLL_MS = 1000;
+
+/** Ends at the first failure, or when no workload is left to wait for. */
+async function waitForRelease(
+  cluster: Cluster,
+  release: string,
+  timeout: string,
+  failure: AbortController,
+): Promise<Outcome> {
+  let workloads: readonly WorkloadProgress[] = [];
+  const has = (kind: Progress['kind']) => workloads.some(({ progress }) => progress.kind === kind);
+  await poll(
+    async () => {
+      workloads = await judgeRelease(cluster, release);
+      if (has('failed')) failure.abort();
+      const isWaiting = has('waits') || has('unseen');
+      return isWaiting && !failure.signal.aborted ? null : true;
+    },
+    millis(timeout),
+    RELEASE_POLL_MS,
+  );
+
+  if (has('failed')) {
+    const failed = workloads.filter(({ progress }) => progress.kind === 'failed');
+    return refused((await Promise.all(failed.map((it) => explainFailure(cluster, it)))).flat());
+  }
+  const outcomes = workloads.map(({ name, progress }) =>
+    toOutcome(name, progress, timeout, failure),
+  );
+  return {
+    exitCode: outcomes
+      .map((it) => it.exitCode)
+      .reduce((worst, code) => (code > worst ? code : worst), 0),
+    stdout: outcomes.map((it) => it.stdout).join(''),
+    stderr: outcomes.flatMap((it) => it.stderr),
+  };
+}
+
+/** The output of a pipeline often has more readers than the cluster, so it gets no log of the app. */
+async function explainFailure(
+  cluster: Cluster,
+  { name, policy, progress }: WorkloadProgress,
+): Promise<readonly string[]> {
+  const failure = policy && (await readFailure(cluster, policy));
+  const log = new Problem(
+    `see kubectl reload get ${policy?.metadata.name} -n ${cluster.namespace}`,
+  );
+  return [`${name} failed: ${progress.message}`, ...renderFailure(failure && { ...failure, log })];
+}
+
+async function waitForPolicy(
   { cluster, args: [name = ''], options }: ClusterCall<Options>,
   failure: AbortController,
 ): Promise<Outcome> {
@@ -54,7 +130,7 @@ async function waitInCluster(
   const isSuperseded = await poll(async () => {
     if (failure.signal.aborted) return false;
     // With --change, the awaited commit may also create the policy.
-    const policy = await (change === undefined ? getPolicy : findPolicy)(cluster, name);
+    const policy = await (change === undefined ? getPolicy : resolvePolicy)(cluster, name);
     if (policy === null || (change !== undefined && policy.spec.change !== change)) {
       const message =
         policy === null
@@ -83,6 +159,16 @@ async function waitInCluster(
       `${name}: a later edit has replaced the one that was waited for: ${progress.message}`,
       4,
     );
+  if (progress.kind === 'failed') failure.abort();
+  return toOutcome(name, progress, timeout, failure);
+}
+
+function toOutcome(
+  name: string,
+  progress: Progress,
+  timeout: string,
+  failure: AbortController,
+): Outcome {
   switch (progress.kind) {
     case 'succeeded':
       if (progress.unproved === null)
@@ -95,7 +181,6 @@ async function waitInCluster(
         exitCode: 3,
       };
     case 'failed':
-      failure.abort();
       return refused(`${name} failed: ${progress.message}`);
     case 'unprotected':
       return refused(`${name} is not protected: ${progress.message}`, 5);
@@ -110,84 +195,4 @@ async function waitInCluster(
         6,
       );
   }
-}
-
-/** The current resourceVersion of each source, by `kind/name`. */
-export type SourceVersions = ReadonlyMap<string, string>;
-
-export type Progress =
-  /** `unproved` is a warning if nothing checked that the apps loaded the edit. */
-  | { readonly kind: 'succeeded'; readonly message: string; readonly unproved: string | null }
-  /** `unseen`: the status is about older sources or an older spec. A pipeline asks right after its edit, maybe before the operator has seen it. */
-  | { readonly kind: 'unseen' | 'waits' | 'failed' | 'unprotected'; readonly message: string };
-
-/** Reads from the conditions whether the pods run the current content of the sources. */
-export function judgeProgress(policy: ReloadPolicy, versions: SourceVersions): Progress {
-  const unseen = findUnseen(policy, versions);
-  if (unseen !== null) return { kind: 'unseen', message: `the operator has not seen ${unseen}` };
-  const { conditions = [], reasons = [], message = '' } = policy.status ?? {};
-  const [ready, stalled, protection] = ['Ready', 'Stalled', 'Protected'].map((type) =>
-    conditions.find((it) => it.type === type),
-  );
-  // After an undo the pods are healthy, but they do not run the content of the sources.
-  const isHeldByUndo = reasons.some(({ reason }) => reason === 'HeldByUndo');
-  if (stalled?.status === 'True' || isHeldByUndo) return { kind: 'failed', message };
-  // If Ready is Unknown, nothing changes until a person acts.
-  const hasSettled = ready?.status === 'True' || ready?.status === 'Unknown';
-  if (hasSettled && protection?.status === 'False')
-    return { kind: 'unprotected', message: protection.message };
-  return ready?.status === 'True'
-    ? { kind: 'succeeded', message, unproved: describeUnproved(policy) }
-    : { kind: 'waits', message };
-}
-
-/** What the status does not describe yet, as the end of a sentence. Null if it is up to date. */
-function findUnseen(
-  { metadata, spec: { change }, status = {} }: ReloadPolicy,
-  versions: SourceVersions,
-): string | null {
-  const { observedGeneration, observedSources = [] } = status;
-  if (change !== undefined && change !== status.change)
-    return `change ${change} yet, or a source has another one in its annotation ${CHANGE}`;
-  if (observedGeneration !== metadata.generation) return 'the policy yet';
-  const seen = new Map(
-    observedSources.map(({ kind, name, resourceVersion }) => [`${kind}/${name}`, resourceVersion]),
-  );
-  const unseen = [...versions].flatMap(([source, version]) =>
-    seen.get(source) === version ? [] : source.replace('/', ' '),
-  );
-  return unseen.length > 0 ? `the last edit of ${unseen.join(', ')} yet` : null;
-}
-
-/** Reads only the metadata of the sources. Missing and forbidden sources are left out. */
-export async function readSourceVersions(
-  { kube, namespace }: Cluster,
-  { spec, status }: ReloadPolicy,
-): Promise<SourceVersions> {
-  // If the policy names no sources, the operator has found them in the pods.
-  const sources =
-    spec.sources.length > 0
-      ? sourcesOf(spec.sources).map((source) => ({
-          ...source,
-          name: objectFor(status?.memory?.names, source),
-        }))
-      : (status?.observedSources ?? []);
-  const found = await Promise.all(
-    sources.map(async ({ kind, name }) => {
-      const plural = kind === 'Secret' ? 'secrets' : 'configmaps';
-      const object = await kube
-        .get<{ metadata: { resourceVersion: string } }>(
-          pathOf({ apiVersion: 'v1', plural }, { namespace, name }),
-          { metadataOnly: true },
-        )
-        .catch(nullIfApiRefused);
-      return object === null ? [] : [[`${kind}/${name}`, object.metadata.resourceVersion] as const];
-    }),
-  );
-  return new Map(found.flat());
-}
-
-function nullIfApiRefused(error: unknown): null {
-  if (error instanceof KubeError && error.kind === 'refusal') return null;
-  throw error;
 }

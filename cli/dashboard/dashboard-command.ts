@@ -20,6 +20,7 @@ type Options = {
 export const dashboard = multiClusterCommand<Options>(
   {
     usage: 'dashboard',
+    summary: 'Follow rollouts in a browser',
     description:
       'serve a page for your browser: all pods as a map, the waves, gates and changed lines of a rollout, and the history. Without --actions it changes nothing. Only this machine can open it',
     example: 'kubectl reload dashboard -n shop',

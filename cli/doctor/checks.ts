@@ -49,7 +49,7 @@ export function renderFinding({ title, problem, unknown }: Finding): string {
 
 /** The rights that the commands need. */
 const NEEDED_RIGHTS = [
-  { verb: 'list', group: GROUP, resource: 'reloadpolicies', for: 'list' },
+  { verb: 'list', group: GROUP, resource: 'reloadpolicies', for: 'get' },
   { verb: 'get', group: GROUP, resource: 'reloadpolicies', for: 'get, wait and the verbs' },
   { verb: 'list', group: GROUP, resource: 'reloads', for: 'history, diff and undo' },
   {

@@ -38,6 +38,7 @@ import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { describeIssues, isObject } from '../../lib/text/json.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
+import { isReady } from '../cluster/pods.ts';
 import { findOperatorNamespace, getNamespace } from '../cluster/operators.ts';
 import { parsePolicy, sameNamespace } from '../manifests/files.ts';
 import {
@@ -68,6 +69,12 @@ export type ProtectionRow = {
     readonly delivery: string;
     readonly why: string;
   }[];
+  /** What is broken now, and the command that says more. */
+  readonly problem: {
+    readonly isDown: boolean;
+    readonly message: string;
+    readonly command: string;
+  } | null;
   readonly gap: {
     readonly message: string;
     readonly command: string;
@@ -171,7 +178,7 @@ export function previewProtection(manifests: readonly unknown[]): readonly Prote
     );
     const preview = policies.length === 0 ? found.previewIn(surroundings) : undefined;
     const row = describeWorkload({ ...found, namespaceLabels: null, policies, pods: [], preview });
-    return { ...row, gap: findGapInManifest(row, preview) };
+    return { ...row, problem: null, gap: findGapInManifest(row, preview) };
   });
 }
 
@@ -243,7 +250,25 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
     judgedBy: [...new Set(judging.flatMap((policy) => judgesOf(policy, state)))],
     deliveries,
     gap: findGap(state, name, enforcing),
+    problem: findProblem(state, name),
   };
+}
+
+/** The pods are read directly, because a policy reports failing pods only after a while, and may not exist. */
+function findProblem(
+  { namespace, policies, pods, wanted = 0 }: WorkloadState,
+  name: string,
+): ProtectionRow['problem'] {
+  const ready = pods.filter(isReady).length;
+  const isDown = wanted > 0 && ready === 0;
+  const degraded = policies.find(({ status }) => status?.phase === 'Degraded');
+  const cause = degraded?.status?.message ?? pods.find((it) => it.trouble)?.trouble?.message;
+  if (!isDown && cause === undefined) return null;
+  const state = `is ${isDown ? 'down' : 'degraded'} (${ready} of ${wanted} pods are Ready)`;
+  const pod = pods.find((it) => !isReady(it));
+  const object = pod ? `pod/${pod.name}` : name;
+  const command = degraded ? `reload get ${degraded.metadata.name}` : `describe ${object}`;
+  return { isDown, ...gapIn(namespace)(cause ? `${state}: ${cause}` : state, command) };
 }
 
 /** A pod that has only inline config needs neither a pin nor the sidecar. */

@@ -1,4 +1,4 @@
-// `kubectl reload migrate` writes a ReloadPolicy for each workload that another reload tool acts on.
+// `kubectl reload init --migrate` writes a ReloadPolicy for each workload that another reload tool acts on.
 // The second half of this file reads the setups of these tools: Stakater Reloader, wave-k8s, and the Spring configuration watcher.
 
 import { stringify } from 'yaml';

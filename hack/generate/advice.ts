@@ -30,7 +30,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'An entry of `spec.windows` has a mistake, so no edit rolls out. Correct it. `kubectl reload lint` finds such mistakes.',
   RefusedEditLive: 'Follow [FleetReloadRefusedEditLive](#fleetreloadrefusededitlive).',
   TemplateRefused:
-    'A [release](../guides/releases.md) failed, and the old pods serve. `helm rollback` and `git revert` work, too. **Do not delete the policy first: Kubernetes would roll the template out.**',
+    'A [release](../guides/releases.md) failed, and the old pods serve. `kubectl reload get NAME` shows the command that rolls it back. **Do not delete the policy first: Kubernetes would roll the template out.**',
   InQuarantine: `The source still has content that failed. ${FIX_OR_RETRY}`,
   NoStable: 'The first config of this policy failed, so nothing is rolled back. Fix the source.',
 

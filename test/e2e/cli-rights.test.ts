@@ -67,7 +67,7 @@ async function user(
   if (role !== undefined)
     await until(
       `${name} may look`,
-      async () => (await plugin(['list'], { kubeconfig })).status === 0,
+      async () => (await plugin(['get'], { kubeconfig })).status === 0,
       30_000,
     );
   return async (args) => {
@@ -97,7 +97,7 @@ withTwoPods('who may only view sees how everything stands, and says no verb', as
   await waiting(fleet, page('v2'));
   const viewer = await user(said, namespace, 'viewer', 'view');
   assert.deepEqual(
-    [await viewer('list'), await viewer('get web'), await viewer('history web')],
+    [await viewer('get'), await viewer('get web'), await viewer('history web')],
     [0, 0, 0],
   );
   assert.equal(await viewer('plan web'), 0);
@@ -148,8 +148,8 @@ story('who may do nothing is told so in a sentence', async ({ namespace, t }) =>
   await makeAnew(namespace);
   const nobody = await user(said, namespace, 'nobody');
   for (const command of [
-    'list',
-    'list -A',
+    'get',
+    'get -A',
     'get web',
     'history web',
     'plan web',

@@ -49,7 +49,7 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
     assert.equal((await reload('get nobody')).status, 1);
     await reload('history web');
     await reload('wait web --for=succeeded --timeout=1m');
-    for (const command of ['list', 'get web', 'history web']) {
+    for (const command of ['get', 'get web', 'history web']) {
       const [json, yaml] = await Promise.all(
         ['json', 'yaml'].map((format) =>
           plugin([...words(command), '-n', namespace, '-o', format]),
@@ -57,7 +57,7 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
       );
       assert.deepEqual(parse(yaml?.stdout ?? ''), JSON.parse(json?.stdout ?? ''), command);
     }
-    const all = JSON.parse((await plugin(['list', '-A', '-o', 'json'])).stdout) as {
+    const all = JSON.parse((await plugin(['get', '-A', '-o', 'json'])).stdout) as {
       items: { metadata: { namespace: string } }[];
     };
     assert.ok(all.items.some(({ metadata }) => metadata.namespace === namespace));
@@ -148,7 +148,7 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
       await reload("approve web --reason 'the canary looks good'");
       assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
       // Counts are written along with a step, and this was the last.
-      assert.equal((await reload('list')).status, 0);
+      assert.equal((await reload('get')).status, 0);
       const { status, stdout } = await followed;
       assert.deepEqual(
         [status, stdout.trimEnd().split('\n').at(-1)],
@@ -204,7 +204,7 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
     await reload(`freeze nowhere`);
     await fleet.edit(page('v5'));
     await fleet.until('it waits for the freeze', ({ message }) => /frozen/.test(message ?? ''));
-    await reload('list -o wide');
+    await reload('get -o wide');
     const { rollout = 0 } = fleet.status();
     await reload(`unfreeze ${namespace}`);
     await reload(`unfreeze ${namespace}`);

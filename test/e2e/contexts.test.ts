@@ -19,10 +19,10 @@ story(
   async (stage) => {
     const kubeconfig = await createContexts(stage);
     const [list, freeze, dashboard, answering] = await Promise.all([
-      plugin(['list', '--all-contexts'], { kubeconfig }),
+      plugin(['get', '--all-contexts'], { kubeconfig }),
       plugin(['freeze', stage.namespace, '--contexts', 'silent,stranger,staging'], { kubeconfig }),
       plugin(['dashboard', '--contexts', 'staging,silent', '-o', 'json'], { kubeconfig }),
-      plugin(['list', '--contexts', 'eu,staging'], { kubeconfig }),
+      plugin(['get', '--contexts', 'eu,staging'], { kubeconfig }),
     ]);
     assert.deepEqual(
       [list.status, freeze.status, dashboard.status, answering.status],

@@ -83,7 +83,7 @@ export async function createFleet(say: (text: string) => void): Promise<Fleet> {
   const show = (some: readonly Place[], commit: string, health?: string) =>
     Promise.all(some.map(({ shows }) => shows(commit, health)));
   const list = async () =>
-    say((await plugin(['list', '--all-contexts', '-A'], { kubeconfig })).stdout);
+    say((await plugin(['get', '--all-contexts', '-A'], { kubeconfig })).stdout);
   // A sync of a step takes the head of the branch. So a sync for the commit before would deliver the next commit, out of order.
   const applications = await hub.follow<Application>(argoCd.path);
   const sets = await hub.follow<ApplicationSet>(argoCd.path.replace(/s$/, 'sets'));

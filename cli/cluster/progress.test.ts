@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import type { Cluster } from '../cluster/cluster.ts';
+import type { Cluster } from './cluster.ts';
 import { aPolicy, counts, healthy } from '../testing/objects.ts';
-import { judgeProgress, readSourceVersions } from './wait.ts';
+import { judgeProgress, readSourceVersions } from './progress.ts';
 
 const SEEN = new Map([['ConfigMap/web-config', '8']]);
 const condition = (

@@ -1,0 +1,190 @@
+/** Collects what an engineer needs after a failure: the app's own error, and the way to take the change back. */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Reload } from '../../crds/reload.ts';
+import { type Metadata, pathOf } from '../../lib/kube/client.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
+import { readFailedLog } from '../../lib/kube/pod-log.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { isByPerson } from '../../lib/model/reasons.ts';
+import { type AppLog, decryptLog } from '../../lib/policy/encrypted-log.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { kinds } from '../../lib/sources/source-kinds.ts';
+import { Problem } from '../../lib/text/problem.ts';
+import { describeError } from '../terminal/outcome.ts';
+import type { Cluster } from './cluster.ts';
+import { findReload } from './objects.ts';
+import { isReady, listPods } from './pods.ts';
+import { findWorkload, formatWorkload, HELM_RELEASE } from './workloads.ts';
+
+export type Failure = {
+  /** A Problem says why the user does not get the log. */
+  readonly log: AppLog | Problem | null;
+  /** Why the kubelet could not mount a volume of the failed pod, such as a missing key. */
+  readonly mountError: string | null;
+  readonly nextStep: string;
+};
+
+/** Null unless an edit has failed or pods are failing or cannot mount their config. What the user may not read is left out. */
+export async function readFailure(cluster: Cluster, policy: ReloadPolicy): Promise<Failure | null> {
+  const { phase, conditions = [] } = policy.status ?? {};
+  if (phase === undefined || phase === 'Healthy') return null;
+  const pods = (await listPods(cluster, policy).catch(nullIf('Forbidden'))) ?? [];
+  const mountError = await findMountError(cluster, policy, pods).catch(nullIf('Forbidden'));
+  const reason = conditions.find(({ type }) => type === 'Ready')?.reason;
+  const rollout = findFailedRollout(policy);
+  const isChangeAtFault = rollout !== null || reason === 'PreflightFailed';
+  const hasFailed = phase === 'Degraded' && (isChangeAtFault || reason === 'PodsFailing');
+  if (!hasFailed && mountError === null) return null;
+
+  const name = `${policy.metadata.name}-${rollout}`;
+  const reload =
+    rollout === null ? null : await findReload(cluster, name).catch(nullIf('Forbidden'));
+  const advice = adviseRevert(await readChange(cluster, policy, reload, pods));
+  return {
+    log: await readAppLog(cluster, reload?.status?.log, pods).catch(explainMissingLog),
+    mountError,
+    nextStep: `${isChangeAtFault ? 'fix the change, or' : 'if the last change is the cause,'} ${advice}`,
+  };
+}
+
+/** The rollout in which the present sources or pod template have failed. */
+function findFailedRollout({ status = {} }: ReloadPolicy): number | null {
+  const { rollout = 0, quarantined = [], sourceRevision, stableRevision } = status;
+  const { failed, releases } = rememberedIn(status);
+  if (failed !== null) return isByPerson(failed.reason) ? null : rollout;
+  const isReverted = sourceRevision === stableRevision && releases.every((it) => it.isPassed);
+  const failure = quarantined.findLast(({ revision }) => revision === sourceRevision);
+  if (isReverted || failure === undefined || isByPerson(failure.reason)) return null;
+  return failure.rollout ?? null;
+}
+
+async function readAppLog(
+  { kube, namespace }: Cluster,
+  kept: AppLog | undefined,
+  pods: readonly Pod[],
+): Promise<AppLog | null> {
+  if (kept !== undefined) return { ...kept, lines: await decryptLog(kube, namespace, kept) };
+  const failing = pods.find((pod) => !isReady(pod) && pod.begunAt !== undefined);
+  return failing === undefined ? null : await readFailedLog(kube, failing);
+}
+
+type PodEvent = {
+  readonly involvedObject: { readonly name: string };
+  readonly message: string;
+  readonly lastTimestamp: string;
+};
+
+/** A pod's status does not have this error. Its Event stays for an hour, also after the pod is gone. */
+async function findMountError(
+  { kube, namespace }: Cluster,
+  { status = {} }: ReloadPolicy,
+  pods: readonly Pod[],
+): Promise<string | null> {
+  const waiting = pods.filter(({ begunAt }) => begunAt === undefined).map(({ name }) => name);
+  const wordsOfFailure = status.phase === 'Degraded' ? status.message?.split(/[ ():;,]/) : [];
+  const names = new Set([...waiting, ...(wordsOfFailure ?? [])]);
+  if (names.size === 0) return null;
+  const path = pathOf({ apiVersion: 'v1', plural: 'events' }, { namespace });
+  const { items } = await kube.list<PodEvent>(path, {
+    query: { fieldSelector: 'reason=FailedMount' },
+  });
+  // A StatefulSet reuses the names of its pods, so Events of earlier rollouts are left out.
+  const since = Math.floor(Date.parse(status.startTime ?? '') / 1000) * 1000 || 0;
+  const messages = items
+    .filter((it) => names.has(it.involvedObject.name) && Date.parse(it.lastTimestamp) >= since)
+    .map(({ message }) => message);
+  return messages.findLast((message) => /non-existent|not found/.test(message)) ?? null;
+}
+
+function explainMissingLog(error: unknown): Problem {
+  return new Problem(describeError(error).replace(/^.* denied request: /, ''));
+}
+
+export type Change = {
+  readonly namespace: string;
+  /** The field manager that made the change. */
+  readonly manager: string | undefined;
+  readonly helmRelease: string | undefined;
+  /** The workload, if its pod template has changed. */
+  readonly workload: string | undefined;
+  readonly policy: string;
+};
+
+/** A GitOps tool would apply the change again after any other way back. `helm-controller` belongs to Flux. */
+const GITOPS_MANAGER = /^(argocd|kustomize-controller|helm-controller)/;
+
+export function adviseRevert({
+  namespace,
+  manager = '',
+  helmRelease = 'RELEASE',
+  workload,
+  policy,
+}: Change): string {
+  if (GITOPS_MANAGER.test(manager))
+    return `revert the commit that ${manager} applied: git revert COMMIT`;
+  if (manager === 'helm') return `roll it back: helm rollback ${helmRelease} -n ${namespace}`;
+  if (workload !== undefined)
+    return `roll it back: kubectl rollout undo ${workload} -n ${namespace}`;
+  return `revert the edit that this command shows: kubectl reload diff ${policy} -n ${namespace}`;
+}
+
+type ManagedObject = {
+  readonly metadata: Metadata & {
+    readonly managedFields?: readonly {
+      readonly manager?: string;
+      readonly time?: string;
+      readonly fieldsV1?: Readonly<Record<string, object>>;
+    }[];
+  };
+};
+
+async function readChange(
+  cluster: Cluster,
+  policy: ReloadPolicy,
+  reload: Reload | null,
+  pods: readonly Pod[],
+): Promise<Change> {
+  const unfinished = rememberedIn(policy.status).releases.find(({ isPassed }) => !isPassed);
+  const released = unfinished?.owner.toLowerCase().replace(' ', '/');
+  const owner = policy.spec.targets.workload ?? pods[0]?.owner;
+  const workload = released ?? (owner ? formatWorkload(owner.kind, owner.name) : undefined);
+  const objects = await readChangeableObjects(cluster, policy, workload);
+  const last = objects
+    .flatMap(listEdits)
+    .toSorted((a, b) => a.time.localeCompare(b.time))
+    .at(-1);
+  // A Reload records who edited the sources, but not who changed a pod template.
+  const isRecorded = reload !== null && reload.spec.revision !== reload.spec.from;
+  return {
+    namespace: cluster.namespace,
+    policy: policy.metadata.name,
+    manager: isRecorded ? reload.spec.changedBy : last?.manager,
+    helmRelease: objects.map((it) => it.metadata.annotations?.[HELM_RELEASE]).find(Boolean),
+    workload: !isRecorded && last?.isTemplate ? workload : released,
+  };
+}
+
+/** The metadata of the sources, and then the workload. */
+async function readChangeableObjects(
+  cluster: Cluster,
+  { status }: ReloadPolicy,
+  workload: string | undefined,
+): Promise<readonly ManagedObject[]> {
+  const { kube, namespace } = cluster;
+  const reads = (status?.observedSources ?? []).map(({ kind, name }) => {
+    const path = pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name });
+    return kube.get<ManagedObject>(path, { metadataOnly: true });
+  });
+  if (workload !== undefined) reads.push(findWorkload(cluster, workload));
+  const objects = await Promise.all(reads.map((read) => read.catch(nullIf('Forbidden'))));
+  return objects.filter((it) => it !== null);
+}
+
+function listEdits({ metadata: { managedFields = [] } }: ManagedObject) {
+  return managedFields.flatMap(({ manager, time = '', fieldsV1 = {} }) => {
+    const isTemplate = 'f:template' in (fieldsV1['f:spec'] ?? {});
+    const isContent = ['f:data', 'f:binaryData', 'f:stringData'].some((field) => field in fieldsV1);
+    return isTemplate || isContent ? [{ manager, time, isTemplate }] : [];
+  });
+}

@@ -1,0 +1,90 @@
+/** Decides whether the pods of a policy run the last edit of its sources. */
+
+import { CHANGE } from '../../crds/names.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { sourcesOf } from '../../crds/source.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
+import { pathOf } from '../../lib/kube/client.ts';
+import { objectFor } from '../../lib/sources/names.ts';
+import type { Cluster } from './cluster.ts';
+import { describeUnproved } from './objects.ts';
+
+/** The current resourceVersion of each source, by `kind/name`. */
+export type SourceVersions = ReadonlyMap<string, string>;
+
+export type Progress =
+  /** `unproved` is a warning if nothing checked that the apps loaded the edit. */
+  | { readonly kind: 'succeeded'; readonly message: string; readonly unproved: string | null }
+  /** `unseen`: the status is about older sources or an older spec. A pipeline asks right after its edit, maybe before the operator has seen it. */
+  | { readonly kind: 'unseen' | 'waits' | 'failed' | 'unprotected'; readonly message: string };
+
+/** Reads from the conditions whether the pods run the current content of the sources. */
+export function judgeProgress(policy: ReloadPolicy, versions: SourceVersions): Progress {
+  const unseen = findUnseen(policy, versions);
+  if (unseen !== null) return { kind: 'unseen', message: `the operator has not seen ${unseen}` };
+  const { conditions = [], reasons = [], message = '' } = policy.status ?? {};
+  const [ready, stalled, protection] = ['Ready', 'Stalled', 'Protected'].map((type) =>
+    conditions.find((it) => it.type === type),
+  );
+  // After an undo the pods are healthy, but they do not run the content of the sources.
+  const isHeldByUndo = reasons.some(({ reason }) => reason === 'HeldByUndo');
+  if (stalled?.status === 'True' || isHeldByUndo) return { kind: 'failed', message };
+  // If Ready is Unknown, nothing changes until a person acts.
+  const hasSettled = ready?.status === 'True' || ready?.status === 'Unknown';
+  if (hasSettled && protection?.status === 'False')
+    return { kind: 'unprotected', message: protection.message };
+  return ready?.status === 'True'
+    ? { kind: 'succeeded', message, unproved: describeUnproved(policy) }
+    : { kind: 'waits', message };
+}
+
+/** What the status does not describe yet, as the end of a sentence. Null if it is up to date. */
+function findUnseen(
+  { metadata, spec: { change }, status = {} }: ReloadPolicy,
+  versions: SourceVersions,
+): string | null {
+  const { observedGeneration, observedSources = [] } = status;
+  if (change !== undefined && change !== status.change)
+    return `change ${change} yet, or a source has another one in its annotation ${CHANGE}`;
+  if (observedGeneration !== metadata.generation) return 'the policy yet';
+  const seen = new Map(
+    observedSources.map(({ kind, name, resourceVersion }) => [`${kind}/${name}`, resourceVersion]),
+  );
+  const unseen = [...versions].flatMap(([source, version]) =>
+    seen.get(source) === version ? [] : source.replace('/', ' '),
+  );
+  return unseen.length > 0 ? `the last edit of ${unseen.join(', ')} yet` : null;
+}
+
+/** Reads only the metadata of the sources. Missing and forbidden sources are left out. */
+export async function readSourceVersions(
+  { kube, namespace }: Cluster,
+  { spec, status }: ReloadPolicy,
+): Promise<SourceVersions> {
+  // If the policy names no sources, the operator has found them in the pods.
+  const sources =
+    spec.sources.length > 0
+      ? sourcesOf(spec.sources).map((source) => ({
+          ...source,
+          name: objectFor(status?.memory?.names, source),
+        }))
+      : (status?.observedSources ?? []);
+  const found = await Promise.all(
+    sources.map(async ({ kind, name }) => {
+      const plural = kind === 'Secret' ? 'secrets' : 'configmaps';
+      const object = await kube
+        .get<{ metadata: { resourceVersion: string } }>(
+          pathOf({ apiVersion: 'v1', plural }, { namespace, name }),
+          { metadataOnly: true },
+        )
+        .catch(nullIfApiRefused);
+      return object === null ? [] : [[`${kind}/${name}`, object.metadata.resourceVersion] as const];
+    }),
+  );
+  return new Map(found.flat());
+}
+
+function nullIfApiRefused(error: unknown): null {
+  if (error instanceof KubeError && error.kind === 'refusal') return null;
+  throw error;
+}

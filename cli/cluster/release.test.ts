@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Kube } from '../../lib/kube/client.ts';
+import { aPolicy, remembering, STABLE } from '../testing/objects.ts';
+import { judgeRelease } from './release.ts';
+
+const FINISHED = { observedGeneration: 2, replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
+const TRIED = {
+  owner: 'Deployment web',
+  template: 'web-2',
+  from: 'web-1',
+  revision: STABLE,
+  rollout: 1,
+  noWaves: null,
+  isPassed: false,
+};
+
+for (const [type, reason, status, template, expected, why] of [
+  ['Ready', 'Succeeded', {}, 'web-2', 'succeeded', 'both have finished'],
+  ['Ready', 'Succeeded', { observedGeneration: 1 }, 'web-2', 'unseen', 'its controller is behind'],
+  ['Ready', 'Succeeded', { replicas: 2 }, 'web-2', 'waits', 'an old pod is left'],
+  ['Stalled', 'GateFailed', { replicas: 2 }, 'web-2', 'failed', 'its template has failed'],
+  ['Stalled', 'GateFailed', {}, 'web-3', 'unseen', 'the template before has failed'],
+  ['Stalled', 'PodsFailing', { replicas: 2 }, 'web-2', 'waits', 'failing pods are being replaced'],
+] as const)
+  test(`a workload with a ${type} policy counts as "${expected}" if ${why}`, async () => {
+    const conditions = [
+      {
+        type,
+        reason,
+        status: 'True' as const,
+        message: '',
+        lastTransitionTime: '2026-11-02T10:42:00Z',
+      },
+    ];
+    const annotations = { 'meta.helm.sh/release-name': 'shop' };
+    const ownerReferences = [{ kind: 'Deployment', name: 'web', uid: 'web', controller: true }];
+    const objects: Readonly<Record<string, readonly object[]>> = {
+      reloadpolicies: [
+        aPolicy({ observedGeneration: 1, conditions, ...remembering({ releases: [TRIED] }) }),
+      ],
+      replicasets: [{ metadata: { name: template, ownerReferences } }],
+      daemonsets: [{ metadata: { name: 'of-no-release' } }],
+      deployments: [
+        {
+          metadata: { name: 'web', uid: 'web', generation: 2, annotations },
+          spec: { template: { metadata: { labels: { app: 'web' } } } },
+          status: { ...FINISHED, ...status },
+        },
+      ],
+    };
+    const list = async (path: string) => ({ items: objects[path.split('/').at(-1) ?? ''] ?? [] });
+    const kube = { list, get: async () => null } as unknown as Kube;
+    const judged = await judgeRelease({ kube, namespace: 'shop' }, 'shop');
+    assert.deepEqual(
+      judged.map(({ progress }) => progress.kind),
+      [expected],
+    );
+  });

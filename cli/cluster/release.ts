@@ -1,0 +1,127 @@
+/**
+ * Judges the workloads of a Helm release. A policy's status does not say which pod template it has seen,
+ * so each verdict is checked against the workload.
+ */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { pathOf } from '../../lib/kube/client.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
+import { PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
+import { type RawTemplate, stripTemplate, stripWorkload } from '../../lib/kube/workloads.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
+import type { Cluster } from './cluster.ts';
+import { listPolicies } from './objects.ts';
+import { getNamespace } from './operators.ts';
+import { judgeProgress, type Progress, readSourceVersions } from './progress.ts';
+import { formatWorkload, listWorkloads, type NamedWorkload, releaseOf } from './workloads.ts';
+
+export type WorkloadProgress = {
+  readonly name: string;
+  readonly policy: ReloadPolicy | null;
+  readonly progress: Progress;
+};
+
+/** One entry for each policy of each workload, and one for a workload without a policy. */
+export async function judgeRelease(
+  cluster: Cluster,
+  release: string,
+): Promise<readonly WorkloadProgress[]> {
+  const workloads = (await listWorkloads(cluster)).filter((it) => releaseOf(it) === release);
+  if (workloads.length === 0)
+    throw new Error(`the release ${release} has no workload in the namespace ${cluster.namespace}`);
+  // The policies are read second, so that their status is not older than the workloads.
+  const policiesOf = indexPolicies(await listPolicies(cluster));
+  const entries = workloads.flatMap((workload) => {
+    const policies = policiesOf(readProtectable(workload.kind, workload));
+    return (policies.length > 0 ? policies : [null]).map(async (policy) => ({
+      name: formatWorkload(workload.kind, workload.metadata.name),
+      policy,
+      progress: await (policy
+        ? judgeWithPolicy(cluster, workload, policy)
+        : judgeWithoutPolicy(cluster, workload)),
+    }));
+  });
+  return await Promise.all(entries);
+}
+
+async function judgeWithPolicy(
+  cluster: Cluster,
+  workload: NamedWorkload,
+  policy: ReloadPolicy,
+): Promise<Progress> {
+  const progress = judgeProgress(policy, await readSourceVersions(cluster, policy));
+  if (progress.kind === 'unseen' || progress.kind === 'waits') return progress;
+  const unfinished = findUnfinished(workload);
+  if (unfinished?.kind === 'unseen') return unfinished;
+  const hasNoPods = stripWorkload(workload.kind, workload).wanted === 0;
+  if (progress.kind === 'unprotected' && hasNoPods) return succeeded('it has no pods');
+  if (progress.kind !== 'failed') return unfinished ?? progress;
+
+  if (await isFailedTemplateReplaced(cluster, workload, policy))
+    return { kind: 'unseen', message: 'the operator has not judged the new pod template yet' };
+  // Pods that are failing outside a rollout may be the ones that this release is replacing.
+  const arePodsFailing = policy.status?.conditions?.some(({ reason }) => reason === 'PodsFailing');
+  return arePodsFailing && unfinished?.kind === 'waits' ? { ...progress, kind: 'waits' } : progress;
+}
+
+async function judgeWithoutPolicy(cluster: Cluster, workload: NamedWorkload): Promise<Progress> {
+  const unfinished = findUnfinished(workload);
+  if (unfinished !== null) return unfinished;
+  const { readsConfig, isOptedOut } = readProtectable(workload.kind, workload);
+  if (!readsConfig) return succeeded('it reads no config');
+  if (isOptedOut) return succeeded('it opts out of protection');
+  const namespace = await getNamespace(cluster, cluster.namespace).catch(nullIf('Forbidden'));
+  const willGetPolicy = namespace?.metadata.labels?.[PROTECT_LABEL] === 'true';
+  return { kind: willGetPolicy ? 'unseen' : 'unprotected', message: 'it has no policy' };
+}
+
+function succeeded(message: string): Progress {
+  return { kind: 'succeeded', message, unproved: null };
+}
+
+/** Null if the workload's controller has finished, as in `kubectl rollout status`. */
+function findUnfinished(workload: NamedWorkload): Progress | null {
+  const { wanted, isChanging, keepsPods, isPaused } = stripWorkload(workload.kind, workload);
+  if (isChanging) return { kind: 'unseen', message: 'its controller has not seen the change yet' };
+  const { updated, available, total } = countPods(workload);
+  const keepsOldPods = keepsPods !== undefined || isPaused;
+  const isUpdated = keepsOldPods || updated >= Math.max(wanted, total);
+  if (isUpdated && available >= wanted) return null;
+  const message = `${updated} of ${wanted} pods are updated, and ${available} are available`;
+  const isStuck = workload.status?.conditions?.some(
+    (it) => it.reason === 'ProgressDeadlineExceeded',
+  );
+  return isStuck
+    ? { kind: 'failed', message: `its progress deadline has passed: ${message}` }
+    : { kind: 'waits', message };
+}
+
+function countPods({ status = {} }: NamedWorkload) {
+  return {
+    updated: status.updatedReplicas ?? status.updatedNumberScheduled ?? 0,
+    available: status.availableReplicas ?? status.numberAvailable ?? 0,
+    total: status.replicas ?? 0,
+  };
+}
+
+/** Right after a fix or a rollback, the status still reports the failure of the template before. */
+async function isFailedTemplateReplaced(
+  { kube, namespace }: Cluster,
+  { kind, metadata }: NamedWorkload,
+  { status }: ReloadPolicy,
+): Promise<boolean> {
+  const failed = rememberedIn(status).releases.find(
+    ({ owner, isPassed }) => owner === `${kind} ${metadata.name}` && !isPassed,
+  );
+  if (failed === undefined) return false;
+  const plural = kind === 'Deployment' ? 'replicasets' : 'controllerrevisions';
+  const { items } = await kube.list<RawTemplate>(
+    pathOf({ apiVersion: 'apps/v1', plural }, { namespace }),
+  );
+  const [newest] = items
+    .map((it) => stripTemplate(it))
+    .filter(({ ownerUid }) => ownerUid === metadata.uid)
+    .toSorted((a, b) => b.number - a.number);
+  return newest !== undefined && newest.name !== failed.template;
+}
