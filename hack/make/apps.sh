@@ -13,3 +13,4 @@ if [ "${PROFILES:-}" = none ]; then
   "$KUBECTL" patch reloadclass default --type=merge -p "spec: {profiles: [$empty]}"
 fi
 node test/apps/main.ts
+[ -n "${ONLY:-}${PROFILES:-}" ] || node test/apps/on-call.ts

@@ -158,7 +158,7 @@ function volumeFolder(namespace: string): string {
 }
 
 /** The test cluster has no provisioner. */
-async function createVolume({ kube }: Cluster, namespace: string): Promise<void> {
+export async function createVolume({ kube }: Cluster, namespace: string): Promise<void> {
   const path = volumeFolder(namespace);
   await mkdir(path, { recursive: true });
   await chmod(path, 0o777);
