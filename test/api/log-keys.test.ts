@@ -28,13 +28,11 @@ function ask(user: string, query = '?dryRun=All'): Promise<string> {
 before(async () => {
   await applyDefinitions();
   await run(`create namespace ${NAME}`);
-  // Other tests list what all users may do, so the role is bound only in this namespace.
-  const flags = ['--show-only=templates/log-keys.yaml', '--set=roles.create=false'];
+  const flags = ['--show-only=templates/log-keys.yaml'];
   policy = await onCluster('helm', 'template', NAME, 'charts/fleet-reload', ...flags);
   await run('apply -f -', policy);
-  await run(
-    `create rolebinding all --clusterrole=${NAME}-fleet-reload-log-keys --group=system:authenticated`,
-  );
+  await run('create role all --verb=update --resource=logkeys.fleetreload.dev');
+  await run('create rolebinding all --role=all --group=system:authenticated');
   for (const pod of ['web', 'other']) {
     await run(`create role ${pod} --verb=get --resource=pods/log --resource-name=${pod}`);
     await run(`create rolebinding ${pod} --role=${pod} --user=reads-${pod}`);

@@ -87,24 +87,15 @@ const KINDS = /^(Namespace|ServiceAccount|(Cluster)?Role(Binding)?)$/;
 
 /** What `kubectl auth can-i --list` says, without what every account may do, which is more with each Kubernetes. */
 async function listOf(account: string, namespaces: readonly string[]): Promise<string> {
-  const everybodys = new Map((await rowsOf('nobody', OWN)).map(splitRow));
+  const everybodys = new Set(await rowsOf('nobody', OWN));
   const lists = namespaces.map(async (namespace) => {
-    const told = (await rowsOf(account, namespace)).map(splitRow).flatMap(([resource, verbs]) => {
-      const own = verbs.filter((verb) => !everybodys.get(resource)?.includes(verb));
-      return own.length === 0 ? [] : `${resource}[${own.join(' ')}]`;
-    });
+    const told = (await rowsOf(account, namespace)).filter((row) => !everybodys.has(row));
     return `in ${namespace}\n${told
       .toSorted((a, b) => (a < b ? -1 : 1))
       .map((row) => `  ${row}\n`)
       .join('')}`;
   });
   return (await Promise.all(lists)).join('');
-}
-
-/** kubectl merges the verbs of all roles into the last column. */
-function splitRow(row: string): readonly [resource: string, verbs: readonly string[]] {
-  const start = row.lastIndexOf('[');
-  return [row.slice(0, start), row.slice(start + 1, -1).split(' ')];
 }
 
 async function rowsOf(account: string, namespace: string): Promise<readonly string[]> {

@@ -36,26 +36,4 @@ metadata:
 spec:
   policyName: {{ $name }}
   validationActions: [Deny]
----
-# An update never returns the stored key, even without the policy above. Do not add patch or delete, which can return it.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata:
-  name: {{ $name }}
-  labels: {{- $labels | nindent 4 }}
-rules:
-  - apiGroups: [fleetreload.dev]
-    resources: [logkeys]
-    verbs: [update]
-{{- if .Values.roles.create }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata:
-  name: {{ $name }}
-  labels: {{- $labels | nindent 4 }}
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $name }} }
-subjects:
-  - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated" }
-{{- end }}
 {{- end }}

@@ -13,6 +13,13 @@ rules:
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies, reloads]
     verbs: [get, list, watch]
+  {{- if .Values.podLogs }}
+  # Requests the key of an encrypted log: see log-keys.yaml, which denies every change.
+  # An update never returns the stored key. Do not add patch or delete, which can return it.
+  - apiGroups: [fleetreload.dev]
+    resources: [logkeys]
+    verbs: [update]
+  {{- end }}
 ---
 # Allows users to approve, pause, promote, abort and retry rollouts, and to request another revision.
 apiVersion: rbac.authorization.k8s.io/v1
