@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { adviseRevert } from './failure.ts';
+import { adviseRevert, listEdits } from './failure.ts';
 
 for (const [manager, workload, command] of [
-  ['helm', 'deployment/web', 'helm rollback store -n shop'],
+  ['helm', 'deployment/web', 'helm rollback store -n shop REVISION'],
   ['helm-controller', 'deployment/web', 'git revert COMMIT'],
   ['kustomize-controller', undefined, 'git revert COMMIT'],
   ['argocd-controller', undefined, 'git revert COMMIT'],
@@ -14,3 +14,23 @@ for (const [manager, workload, command] of [
     const change = { namespace: 'shop', policy: 'web', helmRelease: 'store', manager, workload };
     assert.equal(adviseRevert(change).split(': ')[1], command);
   });
+
+test('a value that a controller wrote is reverted at its origin', () => {
+  const change = { namespace: 'shop', policy: 'web', helmRelease: undefined, workload: undefined };
+  assert.match(adviseRevert({ ...change, manager: 'external-secrets' }), /where external-secrets/);
+});
+
+test('the last edit has the release of its own object, and a restart is not an edit', () => {
+  const written = (release: string, manager: string, time: string) => ({
+    metadata: {
+      annotations: { 'meta.helm.sh/release-name': release },
+      managedFields: [{ manager, time, fieldsV1: { 'f:spec': { 'f:template': {} } } }],
+    },
+  });
+  const edits = listEdits([
+    written('postgres', 'helm', '09:00'),
+    written('store', 'kubectl-rollout', '10:05'),
+    written('store', 'helm', '10:00'),
+  ]);
+  assert.partialDeepStrictEqual(edits.at(-1), { manager: 'helm', helmRelease: 'store' });
+});

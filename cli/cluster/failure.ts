@@ -123,14 +123,20 @@ export function adviseRevert({
 }: Change): string {
   if (GITOPS_MANAGER.test(manager))
     return `revert the commit that ${manager} applied: git revert COMMIT`;
-  if (manager === 'helm') return `roll it back: helm rollback ${helmRelease} -n ${namespace}`;
+  // Without a revision, Helm goes back by one. After a failed fix, that is the first bad upgrade.
+  if (manager === 'helm')
+    return `go back to the last good revision in \`helm history\`: helm rollback ${helmRelease} -n ${namespace} REVISION`;
   if (workload !== undefined)
     return `roll it back: kubectl rollout undo ${workload} -n ${namespace}`;
-  return `revert the edit that this command shows: kubectl reload diff ${policy} -n ${namespace}`;
+  const diff = `kubectl reload diff ${policy} -n ${namespace}`;
+  // A controller, such as External Secrets, would overwrite a revert by hand.
+  const isByProgram = manager !== '' && !manager.startsWith('kubectl');
+  if (isByProgram) return `revert the value where ${manager} gets it. To see the edit: ${diff}`;
+  return `revert the edit that this command shows: ${diff}`;
 }
 
 type ManagedObject = {
-  readonly metadata: Metadata & {
+  readonly metadata: Pick<Metadata, 'annotations'> & {
     readonly managedFields?: readonly {
       readonly manager?: string;
       readonly time?: string;
@@ -150,17 +156,16 @@ async function readChange(
   const owner = policy.spec.targets.workload ?? pods[0]?.owner;
   const workload = released ?? (owner ? formatWorkload(owner.kind, owner.name) : undefined);
   const objects = await readChangeableObjects(cluster, policy, workload);
-  const last = objects
-    .flatMap(listEdits)
-    .toSorted((a, b) => a.time.localeCompare(b.time))
-    .at(-1);
+  const edits = listEdits(objects);
+  const last = edits.at(-1);
   // A Reload records who edited the sources, but not who changed a pod template.
   const isRecorded = reload !== null && reload.spec.revision !== reload.spec.from;
   return {
     namespace: cluster.namespace,
     policy: policy.metadata.name,
     manager: isRecorded ? reload.spec.changedBy : last?.manager,
-    helmRelease: objects.map((it) => it.metadata.annotations?.[HELM_RELEASE]).find(Boolean),
+    // A source may belong to another release, such as that of a database.
+    helmRelease: edits.findLast(({ manager }) => manager === 'helm')?.helmRelease,
     workload: !isRecorded && last?.isTemplate ? workload : released,
   };
 }
@@ -181,10 +186,22 @@ async function readChangeableObjects(
   return objects.filter((it) => it !== null);
 }
 
-function listEdits({ metadata: { managedFields = [] } }: ManagedObject) {
+/** `kubectl rollout restart` writes the pod template, but is never the change to take back. */
+const RESTART_MANAGER = 'kubectl-rollout';
+
+/** The last write of each manager to content or to a pod template, oldest first. */
+export function listEdits(objects: readonly ManagedObject[]) {
+  return objects
+    .flatMap(listEditsOf)
+    .filter(({ manager }) => manager !== RESTART_MANAGER)
+    .toSorted((a, b) => a.time.localeCompare(b.time));
+}
+
+function listEditsOf({ metadata: { managedFields = [], annotations } }: ManagedObject) {
+  const helmRelease = annotations?.[HELM_RELEASE];
   return managedFields.flatMap(({ manager, time = '', fieldsV1 = {} }) => {
     const isTemplate = 'f:template' in (fieldsV1['f:spec'] ?? {});
     const isContent = ['f:data', 'f:binaryData', 'f:stringData'].some((field) => field in fieldsV1);
-    return isTemplate || isContent ? [{ manager, time, isTemplate }] : [];
+    return isTemplate || isContent ? [{ manager, time, isTemplate, helmRelease }] : [];
   });
 }

@@ -126,6 +126,12 @@ async function diffLastEdit(cluster: Cluster, typed: string, { paint }: Screen):
     sourceRevision,
     candidateRevision = sourceRevision,
   } = policy.status ?? {};
+  const release = rememberedIn(policy.status).releases.find(({ isPassed }) => !isPassed);
+  // An older edit would look like the cause.
+  if (release !== undefined && candidateRevision === stableRevision) {
+    const history = `kubectl rollout history ${release.owner.toLowerCase()} -n ${cluster.namespace}`;
+    return done(`${name}: only the pod template has changed. See ${history} --revision=NUMBER`);
+  }
   const rollouts = rolloutsOf(name, await listReloads(cluster));
   const last = rollouts.findLast(({ spec }) => spec.from !== spec.revision)?.spec;
   const [from, to] =
