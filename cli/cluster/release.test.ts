@@ -15,15 +15,38 @@ const TRIED = {
   isPassed: false,
 };
 
-for (const [type, reason, status, template, expected, why] of [
+function failingPod(hash: string): object {
+  const labels = { app: 'web', 'pod-template-hash': hash };
+  const ownerReferences = [
+    { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: `web-${hash}`, controller: true },
+  ];
+  const state = { waiting: { reason: 'ImagePullBackOff' } };
+  return {
+    metadata: { name: 'web-a', labels, ownerReferences },
+    spec: { nodeName: 'node-1', containers: [{ name: 'app' }] },
+    status: { phase: 'Pending', containerStatuses: [{ name: 'app', state }] },
+  };
+}
+
+for (const [type, reason, state, template, expected, why] of [
   ['Ready', 'Succeeded', {}, 'web-2', 'succeeded', 'both have finished'],
   ['Ready', 'Succeeded', { observedGeneration: 1 }, 'web-2', 'unseen', 'its controller is behind'],
   ['Ready', 'Succeeded', { replicas: 2 }, 'web-2', 'waits', 'an old pod is left'],
   ['Stalled', 'GateFailed', { replicas: 2 }, 'web-2', 'failed', 'its template has failed'],
   ['Stalled', 'GateFailed', {}, 'web-3', 'unseen', 'the template before has failed'],
   ['Stalled', 'PodsFailing', { replicas: 2 }, 'web-2', 'waits', 'failing pods are being replaced'],
+  ['Stalled', 'PodsFailing', { replicas: 2, failing: '2' }, 'web-2', 'failed', 'a new pod fails'],
+  [
+    'Ready',
+    'Succeeded',
+    { updatedReplicas: 0, paused: true },
+    'web-2',
+    'unprotected',
+    'it is paused',
+  ],
 ] as const)
   test(`a workload with a ${type} policy counts as "${expected}" if ${why}`, async () => {
+    const { paused, failing, ...status } = { paused: false, failing: '1', ...state };
     const conditions = [
       {
         type,
@@ -40,11 +63,12 @@ for (const [type, reason, status, template, expected, why] of [
         aPolicy({ observedGeneration: 1, conditions, ...remembering({ releases: [TRIED] }) }),
       ],
       replicasets: [{ metadata: { name: template, ownerReferences } }],
+      pods: [failingPod(failing)],
       daemonsets: [{ metadata: { name: 'of-no-release' } }],
       deployments: [
         {
           metadata: { name: 'web', uid: 'web', generation: 2, annotations },
-          spec: { template: { metadata: { labels: { app: 'web' } } } },
+          spec: { paused, template: { metadata: { labels: { app: 'web' } } } },
           status: { ...FINISHED, ...status },
         },
       ],

@@ -13,6 +13,7 @@ import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import type { Cluster } from './cluster.ts';
 import { listPolicies } from './objects.ts';
 import { getNamespace } from './operators.ts';
+import { listPods } from './pods.ts';
 import { judgeProgress, type Progress, readSourceVersions } from './progress.ts';
 import { formatWorkload, listWorkloads, type NamedWorkload, releaseOf } from './workloads.ts';
 
@@ -62,7 +63,20 @@ async function judgeWithPolicy(
     return { kind: 'unseen', message: 'the operator has not judged the new pod template yet' };
   // Pods that are failing outside a rollout may be the ones that this release is replacing.
   const arePodsFailing = policy.status?.conditions?.some(({ reason }) => reason === 'PodsFailing');
-  return arePodsFailing && unfinished?.kind === 'waits' ? { ...progress, kind: 'waits' } : progress;
+  if (!arePodsFailing || unfinished?.kind !== 'waits') return progress;
+  const isAtFault = await hasFailingNewPod(cluster, workload, policy);
+  return isAtFault ? progress : { ...progress, kind: 'waits' };
+}
+
+async function hasFailingNewPod(
+  cluster: Cluster,
+  workload: NamedWorkload,
+  policy: ReloadPolicy,
+): Promise<boolean> {
+  const newest = await findNewestTemplate(cluster, workload);
+  const pods = (await listPods(cluster, policy).catch(nullIf('Forbidden'))) ?? [];
+  const newPods = pods.filter((it) => it.templateHash && newest?.name.endsWith(it.templateHash));
+  return newPods.some(({ trouble }) => trouble !== undefined);
 }
 
 async function judgeWithoutPolicy(cluster: Cluster, workload: NamedWorkload): Promise<Progress> {
@@ -82,13 +96,20 @@ function succeeded(message: string): Progress {
 
 /** Null if the workload's controller has finished, as in `kubectl rollout status`. */
 function findUnfinished(workload: NamedWorkload): Progress | null {
-  const { wanted, isChanging, keepsPods, isPaused } = stripWorkload(workload.kind, workload);
+  const { wanted, isChanging, isOnDelete, isPaused } = stripWorkload(workload.kind, workload);
   if (isChanging) return { kind: 'unseen', message: 'its controller has not seen the change yet' };
   const { updated, available, total } = countPods(workload);
-  const keepsOldPods = keepsPods !== undefined || isPaused;
-  const isUpdated = keepsOldPods || updated >= Math.max(wanted, total);
+  const partition = workload.spec?.updateStrategy?.rollingUpdate?.partition ?? 0;
+  const isUpdated = updated >= Math.max(wanted, total) - partition;
   if (isUpdated && available >= wanted) return null;
   const message = `${updated} of ${wanted} pods are updated, and ${available} are available`;
+  if (!isUpdated && (isOnDelete || isPaused)) {
+    const cause = isPaused ? 'it is paused' : 'its strategy is OnDelete';
+    return {
+      kind: 'unprotected',
+      message: `${cause}, so its new template is not judged: ${message}`,
+    };
+  }
   const isStuck = workload.status?.conditions?.some(
     (it) => it.reason === 'ProgressDeadlineExceeded',
   );
@@ -107,14 +128,19 @@ function countPods({ status = {} }: NamedWorkload) {
 
 /** Right after a fix or a rollback, the status still reports the failure of the template before. */
 async function isFailedTemplateReplaced(
-  { kube, namespace }: Cluster,
-  { kind, metadata }: NamedWorkload,
+  cluster: Cluster,
+  workload: NamedWorkload,
   { status }: ReloadPolicy,
 ): Promise<boolean> {
   const failed = rememberedIn(status).releases.find(
-    ({ owner, isPassed }) => owner === `${kind} ${metadata.name}` && !isPassed,
+    ({ owner, isPassed }) => owner === `${workload.kind} ${workload.metadata.name}` && !isPassed,
   );
   if (failed === undefined) return false;
+  const newest = await findNewestTemplate(cluster, workload);
+  return newest !== undefined && newest.name !== failed.template;
+}
+
+async function findNewestTemplate({ kube, namespace }: Cluster, { kind, metadata }: NamedWorkload) {
   const plural = kind === 'Deployment' ? 'replicasets' : 'controllerrevisions';
   const { items } = await kube.list<RawTemplate>(
     pathOf({ apiVersion: 'apps/v1', plural }, { namespace }),
@@ -123,5 +149,5 @@ async function isFailedTemplateReplaced(
     .map((it) => stripTemplate(it))
     .filter(({ ownerUid }) => ownerUid === metadata.uid)
     .toSorted((a, b) => b.number - a.number);
-  return newest !== undefined && newest.name !== failed.template;
+  return newest;
 }
