@@ -263,7 +263,9 @@ function findProblem(
   const isDown = wanted > 0 && ready === 0;
   const degraded = policies.find(({ status }) => status?.phase === 'Degraded');
   const cause = degraded?.status?.message ?? pods.find((it) => it.trouble)?.trouble?.message;
-  if (!isDown && cause === undefined) return null;
+  // A rolling update takes a few pods away, too.
+  const areMostUnready = ready < wanted / 2;
+  if (!areMostUnready && cause === undefined) return null;
   const state = `is ${isDown ? 'down' : 'degraded'} (${ready} of ${wanted} pods are Ready)`;
   const pod = pods.find((it) => !isReady(it));
   const object = pod ? `pod/${pod.name}` : name;
