@@ -41,7 +41,8 @@ export async function runOnThisMachine(
 ): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'fleet-reload-'));
   // Ctrl-C also reaches the running command. That command fails, and `main` can then clean up.
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
+  // SIGTERM may reach only this process, so it has to end it.
+  for (const signal of ['SIGINT', 'SIGHUP']) process.on(signal, () => {});
   try {
     await main({
       platform: process.platform,

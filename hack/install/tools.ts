@@ -57,7 +57,11 @@ function engineAdvice(machine: Machine, candidates: readonly Engine[]): string {
   const isMac = machine.platform === 'darwin';
   const manager = machine.succeeds('dnf', '--version') ? 'dnf' : 'apt-get';
   const install = isMac ? 'brew install' : `sudo ${manager} install`;
-  if (installed) return `Docker's plugin buildx:\n    ${install} docker-buildx`;
+  // Docker does not look into Homebrew's folders. Docker's own repository has another package name.
+  const rest = isMac
+    ? '&& mkdir -p ~/.docker/cli-plugins && ln -sf "$(command -v docker-buildx)" ~/.docker/cli-plugins/'
+    : '# with Docker CE: docker-buildx-plugin';
+  if (installed) return `Docker's plugin buildx:\n    ${install} docker-buildx ${rest}`;
   const start = isMac ? ' && podman machine init --now' : '';
   return `A container engine (${candidates.join(', ')}), for example:\n    ${install} podman${start}`;
 }
