@@ -76,7 +76,7 @@ async function hasFailingNewPod(
   const newest = await findNewestTemplate(cluster, workload);
   const pods = (await listPods(cluster, policy).catch(nullIf('Forbidden'))) ?? [];
   const newPods = pods.filter((it) => it.templateHash && newest?.name.endsWith(it.templateHash));
-  return newPods.some(({ trouble }) => trouble !== undefined);
+  return newPods.some(({ node, trouble }) => node !== null && trouble !== undefined);
 }
 
 async function judgeWithoutPolicy(cluster: Cluster, workload: NamedWorkload): Promise<Progress> {
