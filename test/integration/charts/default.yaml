@@ -257,23 +257,6 @@ rules:
     resources: [reloadclasses]
     verbs: [get, list, watch]
 ---
-# Source: fleet-reload/templates/log-keys.yaml
-# An update never returns the stored key, even without the policy above. Do not add patch or delete, which can return it.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata:
-  name: fleet-reload-log-keys
-  labels:
-    app.kubernetes.io/name: fleet-reload
-    app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
-rules:
-  - apiGroups: [fleetreload.dev]
-    resources: [logkeys]
-    verbs: [update]
----
 # Source: fleet-reload/templates/roles.yaml
 # Adds Fleet Reload resources to the built-in user roles.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -291,6 +274,11 @@ rules:
   - apiGroups: [fleetreload.dev]
     resources: [reloadpolicies, reloads]
     verbs: [get, list, watch]
+  # Requests the key of an encrypted log: see log-keys.yaml, which denies every change.
+  # An update never returns the stored key. Do not add patch or delete, which can return it.
+  - apiGroups: [fleetreload.dev]
+    resources: [logkeys]
+    verbs: [update]
 ---
 # Source: fleet-reload/templates/roles.yaml
 # Allows users to approve, pause, promote, abort and retry rollouts, and to request another revision.
@@ -398,21 +386,6 @@ subjects:
   - { kind: ServiceAccount, name: fleet-reload, namespace: fleet-reload-system }
   - { kind: ServiceAccount, name: fleet-reload-webhook, namespace: fleet-reload-system }
   # Users need to read the class that their policies inherit from, and a namespaced Role cannot grant that.
-  - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated" }
----
-# Source: fleet-reload/templates/log-keys.yaml
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata:
-  name: fleet-reload-log-keys
-  labels:
-    app.kubernetes.io/name: fleet-reload
-    app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
-    app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: fleet-reload-log-keys }
-subjects:
   - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated" }
 ---
 # Source: fleet-reload/templates/webhook.yaml
