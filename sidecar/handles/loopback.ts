@@ -115,7 +115,7 @@ function askAt(
   };
   return new Promise((resolve) => {
     const fail = (what: string, appReached: boolean, absent = false) =>
-      end(failed(`${description} ${what}`, appReached, absent));
+      end(failed(`${description} ${what}`, { appReached, absent }));
     const allHeaders = [
       ...headers.flatMap((each) => [each.name, each.value]),
       ...login,
@@ -126,7 +126,7 @@ function askAt(
     const onTimeout = () => {
       const what = connected ? 'did not answer' : 'could not be connected';
       end({
-        ...failed(`${description} ${what} within ${seconds(timeoutMs)}`, connected),
+        ...failed(`${description} ${what} within ${seconds(timeoutMs)}`, { appReached: connected }),
         late: true,
       });
     };

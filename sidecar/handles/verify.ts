@@ -30,7 +30,9 @@ const NEAR_DEADLINE_SHARE = 1 / 5;
 export async function verify(work: VerifyWork, context: HandleContext): Promise<WorkResult> {
   const { handle } = work.assign;
   if (handle.verify === null)
-    return failed('the policy has no `verify` that could tell whether the app took it', true);
+    return failed('the policy has no `verify` that could tell whether the app took it', {
+      appReached: true,
+    });
   const { signal } = context;
   const start = context.now();
   let previous: NotYet | null = null;
@@ -43,14 +45,18 @@ export async function verify(work: VerifyWork, context: HandleContext): Promise<
     // On a busy machine the last check is late. The message still shows the policy's timeout.
     const check = await checkOnce(handle.verify, work, Math.min(tookMs, work.timeoutMs), context);
     if (check.kind === 'proved') return check;
-    if (check.kind === 'never') return failed(summaryLine(check.because, 400), true);
+    if (check.kind === 'never')
+      return failed(summaryLine(check.because, 400), { appReached: true });
     // The last request may time out on a busy app. Then the previous answer is the better message.
     const bestResult: NotYet =
       check.late && isNearDeadline(work, tookMs) && previous !== null && !previous.absent
         ? previous
         : check;
     if (signal.aborted || tookMs >= work.timeoutMs)
-      return failed(summaryLine(bestResult.because, 400), true, bestResult.absent);
+      return failed(summaryLine(bestResult.because, 400), {
+        appReached: true,
+        absent: bestResult.absent ?? false,
+      });
     previous = bestResult;
   }
 }

@@ -163,7 +163,9 @@ export function createEffectRunner(dependencies: EffectDependencies) {
     try {
       result = await startWork(ticket, work);
     } catch (error) {
-      result = failed(describeFileError(error), work.kind === 'fire' || work.kind === 'verify');
+      result = failed(describeFileError(error), {
+        appReached: work.kind === 'fire' || work.kind === 'verify',
+      });
     }
     if (result !== null) dependencies.ended(ticket, result);
   };

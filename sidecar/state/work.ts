@@ -75,7 +75,7 @@ export type Failure = {
   readonly absent?: boolean;
 };
 
-export function failed(because: string, appReached = false, absent = false): Failure {
+export function failed(because: string, { appReached = false, absent = false } = {}): Failure {
   return { kind: 'failed', because, appReached, ...(absent && { absent }) };
 }
 

@@ -51,30 +51,30 @@ export const model = handleRunner({
       await loadAndTest(handle, context);
       return { kind: 'seen', before: null };
     } catch (error) {
-      return failed(errorSummary(error), false, error instanceof ServerAbsent);
+      return failed(errorSummary(error), { absent: error instanceof ServerAbsent });
     }
   },
   fire: async (handle, _before, context) => {
     try {
       const run = createRun(handle, context);
-      await run.runSteps(stepsToSwap(run.id, await run.state()));
+      await runSteps(run, stepsToSwap(run.id, await readServerState(run)));
       return { kind: 'fired', at: context.wallClock(), proved: true };
     } catch (error) {
-      return failed(errorSummary(error), true);
+      return failed(errorSummary(error), { appReached: true });
     }
   },
   /** Loads the version again if the server has restarted. Otherwise it unloads the old versions, once `drainMs` has passed. */
   keep: async (handle, sinceMs, context) => {
     const run = createRun(handle, context);
-    const state = await run.state();
+    const state = await readServerState(run);
     if (!isServing(run.id, state)) {
       await loadAndTest(handle, context);
-      await run.runSteps(stepsToSwap(run.id, state));
+      await runSteps(run, stepsToSwap(run.id, state));
       return `serves ${run.id}`;
     }
     const unloadSteps = sinceMs < handle.drainMs ? [] : stepsToUnload(run.id, state);
-    await run.runSteps(unloadSteps);
-    if (unloadSteps.length > 0 && handle.fetch !== null) run.deleteUnusedFiles();
+    await runSteps(run, unloadSteps);
+    if (unloadSteps.length > 0 && handle.fetch !== null) deleteUnusedFiles(run);
     return unloadSteps.length === 0
       ? null
       : `unloaded ${unloadSteps.map(({ id }) => id).join(', ')}`;
@@ -90,19 +90,23 @@ const UNLOAD_TIMEOUT_MS = 1_000;
 /** If the new version fails and other versions were loaded, it is unloaded again. */
 async function loadAndTest(handle: ModelHandle, context: HandleContext): Promise<void> {
   const run = createRun(handle, context);
-  const before = await run.state();
+  const before = await readServerState(run);
   try {
-    await run.runSteps(
-      stepsToLoad(run.id, before, { unloadFirst: handle.unloadFirst, hasFiles: run.hasFiles }),
+    await runSteps(
+      run,
+      stepsToLoad(run.id, before, {
+        unloadFirst: handle.unloadFirst,
+        hasFiles: run.model.files.length > 0,
+      }),
     );
   } catch (error) {
     const others = before.loaded.filter((id) => id !== run.id);
     if (others.length === 0 || context.signal.aborted) throw error;
     // If this unload fails, `keep` unloads the version later.
-    if (!before.loaded.includes(run.id))
-      await createRun(handle, { ...context, timeoutMs: UNLOAD_TIMEOUT_MS })
-        .runSteps([{ do: 'unload', id: run.id }])
-        .catch(() => {});
+    if (!before.loaded.includes(run.id)) {
+      const cleanup = createRun(handle, { ...context, timeoutMs: UNLOAD_TIMEOUT_MS });
+      await runSteps(cleanup, [{ do: 'unload', id: run.id }]).catch(() => {});
+    }
     // The server's error comes last, because a long message is cut at its end.
     throw new Error(
       `${others.join(', ')} ${handle.unloadFirst ? 'is loaded again' : 'serves on'}: ${errorSummary(error)}`,
@@ -115,7 +119,7 @@ async function loadAndTest(handle: ModelHandle, context: HandleContext): Promise
 
 type ModelHandle = ReturnType<typeof readModelHandle>;
 
-/** Parses `handle.model` of a frame. */
+/** Parses `handle.model` of a frame. An optional field may be missing or null: `== null` covers both. */
 function readModelHandle(fields: Fields) {
   return {
     server: oneOf(fields['server'], 'server', SERVER_NAMES),
@@ -157,33 +161,72 @@ class ServerAbsent extends Error {}
 /** The pause between two polls of a server that is loading. */
 const PAUSE_MS = 200;
 
-/** Runs steps on a model server, for the version that the pod's files name. All requests of one run share the timeout. */
-function createRun(handle: ModelHandle, context: HandleContext) {
-  const { timeoutMs, signal } = context;
-  const server = SERVERS[handle.server];
+/** The state that the steps of one operation share. All their requests have one deadline. */
+type Run = {
+  readonly handle: ModelHandle;
+  readonly context: HandleContext;
+  readonly server: (typeof SERVERS)[ModelHandle['server']];
+  /** The version that the pod's files name. */
+  readonly model: Model;
+  readonly id: string;
+  readonly deadline: Deadline;
+  readonly connection: Connection;
+  /** The size of the downloaded files. Null until the step `fetch` has run. */
+  fetchedBytes: number | null;
+};
+
+function createRun(handle: ModelHandle, context: HandleContext): Run {
   const model = readModel(handle.key, context);
-  const id = idOf(model);
+  const deadline = createDeadline(context);
+  return {
+    handle,
+    context,
+    server: SERVERS[handle.server],
+    model,
+    id: idOf(model),
+    deadline,
+    connection: createConnection(handle, context, deadline),
+    fetchedBytes: null,
+  };
+}
+
+type Deadline = {
+  readonly remainingMs: () => number;
+  /** Throws if the run was cancelled or has timed out. */
+  readonly throwIfStopped: () => void;
+};
+
+function createDeadline(context: HandleContext): Deadline {
+  const { timeoutMs, signal } = context;
   const deadline = context.now() + timeoutMs;
-  /** The size of the downloaded files, in bytes. */
-  let fetchedBytes: number | null = null;
   const throwIfStopped = (): void => {
     if (signal.aborted) throw new Error('cancelled: the operator sent another assignment');
     if (context.now() >= deadline) throw new Error(`it was not done within ${seconds(timeoutMs)}`);
   };
+  return { remainingMs: () => deadline - context.now(), throwIfStopped };
+}
+
+function createConnection(
+  handle: ModelHandle,
+  context: HandleContext,
+  { remainingMs, throwIfStopped }: Deadline,
+): Connection {
   const send: Send = async (call) => {
     throwIfStopped();
     const answer = await askApp(toRequest(call, handle.port), {
       ...context,
-      timeoutMs: deadline - context.now(),
+      timeoutMs: remainingMs(),
     });
+    // A success is never `undefined`, even without a JSON body: see `Send`.
     if (answer.kind === 'answer') return parseJson(answer.body.toString('utf8')) ?? null;
-    if (call.isQuestion && answer.appReached && !answer.late) return undefined;
+    const answeredNo = call.isQuestion && answer.appReached && !answer.late;
+    if (answeredNo) return undefined;
     throw answer.absent ? new ServerAbsent(answer.because) : new Error(answer.because);
   };
-  const connection: Connection = {
+  return {
     send,
     grpc: (path, message) =>
-      callGrpc(handle.grpcPort, path, message, deadline - context.now(), signal),
+      callGrpc(handle.grpcPort, path, message, remainingMs(), context.signal),
     pause: async () => {
       await sleep(PAUSE_MS);
       throwIfStopped();
@@ -191,78 +234,95 @@ function createRun(handle: ModelHandle, context: HandleContext) {
     known: readKnownModels(handle.key, context),
     steps: handle.steps,
   };
-  const runStep = async (step: ModelStep): Promise<unknown> => {
-    switch (step.do) {
-      case 'fetch':
-        return fetchFiles();
-      case 'measure':
-        return checkMemory();
-      case 'load':
-        return server.load(step.id, model, connection);
-      case 'warm up':
-        for (const sample of handle.samples) await send(server.infer(step.id, sample, connection));
-        return;
-      case 'compare':
-        return compare(step.id, step.to);
-      case 'swap':
-        return server.swap?.(step.id, model, connection);
-      case 'unload':
-        return server.unload(step.id, model, connection);
+}
+
+function readServerState({ server, model, connection }: Run) {
+  return server.state(model, connection);
+}
+
+/** Runs the steps in order. An error names the step that failed. */
+async function runSteps(run: Run, steps: readonly ModelStep[]): Promise<void> {
+  for (const step of steps) {
+    try {
+      await runStep(run, step);
+    } catch (error) {
+      const message = `${step.do} ${step.id}: ${errorSummary(error)}`;
+      throw error instanceof ServerAbsent
+        ? new ServerAbsent(message)
+        : new Error(message, { cause: error });
     }
-  };
-  /** Sends the same samples to both versions. A rollback skips the comparison, because that version has served before. */
-  const compare = async (newId: string, servingId: string): Promise<void> => {
-    const { samples, tolerance } = handle;
-    if (tolerance === null || context.isRollback) return;
-    for (const [i, sample] of samples.entries()) {
-      const oldAnswer = server.answer(await send(server.infer(servingId, sample, connection)));
-      const newAnswer = server.answer(await send(server.infer(newId, sample, connection)));
-      const difference = findDifference(oldAnswer, newAnswer, tolerance);
-      if (difference !== null)
-        throw new Error(
-          `sample ${i + 1}: ${context.quote(difference) ?? 'the answers differ'}, which ${servingId} answers`,
-        );
-    }
-  };
-  /** Skips the check if the container has no limit, or if the size of the version is unknown. */
-  const checkMemory = (): void => {
-    const neededBytes = model.memory ?? fetchedBytes;
-    const memory = neededBytes === null ? null : readContainerMemory(handle.port, context.proc);
-    if (neededBytes === null || memory === null || memory.free >= neededBytes) return;
-    const [needs, free, limit] = [neededBytes, memory.free, memory.limit].map(
-      (bytes) => `${Math.ceil(bytes / 2 ** 20)} MiB`,
+  }
+}
+
+async function runStep(run: Run, step: ModelStep): Promise<unknown> {
+  const { handle, server, model, connection } = run;
+  switch (step.do) {
+    case 'fetch':
+      return fetchFiles(run);
+    case 'measure':
+      return checkMemory(run);
+    case 'load':
+      return server.load(step.id, model, connection);
+    case 'warm up':
+      for (const sample of handle.samples)
+        await connection.send(server.infer(step.id, sample, connection));
+      return;
+    case 'compare':
+      return compareAnswers(run, step.id, step.to);
+    case 'swap':
+      return server.swap?.(step.id, model, connection);
+    case 'unload':
+      return server.unload(step.id, model, connection);
+  }
+}
+
+/** Sends the same samples to both versions. A rollback skips the comparison, because that version has served before. */
+async function compareAnswers(
+  { handle, context, server, connection }: Run,
+  newId: string,
+  servingId: string,
+): Promise<void> {
+  const { samples, tolerance } = handle;
+  if (tolerance === null || context.isRollback) return;
+  for (const [i, sample] of samples.entries()) {
+    const oldAnswer = server.answer(
+      await connection.send(server.infer(servingId, sample, connection)),
     );
-    throw new Error(
-      `it takes ${needs}, and of the ${limit} of its container ${free} are free: raise the limit, or set handle.model.unloadFirst`,
-    );
-  };
-  /** Deletes the downloaded files of versions that the pod no longer uses. */
-  const deleteUnusedFiles = () =>
-    deleteUnusedModels(model.name, [id, ...connection.known.map(idOf)], context);
-  const fetchFiles = async (): Promise<void> => {
-    if (handle.fetch === null)
-      throw new Error(`${handle.key} has files, and the policy has no handle.model.fetch`);
-    deleteUnusedFiles();
-    fetchedBytes = await fetchModel(model, handle.fetch, { ...context, throwIfStopped });
-  };
-  return {
-    id,
-    hasFiles: model.files.length > 0,
-    deleteUnusedFiles,
-    state: () => server.state(model, connection),
-    runSteps: async (steps: readonly ModelStep[]) => {
-      for (const step of steps) {
-        try {
-          await runStep(step);
-        } catch (error) {
-          const message = `${step.do} ${step.id}: ${errorSummary(error)}`;
-          throw error instanceof ServerAbsent
-            ? new ServerAbsent(message)
-            : new Error(message, { cause: error });
-        }
-      }
-    },
-  };
+    const newAnswer = server.answer(await connection.send(server.infer(newId, sample, connection)));
+    const difference = findDifference(oldAnswer, newAnswer, tolerance);
+    if (difference !== null)
+      throw new Error(
+        `sample ${i + 1}: ${context.quote(difference) ?? 'the answers differ'}, which ${servingId} answers`,
+      );
+  }
+}
+
+/** Skips the check if the container has no limit, or if the size of the version is unknown. */
+function checkMemory({ handle, context, model, fetchedBytes }: Run): void {
+  const neededBytes = model.memory ?? fetchedBytes;
+  if (neededBytes === null) return;
+  const memory = readContainerMemory(handle.port, context.proc);
+  if (memory === null || memory.free >= neededBytes) return;
+  const [needs, free, limit] = [neededBytes, memory.free, memory.limit].map(
+    (bytes) => `${Math.ceil(bytes / 2 ** 20)} MiB`,
+  );
+  throw new Error(
+    `it takes ${needs}, and of the ${limit} of its container ${free} are free: raise the limit, or set handle.model.unloadFirst`,
+  );
+}
+
+/** Deletes the downloaded files of versions that the pod no longer uses. */
+function deleteUnusedFiles({ context, model, id, connection }: Run): void {
+  deleteUnusedModels(model.name, [id, ...connection.known.map(idOf)], context);
+}
+
+async function fetchFiles(run: Run): Promise<void> {
+  const { handle, context, model } = run;
+  const { throwIfStopped } = run.deadline;
+  if (handle.fetch === null)
+    throw new Error(`${handle.key} has files, and the policy has no handle.model.fetch`);
+  deleteUnusedFiles(run);
+  run.fetchedBytes = await fetchModel(model, handle.fetch, { ...context, throwIfStopped });
 }
 
 function readModel(key: string, context: Pick<HandleContext, 'placed' | 'read'>): Model {

@@ -41,7 +41,7 @@ export function findTarget(
 ): PrecheckResult {
   // A process with the same name in another container must not get the signal.
   if (container !== null && containerId === null)
-    return failed(`container ${container} does not run`, false, true);
+    return failed(`container ${container} does not run`, { absent: true });
   const name = wanted.slice(0, COMM_LENGTH);
   const all = listProcesses(proc);
   const byPid = new Map(all.map((each) => [each.pid, each]));
@@ -62,8 +62,7 @@ export function findTarget(
     // If the sidecar is process 1, the pod does not share its processes. Otherwise the app is not running.
     return failed(
       `no process named ${name} runs${where}${ownPid === 1 ? `: ${SHARE_ADVICE}` : ''}`,
-      false,
-      ownPid !== 1,
+      { absent: ownPid !== 1 },
     );
   }
   if (new Set(masters.map(({ pid }) => readCgroup(proc, pid))).size > 1) {

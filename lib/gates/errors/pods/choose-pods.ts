@@ -22,7 +22,16 @@ export type Group = {
 /** `stable` is empty if the canary is compared with a baseline. */
 export type Workload = { readonly canary: Group; readonly stable: readonly ChosenPod[] };
 
-/** Only Ready pods of one workload are compared: they run the same app, and get the same traffic. */
+/**
+ * Pairs `canary` pods, which run the candidate revision, with `control` pods, which run the stable one.
+ * Only Ready pods of one workload are compared: they run the same app, and get the same traffic.
+ *
+ * The second try of an edit must tell the edit's errors from those of an app that is warming up:
+ * - In the first wave, `fresh` has the control pods that have just started or reloaded. They are
+ *   chosen first, because they are warming up like the canary.
+ * - In later waves, `warm` has the canary pods that passed the first wave. They are read instead
+ *   of the whole canary, because they have had time to warm up.
+ */
 export function chooseWorkloads(
   { canary, control, fresh = [], warm = [] }: Measure,
   podOf: PodOf,
@@ -30,11 +39,12 @@ export function chooseWorkloads(
 ): readonly Workload[] {
   const onStable = readyByOwner([...new Set([...fresh, ...control])], podOf);
   const isComparable = (owner: string) => onStable.has(owner) || hasBaseline(owner);
-  const groups = chooseGroups(warm.length > 0 ? warm : canary, podOf, isComparable);
-  const max = Math.floor(MAX_PODS_OF_SIDE / groups.length);
+  const canaryUids = warm.length > 0 ? warm : canary;
+  const groups = chooseGroups(canaryUids, podOf, isComparable);
+  const maxPodsPerGroup = Math.floor(MAX_PODS_OF_SIDE / groups.length);
   return groups.map((group) => ({
     canary: group,
-    stable: onStable.get(group.owner)?.slice(0, max) ?? [],
+    stable: onStable.get(group.owner)?.slice(0, maxPodsPerGroup) ?? [],
   }));
 }
 
@@ -47,11 +57,11 @@ export function chooseGroups(
   const all = [...readyByOwner(uids, podOf)]
     .filter(([owner]) => isWanted(owner))
     .slice(0, MAX_PODS_OF_SIDE);
-  const max = Math.floor(MAX_PODS_OF_SIDE / all.length);
+  const maxPodsPerGroup = Math.floor(MAX_PODS_OF_SIDE / all.length);
   return all.map(([owner, pods]) => ({
     owner,
-    pods: pods.slice(0, max),
-    isWhole: pods.length <= max,
+    pods: pods.slice(0, maxPodsPerGroup),
+    isWhole: pods.length <= maxPodsPerGroup,
   }));
 }
 

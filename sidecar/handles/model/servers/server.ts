@@ -16,7 +16,10 @@ export type Call = {
   /** If true, an unexpected status returns `undefined` and does not throw. */
   readonly isQuestion?: true;
 };
-/** Sends a request, and returns the parsed JSON body. Throws on an unexpected answer. */
+/**
+ * Sends a request. On success, returns the parsed body, or `null` if the body is not JSON.
+ * An unexpected answer throws, or returns `undefined` if the call has `isQuestion`.
+ */
 export type Send = (call: Call) => Promise<unknown>;
 
 /** The access to the model server in this pod. */
