@@ -14,10 +14,10 @@ for (const [text, ms] of [
 }
 
 for (const text of ['', '30', 's', '1.5s', '-1s', '1d', '1 s', '1S', '30s ', '100000s']) {
-  test(`"${text}" is no duration`, () => assert.throws(() => millis(text), RangeError));
+  test(`"${text}" is not a duration`, () => assert.throws(() => millis(text), RangeError));
 }
 
-test('a field takes both of its bounds and nothing beyond them', () => {
+test('a duration field accepts its bounds and rejects values outside them', () => {
   const bake = durationField('bake', { from: '1s', upTo: '10m' });
   const taken = ['999ms', '1s', '1000ms', '10m', '600s', '10m1ms', '1h'].filter(
     (text) => bake.safeParse(text).success,
@@ -25,7 +25,7 @@ test('a field takes both of its bounds and nothing beyond them', () => {
   assert.deepEqual(taken, ['1s', '1000ms', '10m', '600s']);
 });
 
-test('a field says its name and its bounds', () => {
+test('the error of a duration field includes its name and bounds', () => {
   const refused = durationField('bake', { from: '1s', upTo: '10m' }).safeParse('soon');
   assert.equal(
     refused.error?.issues[0]?.message,

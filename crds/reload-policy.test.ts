@@ -14,7 +14,7 @@ for (const { title, spec, says } of BAD_POLICIES) {
     const [line = ''] = says;
     const path = line.slice(0, line.indexOf(':'));
     const found = refused.error?.issues.map((issue) => pathOf(issue.path)) ?? [];
-    // zod says of a whole list what the API server says of the entry that is there twice.
+    // For a duplicate, zod reports the list and the API server reports the entry.
     assert.ok(
       found.some((it) => it === path || (line.includes('Duplicate') && path.startsWith(`${it}[`))),
       `${line}\nzod: ${found.join(', ')}`,
@@ -32,7 +32,7 @@ for (const { title, spec, says } of BAD_POLICIES) {
     });
 }
 
-test('a policy keeps what this version does not know of its metadata, and leaves out what it does not know of its spec', () => {
+test('parsing a policy keeps unknown metadata fields and drops unknown spec fields', () => {
   const policy = ReloadPolicy.parse({
     apiVersion: 'fleetreload.dev/v1alpha1',
     kind: 'ReloadPolicy',
@@ -73,7 +73,7 @@ function pathOf(path: readonly PropertyKey[]): string {
   return `spec${steps.join('')}`;
 }
 
-/** What one of our own rules says; null where the API server speaks in its own words. */
+/** The message of one of our own rules, or null for a built-in message of the API server. */
 function sentenceOf([line = '', ...more]: readonly string[]): string | null {
   if (more.length > 0) return null;
   const [, said = ''] =

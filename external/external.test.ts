@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { readConfig } from './external.ts';
 import { aConfig } from './testing/a-shop.ts';
 
-test('of the metadata of an ExternalConfig only its names and versions are kept', () => {
+test("only the names and versions in an ExternalConfig's metadata are kept", () => {
   const config = aConfig({ http: { address: 'http://config.example.com', file: 'a' } });
   const more = {
     labels: { a: 'large' },

@@ -21,11 +21,11 @@ const env = {
   ]),
 };
 
-/** Whoever is on call reads what is wrong in which volume, and what helps. */
+/** Each refusal must name the volume and the problem or its fix. */
 const SAID =
   /^volume "conf": .*(let it mount the volume readOnly|in the place of "(sites|b)": remove it|its files were changed on the disk)/;
 
-test('an app that races 500 assignments with symlinks, FIFOs, folders and endless files leads nowhere and keeps nobody waiting; after it, files are whole', {
+test('an app that races 500 assignments with symlinks, FIFOs, folders and huge files cannot redirect or block the sidecar, and the files recover', {
   timeout: 110_000,
 }, async (t) => {
   const pod = await aPod(['conf']);
@@ -60,7 +60,7 @@ test('an app that races 500 assignments with symlinks, FIFOs, folders and endles
   assert.deepEqual(outside.look(), outside.before);
 
   for (let outcome = await next(); outcome.kind === 'refused'; outcome = await next()) {
-    // As it says: what is in the place of a key may be somebody's.
+    // Follow the message's advice. The sidecar does not delete a folder that may belong to the app.
     const [, name] = /in the place of "(sites|b)": remove it/.exec(outcome.because) ?? [];
     assert.ok(name, outcome.because);
     fs.rmSync(pod.file('conf', name), { recursive: true });
@@ -77,14 +77,15 @@ test('an app that races 500 assignments with symlinks, FIFOs, folders and endles
   assert.deepEqual(shown(), [`A${n}`, 'the same']);
 });
 
-/** What must stay as it is, and unread. */
+/** Creates files outside the volume, which the sidecar must not read or change. */
 function anOutside(root: string) {
   fs.mkdirSync(path.join(root, 'folder'), { recursive: true });
   for (const name of ['precious', 'folder/inner', 'witness'])
     fs.writeFileSync(path.join(root, name), 'precious', { mode: 0o600 });
   execFileSync('mkfifo', [path.join(root, 'fifo')]);
   const names = ['precious', 'folder/inner', 'folder', 'fifo'];
-  // A time of access that is older than the last change moves with the first read, unless the disk keeps none.
+  // A read updates an atime that is older than the mtime, unless the file system does not track
+  // atime.
   for (const name of [...names, 'witness']) fs.utimesSync(path.join(root, name), 1, 2);
   fs.readFileSync(path.join(root, 'witness'));
   const isKept = fs.lstatSync(path.join(root, 'witness')).atimeMs !== 1000;
@@ -108,7 +109,7 @@ function anOutside(root: string) {
   return { root, look, before: look() };
 }
 
-/** Races until it is stopped. */
+/** Starts the hostile app, and returns a function that stops it. */
 async function aHostileApp(volume: string, outside: string): Promise<() => Promise<void>> {
   const script = path.join(import.meta.dirname, 'testing/hostile-app.ts');
   const app = spawn(process.execPath, [script, volume, outside], {
@@ -123,7 +124,7 @@ async function aHostileApp(volume: string, outside: string): Promise<() => Promi
   };
 }
 
-/** It is told by a request, and takes everything. */
+/** An app that accepts every HTTP reload request. */
 async function anApp(t: TestContext): Promise<Assign['handle']> {
   const app = http.createServer((_, answer) => answer.end()).listen(0, '127.0.0.1');
   await once(app, 'listening');

@@ -1,4 +1,7 @@
-/** A sidecar, bundled as in a test build, that is killed with -9 at each boundary of an effect, beside an app that counts how often it was told. */
+/**
+ * Kills a test build of the sidecar with SIGKILL before and after each effect, and counts the app's
+ * reloads.
+ */
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -35,7 +38,7 @@ before(async () => {
 
 after(() => fs.rmSync(path.dirname(program), { recursive: true }));
 
-describe('killed on the way to a good revision, the sidecar ends on it or says why not, and the app was told of it once at most', {
+describe('a sidecar that is killed while applying a good revision finishes or reports why not, and reloads it at most once', {
   concurrency: 2,
 }, () => {
   for (const place of [
@@ -46,7 +49,7 @@ describe('killed on the way to a good revision, the sidecar ends on it or says w
       test(`${kind}, ${place}`, (t) => killed(t, kind, 'two', place, onTheWay(kind, place)));
 });
 
-describe('killed on the way back from a bad one, it ends on the last good, and the app was told of that once at most', {
+describe('a sidecar that is killed during a rollback ends on the last good revision, and reloads it at most once', {
   concurrency: 2,
 }, () => {
   for (const place of [
@@ -57,7 +60,7 @@ describe('killed on the way back from a bad one, it ends on the last good, and t
       test(`${kind}, ${place}`, (t) => killed(t, kind, 'bad', place, onTheWayBack(kind, place)));
 });
 
-test('a release cannot be told to die', async () => {
+test('the release build contains no failpoints', async () => {
   const released = (await bundle(main, 'cjs')).toString();
   assert.match(fs.readFileSync(program, 'utf8'), /FLEETRELOAD_FAILPOINT/);
   assert.doesNotMatch(released, /FAILPOINT|SIGKILL|\bin verify\b/);
@@ -68,7 +71,8 @@ function aroundEach(...steps: readonly string[]): string[] {
 }
 
 function onTheWay(kind: Kind, place: string): Expected {
-  // The intent is on the disk, and whether the app was told is not: it is looked at, and not told again. A swap can be looked at.
+  // The journal records the intent to reload, but not whether it happened. The sidecar verifies and
+  // does not repeat it. With fileWatch, the disk shows whether the swap happened.
   if (place === 'before fire' && kind !== 'fileWatch')
     return {
       outcome: /^unknown: the sidecar was restarted while it told the app, and .*; back on/,
@@ -83,7 +87,7 @@ function onTheWayBack(kind: Kind, place: string): Expected {
       outcome: /; going back to [0-9a-f]{16} failed: .* kept its workers \d+ for/,
       told: ['one', 'bad'],
     };
-  // It never took the bad one, and says so.
+  // The app never accepted the bad config, so it still reports the old version.
   if (place === 'before fireBack' && kind === 'http')
     return { outcome: /; back on [0-9a-f]{16}$/, told: ['one', 'bad'] };
   return { outcome: /; back on [0-9a-f]{16}$/, told: ['one', 'bad', 'one'] };
@@ -100,7 +104,7 @@ async function killed(
   t.after(() => pod.close());
   const sidecar = await pod.start({ FLEETRELOAD_FAILPOINT: `${place} of 2.1` });
   await pod.operator.next('hello');
-  // Nobody is told before the app runs, so that its port need not be known yet.
+  // No reload is sent before the app starts, so any port works here.
   const booted = await assign(pod, config('one'), { handle: handleOf(kind, pod, 1) });
   assert.equal(said(booted), 'Booted');
   assert.equal((await sidecar.startup()).status, 200);
@@ -122,13 +126,13 @@ async function killed(
   pod.operator.assign({ ...asked, epoch: [1, 3] }, config(text));
   const ack = await ackOf(pod, 3);
   assert.match(said(ack), expected.outcome);
-  // One that watches may hear of a swap after the sidecar has looked.
+  // An app that watches its files may notice the swap after the sidecar's check.
   await until('the app was told', () => app.told().length >= expected.told.length);
   assert.deepEqual(app.told(), expected.told);
   const right = ack.outcome.kind === 'applied' ? text : 'one';
   assert.equal(read(pod), right);
 
-  // What the operator asks for next where it is not told what runs.
+  // The operator sends this assignment next if the ack names no running revision.
   const settled = await assign(pod, config(right), {
     handle: app.handle,
     epoch: [1, 4],
@@ -180,7 +184,7 @@ function assign(pod: Pod, bytes: Bytes, more: Partial<Assign>): Promise<Ack> {
   return ackOf(pod, asked.epoch[1]);
 }
 
-/** One that was sent before the sidecar died may have come as well. */
+/** Waits for the ack with this sequence number, skipping any from before the kill. */
 async function ackOf(pod: Pod, sequence: number): Promise<Ack> {
   for (;;) {
     const ack = await pod.operator.next('ack');

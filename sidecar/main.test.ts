@@ -44,7 +44,7 @@ test('a pod boots on the assignment, reloads a good one, and goes back from a ba
   assert.equal(sidecar.process.exitCode, 0);
 });
 
-test('5,000 files with 1 MiB come by a list; after an edit of one of them, only that one comes again', async (t) => {
+test('5,000 files of 1 MiB in total are announced in a list, and an edit transfers only the changed file', async (t) => {
   const pod = await aPod(undefined, undefined, IN_MEMORY);
   t.after(() => pod.close());
   await pod.start();
@@ -72,13 +72,13 @@ test('5,000 files with 1 MiB come by a list; after an edit of one of them, only 
   await assign(pod, many('two'), { handle, epoch: [1, 2], attempt: '2.1' });
   assert.deepEqual(await wants(), ['list', 1]);
   assert.equal(read(pod), 'two');
-  // Known by now: nobody asks for a list again.
+  // The sidecar already knows this revision, so it needs no list.
   const back = await assign(pod, many('one'), { handle, epoch: [1, 3], attempt: '3.r1' });
   assert.equal(back.outcome.kind, 'applied');
   assert.equal(read(pod), 'one');
 });
 
-test('an app that dies of a config is found on the last good when it starts again', async (t) => {
+test('an app that crashes on a config restarts on the last good one', async (t) => {
   const { pod, app } = await aRunningPod(t);
   const died = await assign(pod, config('die'), { epoch: [1, 2], attempt: '2.1' });
   assert.match(
@@ -88,7 +88,7 @@ test('an app that dies of a config is found on the last good when it starts agai
   assert.equal(read(pod), 'one\n');
   await app.stop();
   const restarted = await pod.startApp();
-  // It was not seen on the last good, so that it is told once more.
+  // The rollback was never verified, so the app is reloaded once more.
   const back = await assign(pod, config('one'), { epoch: [1, 3], attempt: '2.r1' });
   assert.deepEqual(back.outcome, { kind: 'applied', proof: 'Confirmed', agoMs: 0 });
   assert.deepEqual(restarted.told(), ['one', 'one']);
@@ -111,7 +111,7 @@ test('without an operator a pod boots on its last good at once, and on the boots
   pod.operator.close = async () => undefined;
 });
 
-test('with nothing to boot on, the pod is held in words like the kubelet’s, until an assignment comes', async (t) => {
+test("a pod without any files waits for an assignment, with a message like the kubelet's", async (t) => {
   const pod = await aPod();
   t.after(() => pod.close());
   const sidecar = await pod.start();
@@ -213,12 +213,12 @@ test('secret bytes and their digests are in no log line', async (t) => {
   assert.equal(fs.readFileSync(pod.file('secrets/tls', 'tls.key'), 'utf8'), 'hunter2hunter2');
 });
 
-test('files that come with their assignment are not asked for, and their bytes are kept nowhere but as files', async (t) => {
+test('files enclosed in an assignment are not requested, and their bytes stay out of the journal', async (t) => {
   const pod = await aPod(['configmaps/web', 'secrets/tls']);
   t.after(() => pod.close());
   const sidecar = await pod.start();
   await pod.operator.next('hello');
-  // Asked for anything, it would say nothing.
+  // The operator ignores any request for files.
   pod.operator.answer = 'nothing';
   const bytes: Bytes = { ...config('one'), 'secrets/tls': { 'tls.key': 'hunter2hunter2' } };
   const { outcome } = await assign(pod, bytes, { enclosed: enclosed('one\n', 'hunter2hunter2') });
@@ -226,7 +226,7 @@ test('files that come with their assignment are not asked for, and their bytes a
   assert.equal(fs.readFileSync(pod.file('secrets/tls', 'tls.key'), 'utf8'), 'hunter2hunter2');
   assert.equal((await sidecar.startup()).status, 200);
 
-  // While the app is being told, the journal has the whole try.
+  // Read the journal during the reload, when it holds the whole attempt.
   const state = path.join(pod.root, 'state');
   let journal = '';
   const app = http.createServer((_, response) => {
@@ -262,7 +262,7 @@ test('files that come with their assignment are not asked for, and their bytes a
   );
 });
 
-test('bytes that are not those of the assignment they came with are refused', async (t) => {
+test('enclosed bytes that do not match the assignment are refused', async (t) => {
   const { pod, app } = await aRunningPod(t);
   const said = config('two');
   const sha256 = anAssignment(said).files[0]?.sha256 ?? '';
@@ -279,7 +279,7 @@ test('bytes that are not those of the assignment they came with are refused', as
   assert.deepEqual([app.told(), read(pod)], [['one'], 'one\n']);
 });
 
-test('an app that has a Secret, and repeats a part of it when it refuses, is quoted neither in the ack nor in the log', async (t) => {
+test('an error response that repeats part of a Secret appears in neither the ack nor the log', async (t) => {
   const pod = await aPod(['secrets/db']);
   t.after(() => pod.close());
   const password = () =>
@@ -320,7 +320,7 @@ test('an app that has a Secret, and repeats a part of it when it refuses, is quo
   assert.doesNotMatch(sidecar.text(), /hunter/);
 });
 
-test('bundled to one file and run without a JIT, as in its image, it does the same', async (t) => {
+test('the sidecar also works as in its image: bundled, and without a JIT', async (t) => {
   const file = path.join(fs.mkdtempSync(path.join(os.tmpdir(), 'sidecar-bundle-')), 'sidecar.cjs');
   t.after(() => fs.rmSync(path.dirname(file), { recursive: true }));
   await build({
@@ -350,7 +350,10 @@ test('bundled to one file and run without a JIT, as in its image, it does the sa
   assert.deepEqual(await askedByGates(t, pod), [null, 'answered what does not match']);
 });
 
-/** An app behind a password that says "ok", of which one gate expects that and the other one more: what the sidecar answers the operator. */
+/**
+ * Runs two gate checks on an app that needs a token and returns "ok". Only the first check expects
+ * "ok". Returns the sidecar's answers.
+ */
 async function askedByGates(t: TestContext, pod: Pod): Promise<readonly (string | null)[]> {
   const login = path.join(pod.root, 'logins/secrets/web-login');
   fs.mkdirSync(login, { recursive: true });

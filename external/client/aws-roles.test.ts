@@ -45,7 +45,7 @@ function aCluster(answers: HttpAnswer[] = []) {
 
 const reasonIn = (result: object) => ('reason' in result ? result.reason : result);
 
-test('a token is made only for the audience of STS, and goes only to STS, by the rules for addresses', async () => {
+test('the token has the STS audience and is sent only to STS, subject to the address rules', async () => {
   const { shop, asked, assumeRole } = aCluster();
   assert.deepEqual(await assumeRole(ROLE, S3, 'shop'), ['ASIA', 's3cret', 'session']);
   const spec = { audiences: ['sts.amazonaws.com'], expirationSeconds: 600 };
@@ -118,7 +118,7 @@ for (const [answer, reason, says] of [
   ],
   [{ kind: 'never asked', message: '' }, 'AddressRefused', /externalConfig.allow/],
 ] as const)
-  test(`a failure of STS is named, and is not kept: ${says.source}`, async () => {
+  test(`an STS failure is reported and not cached: ${says.source}`, async () => {
     const { assumeRole } = aCluster([answer]);
     const result = await assumeRole(ROLE, S3, 'shop');
     assert.equal(reasonIn(result), reason);
@@ -149,8 +149,8 @@ test('an object of S3 is read with a role, and the server does not get the token
     key: 'a',
     file: 'a',
   };
-  const look = aLooker(shop.kube, undefined, undefined, assumeRole);
-  await look(aConfig({ s3: { ...object, credentials: { serviceAccount: { name: 'reader' } } } }));
+  const poll = aLooker(shop.kube, undefined, undefined, assumeRole);
+  await poll(aConfig({ s3: { ...object, credentials: { serviceAccount: { name: 'reader' } } } }));
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { a: 'limit: 5' });
   const headers = server.asked[0]?.headers;
   assert.match(headers?.authorization ?? '', /Credential=ASIA\/.*x-amz-security-token/);

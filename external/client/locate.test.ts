@@ -30,7 +30,7 @@ const services: readonly [string, string][] = [
   ['http://kafka-1.headless.shop.svc:9092', 'http://10.0.0.6:9092'],
 ];
 for (const [address, origin] of services) {
-  test(`a Service of the same namespace is asked by its own address: ${address}`, async () => {
+  test(`a Service in the same namespace resolves to its own IP address: ${address}`, async () => {
     const url = new URL(address);
     const located = await locate(url, 'shop');
     assert.ok(!(located instanceof Problem));
@@ -41,7 +41,7 @@ for (const [address, origin] of services) {
   });
 }
 
-test('a Service that is another name, or none, is not asked', async () => {
+test('an ExternalName Service and a missing Service are refused', async () => {
   const alias =
     'Service alias of namespace shop is only another name: write its externalName into address';
   assert.deepEqual(await locate(new URL('http://alias'), 'shop'), new Problem(alias));
@@ -53,7 +53,7 @@ test('a Service that is another name, or none, is not asked', async () => {
 
 const addresses: readonly [string, string, boolean][] = [
   ['http://config.example.com', '93.184.216.34', true],
-  // Whatever a name leads to, its address counts.
+  // The rules apply to the resolved address.
   ['http://config.example.com', '10.96.0.7', false],
   ['http://consul.other.svc', '10.96.0.9', false],
   ['http://consul.infra.svc', '10.96.0.9', true],

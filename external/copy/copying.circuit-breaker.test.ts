@@ -9,7 +9,7 @@ const AWAY = {
 } as const;
 const SERVER = 'shop http://consul:8500';
 
-test('where nobody answers, one goes on asking, and the others wait for it', () => {
+test('while a server is down, one ExternalConfig keeps polling and the others wait', () => {
   const { lastFailure, record } = createCircuitBreaker();
   for (const key of ['a', 'b', 'c']) {
     assert.equal(lastFailure(SERVER, key), key === 'a' ? null : AWAY);
@@ -34,7 +34,7 @@ const others: readonly [
   ['a ConfigMap that is taken', refused('TargetTaken', '')],
 ];
 for (const [title, result] of others) {
-  test(`one that has ${title} keeps nobody else from asking`, () => {
+  test(`an ExternalConfig that has ${title} does not block the others`, () => {
     const { lastFailure, record } = createCircuitBreaker();
     record(SERVER, 'a', AWAY);
     record(SERVER, 'a', result);
@@ -42,7 +42,7 @@ for (const [title, result] of others) {
   });
 }
 
-test('when the one that asks is deleted, another one asks', () => {
+test('when the polling ExternalConfig is deleted, another one takes over', () => {
   const { lastFailure, record, leave } = createCircuitBreaker();
   record(SERVER, 'a', AWAY);
   leave('a');
@@ -51,7 +51,7 @@ test('when the one that asks is deleted, another one asks', () => {
 
 const FAILING = { ...refused('Unreachable', 'consul:8500 answered 503'), isFailing: true } as const;
 
-test('of those that got 503 or no answer in time, one asks at a time', () => {
+test('ExternalConfigs that got a 503 or a timeout take turns polling', () => {
   const { lastFailure, record } = createCircuitBreaker();
   const keys = ['a', 'b', 'c'];
   for (const key of keys) record(SERVER, key, FAILING);
@@ -64,7 +64,7 @@ test('of those that got 503 or no answer in time, one asks at a time', () => {
   }
 });
 
-test('a path that always answers 503 keeps no other path from being asked', () => {
+test('a path that always returns 503 does not block other paths', () => {
   const { lastFailure, record } = createCircuitBreaker();
   record(SERVER, 'broken', FAILING);
   assert.equal(lastFailure(SERVER, 'healthy'), null);

@@ -5,7 +5,7 @@ import { until } from '../../test/support/until.ts';
 import { aProgram } from '../testing/a-program.ts';
 import { aConfig, aSource } from '../testing/a-shop.ts';
 
-test('an edit of the spec ends the request that waits for a change, and the new one is asked at once', async (t) => {
+test('editing the spec cancels the long poll and sends the new request at once', async (t) => {
   const server = await aSource(t);
   server.answers((from, to) => {
     if (!from.url?.includes('index'))
@@ -29,7 +29,7 @@ test('an edit of the spec ends the request that waits for a change, and the new 
   assert.equal((await server.next()).url, '/v1/kv/b');
 });
 
-test('a server that has trouble is asked at most once a second, and the status says why', async (t) => {
+test('a failing server is polled at most once a second, and the status gives the reason', async (t) => {
   const server = await aSource(t);
   server.answers((_, to) => to.writeHead(500).end());
   const { apply, statuses } = aProgram(t);
@@ -46,14 +46,14 @@ test('a server that has trouble is asked at most once a second, and the status s
   assert.equal(condition?.reason, 'Unreachable');
 });
 
-test('the status says so where the address is none, such as with a port that cannot be', async (t) => {
+test('the status reports an invalid address, such as a port out of range', async (t) => {
   const { apply, statuses } = aProgram(t);
   apply(aConfig({ http: { address: 'http://config.example.com:99999/a', file: 'a' } }));
   await until('the status is written', () => statuses.length > 0);
   assert.equal(statuses[0]?.conditions?.[0]?.reason, 'AddressRefused');
 });
 
-test('a server that names a time in Retry-After is left alone for so long, also where a message says that there is news', async (t) => {
+test('Retry-After is honored even if a change notification arrives', async (t) => {
   const server = await aSource(t);
   server.answers((_, to) => to.writeHead(429, { 'retry-after': '4' }).end());
   const { apply, pollNow } = aProgram(t);
@@ -66,7 +66,7 @@ test('a server that names a time in Retry-After is left alone for so long, also 
   assert.ok(performance.now() - first >= 3_900);
 });
 
-test('an ExternalConfig that is being deleted makes its ConfigMap no more', async (t) => {
+test('an ExternalConfig that is being deleted does not create its ConfigMap', async (t) => {
   const server = await aSource(t);
   server.answers((_, to) => to.end('limit: 5'));
   const { apply, shop } = aProgram(t);
@@ -81,7 +81,7 @@ test('an ExternalConfig that is being deleted makes its ConfigMap no more', asyn
   assert.deepEqual(shop.writes, ['create other']);
 });
 
-test('requests that wait for a change leave workers free: the 101st ExternalConfig is copied, and hears a hint', async (t) => {
+test('long polls leave workers free: the 101st ExternalConfig is copied and reacts to a hint', async (t) => {
   const server = await aSource(t);
   let value = 'MQ==';
   server.answers((from, to) => {

@@ -55,7 +55,7 @@ test('a version that is a number keeps its digits', async (t) => {
   assert.equal(result.kind === 'copied' && result.content?.version, '1.10');
 });
 
-test('of a header that comes twice, the first one counts', async (t) => {
+test('the first value of a repeated header is used', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
   server.answers((_, to) => to.writeHead(200, ['etag', '"v1"', 'etag', '"v2"']).end('limit: 5'));
@@ -73,10 +73,10 @@ test('a file that has not changed is neither sent nor written again', async (t) 
     if (from.headers['if-none-match'] === '"v1"') to.writeHead(304).end();
     else to.writeHead(200, { etag: '"v1"' }).end('limit: 5\n');
   });
-  const look = aLooker(shop.kube);
+  const poll = aLooker(shop.kube);
   const config = aConfig({ http: { address: `${server.address}/app.yaml`, file: 'app.yaml' } });
-  await look(config);
-  await look(config);
+  await poll(config);
+  await poll(config);
   assert.deepEqual(
     server.asked.map(({ headers }) => headers['if-none-match']),
     [undefined, '"v1"'],
@@ -84,7 +84,7 @@ test('a file that has not changed is neither sent nor written again', async (t) 
   assert.deepEqual(shop.writes, ['create app']);
 });
 
-test('without news, a look reads only the metadata of the ConfigMap: many looks wait at once', async (t) => {
+test('a poll that finds no change reads only the metadata of the ConfigMap', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
   server.answers((from, to) =>
@@ -97,15 +97,15 @@ test('without news, a look reads only the metadata of the ConfigMap: many looks 
     reads.push(options?.metadataOnly);
     return shop.kube.get(path);
   };
-  const look = aLooker({ ...shop.kube, get });
+  const poll = aLooker({ ...shop.kube, get });
   const config = aConfig({ http: { address: server.address, file: 'a' } });
-  await look(config);
+  await poll(config);
   reads.splice(0);
-  await look(config);
+  await poll(config);
   assert.deepEqual(reads, [true]);
 });
 
-test('what somebody else wrote into the ConfigMap is replaced by what the server has', async (t) => {
+test("a manual edit of the ConfigMap is overwritten with the server's content", async (t) => {
   const shop = aShop();
   const server = await aSource(t);
   server.answers((from, to) =>
@@ -113,32 +113,32 @@ test('what somebody else wrote into the ConfigMap is replaced by what the server
       ? to.writeHead(304).end()
       : to.writeHead(200, { etag: '"v1"' }).end('ours'),
   );
-  const look = aLooker(shop.kube);
+  const poll = aLooker(shop.kube);
   const config = aConfig({ http: { address: server.address, file: 'a' } });
-  await look(config);
+  await poll(config);
   shop.put('configmaps', 'app', { ...shop.read('configmaps', 'app'), data: { a: 'theirs' } });
-  await look(config);
+  await poll(config);
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { a: 'ours' });
 });
 
-test('where somebody was faster to write, the next look follows at once', async (t) => {
+test('a write conflict causes another poll at once', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  const look = aLooker(shop.kube);
+  const poll = aLooker(shop.kube);
   const config = aConfig({ http: { address: server.address, file: 'a' } });
   server.answers(file('ours'));
-  await look(config);
+  await poll(config);
   server.answers((_, to) => {
     shop.put('configmaps', 'app', { ...shop.read('configmaps', 'app'), data: { a: 'theirs' } });
     to.end('newer');
   });
-  assert.equal((await look(config)).kind, 'again');
+  assert.equal((await poll(config)).kind, 'again');
   server.answers(file('newer'));
-  await look(config);
+  await poll(config);
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { a: 'newer' });
 });
 
-test('of content that goes into a Secret, an ETag is not shown: many are a digest of it', async (t) => {
+test('the ETag is hidden if the target is a Secret, because it may be a digest of the content', async (t) => {
   const server = await aSource(t);
   server.answers(file('hunter2', { etag: '"2ab96390c7dbe3439de74d0c9b0b1767"' }));
   const config = aConfig(
@@ -149,7 +149,7 @@ test('of content that goes into a Secret, an ETag is not shown: many are a diges
   assert.equal(result.kind === 'copied' && result.content?.version, null);
 });
 
-test('a refused signature may come of a wrong clock, and the status says so', async (t) => {
+test('the message for a 403 points out clock skew', async (t) => {
   const server = await aSource(t);
   server.answers((_, to) =>
     to.writeHead(403, { date: new Date(Date.now() - 20 * 60_000).toUTCString() }).end(),
@@ -163,7 +163,7 @@ test('a refused signature may come of a wrong clock, and the status says so', as
   );
 });
 
-test('a ConfigMap that it did not make is never taken over, and its server is not asked', async (t) => {
+test('an existing ConfigMap is never taken over, and the server is not contacted', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
   server.answers(file('ours'));
@@ -208,7 +208,7 @@ const troubles: readonly [string, Trouble, string, RegExp][] = [
     'Unreachable',
     /answered 503$/,
   ],
-  ['there is nothing', (_, to) => to.writeHead(404).end(), 'NotFound', /answered 404: /],
+  ['the file does not exist', (_, to) => to.writeHead(404).end(), 'NotFound', /answered 404: /],
   [
     'the token has expired',
     (_, to) => to.writeHead(401).end(),
@@ -229,9 +229,14 @@ const troubles: readonly [string, Trouble, string, RegExp][] = [
     'TooLarge',
     /928 KiB, and at most 900 fit/,
   ],
-  ['there is no end', file('x'.repeat(3_000_000)), 'TooLarge', /more than 2048 KiB/],
   [
-    'it answers what is compressed',
+    'the response exceeds the read limit',
+    file('x'.repeat(3_000_000)),
+    'TooLarge',
+    /more than 2048 KiB/,
+  ],
+  [
+    'the response is compressed',
     (_, to) => to.end(gzipSync('{"limit": 6}')),
     'Unreadable',
     /no text in UTF-8, or is compressed$/,
@@ -243,7 +248,7 @@ const troubles: readonly [string, Trouble, string, RegExp][] = [
     /no text in UTF-8/,
   ],
   [
-    'it says that nothing has changed, unasked',
+    'an unconditional request gets a 304',
     (_, to) => to.writeHead(304).end(),
     'Unreadable',
     /was not asked that/,
@@ -259,11 +264,11 @@ for (const [title, trouble, reason, message] of troubles) {
       timeOut = run;
       return () => {};
     };
-    const look = aLooker(shop.kube, undefined, { ...machineClock, after });
+    const poll = aLooker(shop.kube, undefined, { ...machineClock, after });
     const config = aConfig({ http: { address: server.address, file: 'app.json' } });
-    await look(config);
+    await poll(config);
     server.answers((from, to) => trouble(from, to, timeOut));
-    const result = await look(config);
+    const result = await poll(config);
     assert.ok(result.kind === 'refused');
     assert.equal(result.reason, reason);
     assert.match(result.message, message);
@@ -326,9 +331,9 @@ test('a Secret is sent only to the origin that its own annotation names', async 
   });
 });
 
-test('a Service is asked at its address, and has to prove its name by its certificate', async (t) => {
+test('a Service is contacted by IP address, and its certificate must match its name', async (t) => {
   const authority = await makeAuthority(Date.now());
-  for (const [name, isIt] of [
+  for (const [name, nameMatches] of [
     ['config.shop.svc', true],
     ['other.shop.svc', false],
   ] as const) {
@@ -361,8 +366,8 @@ test('a Service is asked at its address, and has to prove its name by its certif
       ca: { configMap: { name: 'ca' } },
     };
     const result = await aLooker(kube, here)(aConfig({ http }));
-    assert.equal(result.kind, isIt ? 'copied' : 'refused');
-    assert.deepEqual(names, isIt ? [`config.shop.svc:${port}`, 'config.shop.svc'] : []);
+    assert.equal(result.kind, nameMatches ? 'copied' : 'refused');
+    assert.deepEqual(names, nameMatches ? [`config.shop.svc:${port}`, 'config.shop.svc'] : []);
   }
 });
 

@@ -78,7 +78,7 @@ test('contains is also found in a form, which GitHub sends by default', async (t
   assert.equal(await push('refs/heads/café au lait'), 202);
 });
 
-test('however many ask, the Secret is read once', async (t) => {
+test('the Secret is read only once for several requests', async (t) => {
   const { port, reads } = await aHinted(t);
   for (const secret of ['a', 'b', 's3cret'])
     await fetch(`http://127.0.0.1:${port}/look/shop/app`, {
@@ -100,7 +100,7 @@ test('a body that comes byte by byte is searched in a few batches', async () => 
 });
 
 for (const length of [64, 65, 100_000])
-  test(`a secret of ${length} bytes signs`, async (t) => {
+  test(`a signature made with a secret of ${length} bytes is accepted`, async (t) => {
     const secret = 'k'.repeat(length);
     const { port } = await aHinted(t, {}, secret);
     const headers = { 'x-hub-signature-256': signedBy(secret) };

@@ -44,7 +44,7 @@ for (const [title, body, how, secret] of [
 
 const address = 'tcp://127.0.0.1:1';
 for (const broker of [{ kafka: { address, topic: 'a' } }, { rabbitmq: { address, exchange: 'a' } }])
-  test(`the answer says that ${Object.keys(broker).join()} is away`, async (t) => {
+  test(`the response reports that ${Object.keys(broker).join()} is unreachable`, async (t) => {
     const send = await aRelay(t, broker);
     assert.equal(await send('{}'), '502 the broker did not confirm the message: ECONNREFUSED');
   });

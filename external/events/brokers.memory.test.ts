@@ -11,7 +11,7 @@ import { kafka } from './brokers.ts';
 const MAX_GROWTH_MB = 60;
 const peakMb = () => process.resourceUsage().maxRSS / 1024;
 
-/** Until the second report: the first one says that the listener has started. */
+/** Listens until the second report. The first report only signals that the listener has started. */
 async function hearBatch(address: string): Promise<void> {
   const ending = new AbortController();
   let reports = 0;

@@ -14,7 +14,7 @@ import type { ListenContext } from './event.ts';
 import { findEnds, openBroker } from './kafka-client.ts';
 import { kafka } from './brokers.ts';
 
-test('what is written from now on is heard, and the server is asked once before that', async (t) => {
+test('a listener triggers one poll when it starts, and then receives new messages', async (t) => {
   const { address, offsets } = await aKafka(t, [
     aBatch(7, '{"changed":"shop/app.yaml"}'),
     aBatch(8, 'next'),
@@ -29,7 +29,7 @@ test('what is written from now on is heard, and the server is asked once before 
   assert.deepEqual(heard, [null, '{"changed":"shop/app.yaml"}', 'next']);
 });
 
-test('a server that names very many brokers does not have all of them asked', async (t) => {
+test('a topic that is led by too many brokers is refused', async (t) => {
   const { address } = await aKafka(t, [], { brokers: 1_000 });
   await assert.rejects(
     listen(address, new AbortController().signal),
@@ -64,12 +64,12 @@ test('a listener ends if its namespace has no room for an unfinished answer', as
   );
 });
 
-test('a topic without any leader is not heard', async (t) => {
+test('listening fails if no partition of the topic has a leader', async (t) => {
   const { address } = await aKafka(t, [], { lacksLeader: () => true });
   await assert.rejects(listen(address, t.signal), /the topic config has no leader/);
 });
 
-test('a server cannot add partitions to a fetch: each would be kept', async (t) => {
+test('a fetch response with partitions that were not requested is refused', async (t) => {
   const { address } = await aKafka(t, [aBatch(7, 'a')], { fetched: 99 });
   await assert.rejects(listen(address, t.signal), /a partition that was not asked for/);
 });
@@ -153,7 +153,7 @@ for (const compression of ['gzip', 'snappy', 'lz4', 'zstd'] as const) {
     assert.deepEqual(await hear(address, 2), [null, 'shop/app.yaml']);
   });
 
-  test(`a batch that ${compression} unpacks to 2 MiB may say anything, and the listener goes on behind it`, async (t) => {
+  test(`a batch that ${compression} unpacks to 2 MiB is reported as a possible change, without its text`, async (t) => {
     const { address } = await aKafka(t, [aBatch(7, 'x'.repeat(2 << 20), compression)]);
     assert.deepEqual(await hear(address, 2), [null, null]);
   });

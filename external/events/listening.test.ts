@@ -6,7 +6,7 @@ import { createMessageFilter } from './listening.ts';
 import { aProgram } from '../testing/a-program.ts';
 import { aConfig, aSource } from '../testing/a-shop.ts';
 
-/** An upload, as S3 tells SNS, and SNS the queue. */
+/** An S3 upload notification, as SNS delivers it to the queue. */
 const upload = (key: string) =>
   JSON.stringify({
     Type: 'Notification',
@@ -15,7 +15,7 @@ const upload = (key: string) =>
     }),
   });
 
-test('a message has the server asked at once where it has the text, and is deleted then', async (t) => {
+test('a matching message triggers a poll at once, and every message is deleted', async (t) => {
   const source = await aSource(t);
   source.answers((_, to) => to.end('limit: 5'));
   const queue = await aSource(t);
@@ -25,7 +25,7 @@ test('a message has the server asked at once where it has the text, and is delet
     void text(from).then((body) => {
       const { Entries } = JSON.parse(body) as { readonly Entries?: unknown };
       if (Entries !== undefined) deleted.push(Entries);
-      // With nothing to say, SQS keeps the request.
+      // SQS holds the request open while the queue is empty.
       const Body = Entries === undefined ? messages.shift() : undefined;
       if (Entries !== undefined) to.end('{"Successful":[]}');
       else if (Body !== undefined)
@@ -65,7 +65,7 @@ test('a message has the server asked at once where it has the text, and is delet
   assert.deepEqual(deleted[0], [{ Id: '0', ReceiptHandle: 'r' }]);
 });
 
-test('where nobody speaks, the log says it once, and the server is asked as ever', async (t) => {
+test('an unreachable broker is logged once, and polling continues', async (t) => {
   const source = await aSource(t);
   source.answers((_, to) => to.end('limit: 5'));
   const { apply, warnings, statuses } = aProgram(t);
@@ -84,7 +84,7 @@ test('where nobody speaks, the log says it once, and the server is asked as ever
   await until('the content is there', () => statuses.at(-1)?.conditions?.[0]?.reason === 'Copied');
 });
 
-test('a queue whose address is none is in the log, and the program goes on', async (t) => {
+test('an invalid queue address is logged, and the program keeps running', async (t) => {
   const { apply, warnings } = aProgram(t);
   const sqs = {
     queue: 'https://sqs.example.com:99999/1/shop',
@@ -95,7 +95,7 @@ test('a queue whose address is none is in the log, and the program goes on', asy
   await until('it is in the log', () => warnings.some((warning) => 'server' in warning));
 });
 
-test('of 3,000 messages in one read each hearer hears once, and the next read counts again', async () => {
+test('3,000 messages in one read notify a subscriber once, and the next read notifies it again', async () => {
   const asked: string[] = [];
   const onMessage = createMessageFilter(new Map(['a', 'b'].map((key) => [key, [key]])), (key) =>
     asked.push(key),

@@ -18,7 +18,7 @@ import { aRelay } from '../testing/a-relay.ts';
 
 const CONSUMING = ANSWERS['60.20'] ?? Buffer.alloc(0);
 
-test('messages are heard from when the queue is there, and the server is asked then, too', async (t) => {
+test('once the queue exists, a listener triggers one poll and receives messages', async (t) => {
   const consuming = Buffer.concat([
     ANSWERS['60.20'] ?? Buffer.alloc(0),
     message('{"a":1}'),
@@ -54,7 +54,7 @@ test('messages do not pile up while the program is busy: one null stands for the
   assert.ok(heard.filter((text) => text === null).length > 1);
 });
 
-test('a wrong password is named', async (t) => {
+test('a wrong password is reported', async (t) => {
   const { message } = await heardOf(t, { '10.11': close(403) });
   assert.match(message, /refuses the login/);
 });
@@ -82,7 +82,7 @@ for (const [code, status] of [
     assert.match(await send('{}'), new RegExp(`^${status} `));
   });
 
-test('a server that misses its heartbeats is gone', async (t) => {
+test('missed heartbeats end the connection', async (t) => {
   const { message } = await heardOf(t, {
     '10.11': method(0, [10, 30], short(2047), int(131_072), short(1)),
   });
@@ -99,7 +99,7 @@ const strange: readonly (readonly [string, Buffer])[] = [
 ];
 for (const asked of Object.keys(ANSWERS))
   for (const [title, answer] of strange)
-    test(`whatever a server says, only its own listener ends: ${title} after ${asked}`, async (t) => {
+    test(`an unexpected reply ends only its own listener: ${title} after ${asked}`, async (t) => {
       const { message } = await heardOf(t, {
         [asked]: Buffer.concat([ANSWERS[asked] ?? Buffer.alloc(0), answer, close(320)]),
       });

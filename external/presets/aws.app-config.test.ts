@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
 
-test('a session begins, and each request has the token of the answer before', async (t) => {
+test('each request in a session uses the token from the previous response', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
   const answers = ['limit: 5', '', 'limit: 6'];
@@ -17,8 +17,8 @@ test('a session begins, and each request has the token of the answer before', as
     return to.writeHead(200, headers).end(answers.shift());
   });
   const config = aProfile(shop, server.address);
-  const look = aLooker(shop.kube);
-  const results = [await look(config), await look(config), await look(config), await look(config)];
+  const poll = aLooker(shop.kube);
+  const results = [await poll(config), await poll(config), await poll(config), await poll(config)];
   assert.deepEqual(
     results.map(({ kind }) => kind),
     ['again', 'copied', 'copied', 'copied'],
@@ -48,16 +48,16 @@ test('a token is good for 24 hours: after a day, a new session begins', async (t
       return to.writeHead(201).end('{"InitialConfigurationToken": "t0"}');
     return to.writeHead(200, { 'next-poll-configuration-token': 't1' }).end('limit: 5');
   });
-  const look = aLooker(shop.kube);
+  const poll = aLooker(shop.kube);
   const config = aProfile(shop, server.address);
-  await look(config);
-  await look(config);
+  await poll(config);
+  await poll(config);
   t.mock.timers.setTime(Date.UTC(2026, 11, 23));
-  assert.equal((await look(config)).kind, 'again');
+  assert.equal((await poll(config)).kind, 'again');
   assert.equal(server.asked[2]?.url, '/configurationsessions');
 });
 
-/** With the Secret that signs its requests. */
+/** Builds an ExternalConfig for AppConfig, and creates the Secret that signs its requests. */
 function aProfile(shop: ReturnType<typeof aShop>, address: string) {
   const data = {
     accessKeyId: Buffer.from('AKID').toString('base64'),

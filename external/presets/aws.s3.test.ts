@@ -24,10 +24,10 @@ test('an object of a bucket becomes a file, and its version is that of the objec
     key: 'shop/app (1).yaml',
     file: 'app.yaml',
   };
-  const look = aLooker(shop.kube);
+  const poll = aLooker(shop.kube);
   const config = aConfig({ s3: { ...object, credentials: { secret: { name: 'aws' } } } });
-  await look(config);
-  await look(config);
+  await poll(config);
+  await poll(config);
   assert.equal(server.asked[0]?.url, '/config/shop/app%20%281%29.yaml');
   assert.match(
     server.asked[0]?.headers.authorization ?? '',
@@ -73,11 +73,11 @@ test('a corrected sha256 of a model is copied, although the ETag stays', async (
   const config = aConfig({
     s3: { ...object, file: 'model.json', credentials: { secret: { name: 'aws' } } },
   });
-  const look = aLooker(shop.kube);
-  await look(config);
-  await look(config);
+  const poll = aLooker(shop.kube);
+  await poll(config);
+  await poll(config);
   sha256 = 'b'.repeat(64);
-  await look(config);
+  await poll(config);
   assert.match(shop.read('configmaps', 'app')?.data?.['model.json'] ?? '', /"sha256":"b{64}"/);
   assert.deepEqual(shop.writes, ['create app', 'replace app']);
 });

@@ -45,7 +45,7 @@ test('an application that the server does not know changes nothing', async (t) =
   assert.deepEqual(shop.writes, []);
 });
 
-test('where the server cannot decrypt a property, it leaves it out: the last content stays', async (t) => {
+test('the last content is kept if the server cannot decrypt a property', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
   const source = { 'pay.limit': 5, 'invalid.db.password': '<n/a>' };
@@ -59,7 +59,7 @@ test('where the server cannot decrypt a property, it leaves it out: the last con
   assert.deepEqual(shop.writes, []);
 });
 
-test('properties that would be too large when they are escaped are refused before that', () => {
+test('properties that escaping would make too large are refused', () => {
   const server = preset(
     SERVERS.springCloudConfig.schema.parse({ address: 'http://config', application: 'shop' }),
   );

@@ -22,10 +22,10 @@ test('keys below a prefix become keys, and the next request waits for a change',
         ]),
       ),
   );
-  const look = aLooker(shop.kube);
+  const poll = aLooker(shop.kube);
   const config = aConfig({ consul: { address: server.address, prefix: 'shop/' } });
-  await look(config);
-  await look(config);
+  await poll(config);
+  await poll(config);
   assert.deepEqual(
     server.asked.map(({ url }) => url),
     ['/v1/kv/shop/?recurse=true', '/v1/kv/shop/?recurse=true&index=7&wait=55s'],
@@ -77,14 +77,19 @@ test('a CA of more than 256 KiB is not read', async () => {
 });
 
 const strange: readonly [string, string | undefined, string, string][] = [
-  ['it is no Consul', undefined, '[]', 'the answer has no X-Consul-Index: is this Consul?'],
+  [
+    'the server is not Consul',
+    undefined,
+    '[]',
+    'the answer has no X-Consul-Index: is this Consul?',
+  ],
   [
     'an index of 0 would never wait',
     '0',
     '[]',
     'the answer has no X-Consul-Index: is this Consul?',
   ],
-  ['it is no list', '7', '{"a": 1}', 'the answer is no list of keys: is this Consul?'],
+  ['the body is not a list', '7', '{"a": 1}', 'the answer is no list of keys: is this Consul?'],
   [
     'two keys have one name',
     '7',
@@ -92,7 +97,7 @@ const strange: readonly [string, string | undefined, string, string][] = [
     'two keys of the server would both be a.b: rename one of them',
   ],
   [
-    'a value is no text',
+    'a value is not UTF-8',
     '7',
     '[{"Key":"shop/a","Value":"/w==","ModifyIndex":1}]',
     'the value of a is no text in UTF-8',
@@ -104,14 +109,14 @@ const strange: readonly [string, string | undefined, string, string][] = [
     'the server has no keys there',
   ],
   [
-    'a name is none for a ConfigMap',
+    'a name is not a valid ConfigMap key',
     '7',
     JSON.stringify([pair('shop/a b', '1')]),
     '"a b" cannot be a key of a ConfigMap or Secret: letters, digits, -, _ and . can',
   ],
 ];
 for (const [title, index, body, message] of strange) {
-  test(`nothing is written of an answer that is none: ${title}`, async (t) => {
+  test(`an invalid response writes nothing: ${title}`, async (t) => {
     const shop = aShop();
     const server = await aSource(t);
     server.answers((_, to) =>
@@ -125,7 +130,7 @@ for (const [title, index, body, message] of strange) {
   });
 }
 
-test('where the token may not read some of the keys, Consul leaves them out: the last content stays', async (t) => {
+test("the last content is kept if Consul's ACLs filter out some keys", async (t) => {
   const shop = aShop();
   const server = await aSource(t);
   const headers = { 'x-consul-index': '7', 'x-consul-results-filtered-by-acls': 'true' };

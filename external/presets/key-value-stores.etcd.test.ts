@@ -9,7 +9,7 @@ import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
 
 const base64 = (words: string) => Buffer.from(words).toString('base64');
 
-test('a watch says that there is news, and the next request reads the keys', async (t) => {
+test('after a watch reports a change, the next request reads the keys', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
   let value = 'limit: 5';
@@ -28,12 +28,12 @@ test('a watch says that there is news, and the next request reads the keys', asy
         }),
       );
   });
-  const look = aLooker(shop.kube);
+  const poll = aLooker(shop.kube);
   const config = aConfig({ etcd: { address: server.address, prefix: 'shop/' } });
-  await look(config);
+  await poll(config);
   value = 'limit: 6';
-  await look(config);
-  await look(config);
+  await poll(config);
+  await poll(config);
   const keys = { key: base64('shop/'), range_end: base64('shop0') };
   assert.deepEqual(asked, [
     ['/v3/kv/range', keys],
@@ -58,7 +58,7 @@ test('keys that are gone change nothing', async (t) => {
   assert.deepEqual(shop.writes, []);
 });
 
-test('a server that asks for a certificate is shown that of the Secret', async (t) => {
+test('the client certificate from the Secret is presented to the server', async (t) => {
   const shop = aShop();
   const authority = await makeAuthority(Date.now());
   const [server, client] = await Promise.all([
@@ -75,7 +75,7 @@ test('a server that asks for a certificate is shown that of the Secret', async (
       }),
     );
   };
-  // Our own authority makes certificates of servers only: it is seen, and not judged.
+  // Our CA issues only server certificates, so the server records this one without verifying it.
   const tls = { ...server, requestCert: true, rejectUnauthorized: false };
   const address = `https://127.0.0.1:${(await aServer(t, answer, { tls })).port}`;
   shop.put('configmaps', 'ca', { data: { 'ca.crt': authority.cert } });
@@ -97,7 +97,7 @@ test('a server that asks for a certificate is shown that of the Secret', async (
   assert.deepEqual(subjects, ['shop']);
 });
 
-test('where etcd was restored from a backup, its revisions begin earlier, and the keys are read again', async (t) => {
+test("the keys are read again if etcd's revision goes back after a restore", async (t) => {
   const server = await aSource(t);
   server.answers((from, to) => {
     if (from.url === '/v3/watch')
@@ -110,10 +110,10 @@ test('where etcd was restored from a backup, its revisions begin earlier, and th
         }),
       );
   });
-  const look = aLooker(aShop().kube);
+  const poll = aLooker(aShop().kube);
   const config = aConfig({ etcd: { address: server.address, key: 'a' } });
-  await look(config);
-  assert.equal((await look(config)).kind, 'again');
+  await poll(config);
+  assert.equal((await poll(config)).kind, 'again');
 });
 
 const RANGE = {
@@ -141,9 +141,9 @@ for (const [title, status, body, expected] of [
     server.answers((from, to) =>
       from.url === '/v3/watch' ? to.writeHead(status).end(body) : to.end(JSON.stringify(RANGE)),
     );
-    const look = aLooker(aShop().kube);
+    const poll = aLooker(aShop().kube);
     const config = aConfig({ etcd: { address: server.address, key: 'a' } });
-    await look(config);
-    const result = await look(config);
+    await poll(config);
+    const result = await poll(config);
     assert.equal(result.kind === 'refused' ? result.reason : result.kind, expected);
   });

@@ -10,7 +10,7 @@ function aReader() {
   return { messages, receive: (piece: Buffer) => socket.emit('data', piece) };
 }
 
-test('messages are the same, wherever the network cuts them', () => {
+test('messages are reassembled correctly for every chunk size', () => {
   const sent = ['one', '', 'a longer one', '4'];
   const all = Buffer.concat(sent.map(text));
   for (let size = 1; size <= all.length; size++) {

@@ -21,7 +21,7 @@ const stat = (mzxid: number, children: number) =>
     int(mzxid),
   ]);
 
-/** Answers by path: `test/partners` has the real one. A watch says something when `news` is called. */
+/** A fake ZooKeeper. Calling `news` fires a watch. `test/partners` uses a real server. */
 async function aZooKeeper(
   t: TestContext,
   nodes: Readonly<Record<string, { data: string; at: number; children?: readonly string[] }>>,
@@ -70,7 +70,7 @@ async function aZooKeeper(
   return { address: `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`, asked, news };
 }
 
-test('all nodes below a prefix become keys, and a watch says that there is news', async (t) => {
+test('all nodes below a prefix become keys, and a watch reports changes', async (t) => {
   const shop = aShop();
   const nodes = {
     '/shop': { data: '', at: 2, children: ['app.yaml', 'db'] },
@@ -80,8 +80,8 @@ test('all nodes below a prefix become keys, and a watch says that there is news'
   };
   const server = await aZooKeeper(t, nodes);
   const config = aConfig({ zookeeper: { address: server.address, prefix: 'shop/' } });
-  const look = aLooker(shop.kube);
-  await look(config);
+  const poll = aLooker(shop.kube);
+  await poll(config);
   assert.deepEqual(shop.read('configmaps', 'app')?.data, {
     'app.yaml': 'limit: 5',
     'db.url': 'db:5432',
@@ -92,7 +92,7 @@ test('all nodes below a prefix become keys, and a watch says that there is news'
   );
 
   server.asked.splice(0);
-  const next = look(config);
+  const next = poll(config);
   const isOver = next.then(() => true);
   while (
     !(await Promise.race([
@@ -168,11 +168,11 @@ test('a node that changed while the others were read is not overlooked', async (
     '/shop/b': { data: 'new', at: 10 },
   };
   const server = await aZooKeeper(t, nodes);
-  const look = aLooker(shop.kube);
+  const poll = aLooker(shop.kube);
   const config = aConfig({ zookeeper: { address: server.address, prefix: 'shop/' } });
-  await look(config);
+  await poll(config);
   nodes['/shop/a'] = { data: 'new', at: 9 };
-  await look(config);
+  await poll(config);
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { a: 'new', b: 'new' });
 });
 

@@ -4,7 +4,7 @@ import { aRunningPod, assigned } from '../testing/fleet-of-one.ts';
 import { finishUntil, outcomes } from '../testing/ending.ts';
 import type { WorkResult } from '../state/work.ts';
 
-describe('an app that is not there', () => {
+describe('an app that is not running', () => {
   const nobody: WorkResult = {
     kind: 'failed',
     because: 'no process named app runs',
@@ -12,7 +12,7 @@ describe('an app that is not there', () => {
     absent: true,
   };
 
-  test('and that the operator knows not to run, gets its files, and starts on them', () => {
+  test('gets the new files for its next start if the operator knows that it is down', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.r1', { appRuns: false }));
     finishUntil(fleet, 'precheck');
@@ -24,7 +24,7 @@ describe('an app that is not there', () => {
     );
   });
 
-  test('and that the operator takes for running, is a refusal that touches no file', () => {
+  test('causes a refusal that changes no file if the operator expects it to be running', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1'));
     finishUntil(fleet, 'precheck');
@@ -36,7 +36,7 @@ describe('an app that is not there', () => {
     );
   });
 
-  test('and is told over HTTP, has its files already', () => {
+  test('keeps the new files if the HTTP reload request finds it down', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.r1', { appRuns: false }));
     finishUntil(fleet, 'fire');
@@ -45,7 +45,7 @@ describe('an app that is not there', () => {
     assert.deepEqual([outcomes(fleet), fleet.inPlace()], [['r2 applied Booted'], 'r2']);
   });
 
-  test('but is after all, is told as ever', () => {
+  test('is reloaded as usual if it turns out to be running', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.r1', { appRuns: false }));
     fleet.settle();

@@ -7,14 +7,14 @@ describe('an app that watches its files', () => {
   const watching = (behaviour?: Parameters<typeof aRunningPod>[0]) => aRunningPod(behaviour, true);
   const keepsBad = (content: string) => (content === 'bad' ? 'keeps' : 'takes');
 
-  test('is told by the swap, and by nothing else', () => {
+  test('is reloaded by the swap alone', () => {
     const fleet = watching();
     fleet.post(assigned('r2', '2.1', fleet.handle));
     fleet.settle();
     assert.deepEqual([outcomes(fleet), fleet.fires], [['r2 applied Confirmed'], ['r2 2.1']]);
   });
 
-  test('and does not take them is swapped back, and proved to be back', () => {
+  test('is rolled back and verified if it rejects the new files', () => {
     const fleet = watching(keepsBad);
     fleet.post(assigned('bad', '2.1', fleet.handle));
     fleet.settle();
@@ -32,7 +32,7 @@ describe('an app that watches its files', () => {
     ['fire', 'after'],
     ['verify', 'before'],
   ] as const) {
-    test(`sees one swap alone where the sidecar is killed ${when} ${at}`, () => {
+    test(`sees only one swap if the sidecar is killed ${when} ${at}`, () => {
       const fleet = watching();
       fleet.post(assigned('r2', '2.1', fleet.handle));
       finishUntil(fleet, at);
@@ -43,7 +43,7 @@ describe('an app that watches its files', () => {
   }
 
   for (const at of ['swap', 'fire'] as const)
-    test(`and cannot be asked says Delivered, also where the sidecar is killed after ${at}`, () => {
+    test(`is reported as Delivered without verify, even if the sidecar is killed after ${at}`, () => {
       const fleet = watching();
       fleet.post(assigned('r2', '2.1', { handle: { kind: 'fileWatch', verify: null } }));
       finishUntil(fleet, at);
@@ -52,7 +52,7 @@ describe('an app that watches its files', () => {
       assert.deepEqual([outcomes(fleet), fleet.fires], [['r2 applied Delivered'], ['r2 2.1']]);
     });
 
-  test('sees one swap back alone where the sidecar is killed on the way back', () => {
+  test('sees only one swap back if the sidecar is killed during the rollback', () => {
     const fleet = watching(keepsBad);
     fleet.post(assigned('bad', '2.1', fleet.handle));
     finishUntil(fleet, 'verify');
@@ -63,7 +63,7 @@ describe('an app that watches its files', () => {
     assert.deepEqual(fleet.fires, ['bad 2.1', 'r1 after bad 2.1']);
   });
 
-  test('may have been told where the swap failed half way', () => {
+  test('is rolled back if the swap fails halfway, because it may have seen the files', () => {
     const fleet = watching();
     fleet.post(assigned('r2', '2.1', fleet.handle));
     finishUntil(fleet, 'swap');
@@ -72,7 +72,7 @@ describe('an app that watches its files', () => {
     assert.deepEqual(outcomes(fleet), ['r2 refused EROFS: read-only file system; back on r1']);
   });
 
-  test('is told of the last good anew by another attempt, and not again where it will not take that either', () => {
+  test('gets the last good revision once for each new attempt, even if it rejects that too', () => {
     const fleet = watching((content) => (content === 'bad' ? 'gone' : 'takes'));
     fleet.post(assigned('bad', '2.1', fleet.handle));
     fleet.settle();
@@ -93,7 +93,7 @@ describe('an app that watches its files', () => {
     assert.deepEqual(fleet.fires.slice(2), ['r1 2.r2']);
   });
 
-  test('and is not there, as the operator knows, starts on its files; one that should be there is refused', () => {
+  test('gets its files while it is down only if the operator knows that it is down', () => {
     for (const [appRuns, outcome] of [
       [false, 'r2 applied Booted'],
       [true, 'r2 refused nobody listens; going back to r1 failed: nobody listens'],

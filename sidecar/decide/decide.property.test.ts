@@ -42,7 +42,7 @@ for (const [app, watches] of [
   ['is told by its handle', false],
   ['watches its files', true],
 ] as const)
-  test(`whatever happens in whatever order, of an app that ${app} an attempt has one effect at most, Applied is true, and the pod ends on the assigned or the last good`, () => {
+  test(`for any order of events and an app that ${app}: an attempt reloads at most once, acks are truthful, and the pod ends on the assigned or last good revision`, () => {
     fc.assert(
       fc.property(fc.array(happening, { maxLength: 120, size: 'max' }), (happenings) => {
         const fleet = fleetOfOne(behaviour, watches);
@@ -65,12 +65,12 @@ for (const [app, watches] of [
   });
 
 function isTrue(fleet: FleetOfOne, from: number): void {
-  // The way back of a refusal is one of its own: `r1 after bad 1.1`.
+  // The rollback after a refusal counts as a separate reload: `r1 after bad 1.1`.
   assert.equal(new Set(fleet.fires).size, fleet.fires.length, `fired twice: ${fleet.fires.join()}`);
   for (const { outcome, content, running, runningThen } of fleet.acks.slice(from)) {
     if (outcome.kind === 'refused') continue;
     assert.equal(running, content);
-    // The app runs what is said; it may be down, and then starts on these files.
+    // The app must run the acked content. If it is down, it will start on these files.
     if (runningThen !== null)
       assert.equal(runningThen, content, `acked ${outcome.proof}, but the app runs ${runningThen}`);
   }

@@ -60,7 +60,7 @@ describe('a pod that is given an assignment', () => {
     assert.deepEqual(fleet.done, ['stage', 'precheck', 'swap', 'fire', 'verify']);
   });
 
-  test('acks what runs already without an effect, and with the proof that it had', () => {
+  test('acks the running revision with its earlier proof, and does nothing else', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r1', '9.1'));
     assert.deepEqual(
@@ -171,14 +171,14 @@ describe('a refusal', () => {
     });
   }
 
-  test('whose way back is not proved says so, and lets the last good be fired for again', () => {
+  test('reports a failed rollback, and allows another reload of the last good revision', () => {
     const fleet = aRunningPod((content) => (content === 'bad' ? 'gone' : 'takes'));
     fleet.post(assigned('bad', '2.1'));
     fleet.settle();
     assert.deepEqual(outcomes(fleet), [
       'bad refused it was gone; going back to r1 failed: no process',
     ]);
-    // Nothing is said to run, so that the operator asks for r1 and does not take the pod for back on it.
+    // The sidecar reports no running revision, so that the operator assigns r1 again.
     assert.equal(fleet.acks.at(-1)?.running, null);
     assert.equal(buildHello(fleet.journal(), 0, null).running, null);
     fleet.restartApp();
@@ -188,7 +188,7 @@ describe('a refusal', () => {
     assert.deepEqual(fleet.fires, ['bad 2.1', 'r1 2.r1']);
   });
 
-  test('of the last good itself is not answered with telling it once more', () => {
+  test('of the last good revision does not trigger another reload', () => {
     const fleet = aRunningPod((content) => (content === 'bad' ? 'gone' : 'takes'));
     fleet.post(assigned('bad', '2.1'));
     fleet.settle();
@@ -222,7 +222,7 @@ describe('a newer assignment', () => {
     ['fire', ['r2 2.1', 'r3 3.1']],
     ['verify', ['r2 2.1', 'r3 3.1']],
   ] as const) {
-    test(`at ${at} ends that step, and is gone to without a second effect of the old one`, () => {
+    test(`at ${at} ends that step, and is applied without repeating the old reload`, () => {
       const fleet = aRunningPod();
       fleet.post(assigned('r2', '2.1'));
       finishUntil(fleet, at);
@@ -233,7 +233,7 @@ describe('a newer assignment', () => {
     });
   }
 
-  test('that goes back while nothing was fired yet swaps back and fires nothing', () => {
+  test('that rolls back before the signal restores the files without a reload', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1'));
     finishUntil(fleet, 'swap');
@@ -243,7 +243,7 @@ describe('a newer assignment', () => {
     assert.deepEqual([fleet.fires, fleet.inPlace()], [[], 'r1']);
   });
 
-  test('that goes back after the signal fires for the last good', () => {
+  test('that rolls back after the signal reloads the last good revision', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1'));
     finishUntil(fleet, 'verify');
@@ -278,7 +278,7 @@ test('a lost link drops what was being received, and the assignment starts anew'
   assert.deepEqual(outcomes(fleet), ['r2 applied Confirmed']);
 });
 
-describe('killed and started again', () => {
+describe('a sidecar that is killed and restarted', () => {
   for (const [at, when, outcome, fires] of [
     ['stage', 'after', null, []],
     ['receive', 'after', null, []],
@@ -314,7 +314,7 @@ describe('killed and started again', () => {
       true,
     ],
   ] as const) {
-    test(`on its way back, it swaps back again, and ${title}`, () => {
+    test(`during a rollback restores the files again, and ${title}`, () => {
       const fleet = aRunningPod((content) => (content === 'bad' ? 'keeps' : 'takes'));
       fleet.post(assigned('bad', '2.1', more));
       finishUntil(fleet, 'fire');
@@ -331,7 +331,7 @@ describe('killed and started again', () => {
     });
   }
 
-  test('with files in place and no app to be found, it puts the last good back', () => {
+  test('after the swap restores the last good files if it cannot find the app', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1'));
     finishUntil(fleet, 'swap');
@@ -345,7 +345,7 @@ describe('killed and started again', () => {
   });
 });
 
-test('an app that started by itself on files that were never fired for is told of the last good', () => {
+test('an app that restarted on the new files before any signal is reloaded by a rollback', () => {
   const fleet = aRunningPod();
   fleet.post(assigned('r2', '2.1'));
   finishUntil(fleet, 'swap');
@@ -359,7 +359,7 @@ test('an app that started by itself on files that were never fired for is told o
   );
 });
 
-test('work that was abandoned ends unheard', () => {
+test('the result of abandoned work is ignored', () => {
   const fleet = aRunningPod();
   fleet.post(assigned('r2', '2.1'));
   const { ticket } = fleet.state();
@@ -370,7 +370,7 @@ test('work that was abandoned ends unheard', () => {
 });
 
 describe('a journal that cannot be written', () => {
-  test('is a refusal before anything was done', () => {
+  test('causes a refusal before any work starts', () => {
     const fleet = aRunningPod();
     const lost = assigned('r2', '2.1');
     fleet.post({ kind: 'unwritable', because: 'ENOSPC: no space left on device', lost });
@@ -380,7 +380,7 @@ describe('a journal that cannot be written', () => {
     assert.equal(fleet.pending(), null);
   });
 
-  test('before the intent to fire leaves the app untold', () => {
+  test('just before the signal prevents the reload', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1'));
     finishUntil(fleet, 'swap');
@@ -393,7 +393,7 @@ describe('a journal that cannot be written', () => {
   });
 });
 
-test('a hello in the middle of a try says so, until it is left', () => {
+test('a hello reports the current attempt until it ends', () => {
   const fleet = aRunningPod();
   fleet.post(assigned('r2', '2.1'));
   finishUntil(fleet, 'verify');
@@ -406,7 +406,7 @@ test('a hello in the middle of a try says so, until it is left', () => {
   assert.equal(buildHello(fleet.journal(), 0, null).trying, null);
 });
 
-test('killed on its way back before the app was told, it does not say that the app runs the last good', () => {
+test('a sidecar that is killed during a rollback, before the reload, reports no running revision', () => {
   const fleet = aRunningPod();
   fleet.post(assigned('r2', '2.1'));
   finishUntil(fleet, 'fire');

@@ -11,7 +11,7 @@ for (const [who, title] of [
   ['nginx, which renames its workers', 'nginx: worker process is shutting down'],
   ['a master whose workers keep their name, as haproxy’s do', 'worker'],
 ] as const)
-  test(`the third reload is proved as the first was, though each left workers that drain: ${who}`, (t) => {
+  test(`three reloads in a row are verified while old workers are still draining: ${who}`, (t) => {
     const proc = aProc(t, [{ pid: 7, comm: 'app' }]);
     const worker = (pid: number, cmdline = 'worker') =>
       addProcess(proc, { pid, comm: 'app', parent: 7, cmdline });
@@ -31,7 +31,7 @@ for (const [who, title] of [
         serving,
       );
       assert.equal(verdict(before), 'not yet');
-      // Each of them keeps a visitor.
+      // Each old worker still has an open connection.
       for (const pid of serving) worker(pid, title);
       next.forEach((pid) => worker(pid));
       assert.equal(verdict(before), 'proved');

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { openFolder, removeAll } from './folder.ts';
 import { mountAt, NO_MOUNTS } from '../testing/mount.ts';
 
-test('what may not be removed is said of it, be it no folder: nothing is looked for below a file', {
+test('a file or symlink that cannot be removed reports the unlink error', {
   skip: NO_MOUNTS,
 }, (t) => {
   const root = fs.mkdtempSync(path.join(os.tmpdir(), 'folder-'));
@@ -26,7 +26,7 @@ test('what may not be removed is said of it, be it no folder: nothing is looked 
     assert.throws(() => removeAll(folder, name), { code: 'EPERM', syscall: 'unlink' });
 });
 
-test('a folder goes with all that is in it, and what is not there is gone', (t) => {
+test('a folder is removed recursively, and removing it again succeeds', (t) => {
   const root = fs.mkdtempSync(path.join(os.tmpdir(), 'folder-'));
   const folder = openFolder(root);
   t.after(() => {

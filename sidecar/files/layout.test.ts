@@ -17,7 +17,7 @@ const items = (...all: [key: string, path: string, mode?: number][]) => ({
 });
 
 describe('a volume shows', () => {
-  test('every key of its source where it names none, with its mode', (t) => {
+  test('every key of its source, with the given mode, if it lists no items', (t) => {
     const { put, folders, at, visible } = injectedVolumes(t, [conf({ mode: 0o440 })]);
     swap(folders, put('r1', { 'configmaps/web': { a: 'A', 'b.conf': 'B' } }));
     assert.deepEqual(visible('conf'), ['a', 'b.conf']);
@@ -44,7 +44,7 @@ describe('a volume shows', () => {
     assert.equal(readText(folders, placed, 'configmaps/web', 'a'), 'A');
   });
 
-  test('several sources, of which the later one wins a path', (t) => {
+  test('several sources, and the later one wins if their paths collide', (t) => {
     const { put, folders, read, visible } = injectedVolumes(t, [
       {
         name: 'all',
@@ -62,7 +62,7 @@ describe('a volume shows', () => {
     );
   });
 
-  test('no name any more whose last file went, nor a folder of one', (t) => {
+  test('neither removed files nor the folders that they leave empty', (t) => {
     const { put, folders, visible } = injectedVolumes(t, [
       conf({ optional: true, ...items(['a', 'sites/a'], ['b', 'sites/b'], ['c', 'c']) }),
     ]);
@@ -80,7 +80,7 @@ describe('a volume shows', () => {
   });
 });
 
-describe('of what several volumes show', () => {
+describe('with several volumes', () => {
   const two = [
     conf(),
     {
@@ -113,7 +113,7 @@ describe('of what several volumes show', () => {
     );
   });
 
-  test('nothing is fetched that is on the disk: linked in its volume, and copied where that was lost', (t) => {
+  test('files on disk are linked within a volume or copied from another, and not fetched again', (t) => {
     const { put, folders, at, volume, read } = injectedVolumes(t, two);
     const one = put('r1', { 'configmaps/web': { a: 'A', b: 'B' } });
     swap(folders, one);
@@ -142,7 +142,7 @@ describe('of what several volumes show', () => {
     assert.equal(fs.statSync(at('other', 'y')).mode & 0o777, 0o600);
   });
 
-  test('what no volume shows is neither fetched nor kept, though it counts in the content', (t) => {
+  test('a file that no volume shows is not fetched, but counts in the content digest', (t) => {
     const { folders } = injectedVolumes(t, [conf(items(['a', 'a']))]);
     const wanted = wantedOf('r1', {
       'configmaps/web': { a: 'A', hidden: 'H' },
@@ -157,7 +157,7 @@ describe('of what several volumes show', () => {
   });
 });
 
-describe('a volume whose sources the policy has no longer', () => {
+describe('a volume whose sources were removed from the policy', () => {
   test('stays as it is', (t) => {
     const { put, folders, read } = injectedVolumes(t, [
       conf(),
@@ -215,7 +215,7 @@ for (const [title, volume, texts, because] of [
     /^verify compares with configmaps\/web\/version, which no volume/,
   ],
 ] as const) {
-  test(`refused is ${title}, and nothing is left`, (t) => {
+  test(`staging refuses ${title}, and leaves nothing behind`, (t) => {
     const { folders, list } = injectedVolumes(t, [volume]);
     const handle = {
       kind: 'http',
@@ -234,7 +234,7 @@ for (const [title, volume, texts, because] of [
   });
 }
 
-test('a Secret’s missing key is told of in the kubelet’s words for Secrets', (t) => {
+test("a missing Secret key is reported in the kubelet's wording", (t) => {
   const { put } = injectedVolumes(t, [
     { name: 'tls', sources: [{ source: 'secrets/tls', ...items(['tls.key', 'tls.key']) }] },
   ]);

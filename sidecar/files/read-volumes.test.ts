@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseVolumes, findPathError } from './read-volumes.ts';
 
-test('what injection writes is read as it is meant', () => {
+test('the volume list that the webhook writes is parsed and normalized', () => {
   const text = `[{"name":"conf","sources":[{"source":"configmaps/web-config","optional":false,"mode":420,
     "items":[{"key":"default.conf","path":"sites/default.conf","mode":256},{"key":"b","path":"./x//b/"}]}]},
     {"name":"all","mountPoints":["tls","./var//cache/"],"sources":[{"source":"secrets/tls","items":[]},{"source":"configmaps/web","optional":true}]}]`;

@@ -49,7 +49,7 @@ describe('files are laid out', () => {
       assert.deepEqual(fs.readFileSync(at('configmaps/web', key)), Buffer.from(text), key);
   });
 
-  test('and a key that is removed really goes, while what others put there stays', (t) => {
+  test('without removed keys, but keeping files that others created', (t) => {
     const { put, folders, at, list } = aVolume(t);
     fs.writeFileSync(at('configmaps/web', 'lost+found'), 'not ours');
     swap(folders, put('r1', web({ 'a.conf': 'A', 'b.conf': 'B' })));
@@ -60,7 +60,7 @@ describe('files are laid out', () => {
     );
   });
 
-  test('also where folders are in the way: at names that no key may have they go, and at a key’s name the refusal says so', (t) => {
+  test("over folders at reserved names, but a folder at a key's name causes a refusal", (t) => {
     const { put, folders, at, list, read } = aVolume(t);
     for (const name of ['..data', '..data_tmp', '..key0_tmp', '..revision'])
       fs.mkdirSync(at('configmaps/web', `${name}/deep/er`), { recursive: true });
@@ -91,8 +91,8 @@ describe('files are laid out', () => {
   });
 });
 
-describe('what is on the disk already', () => {
-  test('is not asked for again, from the files in place and those before', (t) => {
+describe('a file that is already on disk', () => {
+  test('is reused from the current or the previous revision', (t) => {
     const { put, folders, read } = aVolume(t);
     const one = put('r1', web({ a: 'A', b: 'B' }));
     const two = put('r2', web({ a: 'A', b: 'B2' }));
@@ -116,7 +116,7 @@ describe('what is on the disk already', () => {
     );
   });
 
-  test('is asked for where it was changed or lost', (t) => {
+  test('is fetched again if it was changed or lost', (t) => {
     const { put, folders, volume } = aVolume(t);
     const one = put('r1', web({ a: 'A', b: 'B', c: 'C' }));
     const [folder = ''] = one.folders.map(({ name }) => name);
@@ -137,7 +137,7 @@ describe('what is on the disk already', () => {
     assert.match(findDamage(folders, one) ?? '', /"a" has other bytes/);
   });
 
-  test('is asked for, and not read to its end, where somebody gave it one that nobody would reach', (t) => {
+  test('is fetched again, without being read in full, if it has grown huge', (t) => {
     const { put, folders, volume } = aVolume(t, ['secrets/db']);
     const one = put('r1', { 'secrets/db': { password: 'hunter2' } });
     swap(folders, one);
@@ -156,7 +156,7 @@ describe('what is on the disk already', () => {
     );
   });
 
-  test('is collected but for what is kept or in place', (t) => {
+  test('is garbage collected unless its revision is kept or in use', (t) => {
     const { put, folders, kept } = aVolume(t);
     const [one, two, three] = ['1', '2', '3'].map((text) => put(`r${text}`, web({ a: text })));
     assert.ok(one && two && three);
@@ -180,14 +180,14 @@ describe('a file is refused', () => {
     ['', /1 to 253/],
     ['x'.repeat(254), /1 to 253/],
   ] as const) {
-    test(`whose key is ${JSON.stringify(key.slice(0, 20))}`, (t) => {
+    test(`if its key is ${JSON.stringify(key.slice(0, 20))}`, (t) => {
       const { folders, kept } = aVolume(t);
       assert.throws(() => stage(folders, wantedOf('r1', web({ [key]: 'x' })), [], NOW), because);
       assert.deepEqual(kept('configmaps/web'), []);
     });
   }
 
-  test('whose source is not mounted, or not among the sources', (t) => {
+  test('if its source is not mounted or not listed', (t) => {
     const { folders } = aVolume(t);
     assert.throws(
       () => stage(folders, wantedOf('r1', { 'secrets/tls': { a: 'A' } }), [], NOW),
@@ -199,7 +199,7 @@ describe('a file is refused', () => {
     );
   });
 
-  test('that comes with other bytes, with more, or twice', (t) => {
+  test('if it has the wrong bytes, has too many bytes, or is listed twice', (t) => {
     const { folders } = aVolume(t);
     const wanted = wantedOf('r1', web({ a: 'AAAA', b: 'B' }));
     const begin = () => {
@@ -225,8 +225,8 @@ describe('a file is refused', () => {
   });
 });
 
-describe('nothing leads out of the folder', () => {
-  test('not a folder that was replaced by a symlink while files were staged', (t) => {
+describe('writes stay inside the volume', () => {
+  test('if a folder is replaced by a symlink during staging', (t) => {
     const { folders, volume, root } = aVolume(t);
     const outside = path.join(root, 'outside');
     fs.mkdirSync(outside);
@@ -241,7 +241,7 @@ describe('nothing leads out of the folder', () => {
     assert.deepEqual(fs.readdirSync(outside), ['precious']);
   });
 
-  test('not a symlink at a key’s name: it is replaced, and not followed', (t) => {
+  test("if there is a symlink at a key's name", (t) => {
     const { put, folders, at, root, read } = aVolume(t);
     const outside = path.join(root, 'outside');
     fs.writeFileSync(outside, 'precious');

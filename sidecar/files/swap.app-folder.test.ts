@@ -37,7 +37,7 @@ test('a program that walks the app’s folder finds each file once, though the l
   assert.equal(kept('configmaps/web').length, 2);
 });
 
-test('who watches a file itself hears that it was deleted, as with the kubelet, also of one that did not change', async (t) => {
+test('a watch on a single file sees a deletion, as with the kubelet, even if the file is unchanged', async (t) => {
   const { put, folders, at } = aVolume(t);
   const one = put('r1', web('1'));
   swap(folders, one);
@@ -51,7 +51,7 @@ test('who watches a file itself hears that it was deleted, as with the kubelet, 
   await until('both were heard of', () => gone.every((isGone) => isGone()));
 });
 
-test('after a restart, an app’s file that was harmed is there again, from what was kept', (t) => {
+test('after a restart, a damaged file is restored from the kept copy', (t) => {
   const { put, folders, at, read } = aVolume(t);
   const placed = put('r1', web('1'));
   swap(folders, placed);
@@ -63,7 +63,10 @@ test('after a restart, an app’s file that was harmed is there again, from what
   );
 });
 
-/** Tells whether the watcher heard that the file went: of one that has another name left, or is moved, it would not. */
+/**
+ * Reports whether a watcher has seen the file's deletion. It would see none if another hard link
+ * remained or the folder was only moved.
+ */
 function whenDeleted(t: TestContext, file: string): () => boolean {
   let heard = false;
   const watcher = fs.watch(file, (event) => (heard ||= event === 'rename'));

@@ -52,7 +52,7 @@ const NO_CHANGE: Trouble = {
   end: (at) => void execFileSync('chattr', ['-i', at]),
 };
 
-describe('an assignment is refused, the old files stay and the app is told nothing, and the next one is taken when it is over:', {
+describe('a disk error refuses the assignment without touching the files or the app, and the next assignment succeeds after the repair:', {
   skip: NO_MOUNTS,
 }, () => {
   for (const [title, on, trouble, because] of [
@@ -87,7 +87,7 @@ describe('an assignment is refused, the old files stay and the app is told nothi
   }
 });
 
-describe('a swap over two volumes leaves both as they were, and is made whole when it is over, where meanwhile the second one', {
+describe('a swap of two volumes changes neither, and succeeds after the repair, if the second volume', {
   skip: NO_MOUNTS,
 }, () => {
   for (const [title, trouble, because] of [
@@ -133,7 +133,7 @@ describe('a swap over two volumes leaves both as they were, and is made whole wh
   }
 });
 
-test('a quota that is used up, and what nobody knows, is told with its volume as well', () => {
+test('quota errors and unknown errors also name the volume', () => {
   const refuse = (code: string, words: string) => () => {
     throw Object.assign(new Error(`${code}: ${words}, write '/proc/self/fd/7/..data_tmp'`), {
       code,
@@ -180,7 +180,7 @@ async function aPodOnASmallDisk(t: TestContext, on: string) {
     );
     return (await pod.operator.next('ack')).outcome;
   };
-  /** Of the volume, what is not somebody else's: names, where links lead, bytes. */
+  /** Lists the volume's names, link targets and contents, without the test's filler files. */
   const shown = (below = pod.file('configmaps/web', '')): string[] =>
     fs
       .readdirSync(below)

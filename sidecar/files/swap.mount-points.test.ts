@@ -14,7 +14,7 @@ const conf = (mountPoints: readonly string[]) => ({
   mountPoints,
 });
 
-/** A volume in which something is mounted there. `make` answers with what could not be made. */
+/** A volume with these mount points. `make` creates them and returns the errors. */
 function mountedIn(t: TestContext, ...mountPoints: string[]) {
   const volumes = injectedVolumes(t, [conf(mountPoints)]);
   const make = (): readonly string[] => {
@@ -25,7 +25,7 @@ function mountedIn(t: TestContext, ...mountPoints: string[]) {
   return { ...volumes, root: volumes.at('conf'), make };
 }
 
-test('each folder that something is mounted on is there, also after a restart, and everybody may pass through it', (t) => {
+test('each mount point is created with mode 0755, and a restart keeps it', (t) => {
   const { root, make } = mountedIn(t, 'tls', 'scratch/cache', 'scratch/more');
   assert.deepEqual([make(), make()], [[], []]);
   const folders = fs.readdirSync(root, { recursive: true }).map(String);
@@ -37,7 +37,7 @@ test('each folder that something is mounted on is there, also after a restart, a
 const MEDDLED =
   'nothing can be mounted at "scratch/cache": volume "conf": ENOTDIR: not a directory (something else in the pod changes what the sidecar makes there: let it mount the volume readOnly)';
 
-test('no folder is made behind a symlink that somebody put there: that is said, and the others are made', (t) => {
+test('a mount point behind a symlink is reported and skipped, and the others are created', (t) => {
   const outside = fs.mkdtempSync(path.join(os.tmpdir(), 'mount-points-'));
   t.after(() => fs.rmSync(outside, { recursive: true }));
   const { root, make } = mountedIn(t, 'scratch/cache', 'tls');
@@ -49,7 +49,7 @@ test('no folder is made behind a symlink that somebody put there: that is said, 
   );
 });
 
-test('a sidecar that cannot make such a folder says so, and starts', async (t) => {
+test('a sidecar that cannot create a mount point logs an error and still starts', async (t) => {
   const pod = await aPod(['conf']);
   t.after(() => pod.close());
   fs.writeFileSync(pod.file('conf', 'scratch'), '');
@@ -61,7 +61,7 @@ test('a sidecar that cannot make such a folder says so, and starts', async (t) =
   assert.ok(said.some(([, msg]) => msg === 'started'));
 });
 
-test('what is mounted at the name of a key, or below it, hides that key, as with the kubelet; the others are shown', (t) => {
+test("a mount at or below a key's name hides only that key, as with the kubelet", (t) => {
   const { root, folders, put, read, visible, make } = mountedIn(t, 'tls', 'sites/cache');
   make();
   const one = put('r1', { 'configmaps/web': { tls: 'hidden', sites: 'hidden', a: 'A' } });

@@ -12,7 +12,7 @@ const SWAPS = 1000;
 /** However busy the machine is, swaps go on until the reader had so many chances to see a mix. */
 const LEAST_POLLS = 10_000;
 
-test('a reader who polls as fast as it can through 1,000 swaps sees each source whole, of one revision, and never a missing file', async (t) => {
+test('a reader that polls through 1,000 swaps never sees a missing file or mixed revisions in a source', async (t) => {
   const { at, put, folders } = aVolume(t, ['configmaps/web', 'secrets/tls'], [], IN_MEMORY);
   const texts = (n: number) => {
     const text = `${(n % 9000) + 1000}`.repeat(TIMES);

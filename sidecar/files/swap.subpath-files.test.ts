@@ -15,10 +15,10 @@ const conf = {
 };
 const web = (a: string, b = 'B') => ({ 'configmaps/web': { a, b } });
 
-test('a container that holds a file itself reads the new bytes, longer or shorter, and the file is never cut before it is written', (t) => {
+test('a file mounted with subPath is updated in place, and is truncated only after the write', (t) => {
   const { put, folders, volume } = injectedVolumes(t, [conf]);
   swap(folders, put('r1', web('one')));
-  // As the kubelet binds it when the container starts.
+  // Hold the inode, as the kubelet's bind mount does.
   const held = fs.openSync(volume('conf', 'alone/a.conf'), 'r');
   t.after(() => fs.closeSync(held));
   const read = () => {
@@ -43,7 +43,7 @@ test('a container that holds a file itself reads the new bytes, longer or shorte
   assert.equal(fs.fstatSync(held).mode & 0o777, 0o600, 'its owner can write to it once more');
 });
 
-test('what is equal is not written again, and a key that is gone leaves the file that a container holds', (t) => {
+test('a subPath file is not rewritten if unchanged, and stays when its key is removed', (t) => {
   const { put, folders, volume } = injectedVolumes(t, [conf]);
   swap(folders, put('r1', web('one')));
   const file = volume('conf', 'alone/sites/b.conf');
@@ -53,7 +53,7 @@ test('what is equal is not written again, and a key that is gone leaves the file
   assert.deepEqual([fs.statSync(file).mtimeMs, fs.readFileSync(file, 'utf8')], [1000, 'B']);
 });
 
-test('a sidecar that was killed before it wrote them writes them when it makes the swap whole', (t) => {
+test('repeating an interrupted swap writes the subPath files', (t) => {
   const { put, folders, volume } = injectedVolumes(t, [conf]);
   const placed = put('r1', web('one'));
   swap(folders, placed);

@@ -7,7 +7,7 @@ import { swap } from './swap.ts';
 import { aVolume, injectedVolumes, mountedSources } from '../testing/volume.ts';
 import { bootstrap } from '../runtime/boot.ts';
 
-/* A machine that loses its power has what was synced, and perhaps what was not: so what a name leads to is synced before the name is given. */
+/* Only synced data is sure to survive a power loss, so a file is synced before a rename publishes it. */
 
 const items = [
   { key: 'a', path: 'sites/a' },
@@ -34,7 +34,7 @@ const inOrder = (steps: readonly string[]) => {
       );
 };
 
-test('what is fetched is on the disk, with every folder on its way, before `..data` names it, and so is the swap before it is answered', (t) => {
+test('fetched files and their folders are synced before `..data` points to them, and the swap is synced before it returns', (t) => {
   const { mounts, put, folders } = injectedVolumes(t, [conf]);
   const done = watchDisk(t, mounts);
   swap(folders, put('r1', { 'configmaps/web': { a: 'A', b: 'B' } }));
@@ -53,7 +53,7 @@ test('what is fetched is on the disk, with every folder on its way, before `..da
   ]);
 });
 
-test('what is on the disk already is linked, or copied into another volume, and synced before `..data` names it', (t) => {
+test('reused files are linked or copied, and synced before `..data` points to them', (t) => {
   const { mounts, put, folders } = injectedVolumes(t, [
     conf,
     { name: 'copy', sources: [{ source: 'configmaps/web', mode: 0o400 }] },
@@ -100,7 +100,7 @@ test('the bootstrap volume’s files are on the disk before `..data` names them'
   ]);
 });
 
-test('the journal is on the disk before it has its name, and so is the name before anything that depends on it is done', (t) => {
+test('the journal is synced before its rename, and its folder is synced afterwards', (t) => {
   const { root } = aVolume(t);
   const done = watchDisk(t, root);
   writeJournal(root, EMPTY_JOURNAL);
@@ -111,7 +111,10 @@ function assertSteps(done: readonly string[], expected: readonly string[]): void
   assert.deepEqual(inOrder(done), inOrder(expected));
 }
 
-/** From here on, what is done to files below `root` that a loss of power could undo or put in another order. Symlinks are left out: a swap makes them anew. */
+/**
+ * Records the file operations below `root` that a power loss could undo or reorder. Ignores
+ * symlinks, because a swap recreates them.
+ */
 function watchDisk(t: TestContext, root: string): string[] {
   const done: string[] = [];
   const below = (at: string) =>

@@ -21,7 +21,7 @@ const SECRETS = {
 };
 const BASIC = { type: 'Basic', secret: { name: 'prometheus-login' } };
 
-test('a login is sent as its Secret has it', async (t) => {
+test('the credentials from the Secret are sent', async (t) => {
   const { port, asked } = await anApp(t, (_, response) => response.end());
   assert.equal(await reload(t, { port, auth: BASIC }), 'fired');
   assert.equal(
@@ -107,7 +107,7 @@ for (const [title, spec, status, body, says] of wrong) {
   });
 }
 
-test('what is expected is a good answer, whatever its status', async (t) => {
+test('a response that matches `expect` succeeds even without a 2xx status', async (t) => {
   const { port } = await anApp(t, (_, response) =>
     response.writeHead(302).end('{"state":{"reload":"Done"}}'),
   );
@@ -120,7 +120,7 @@ test('what is expected is a good answer, whatever its status', async (t) => {
   );
 });
 
-test('a login that is not there is told before anybody is asked', async (t) => {
+test('missing credentials are reported before any request is sent', async (t) => {
   const { port, asked } = await anApp(t, (_, response) => response.end());
   const because = await reload(t, { port, auth: { type: 'Basic', secret: { name: 'other' } } });
   assert.equal(
@@ -130,7 +130,7 @@ test('a login that is not there is told before anybody is asked', async (t) => {
   assert.deepEqual(asked(), []);
 });
 
-test('over TLS, the CA must have signed the certificate, of whatever name; without one, any certificate will do', async (t) => {
+test("with a CA, the certificate's signature is checked but not its name; without a CA, any certificate is accepted", async (t) => {
   const [own, other] = [await testCa(), await testCa()];
   const { port, asked } = await anApp(
     t,
@@ -152,7 +152,7 @@ test('over TLS, the CA must have signed the certificate, of whatever name; witho
   assert.equal(asked().length, 2);
 });
 
-test('a port that speaks no TLS is told as such', async (t) => {
+test('HTTPS to a plain HTTP port is reported clearly', async (t) => {
   const { port } = await anApp(t, (_, response) => response.end());
   const because = await reload(t, { port, scheme: 'HTTPS' });
   assert.equal(
@@ -161,7 +161,7 @@ test('a port that speaks no TLS is told as such', async (t) => {
   );
 });
 
-/** `fired`, or why not. */
+/** Returns `fired`, or the failure message. */
 async function reload(
   t: TestContext,
   spec: object,

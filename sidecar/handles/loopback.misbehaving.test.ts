@@ -1,4 +1,4 @@
-/** Servers that answer what no app should: each is a refusal in one sentence, in its time, whatever it sends. */
+/** Misbehaving servers. Each must cause a one-line refusal within the timeout. */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -10,7 +10,7 @@ import { testCa } from '../testing/certificate.ts';
 import { askApp } from './loopback.ts';
 import { checkOverHttp } from './verify.ts';
 
-const WORLD = { quote: (text: string) => text.replaceAll('hunter2', '…'), logins: '/nowhere' };
+const CONTEXT = { quote: (text: string) => text.replaceAll('hunter2', '…'), logins: '/nowhere' };
 
 type Behaves = (socket: Socket) => void;
 
@@ -39,7 +39,7 @@ const REFUSED: readonly (readonly [title: string, behaves: Behaves, because: str
     'answered 404',
   ],
   [
-    'answers a status that there is not',
+    'answers an unknown status',
     says('HTTP/1.1 999 X\r\nContent-Length: 0\r\n\r\n'),
     'answered 999',
   ],
@@ -91,7 +91,7 @@ const REFUSED: readonly (readonly [title: string, behaves: Behaves, because: str
     /^answered no HTTP: .*overflow/i,
   ],
   [
-    'has a chunk that is none',
+    'has an invalid chunk',
     says(`${OK}Transfer-Encoding: chunked\r\n\r\nzz\r\nxx\r\n`),
     /^answered no HTTP: Parse Error: Invalid character in chunk size$/,
   ],
@@ -106,12 +106,12 @@ const REFUSED: readonly (readonly [title: string, behaves: Behaves, because: str
     /^answered no HTTP: Parse Error: Header overflow$/,
   ],
   [
-    'has a status line that is none',
+    'has an invalid status line',
     says('HELLO\r\n\r\n'),
     /^answered no HTTP: Parse Error: Expected HTTP\//,
   ],
   [
-    'has a length that is none',
+    'has an invalid length',
     says(`${OK}Content-Length: -1\r\n\r\n`),
     /^answered no HTTP: Parse Error: Invalid character in Content-Length$/,
   ],
@@ -158,7 +158,7 @@ for (const [title, behaves, because] of REFUSED) {
     const { port, sent } = await listen(t, behaves);
     const hangs = because === 'did not answer within 0.3s';
     const answer = await askApp(post(port), {
-      ...WORLD,
+      ...CONTEXT,
       timeoutMs: hangs ? 300 : 30_000,
       signal: new AbortController().signal,
     });
@@ -171,10 +171,10 @@ for (const [title, behaves, because] of REFUSED) {
   });
 }
 
-test('a server that resets at once may not have been told', async (t) => {
+test('a server that resets the connection at once fails the request, but does not count as absent', async (t) => {
   const server = net.createServer((socket) => void socket.resetAndDestroy());
   const answer = await askApp(post(await portOf(t, server)), {
-    ...WORLD,
+    ...CONTEXT,
     timeoutMs: 30_000,
     signal: new AbortController().signal,
   });
@@ -185,12 +185,12 @@ test('a server that resets at once may not have been told', async (t) => {
   );
 });
 
-test('a server that speaks TLS is none that speaks HTTP', async (t) => {
+test('plain HTTP to a TLS port fails', async (t) => {
   const ca = await testCa();
   const server = tls.createServer(await ca.issue(['127.0.0.1']));
   const port = await portOf(t, server);
   const answer = await askApp(post(port), {
-    ...WORLD,
+    ...CONTEXT,
     timeoutMs: 30_000,
     signal: new AbortController().signal,
   });
@@ -234,27 +234,27 @@ const UNPROVED: readonly (readonly [
 ];
 
 for (const [title, headers, body, shown] of UNPROVED) {
-  test(`an app that answers with ${title} has proved nothing`, async (t) => {
+  test(`verification does not pass if the app answers with ${title}`, async (t) => {
     const length = `Content-Length: ${Buffer.byteLength(body)}\r\n`;
     const { port } = await listen(
       t,
       says(`${OK}${length}${headers === '' ? '' : `${headers}\r\n`}\r\n`, body),
     );
-    const look = await lookAt(port);
+    const check = await verifyAt(port);
     assert.ok(
-      look.kind === 'not yet' &&
-        look.because.startsWith(`GET 127.0.0.1:${port}/version answered ${shown}`),
-      JSON.stringify(look),
+      check.kind === 'not yet' &&
+        check.because.startsWith(`GET 127.0.0.1:${port}/version answered ${shown}`),
+      JSON.stringify(check),
     );
   });
 }
 
-test('a server that promises to keep a connection and closes it is asked on another one each time', async (t) => {
+test('each request uses a new connection, so a server may close it despite keep-alive', async (t) => {
   const { port } = await listen(
     t,
     saysAndCloses(`${OK}Connection: keep-alive\r\nContent-Length: 16\r\n\r\n{"version":"r2"}`),
   );
-  for (let i = 0; i < 3; i++) assert.deepEqual(await lookAt(port), { kind: 'proved' });
+  for (let i = 0; i < 3; i++) assert.deepEqual(await verifyAt(port), { kind: 'proved' });
 });
 
 test('an app that listens on IPv6 alone is asked there', async (t) => {
@@ -262,10 +262,10 @@ test('an app that listens on IPv6 alone is asked there', async (t) => {
     says(`${OK}Content-Length: 16\r\n\r\n{"version":"r2"}`)(socket),
   );
   const port = await portOf(t, server, '::1');
-  assert.deepEqual(await lookAt(port), { kind: 'proved' });
+  assert.deepEqual(await verifyAt(port), { kind: 'proved' });
 });
 
-function lookAt(port: number) {
+function verifyAt(port: number) {
   const verify = {
     kind: 'http',
     port,
@@ -274,7 +274,7 @@ function lookAt(port: number) {
     equals: 'Revision',
   } as const;
   return checkOverHttp(verify, 'r2', 100, {
-    ...WORLD,
+    ...CONTEXT,
     timeoutMs: 30_000,
     signal: new AbortController().signal,
   });
@@ -292,7 +292,7 @@ async function listen(
   const server = net.createServer((socket) => {
     sockets.push(socket);
     socket.on('error', () => undefined);
-    // Only when it was asked.
+    // Respond only after the request has arrived.
     socket.once('data', () => behaves(socket));
   });
   const port = await portOf(t, server);

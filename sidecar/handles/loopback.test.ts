@@ -7,7 +7,7 @@ import type { Verify } from '../../lib/protocol/protocol.ts';
 import { askApp, type AppRequest } from './loopback.ts';
 import { checkOverHttp } from './verify.ts';
 
-const WORLD = { quote: (text: string) => text, logins: '/nowhere' };
+const CONTEXT = { quote: (text: string) => text, logins: '/nowhere' };
 
 type Answer = (request: http.IncomingMessage, response: http.ServerResponse) => void;
 
@@ -34,12 +34,12 @@ for (const [title, answer, because] of [
   ['breaks off', (q) => q.socket.destroy(), 'broke off: socket hang up'],
   ['breaks off half way', (_, r) => breakOff(r), 'broke off: aborted'],
 ] as const satisfies readonly (readonly [string, Answer, string])[]) {
-  test(`a reload endpoint that ${title} refuses, and may have been told`, async (t) => {
+  test(`a reload endpoint that ${title} fails the reload, and the app counts as reached`, async (t) => {
     const port = await serve(t, answer);
     const late = because.endsWith('within 0.2s');
-    // Who answers has all the time that a busy machine needs.
+    // Use a long timeout if a response is expected, because the machine may be busy.
     const result = await askApp(post(port), {
-      ...WORLD,
+      ...CONTEXT,
       timeoutMs: late ? 200 : 30_000,
       signal: new AbortController().signal,
     });
@@ -52,14 +52,14 @@ for (const [title, answer, because] of [
   });
 }
 
-test('a port that nobody listens on was not told', async () => {
+test('a closed port means that the app is absent and was not reached', async () => {
   const server = net.createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   server.close();
   await once(server, 'close');
   const result = await askApp(post(port), {
-    ...WORLD,
+    ...CONTEXT,
     timeoutMs: 1000,
     signal: new AbortController().signal,
   });
@@ -79,17 +79,17 @@ test('2xx is an answer; method, path, headers arrive as given', async (t) => {
   });
   const result = await askApp(
     { ...post(port), method: 'PUT', headers: [{ name: 'X-Token', value: 'abc' }] },
-    { ...WORLD, timeoutMs: 1000, signal: new AbortController().signal },
+    { ...CONTEXT, timeoutMs: 1000, signal: new AbortController().signal },
   );
   assert.equal(result.kind === 'answer' && result.body.toString(), 'ok');
   assert.deepEqual(got, ['PUT', '/-/reload', 'abc', `127.0.0.1:${port}`]);
 });
 
-test('a header that HTTP does not allow is refused before anybody is told', async (t) => {
+test('an invalid header is refused before the request is sent', async (t) => {
   const port = await serve(t, () => undefined);
   const result = await askApp(
     { ...post(port), headers: [{ name: 'X', value: 'a\r\nb' }] },
-    { ...WORLD, timeoutMs: 1000, signal: new AbortController().signal },
+    { ...CONTEXT, timeoutMs: 1000, signal: new AbortController().signal },
   );
   assert.equal(
     result.kind === 'failed' && !result.appReached && /cannot be asked/.test(result.because),
@@ -97,10 +97,10 @@ test('a header that HTTP does not allow is refused before anybody is told', asyn
   );
 });
 
-test('a question that is left ends at once', async (t) => {
+test('an aborted request ends at once', async (t) => {
   const port = await serve(t, () => undefined);
   const leaving = new AbortController();
-  const result = askApp(post(port), { ...WORLD, timeoutMs: 60_000, signal: leaving.signal });
+  const result = askApp(post(port), { ...CONTEXT, timeoutMs: 60_000, signal: leaving.signal });
   leaving.abort();
   assert.equal((await result).kind, 'failed');
 });
@@ -142,18 +142,18 @@ for (const [title, body, more, expected, because] of [
 ] as const) {
   test(`verify over http: ${title}`, async (t) => {
     const port = await serve(t, (_, response) => response.end(body));
-    const look = await checkOverHttp(verify(port, more), expected, 100, {
-      ...WORLD,
+    const check = await checkOverHttp(verify(port, more), expected, 100, {
+      ...CONTEXT,
       timeoutMs: 1000,
       signal: new AbortController().signal,
     });
-    if (because === null) return assert.deepEqual(look, { kind: 'proved' });
+    if (because === null) return assert.deepEqual(check, { kind: 'proved' });
     assert.ok(
-      look.kind === 'not yet' &&
-        look.because.startsWith(`GET 127.0.0.1:${port}/version ${because}`),
-      JSON.stringify(look),
+      check.kind === 'not yet' &&
+        check.because.startsWith(`GET 127.0.0.1:${port}/version ${because}`),
+      JSON.stringify(check),
     );
-    assert.doesNotMatch(look.because, /hunter/);
+    assert.doesNotMatch(check.because, /hunter/);
   });
 }
 
@@ -168,14 +168,14 @@ for (const [title, jsonPath, body, because] of [
 ] as const) {
   test(`verify over http: ${title} is not quoted where the app has a Secret`, async (t) => {
     const port = await serve(t, (_, response) => response.end(body));
-    const look = await checkOverHttp(verify(port, { jsonPath }), 'r2', 100, {
-      ...WORLD,
+    const check = await checkOverHttp(verify(port, { jsonPath }), 'r2', 100, {
+      ...CONTEXT,
       quote: () => null,
       timeoutMs: 1000,
       signal: new AbortController().signal,
     });
     assert.equal(
-      look.kind === 'not yet' ? look.because : '',
+      check.kind === 'not yet' ? check.because : '',
       `GET 127.0.0.1:${port}/version ${because}`,
     );
   });

@@ -5,15 +5,23 @@ import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { verify } from './verify.ts';
 
-/** The app answers the first look, and no other one. Looks come at these ms of the 5 s that it has, the last when they are over. */
+/**
+ * The app answers only the first poll. `first` and `second` are the times of the polls in ms,
+ * within a timeout of 5 s.
+ */
 for (const [title, first, second, because] of [
   [
-    'that had only a moment left for its last answer is known by what it said before',
+    'is reported with its previous answer if the last poll had almost no time',
     4500,
     4900,
     'answered "r1" for 5s, not "r2"',
   ],
-  ['that has hung for long is known by that', 3000, 3900, 'did not answer within 1.1s'],
+  [
+    'that hangs for a long time is reported as not answering',
+    3000,
+    3900,
+    'did not answer within 1.1s',
+  ],
 ] as const)
   test(`an app ${title}`, async (t) => {
     let asked = 0;
@@ -29,7 +37,7 @@ for (const [title, first, second, because] of [
     });
   });
 
-test('an app that has begun to listen, and hangs, is not one that is not there', async (t) => {
+test('an app that starts listening and then hangs is not reported as absent', async (t) => {
   const app = http.createServer(() => {});
   const { port } = await listen(t, app);
   await new Promise((closed) => app.close(closed));
@@ -41,7 +49,7 @@ test('an app that has begun to listen, and hangs, is not one that is not there',
   });
 });
 
-/** `between`: happens after the first look. */
+/** `between` runs after the first poll. */
 function verifyAt(port: number, [first, second]: readonly [number, number], between = () => {}) {
   const proof = { kind: 'http', port, path: '/', jsonPath: null, equals: 'Revision' } as const;
   // The clock is read at the start, before each pause, and at each look.

@@ -30,13 +30,13 @@ type Case = readonly [
 
 for (const [title, processes, kind, because, tookMs = 3000] of [
   [
-    'that are as many as before are proof, while the old ones drain',
+    'passes with as many new workers as before, while the old ones drain',
     [master, worker(12), worker(13), worker(20), worker(21)],
     'proved',
     null,
   ],
   [
-    'beside old ones of nginx that shut down are proof',
+    'passes while old nginx workers are shutting down',
     [
       master,
       worker(12, { cmdline: 'nginx: worker process is shutting down' }),
@@ -47,7 +47,7 @@ for (const [title, processes, kind, because, tookMs = 3000] of [
     null,
   ],
   [
-    'beside an old one of nginx that has not been told to quit are none yet',
+    'waits while an old nginx worker is not shutting down',
     [
       master,
       worker(12, { cmdline: 'nginx: worker process' }),
@@ -57,60 +57,60 @@ for (const [title, processes, kind, because, tookMs = 3000] of [
     'not yet',
     'nginx master 7 kept its workers 12 beside the new 20, 21 for 3s after SIGHUP',
   ],
-  ['that are fewer are proof when the old ones are gone', [master, worker(20)], 'proved', null],
+  ['passes with fewer workers once the old ones have exited', [master, worker(20)], 'proved', null],
   [
-    'at the old pid, but started later, are new',
+    'a reused pid counts as a new worker',
     [master, worker(12, { start: 99 }), worker(13, { start: 99 })],
     'proved',
     null,
   ],
   [
-    'that are zombies are gone',
+    'a zombie counts as exited',
     [master, worker(12, { state: 'Z' }), worker(13, { state: 'Z' }), worker(20)],
     'proved',
     null,
   ],
   [
-    'that were kept are none',
+    'waits if there are only old workers',
     [master, worker(12), worker(13)],
     'not yet',
     'nginx master 7 kept its workers 12, 13 for 3s after SIGHUP',
   ],
   [
-    'that are too few so far are none yet',
+    'waits at first if there are too few new workers',
     [master, worker(12), worker(13), worker(20)],
     'not yet',
     'nginx master 7 kept its workers 12, 13 beside the new 20 for 0.2s after SIGHUP',
     200,
   ],
   [
-    'that stay fewer are proof, while the old ones drain: it was told to have fewer',
+    'passes if the number stays lower, because the config may ask for fewer',
     [master, worker(12), worker(13), worker(20)],
     'proved',
     null,
   ],
   [
-    'in the place of one that died are none',
+    'waits if a new worker only replaces one that died',
     [master, worker(12), worker(20)],
     'not yet',
     'nginx master 7 kept its workers 12 beside the new 20 for 3s after SIGHUP',
   ],
   [
-    'that have all gone are none',
+    'waits if there are no workers',
     [master],
     'not yet',
     'nginx master 7 had no workers for 3s after SIGHUP',
   ],
-  ['of a master that is gone will never be', [], 'never', 'nginx 7 was gone 3s after SIGHUP'],
+  ['fails if the master has exited', [], 'never', 'nginx 7 was gone 3s after SIGHUP'],
   [
-    'of another master at its pid will never be',
+    'fails if another master has reused the pid',
     [{ ...master, start: 99 }, worker(20)],
     'never',
     'nginx 7 was gone 3s after SIGHUP',
   ],
 ] as readonly Case[]) {
-  test(`new workers ${title}`, (t) => {
-    const look = checkWorkers(before, 'SIGHUP', tookMs, aProc(t, [...processes]));
-    assert.deepEqual([look.kind, look.kind === 'proved' ? null : look.because], [kind, because]);
+  test(`verifying workers: ${title}`, (t) => {
+    const check = checkWorkers(before, 'SIGHUP', tookMs, aProc(t, [...processes]));
+    assert.deepEqual([check.kind, check.kind === 'proved' ? null : check.because], [kind, because]);
   });
 }

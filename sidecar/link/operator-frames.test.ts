@@ -18,7 +18,7 @@ const http = {
   verify: { kind: 'http', port: 80, path: '/', jsonPath: null, equals: 'Revision' },
 };
 
-test('an assignment comes through whole; its keys are judged where files are made', () => {
+test('an assignment is parsed unchanged, and its keys are validated later', () => {
   assert.deepEqual(parseOperatorFrame(JSON.stringify({ ...good, more: 'ignored' })), good);
   assert.deepEqual(parseOperatorFrame(JSON.stringify({ ...good, handle: http })), {
     ...good,
@@ -36,7 +36,7 @@ for (const handle of [
   { ...http, kind: 'constructor' },
   { ...http, verify: { kind: 'magic' } },
 ])
-  test(`a handle of a newer operator is refused with what to do, and ends no stream: ${JSON.stringify(handle).slice(0, 40)}`, () => {
+  test(`an unknown handle from a newer operator is parsed, and then refused with advice: ${JSON.stringify(handle).slice(0, 40)}`, () => {
     const frame = parseOperatorFrame(JSON.stringify({ ...good, handle }));
     assert.ok(frame?.type === 'assign');
     const because = 'this sidecar is too old for the handle of its policy: restart the pod';
@@ -50,7 +50,7 @@ for (const handle of [
     );
   });
 
-test('a kind of frame that this version does not know is none', () =>
+test('an unknown frame type is ignored', () =>
   assert.equal(parseOperatorFrame('{"type":"from the future"}'), null));
 
 for (const [broken, because] of [
@@ -75,7 +75,7 @@ for (const [broken, because] of [
   });
 }
 
-test('what is no JSON, no object, or too large is malformed', () => {
+test('a frame is malformed if it is not a JSON object or is too large', () => {
   for (const text of ['', '[]', 'null', '"assign"', ' '.repeat(256 * 1024 + 1)])
     assert.throws(() => parseOperatorFrame(text));
 });

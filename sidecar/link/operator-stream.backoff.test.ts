@@ -22,7 +22,7 @@ test('of 10,000 pods that lose the operator at once, no more than 500 dial in an
   }
 });
 
-test('whatever was tried before, a pause is no longer than 10 s, and each part of its time is as likely as another', () => {
+test('the reconnect delay is uniformly distributed and never exceeds 10 s', () => {
   const chance = fc.nat(2 ** 31 - 1).map((n) => n / 2 ** 31);
   fc.assert(
     fc.property(fc.nat(2_000), chance, (triesInVain, random) => {

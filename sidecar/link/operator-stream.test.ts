@@ -12,7 +12,7 @@ import { type StreamOptions, createStream } from './operator-stream.ts';
 import { testCa, type TestCa } from '../testing/certificate.ts';
 import { anAssignment, operatorDouble } from '../testing/operator-double.ts';
 
-test('dials with the token and CA of that moment, says hello first, and takes frames and bytes', async (t) => {
+test('the sidecar connects with the current token and CA, sends hello, and receives frames and bytes', async (t) => {
   const { operator, frames, bytes, tokens } = await anOperator(t);
   const { booted } = await operator.next('hello');
   assert.equal(booted, false);
@@ -30,7 +30,7 @@ test('dials with the token and CA of that moment, says hello first, and takes fr
   assert.deepEqual(operator.tokens, ['Bearer first', 'Bearer second']);
 });
 
-test('an assignment with a handle of tomorrow ends no stream: it is taken, and refused by whoever looks for the app', async (t) => {
+test('an assignment with an unknown handle does not close the stream', async (t) => {
   const { operator, frames, said } = await anOperator(t);
   await operator.next('hello');
   const assign = anAssignment({ 'configmaps/web': { a: 'A' } });
@@ -50,7 +50,7 @@ test('a malformed or oversized frame ends the stream, and it is dialled again', 
   assert.ok(said.some((line) => line.startsWith('a frame of the operator was not understood: ')));
 });
 
-test('an operator whose certificate has another name, or is of another CA, is not spoken to', async (t) => {
+test('no token is sent to an operator whose certificate has the wrong name or CA', async (t) => {
   const ca = await testCa();
   const other = await operatorDouble(ca, { names: ['elsewhere.test'] });
   t.after(() => other.close());
@@ -67,7 +67,7 @@ test('an operator whose certificate has another name, or is of another CA, is no
   assert.deepEqual(other.tokens, [], 'no token was shown');
 });
 
-test('a CA that comes later is taken at a later dial, and said once to be missing', async (t) => {
+test('a missing CA is logged once, and is used when it appears', async (t) => {
   const ca = await testCa();
   const operator = await operatorDouble(ca);
   t.after(() => operator.close());
@@ -79,7 +79,7 @@ test('a CA that comes later is taken at a later dial, and said once to be missin
   assert.deepEqual(said.filter((line) => line.includes('no CA yet')).length, 1);
 });
 
-test('what the operator answers in place of a stream is said', async (t) => {
+test("the operator's reason for rejecting a connection is logged", async (t) => {
   const ca = await testCa();
   const server = https.createServer(
     await ca.issue(['127.0.0.1']),
@@ -99,7 +99,7 @@ test('what the operator answers in place of a stream is said', async (t) => {
   );
 });
 
-test('a dial that reached a replica which does not lead is tried again at once, whatever the words are', async (t) => {
+test('a not_leader response is retried quickly, regardless of its body', async (t) => {
   const ca = await testCa();
   const server = https.createServer(await ca.issue(['127.0.0.1']));
   const dials: number[] = [];
@@ -120,7 +120,7 @@ test('a dial that reached a replica which does not lead is tried again at once, 
   );
 });
 
-test('an operator that is silent is given up, and dialled again', async (t) => {
+test('the sidecar reconnects if the operator goes silent', async (t) => {
   const { operator, said } = await anOperator(t, { silenceMs: 60 });
   await operator.next('hello');
   await operator.next('hello');
@@ -130,8 +130,8 @@ test('an operator that is silent is given up, and dialled again', async (t) => {
   );
 });
 
-test('an address at which nobody answers, as that of a pod that has gone, is given up soon', async (t) => {
-  // It accepts nothing, and so the kernel leaves the next ones without an answer.
+test('connecting to an unresponsive address, such as a deleted pod, times out quickly', async (t) => {
+  // This server never accepts, so the kernel ignores new connections once the backlog is full.
   const script = `require('net').createServer().listen({ port: 0, host: '127.0.0.1', backlog: 1 }, function () {
     require('fs').writeSync(1, String(this.address().port));
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
@@ -150,7 +150,7 @@ test('an address at which nobody answers, as that of a pod that has gone, is giv
   );
 });
 
-test('an operator that pings stays', async (t) => {
+test('pings from the operator keep the stream open', async (t) => {
   const silenceMs = 1_000;
   const { operator, said } = await anOperator(t, { silenceMs });
   await operator.next('hello');

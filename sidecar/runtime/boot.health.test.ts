@@ -8,7 +8,7 @@ import { serveHealth } from './boot.ts';
 
 const ready = () => ({ ready: true, because: '' });
 
-test('a health port that is taken is said, and taken once it is free', async (t) => {
+test('a health port that is in use is reported, and bound once it is free', async (t) => {
   const other = net.createServer().listen(0);
   await once(other, 'listening');
   const { port } = other.address() as AddressInfo;
@@ -23,14 +23,14 @@ test('a health port that is taken is said, and taken once it is free', async (t)
   assert.equal((await fetch(`http://127.0.0.1:${port}/startup`)).status, 200);
 });
 
-test('a peer that never ends its request is hung up on', async (t) => {
+test('a client that never finishes its request is disconnected', async (t) => {
   const socket = net.connect(await listen(t), '127.0.0.1').on('error', () => undefined);
   socket.write('GET /startup HTTP/1.1\r\nX: ');
   socket.resume();
   await once(socket, 'close');
 });
 
-test('of more than 32 connections at once the oldest is hung up on, so that the kubelet is answered whoever holds the others', async (t) => {
+test('beyond 32 connections the oldest is closed, so the kubelet always gets an answer', async (t) => {
   const port = await listen(t);
   const sockets = Array.from({ length: 40 }, () =>
     net.connect(port, '127.0.0.1').on('error', () => undefined),

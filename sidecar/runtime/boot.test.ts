@@ -24,7 +24,7 @@ const say = () => undefined;
 const web = (text: string) => ({ 'configmaps/web': { a: text } });
 
 describe('after a restart', () => {
-  test('the last good stays where journal and disk agree', (t) => {
+  test('the last good revision is kept if the journal matches the disk', (t) => {
     const { put, folders } = aVolume(t);
     const placed = put('r1', web('1'));
     swap(folders, placed);
@@ -58,7 +58,7 @@ describe('after a restart', () => {
       'is missing',
     ],
   ] as const) {
-    test(`the last good is none any more, and says so, where a file of it ${title}; the bootstrap volume takes its place`, (t) => {
+    test(`the last good revision is reported as damaged and replaced from the bootstrap volume if a file ${title}`, (t) => {
       const { put, folders, volume, read } = aVolume(t);
       const placed = put('r1', web('1'));
       swap(folders, placed);
@@ -76,7 +76,7 @@ describe('after a restart', () => {
     });
   }
 
-  test('other files that are in place make room for the last good, and the app is not taken to run it', (t) => {
+  test('the last good files replace any others, and the running revision counts as unknown', (t) => {
     const { put, folders } = aVolume(t);
     const placed = put('r1', web('1'));
     swap(folders, put('r2', web('2')));
@@ -84,7 +84,7 @@ describe('after a restart', () => {
     assert.deepEqual([good?.revision, unsure, areInPlace(folders, placed)], ['r1', true, true]);
   });
 
-  test('files without a journal may be what an app runs; a journal without files is that of a pod that ended', (t) => {
+  test('files without a journal mean that the app may be running, and a journal without files means a fresh start', (t) => {
     const { put, folders } = aVolume(t);
     const placed = put('r1', web('1'));
     assert.deepEqual(recoverJournal(journalOf(placed), folders, say), {
@@ -96,7 +96,7 @@ describe('after a restart', () => {
     assert.equal(recoverJournal(null, folders, say).booted, true);
   });
 
-  test('a journal is read as it was written, and one that is broken or of another version is none', (t) => {
+  test('a journal is read back unchanged, and is ignored if it is corrupt or has another version', (t) => {
     const { root, put } = aVolume(t);
     const journal = journalOf(put('r1', web('1')));
     assert.equal(readJournal(root), null);
@@ -135,7 +135,7 @@ describe('the bootstrap volume', () => {
   });
 });
 
-/** Moved elsewhere, with a symlink in its place: who follows that finds the same bytes. */
+/** Moves `what` elsewhere, and leaves a symlink to it in its place. */
 function linkAway(what: string, file: string): void {
   const elsewhere = path.join(
     fs.mkdtempSync(path.join(path.dirname(path.dirname(file)), 'elsewhere-')),

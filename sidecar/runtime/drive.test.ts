@@ -5,13 +5,13 @@ import { EMPTY_JOURNAL } from '../state/journal.ts';
 import { assigned } from '../testing/fleet-of-one.ts';
 import type { Effect } from '../state/work.ts';
 
-test('what was decided is on the disk before it is done', () => {
+test('a decision is written to the journal before it is carried out', () => {
   const { driver, did } = aMachine();
   driver.post(assigned('r1', '1.1'));
   assert.deepEqual(did, ['write', 'write', 'stage']);
 });
 
-test('what was not written is not done: the answer says so, and the next assignment may succeed', () => {
+test('a failed journal write refuses the assignment, and the next one can proceed', () => {
   const { driver, did, breaks } = aMachine();
   breaks(true);
   driver.post(assigned('r1', '1.1'));

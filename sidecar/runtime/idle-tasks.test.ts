@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { freeMemoryWhenIdle } from './idle-tasks.ts';
 
-test('memory is given back once for a burst of acks, when it has been quiet for long enough, and again after the next one', (t) => {
+test('memory is freed once after each burst of acks, when the sidecar is idle', (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   let times = 0;
   const ended = freeMemoryWhenIdle(() => times++, 100);
@@ -20,5 +20,5 @@ test('memory is given back once for a burst of acks, when it has been quiet for 
   assert.equal(times, 2);
 });
 
-test('a sidecar that cannot collect goes on without', () =>
+test('the sidecar keeps running if it cannot trigger garbage collection', () =>
   assert.doesNotThrow(freeMemoryWhenIdle(undefined)));

@@ -28,7 +28,7 @@ function aSidecar(t: TestContext) {
   return { socket: path.join(root, 'state/startup.sock'), probe };
 }
 
-test('the probe waits until the app may start, and is told at once', async (t) => {
+test('the probe waits, and passes as soon as the app may start', async (t) => {
   const { socket, probe } = aSidecar(t);
   let asked = 0;
   const server = answerStartup(
@@ -40,7 +40,7 @@ test('the probe waits until the app may start, and is told at once', async (t) =
   assert.deepEqual(await probe(), { code: 0, text: 'ready' });
 });
 
-test('a pod that is held says for what', async (t) => {
+test('a failed probe prints what the pod is waiting for', async (t) => {
   const { socket, probe } = aSidecar(t);
   const server = answerStartup(
     socket,
@@ -52,7 +52,7 @@ test('a pod that is held says for what', async (t) => {
   assert.deepEqual(await probe(), { code: 1, text: 'waiting for an assignment' });
 });
 
-test('before the sidecar answers, and where it was killed and left its socket, the app may not start; the next sidecar answers there', async (t) => {
+test('the probe fails on a missing or stale socket, and passes once a new sidecar listens', async (t) => {
   const { socket, probe } = aSidecar(t);
   assert.match((await probe()).text, /^the sidecar does not answer yet: connect ENOENT/);
   fs.writeFileSync(socket, '');

@@ -1,4 +1,4 @@
-/** The API on a real API server: what it refuses and says of a policy, what it fills in, what kubectl shows of it. */
+/** Tests validation, defaults and kubectl output of a policy on a real API server. */
 
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
@@ -69,7 +69,7 @@ test('a stored policy has no default that would hide its class, and a class has 
   assert.deepEqual(JSON.parse(stored), ReloadClassSpec.parse({}));
 });
 
-test('who said no handle says one later, by kubectl apply', async () => {
+test('a handle can be added to a policy later with kubectl apply', async () => {
   const { targets, sources } = parse(GOOD_SPEC) as {
     readonly targets: object;
     readonly sources: object;
@@ -79,7 +79,7 @@ test('who said no handle says one later, by kubectl apply', async () => {
   assert.match(await apply({ targets, sources, handle: { fileWatch: {} } }), /configured/);
 });
 
-test('a policy that says everything comes back as it was said', async () => {
+test('a fully specified policy is stored unchanged', async () => {
   const said = parse(`
     sources:
       - configMap: { name: checkout-config, optional: true }
@@ -143,7 +143,7 @@ test('a policy that says everything comes back as it was said', async () => {
   assert.deepEqual(ReloadPolicy.parse(created).spec, said);
 });
 
-test("the fullest status comes back to the millisecond, as the operator's memory must", async () => {
+test('a full status is stored unchanged, including milliseconds', async () => {
   await create(policy('remembered', parse(GOOD_SPEC)));
   const status = fullStatus();
   const written = await patch('rp', 'remembered', { status }, '--subresource=status');
@@ -151,7 +151,7 @@ test("the fullest status comes back to the millisecond, as the operator's memory
   assert.deepEqual(ReloadPolicy.parse(written).status, status);
 });
 
-test('the largest status is let in as it is, whatever is said in it', async () => {
+test('the largest status is accepted with any kind of character', async () => {
   for (const [name, character] of Object.entries({
     latin: 'x',
     wide: '語',
@@ -199,7 +199,7 @@ test('a write of status leaves the spec, and a write of the spec leaves the stat
   assert.deepEqual([byObject.spec.paused, byObject.status?.phase], [true, 'Paused']);
 });
 
-test('kubectl get shows how far a policy is', async () => {
+test("kubectl get shows a policy's progress", async () => {
   await create(policy('shown', parse(GOOD_SPEC)));
   const status = {
     phase: 'Progressing',
@@ -266,7 +266,7 @@ test('kubectl get shows how far a policy is', async () => {
   assert.deepEqual(row?.slice(0, -1), shown);
 });
 
-test('kubectl explain tells the fields in words', async () => {
+test('kubectl explain describes the fields', async () => {
   // The API server publishes the description of a new kind a moment after it serves the kind.
   const bake = await eventually(() => kubectl(['explain', 'rp.spec.waves.bake']));
   assert.match(

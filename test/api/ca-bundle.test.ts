@@ -1,4 +1,7 @@
-/** What the API server is told of our CA, in a webhook configuration that others may write to as well. It asks nobody: its selector matches no pod. */
+/**
+ * Tests how our CA is kept in a webhook configuration that others may also write. The webhook's
+ * selector matches no pod, so it is never called.
+ */
 
 import { randomBytes } from 'node:crypto';
 import { after, afterEach, before, test } from 'node:test';
@@ -25,7 +28,7 @@ before(async () => {
 after(() => kube.close());
 afterEach(() => kube.remove(path));
 
-test('a configuration is told our CA when it is made, when somebody wrote another one, and when it is made again', async (t) => {
+test('our CA is written when the configuration is created, overwritten or recreated', async (t) => {
   aKeeper(t, { bundle: first });
   await make();
   await until('it is ours', has(first));
@@ -36,7 +39,7 @@ test('a configuration is told our CA when it is made, when somebody wrote anothe
   await until('it is ours in the new one', has(first));
 });
 
-test('while the CA is changed it is told both', async (t) => {
+test('both CAs are written during a rotation', async (t) => {
   const { state, keeper } = aKeeper(t, { bundle: first });
   await make();
   await until('it is the first', has(first));
@@ -45,7 +48,7 @@ test('while the CA is changed it is told both', async (t) => {
   await until('it is both', has(`${first}${second}`));
 });
 
-test('who does not lead writes nothing, and does once it leads', async (t) => {
+test('a replica writes nothing until it becomes the leader', async (t) => {
   const { state, keeper } = aKeeper(t, { bundle: first, isLeading: false });
   await make();
   await stays('nothing is written', has(undefined), 500);
@@ -54,7 +57,7 @@ test('who does not lead writes nothing, and does once it leads', async (t) => {
   await until('it is ours', has(first));
 });
 
-test('a CA that cannot be read now is told as soon as it can', async (t) => {
+test('an unreadable CA is written as soon as it can be read', async (t) => {
   const { state, logged } = aKeeper(t, { bundle: null });
   await make();
   await until('it says so', () => logged.includes('the API server could not be told our CA yet'));

@@ -42,7 +42,7 @@ after(async () => {
   await proxy.close();
 });
 
-test('what is missing is null, and a kind that the server does not know is an error', async () => {
+test('a missing object is null, and an unknown kind is an error', async () => {
   assert.equal(await kube.get(at('configmaps', 'nobody')), null);
   assert.equal(await kube.remove(at('configmaps', 'nobody')), false);
   await assert.rejects(kube.get(at('nothings', 'a')), { kind: 'refusal', reason: 'UnknownKind' });
@@ -52,7 +52,7 @@ test('what is missing is null, and a kind that the server does not know is an er
   });
 });
 
-test('a list of metadata alone is empty where there is nothing', async () => {
+test('a metadata-only list with no matches is empty', async () => {
   const { items } = await kube.list(at('secrets'), {
     query: { labelSelector: 'no=such' },
     metadataOnly: true,
@@ -98,7 +98,7 @@ test('an object is made, read, replaced, patched in three ways, listed and remov
   assert.equal(await kube.remove(path), true);
 });
 
-test('the slower of two writes and a second create are refusals with a reason', async () => {
+test('a conflicting write and a duplicate create are refused with a reason', async () => {
   const made = await kube.create<ConfigMap>(at('configmaps'), configMap('twice'));
   await assert.rejects(kube.create(at('configmaps'), configMap('twice')), {
     kind: 'refusal',
@@ -156,7 +156,7 @@ test('a server that is away, silent or resets is an outage, and the next call af
   await behind.close();
 });
 
-test("the caller's signal ends a call with its own reason, which is no outage", async () => {
+test("an aborted call fails with the caller's reason, and does not count as an outage", async () => {
   const behind = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}` });
   const stop = new AbortController();
   proxy.stall();

@@ -10,7 +10,7 @@ import { type Assign, contentOf, type Epoch } from '../../lib/protocol/protocol.
 import { anAssignment } from '../../sidecar/testing/operator-double.ts';
 import type { SidecarState } from '../../sidecar/state/work.ts';
 import { nearly } from './mutate.ts';
-import { converseOften, FRAMES } from './rounds.ts';
+import { fuzzConversations, FRAMES } from './rounds.ts';
 
 const verify = fc.constantFrom(
   null,
@@ -74,7 +74,7 @@ const aFrame = nearly(
 const aConversation = fc.array(aFrame, { minLength: 1, maxLength: 20 });
 
 test(`of ${FRAMES} frames none crashes the sidecar, none that is malformed or late has an effect, and memory does not grow`, async (t) => {
-  const { frames, grownMb } = await converseOften(aConversation, (said) => {
+  const { frames, grownMb } = await fuzzConversations(aConversation, (said) => {
     let pod: SidecarState = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
     for (const bytes of said) {
       const assign = read(bytes.toString('utf8'));

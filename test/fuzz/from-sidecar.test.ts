@@ -14,7 +14,7 @@ import { aHello, anAssignment, aPod } from '../../operator/link/testing/a-link.t
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 import type { Ack, Hello } from '../../lib/protocol/protocol.ts';
 import { nearly } from './mutate.ts';
-import { converseOften, FRAMES } from './rounds.ts';
+import { fuzzConversations, FRAMES } from './rounds.ts';
 
 const files = { conf: Buffer.from('one'), empty: Buffer.alloc(0) };
 const stated = { type: 'assign', epoch: [5, 2], ...anAssignment('r1', files) } as const;
@@ -102,7 +102,7 @@ const aConversation = fc.record({
 });
 
 test(`of ${FRAMES} frames none crashes the operator, none that is malformed has an effect, and memory does not grow`, async (t) => {
-  const { frames, grownMb } = await converseOften(aConversation, ({ greets, frames: said }) => {
+  const { frames, grownMb } = await fuzzConversations(aConversation, ({ greets, frames: said }) => {
     const { stream, hellos, acks, closes } = aStream(greets);
     let heard = 0;
     for (const { bytes, isBinary } of said) {

@@ -90,7 +90,7 @@ export function spoilt(bytes: Buffer, { how, at: place, byte }: Cut): Buffer {
   }
 }
 
-export const aSpoiling: fc.Arbitrary<(bytes: Buffer) => Buffer> = fc
+export const aCorruption: fc.Arbitrary<(bytes: Buffer) => Buffer> = fc
   .array(aCut, { minLength: 1, maxLength: 4 })
   .map((cuts) => (bytes: Buffer) => cuts.reduce(spoilt, bytes));
 

@@ -3,22 +3,22 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
-import { setImmediate as others } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import fc from 'fast-check';
 import { createEffectRunner } from '../../sidecar/runtime/effects.ts';
 import { swap } from '../../sidecar/files/swap.ts';
 import { anAssignment } from '../../sidecar/testing/operator-double.ts';
 import { aVolume } from '../../sidecar/testing/volume.ts';
 import type { WorkResult } from '../../sidecar/state/work.ts';
-import { aSpoiling } from './mutate.ts';
-import { converseOften, FRAMES } from './rounds.ts';
+import { aCorruption } from './mutate.ts';
+import { fuzzConversations, FRAMES } from './rounds.ts';
 import type { PodContext } from '../../sidecar/handles/kind.ts';
 
 /** Each conversation writes files to the disk. */
-const ENOUGH = FRAMES / 5;
+const PIECE_COUNT = FRAMES / 5;
 const KEYS = ['a', 'b', 'c'] as const;
 
-type Wrong =
+type Fault =
   | { readonly how: 'nothing' }
   | { readonly how: 'bytes'; readonly at: number; readonly spoil: (piece: Buffer) => Buffer }
   | { readonly how: 'lost' | 'twice' | 'first'; readonly at: number }
@@ -28,9 +28,9 @@ const aPiece = fc.uint8Array({ minLength: 1, maxLength: 600 }).map((bytes) => Bu
 const aTransfer = fc.record({
   /** Each in its pieces. */
   files: fc.array(fc.array(aPiece, { maxLength: 4 }), { minLength: 1, maxLength: KEYS.length }),
-  wrong: fc.oneof(
-    fc.constant<Wrong>({ how: 'nothing' }),
-    fc.record({ how: fc.constant('bytes' as const), at: fc.nat(20), spoil: aSpoiling }),
+  fault: fc.oneof(
+    fc.constant<Fault>({ how: 'nothing' }),
+    fc.record({ how: fc.constant('bytes' as const), at: fc.nat(20), spoil: aCorruption }),
     fc.record({
       how: fc.constantFrom('lost' as const, 'twice' as const, 'first' as const),
       at: fc.nat(20),
@@ -39,47 +39,47 @@ const aTransfer = fc.record({
   ),
 });
 
-test(`of ${ENOUGH} pieces of files none that is not as announced is taken, and neither memory nor open files grow`, async (t) => {
+test(`only files that match their announcement are accepted, and ${PIECE_COUNT} pieces leak no memory or file descriptors`, async (t) => {
   const volume = aVolume(t);
   swap(volume.folders, volume.put('old', { 'configmaps/web': { a: 'as it was' } }));
   const openFiles = () => fs.readdirSync('/proc/self/fd').length;
   const openBefore = openFiles();
 
-  const { frames, grownMb } = await converseOften(
+  const { frames, grownMb } = await fuzzConversations(
     aTransfer,
-    async ({ files, wrong }) => {
+    async ({ files, fault }) => {
       const texts = Object.fromEntries(
         files.map((pieces, i) => [KEYS[i] ?? '', Buffer.concat(pieces)]),
       );
       const assign = anAssignment({ 'configmaps/web': texts });
       const results: WorkResult[] = [];
-      const does = createEffectRunner({
+      const runner = createEffectRunner({
         folders: volume.folders,
-        context: WORLD,
+        context: POD_CONTEXT,
         send: () => true,
         ended: (_, result) => void results.push(result),
       });
-      does.run({ do: 'work', ticket: 1, work: { kind: 'stage', assign, reuse: [] } });
-      await others();
+      runner.run({ do: 'work', ticket: 1, work: { kind: 'stage', assign, reuse: [] } });
+      await yieldToEventLoop();
       const staged = results.pop();
       assert.ok(staged?.kind === 'staged');
-      const { placed, missingFiles: lacking } = staged;
-      if (lacking.length > 0)
-        does.run({
+      const { placed, missingFiles } = staged;
+      if (missingFiles.length > 0)
+        runner.run({
           do: 'work',
           ticket: 2,
-          work: { kind: 'receive', assign, missingFiles: lacking },
+          work: { kind: 'receive', assign, missingFiles },
         });
-      const sent = spoilt(
-        lacking.flatMap(({ key }) => files[KEYS.findIndex((known) => known === key)] ?? []),
-        wrong,
+      const sent = injectFault(
+        missingFiles.flatMap(({ key }) => files[KEYS.findIndex((known) => known === key)] ?? []),
+        fault,
       );
       try {
-        for (const piece of sent) does.take(piece);
+        for (const piece of sent) runner.take(piece);
 
         assert.ok(results.length <= 1, 'it ends once');
         const [result] = results;
-        if (wrong.how === 'nothing' && lacking.length > 0)
+        if (fault.how === 'nothing' && missingFiles.length > 0)
           assert.deepEqual(result, { kind: 'received' });
         if (result?.kind === 'failed') assert.match(result.because, /^[\x20-\x7e]{1,400}$/);
         if (result?.kind === 'received') {
@@ -92,38 +92,38 @@ test(`of ${ENOUGH} pieces of files none that is not as announced is taken, and n
         }
         assert.equal(volume.read('configmaps/web', 'a'), 'as it was');
       } finally {
-        does.run({ do: 'abandon' });
+        runner.run({ do: 'abandon' });
       }
-      does.take(Buffer.from('for nobody'));
+      runner.take(Buffer.from('for nobody'));
       assert.equal(volume.kept('configmaps/web').length, 1, 'what was staged is gone');
       return Math.max(1, sent.length);
     },
-    ENOUGH,
+    PIECE_COUNT,
   );
   t.diagnostic(`${frames} pieces, live memory grew by ${grownMb.toFixed(1)} MB`);
   assert.ok(grownMb < 20, `live memory grew by ${grownMb} MB`);
   assert.equal(openFiles(), openBefore);
 });
 
-function spoilt(pieces: readonly Buffer[], wrong: Wrong): readonly Buffer[] {
-  if (wrong.how === 'nothing') return pieces;
-  if (wrong.how === 'more') return [...pieces, wrong.piece];
-  const at = wrong.at % Math.max(1, pieces.length);
-  const it = pieces.slice(at, at + 1);
-  switch (wrong.how) {
+function injectFault(pieces: readonly Buffer[], fault: Fault): readonly Buffer[] {
+  if (fault.how === 'nothing') return pieces;
+  if (fault.how === 'more') return [...pieces, fault.piece];
+  const at = fault.at % Math.max(1, pieces.length);
+  const affected = pieces.slice(at, at + 1);
+  switch (fault.how) {
     case 'bytes':
-      return pieces.toSpliced(at, 1, ...it.map(wrong.spoil));
+      return pieces.toSpliced(at, 1, ...affected.map(fault.spoil));
     case 'lost':
       return pieces.toSpliced(at, 1);
     case 'twice':
-      return pieces.toSpliced(at, 0, ...it);
+      return pieces.toSpliced(at, 0, ...affected);
     case 'first':
-      return [...it, ...pieces.toSpliced(at, 1)];
+      return [...affected, ...pieces.toSpliced(at, 1)];
   }
 }
 
 /** Nothing here asks for it but the clock. */
-const WORLD: PodContext = {
+const POD_CONTEXT: PodContext = {
   proc: '/nowhere',
   self: 0,
   now: () => 0,

@@ -13,7 +13,7 @@ import { MAX_TEXT_BYTES, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { createStream } from '../../sidecar/link/operator-stream.ts';
 import { testCa } from '../../sidecar/testing/certificate.ts';
 import { until } from '../support/until.ts';
-import { converseOften, FRAMES } from './rounds.ts';
+import { fuzzConversations, FRAMES } from './rounds.ts';
 import { aConversation, bytesOf, type Message } from './wire.ts';
 
 /** Each conversation is a dial, and a handshake. */
@@ -55,7 +55,7 @@ test(`of ${ENOUGH} frames on the wire none crashes the sidecar, what is broken e
     server.closeAllConnections();
   });
 
-  const { frames, grownMb } = await converseOften(
+  const { frames, grownMb } = await fuzzConversations(
     aConversation('server', MAX_TEXT_BYTES),
     async (conversation) => {
       for (const kept of [heard, said]) kept.length = 0;

@@ -9,7 +9,7 @@ import { LISTENER_LIMITS } from '../../lib/http/listener.ts';
 import { MAX_FRAME_BYTES } from '../../operator/link/sidecar-frames.ts';
 import { aHello, aLink, aPod, tokenOf, until } from '../../operator/link/testing/a-link.ts';
 import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
-import { converseOften, FRAMES } from './rounds.ts';
+import { fuzzConversations, FRAMES } from './rounds.ts';
 import { aConversation, bytesOf, type Message } from './wire.ts';
 
 /** Each conversation is a dial, and a handshake. */
@@ -35,7 +35,7 @@ test(`of ${ENOUGH} frames on the wire none crashes the operator, what is broken 
   its.link.lead(1);
   let dialled = 0;
 
-  const { frames, grownMb } = await converseOften(
+  const { frames, grownMb } = await fuzzConversations(
     aConversation('client', MAX_FRAME_BYTES),
     async (conversation) => {
       for (const kept of [its.counted, its.logged, its.changed]) kept.length = 0;

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { aSpoiling } from './mutate.ts';
+import { aCorruption } from './mutate.ts';
 
 /* WebSockets byte by byte, as RFC 6455 has them and as it does not, so that no library stands between a hostile peer and what is tested. */
 
@@ -173,7 +173,7 @@ export function aConversation(speaker: Speaker, limit: number): fc.Arbitrary<Con
     pieces: fc.array(fc.nat(2_000), { maxLength: 6 }),
     spoil: fc.oneof(
       { weight: 3, arbitrary: fc.constant(null) },
-      { weight: 1, arbitrary: aSpoiling },
+      { weight: 1, arbitrary: aCorruption },
     ),
   });
 }

@@ -28,13 +28,13 @@ const APPS = {
 type Name = keyof typeof APPS;
 const NAMES = Object.keys(APPS) as readonly Name[];
 /** The operator hears of a change by then. */
-const KNOWN_MS = 1_000;
+const WATCH_LAG_MS = 1_000;
 
 /** Who is Ready, after each change. The watch tells changes in the order in which they were written. */
-type Moment = { readonly at: number; readonly ready: ReadonlySet<string> };
+type ReadySnapshot = { readonly at: number; readonly ready: ReadonlySet<string> };
 /** A pod that served was told to end. `others`: how many pods of the app served beside it. */
-type Taken = { readonly at: number; readonly pod: string; readonly others: number };
-type Mounting = Pod & {
+type Termination = { readonly at: number; readonly pod: string; readonly others: number };
+type PodWithVolumes = Pod & {
   readonly spec: {
     readonly volumes?: readonly { readonly configMap?: { readonly name: string } }[];
   };
@@ -59,17 +59,20 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
   const operator = await installOperator(cluster);
   await makeAnew(NAMESPACE);
   const random = seeded(SEED);
-  const told: string[] = [];
-  const tell = (what: string) => void told.push(`${new Date().toISOString()} ${what}`);
-  const story = () => told.slice(-60).join('\n');
+  const timeline: string[] = [];
+  const record = (what: string) => void timeline.push(`${new Date().toISOString()} ${what}`);
+  const recentTimeline = () => timeline.slice(-60).join('\n');
 
   const texts = await cluster.follow<Data>(`/api/v1/namespaces/${NAMESPACE}/configmaps`);
-  const wrong = new Set<string>();
-  const moments: Moment[] = [];
-  const taken: Taken[] = [];
+  const violations = new Set<string>();
+  const snapshots: ReadySnapshot[] = [];
+  const terminations: Termination[] = [];
   /** When something else than the operator last took pods away. */
-  const disturbed: number[] = [];
-  const pods = await cluster.follow<Mounting>(`/api/v1/namespaces/${NAMESPACE}/pods`, look);
+  const disruptionTimes: number[] = [];
+  const pods = await cluster.follow<PodWithVolumes>(
+    `/api/v1/namespaces/${NAMESPACE}/pods`,
+    recordPodChange,
+  );
   const policies = await cluster.follow<ReloadPolicy>(
     `/apis/fleetreload.dev/v1alpha1/namespaces/${NAMESPACE}/reloadpolicies`,
   );
@@ -93,8 +96,8 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
     ...NAMES.map((name) => workloadOf({ name, ...APPS[name], database: 'http://database:8080/' })),
   );
   const sizes: Record<Name, number> = { web: APPS.web.replicas, set: APPS.set.replicas };
-  const isWhole = () => NAMES.every((name) => readyOf(name).length === sizes[name]);
-  await until('all pods are Ready', isWhole, 180_000);
+  const areAllReady = () => NAMES.every((name) => readyOf(name).length === sizes[name]);
+  await until('all pods are Ready', areAllReady, 180_000);
   await until(
     'each policy is Healthy',
     () => policies.list().every(({ status }) => status?.phase === 'Healthy'),
@@ -103,12 +106,12 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
 
   const [node = ''] = (await kubectl(['get', 'nodes', '-o', 'name'])).trim().split('\n');
   let edits = 0;
-  const edit = async (temper: string) => await apply(NAMESPACE, editOf(`${temper} ${++edits}`));
+  const edit = async (quality: string) => await apply(NAMESPACE, editOf(`${quality} ${++edits}`));
   const onWorkload = (name: Name, ...args: readonly string[]) =>
     kubectl([...args, '-n', NAMESPACE, `${APPS[name].kind}/${name}`]);
-  const release = async (temper: string) => {
-    await edit(temper);
-    const template = { metadata: { annotations: { checksum: `${temper} ${edits}` } } };
+  const release = async (quality: string) => {
+    await edit(quality);
+    const template = { metadata: { annotations: { checksum: `${quality} ${edits}` } } };
     for (const name of NAMES)
       await onWorkload(name, 'patch', '-p', JSON.stringify({ spec: { template } }));
   };
@@ -125,17 +128,17 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
         checksum.startsWith('bad') &&
         checksum === texts.get(`${NAMESPACE}/shared`)?.data?.text
       )
-        wrong.add(`the Deployment looks finished on ${checksum}`);
+        violations.add(`the Deployment looks finished on ${checksum}`);
     },
   );
-  const happenings: Readonly<Record<string, () => Promise<unknown>>> = {
+  const actions: Readonly<Record<string, () => Promise<unknown>>> = {
     'a good edit': () => edit('good'),
     'an edit that ends the app': () => edit('bad'),
     'an edit with which no pod is Ready': () => edit('unhealthy'),
     'a good release': () => release('good'),
     'a bad release': () => release('bad'),
     'a rollout undo': () =>
-      onWorkload('web', 'rollout', 'undo').catch(() => tell('there is nothing to undo')),
+      onWorkload('web', 'rollout', 'undo').catch(() => record('there is nothing to undo')),
     'a workload is scaled': async () => {
       const name = random.pick<Name>(NAMES);
       sizes[name] = APPS[name].replicas + random.below(3);
@@ -165,30 +168,31 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
   };
   const end = Date.now() + MINUTES * 60_000;
   while (Date.now() < end) {
-    const what = random.pick(Object.keys(happenings));
-    tell(what);
-    if (!/edit|release/.test(what)) disturbed.push(Date.now());
-    await happenings[what]?.();
-    if (!/edit|release/.test(what)) disturbed.push(Date.now());
+    const what = random.pick(Object.keys(actions));
+    record(what);
+    if (!/edit|release/.test(what)) disruptionTimes.push(Date.now());
+    await actions[what]?.();
+    if (!/edit|release/.test(what)) disruptionTimes.push(Date.now());
     await sleep(random.below(20_000));
   }
 
-  tell('all is well again');
+  record('all is well again');
   await edit('good');
   const last = `good ${edits}`;
-  const isOver = () => isWhole() && pods.list().every((pod) => !isApp(pod) || textOf(pod) === last);
+  const isOver = () =>
+    areAllReady() && pods.list().every((pod) => !isApp(pod) || textOf(pod) === last);
   await until('all pods have the last edit', isOver, 600_000).catch((error: unknown) =>
-    assert.fail(`${String(error)}\n${statuses()}\n${story()}`),
+    assert.fail(`${String(error)}\n${statuses()}\n${recentTimeline()}`),
   );
   for (const name of NAMES) await onWorkload(name, 'rollout', 'status', '--timeout=2m');
-  assert.deepEqual([...wrong], [], story());
+  assert.deepEqual([...violations], [], recentTimeline());
   assert.deepEqual(
     operator
       .pods()
       .flatMap((pod) => linesOf(pod, 'operator'))
-      .flatMap(tooMany),
+      .flatMap(findBudgetViolations),
     [],
-    story(),
+    recentTimeline(),
   );
 
   function isApp({ metadata }: Pod): boolean {
@@ -200,20 +204,20 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
   }
 
   /** What the pod was made with. A pod without a pin reads the live object. */
-  function textOf({ spec }: Mounting): string {
+  function textOf({ spec }: PodWithVolumes): string {
     const mounted =
       spec.volumes?.find(({ configMap }) => configMap !== undefined)?.configMap?.name ?? '';
     return texts.get(`${NAMESPACE}/${mounted}`)?.data?.text ?? '';
   }
 
-  function look({ metadata: { name: changed, deletionTimestamp } }: Pod): void {
+  function recordPodChange({ metadata: { name: changed, deletionTimestamp } }: Pod): void {
     const now = Date.now();
-    if (deletionTimestamp !== undefined && moments.at(-1)?.ready.has(changed))
-      taken.push({ at: now, pod: changed, others: othersOf(changed, now) });
+    if (deletionTimestamp !== undefined && snapshots.at(-1)?.ready.has(changed))
+      terminations.push({ at: now, pod: changed, others: countOtherReadyPods(changed, now) });
     const present = pods
       .list()
       .filter((pod) => isApp(pod) && pod.metadata.deletionTimestamp === undefined);
-    moments.push({
+    snapshots.push({
       at: now,
       ready: new Set(present.filter(isReady).map(({ metadata }) => metadata.name)),
     });
@@ -221,29 +225,30 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
       present.filter((pod) => /^(bad|unhealthy)/.test(textOf(pod))),
       textOf,
     );
-    for (const [text, its] of onBad) {
-      if (its.length < 2) continue;
-      const names = its.map(({ metadata }) => metadata.name).toSorted();
-      if (!wrong.has(`${text}: ${names.join(' ')}`)) tell(`${text} runs in ${names.join(' and ')}`);
-      wrong.add(`${text}: ${names.join(' ')}`);
+    for (const [text, matching] of onBad) {
+      if (matching.length < 2) continue;
+      const names = matching.map(({ metadata }) => metadata.name).toSorted();
+      if (!violations.has(`${text}: ${names.join(' ')}`))
+        record(`${text} runs in ${names.join(' and ')}`);
+      violations.add(`${text}: ${names.join(' ')}`);
     }
   }
 
   /** The operator cannot know that a pod stopped being Ready a moment ago. */
-  function othersOf(pod: string, now: number): number {
+  function countOtherReadyPods(pod: string, now: number): number {
     const [app] = pod.split('-');
-    const lately = moments.slice(
+    const lately = snapshots.slice(
       Math.max(
         0,
-        moments.findLastIndex(({ at }) => at < now - KNOWN_MS),
+        snapshots.findLastIndex(({ at }) => at < now - WATCH_LAG_MS),
       ),
     );
-    const ready = new Set(lately.flatMap((moment) => [...moment.ready]));
+    const ready = new Set(lately.flatMap((snapshot) => [...snapshot.ready]));
     return [...ready].filter((name) => name.startsWith(`${app}-`) && name !== pod).length;
   }
 
   /** A line of the operator's log: it took away a pod that served, and too few others did. While somebody else takes pods away, nobody can say whose fault that is. */
-  function tooMany(line: string): readonly string[] {
+  function findBudgetViolations(line: string): readonly string[] {
     if (!line.includes('"pod is being replaced"')) return [];
     const { ts, namespace, pod } = JSON.parse(line) as Readonly<
       Record<'ts' | 'namespace' | 'pod', string>
@@ -253,15 +258,17 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
     if (
       namespace !== NAMESPACE ||
       name === undefined ||
-      disturbed.some((time) => Math.abs(time - at) < 2_000)
+      disruptionTimes.some((time) => Math.abs(time - at) < 2_000)
     )
       return [];
     // A pod of a StatefulSet has the name of the one before it.
-    const its = taken.find((each) => each.pod === pod && Math.abs(each.at - at) < 2_000);
+    const matching = terminations.find(
+      (each) => each.pod === pod && Math.abs(each.at - at) < 2_000,
+    );
     const { replicas, away } = APPS[name];
-    return its === undefined || its.others >= replicas - away
+    return matching === undefined || matching.others >= replicas - away
       ? []
-      : [`${ts} ${pod}: ${its.others} others of ${replicas} are Ready`];
+      : [`${ts} ${pod}: ${matching.others} others of ${replicas} are Ready`];
   }
 });
 

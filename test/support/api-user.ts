@@ -7,12 +7,12 @@ import { applyDefinitions } from './definitions.ts';
 
 export type Ran = { readonly stdout: string; readonly stderr: string; readonly code: number };
 
-/** What a user does with kubectl in a namespace of a real cluster that has our API. KUBECONFIG and KUBECTL name both. */
+/** Runs kubectl in one namespace of a real cluster that has our CRDs. Needs KUBECONFIG and KUBECTL. */
 export type ApiUser = {
   readonly namespace: string;
-  /** With its output, and what it complained of. */
+  /** Returns stdout, stderr and the exit code. */
   readonly run: (args: readonly string[], stdin?: string) => Promise<Ran>;
-  /** Its output; throws with what it complained of where it fails. */
+  /** Returns stdout. Throws with stderr if the command fails. */
   readonly kubectl: (args: readonly string[], stdin?: string) => Promise<string>;
   /** The object as the API server made it. */
   readonly create: (
@@ -26,11 +26,11 @@ export type ApiUser = {
     change: unknown,
     ...flags: readonly string[]
   ) => Promise<ReturnType<typeof parse>>;
-  /** Head and rows of `kubectl get ARGS`. */
+  /** The header and the rows of `kubectl get ARGS`. */
   readonly columns: (...args: readonly string[]) => Promise<readonly (readonly string[])[]>;
   /**
-   * A refusal as it can be compared with an expected one that was changed alike. API servers before 1.35 show no value beside the sentence of a
-   * rule, and have other words for lengths: there both are left out. Newer ones are compared in full.
+   * Normalizes a validation error for comparison. API servers before 1.35 omit the invalid value
+   * and word length errors differently, so both are removed for those versions.
    */
   readonly alike: (refusal: string) => string;
   readonly leave: () => Promise<void>;
@@ -93,7 +93,10 @@ function withoutDetails(refusal: string): string {
     );
 }
 
-/** Until it no longer throws, for 30 s: the API server takes a moment to follow what it was told of itself. */
+/**
+ * Retries for up to 30 s, because the API server takes a moment to apply changes to its own
+ * configuration.
+ */
 export async function eventually<T>(attempt: () => Promise<T>): Promise<T> {
   const until = Date.now() + 30_000;
   for (;;) {

@@ -9,16 +9,19 @@ export type AppFleet = {
   /** YAML of `spec.waves`. */
   readonly waves: string;
   readonly maxUnavailable: number;
-  /** What a reload takes the app. */
+  /** How long the app takes to reload. */
   readonly reloadMs: number;
   readonly source: 'ConfigMap' | 'Secret';
-  /** The app watches its files, and is told nothing. */
+  /** The app watches its files, and gets no reload request. */
   readonly watches?: boolean;
   /** `handle.timeout`. The operator gives up on a silent sidecar 5 s after this time. */
   readonly timeout?: string;
 };
 
-/** A fleet of test/support/reload-app.ts: told over HTTP or by its files, and asked over HTTP what it runs. */
+/**
+ * Pods that run reload-app.ts. They reload on an HTTP request or a file change, and report their
+ * version over HTTP.
+ */
 export function appFleet({
   replicas,
   waves,
@@ -66,7 +69,10 @@ spec:
   };
 }
 
-/** More than its version: `refuse` (why), `unreadyAfterMs`, `health`, `errors`, or what the app does not look at. */
+/**
+ * Builds the app's config. `more` adds fields such as `refuse` (an error message) or `health`: see
+ * reload-app.ts.
+ */
 export function appConfig(version: string, more: object = {}): string {
   return JSON.stringify({ version, ...more });
 }

@@ -52,7 +52,7 @@ export async function removePod(kube: Kube, { namespace, name }: BoundPod): Prom
   await until(`${name} is gone`, async () => (await kube.get(path)) === null);
 }
 
-/** As the kubelet asks for a projected token. */
+/** Requests a token in the same way as the kubelet does for a projected volume. */
 export async function tokenOf(
   kube: Kube,
   namespace: string,
@@ -81,7 +81,7 @@ export function tokenOfPod(
   return tokenOf(kube, namespace, { kind: 'Pod', name, uid }, audience);
 }
 
-/** With other claims, and signed by the cluster's own key, which lies beside the kubeconfig. */
+/** Changes a token's claims, and signs it again with the cluster's key, which is next to the kubeconfig. */
 export function resigned(
   token: string,
   change: (claims: Record<string, object>) => object,

@@ -13,11 +13,11 @@ for (const [how, text] of [
     Buffer.from(`${before}${CANARY} and more`).toString('base64'),
   ]),
 ] as const)
-  test(`the canary is met ${how}`, () => {
+  test(`the canary string is found ${how}`, () => {
     assert.deepEqual(hitsIn([{ where: 'here', text: `some ${text} more` }]), ['here']);
   });
 
-test('what is no canary is not met', () => {
+test('similar strings are not mistaken for the canary string', () => {
   assert.deepEqual(
     hitsIn([
       {
@@ -29,7 +29,7 @@ test('what is no canary is not met', () => {
   );
 });
 
-test('argv and environment of a process are looked at', async (t) => {
+test('the arguments and the environment of a process are searched', async (t) => {
   for (const [where, args, env] of [
     ['argv', [CANARY], {}],
     ['environment', [], { PASSWORD: CANARY }],

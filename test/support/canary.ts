@@ -1,10 +1,14 @@
 /**
- * Is in the Secrets that are sources in the e2e tests, so that wherever it is met, a Secret was said. Not in those of inject-shapes, whose apps say
- * what they read; nor in keys, certificates and tokens, which nobody rolls out.
+ * A marker in the Secrets that the e2e tests roll out. Finding it anywhere else means that a Secret
+ * has leaked. inject-shapes does not use it, because its apps log what they read. Keys,
+ * certificates and tokens do not have it either.
  */
 export const CANARY = 'canary-7Zq4mX1pV8tB';
 
-/** As text, in hex, and in base64 wherever in the bytes it begins: what its neighbours say of the first and last characters is left out. */
+/**
+ * The marker as text, in hex, and in base64 at all three alignments. The base64 forms omit the
+ * characters that depend on the surrounding bytes.
+ */
 const SIGNS: readonly string[] = [
   CANARY,
   Buffer.from(CANARY).toString('hex'),
@@ -16,10 +20,10 @@ const SIGNS: readonly string[] = [
   }),
 ];
 
-/** What is said somewhere. */
+/** A text to search for leaks, and where it came from. */
 export type Said = { readonly where: string; readonly text: string };
 
-/** Where a Secret is told of. */
+/** Returns the places whose text contains the marker. */
 export function hitsIn(said: readonly Said[]): readonly string[] {
   return said
     .filter(({ text }) => SIGNS.some((sign) => text.includes(sign)))

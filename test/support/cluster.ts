@@ -3,11 +3,11 @@ import { connect, type Kube, type KubeObject } from '../../lib/kube/client.ts';
 import type { CallOptions, Query } from '../../lib/kube/transport.ts';
 import { reflect, type Store } from '../../lib/kube/reflector.ts';
 
-/** The real cluster that KUBECONFIG names, with our images and CRDs in it. Once a test file; its end ends the watches. */
+/** A connection to the cluster in KUBECONFIG, which has our images and CRDs. Closing it stops its watches. */
 export type Cluster = {
   readonly kube: Kube;
   readonly signal: AbortSignal;
-  /** A live copy of a collection, synced; each change is told to `onChange`. */
+  /** Watches a collection, and resolves once the cache has synced. Calls `onChange` for each change. */
   readonly follow: <T extends KubeObject>(
     path: string,
     onChange?: (object: T) => void,
@@ -52,7 +52,7 @@ export async function createCluster(kubeconfig = process.env.KUBECONFIG): Promis
 const nothing = () => {};
 const SILENT = { debug: nothing, info: nothing, warn: nothing, error: nothing };
 
-/** What a story writes is not the operator's: who looks at managedFields can tell them apart. */
+/** Sets a separate field manager, so that managedFields tells the test's writes from the operator's. */
 function asStory(kube: Kube): Kube {
   const by = (given?: CallOptions) => ({
     ...given,

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { OwnerReference } from '../../lib/kube/client.ts';
 
-/** A pod as these tests look at it. */
+/** The fields of a pod that these tests read. */
 export type Pod = {
   readonly metadata: {
     readonly name: string;
@@ -46,7 +46,7 @@ export function restartsOf(pod: Pod, container: string): number {
   return statusOf(pod, container)?.restartCount ?? 0;
 }
 
-/** The first process of the container, by its pid on this machine: the node's processes are processes of the machine. */
+/** The host pid of the container's first process. The test node's processes are visible on the host. */
 export function pidOf(pod: Pod, container: string): number {
   const status = statusOf(pod, container);
   const id = status?.state?.running && status.containerID?.replace(/^.*\/\//, '');
@@ -59,7 +59,10 @@ export function pidOf(pod: Pod, container: string): number {
   return first.pid;
 }
 
-/** Every line that the container wrote, in all its lives: as the kubelet keeps them on the node, so that it needs no API server. */
+/**
+ * The container's log lines, including those from before a restart. Reads the kubelet's files, so
+ * it works without the API server.
+ */
 export function linesOf(
   { metadata: { namespace, name, uid } }: Pod,
   container: string,
@@ -91,7 +94,7 @@ function startTimeOf(pid: string): number {
   return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? 0);
 }
 
-/** Empty where it is gone. */
+/** Returns an empty string if the file cannot be read. */
 function read(file: string): string {
   try {
     return readFileSync(file, 'utf8');

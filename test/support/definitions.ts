@@ -8,7 +8,7 @@ const FILES = ['reloadpolicies', 'reloadclasses', 'reloads', 'logkeys', 'externa
   ],
 );
 
-/** The kinds of our API, for tests of it alone. The operator's release brings them itself. */
+/** Installs the CRDs, for tests that run without the chart. */
 export async function applyDefinitions(): Promise<void> {
   await kubectl(['apply', '--server-side', '--force-conflicts', ...FILES]);
   await kubectl(['wait', '--for=condition=Established', '--timeout=30s', ...FILES]);

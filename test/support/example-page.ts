@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { importImage, kubectl } from './kubectl.ts';
 import { walk } from './walkthrough.ts';
 
-/** Types a page of examples/, in a namespace that is its own. Where it does not do as it says, what is there is shown. */
+/** Runs the commands of a page in examples/. On failure, prints the objects in the page's namespace. */
 export async function typePage(page: string): Promise<void> {
   const namespace = namespaceOf(page);
   await kubectl(['delete', 'namespace', namespace, '--ignore-not-found']);
@@ -17,7 +17,7 @@ export async function typePage(page: string): Promise<void> {
   }
 }
 
-/** Each page has one of its own, and ends by deleting it. */
+/** Finds the page's namespace in the cleanup command that ends each page. */
 function namespaceOf(page: string): string {
   const [, namespace] = /^kubectl delete namespace (\S+)/m.exec(readFileSync(page, 'utf8')) ?? [];
   if (namespace === undefined) throw new Error(`${page} does not delete its namespace`);

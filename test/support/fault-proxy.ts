@@ -1,24 +1,24 @@
 import { connect, createServer, type Socket } from 'node:net';
 
-/** A proxy of bytes in front of a server, that fails as networks do. It knows nothing of TLS or HTTP. */
+/** A TCP proxy that injects network faults. It does not parse TLS or HTTP. */
 export type FaultProxy = {
   readonly port: number;
   /** Connections that are open now. */
   readonly open: () => number;
-  /** Connections that were ever made. */
+  /** The total number of connections so far. */
   readonly made: () => number;
   /** RST to both ends of every connection. */
   readonly reset: () => void;
-  /** No byte flows, on present and on new connections; nobody is told. */
+  /** Silently stops forwarding on existing and new connections. */
   readonly stall: () => void;
-  /** The same for the present connections only: new ones work. */
+  /** Stops forwarding on existing connections only. */
   readonly stallPresent: () => void;
-  /** Ends a stall: the bytes that waited flow. */
+  /** Ends a stall, and forwards the buffered bytes. */
   readonly resume: () => void;
-  /** New connections are refused (ECONNREFUSED); present ones go on. */
+  /** Refuses new connections with ECONNREFUSED. Existing ones keep working. */
   readonly refuse: () => Promise<void>;
   readonly accept: () => Promise<void>;
-  /** Once: after so many more bytes from the server, the connection that brings them is reset. */
+  /** Resets one connection after the server has sent this many more bytes. */
   readonly cutAfter: (bytes: number) => void;
   readonly close: () => Promise<void>;
 };
@@ -59,7 +59,7 @@ export async function createFaultProxy(target: {
     });
     to.on('drain', () => stuck.has(from) || from.resume());
     from.on('end', () => to.end());
-    // A reset by the one is told to the other by 'close'.
+    // The 'close' handler passes a reset on to the other socket.
     from.on('error', () => {});
   };
 

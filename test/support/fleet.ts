@@ -10,14 +10,14 @@ import { keepLogs } from './said.ts';
 import { stays } from './stays.ts';
 import { until } from './until.ts';
 
-/** A fleet in a namespace of its own, with one policy `web`, and what it says when it is asked. */
+/** The pods of a test app in their own namespace, with one policy named `web`. */
 export type Fleet = {
   readonly namespace: string;
   readonly cluster: Cluster;
   readonly operator: Operator;
   /** How many pods the fleet began with. */
   readonly replicas: number;
-  /** What the API server says of the policy of that name; empty before the operator has looked. */
+  /** The policy's status. It is empty until the first reconcile. */
   readonly status: (policy?: string) => ReloadPolicyStatus;
   /** Every status of `web` since the start, oldest first. */
   readonly statuses: () => readonly ReloadPolicyStatus[];
@@ -25,34 +25,37 @@ export type Fleet = {
     what: string,
     holds: (status: ReloadPolicyStatus) => boolean | Promise<boolean>,
   ) => Promise<ReloadPolicyStatus>;
-  /** `kubectl apply` of the source with that content; its resourceVersion then. */
+  /** Applies the source with this content, and returns its new resourceVersion. */
   readonly edit: (
     content: string,
     annotations?: Readonly<Record<string, string>>,
   ) => Promise<string>;
-  /** An edit, the end of its rollout, and the Reload that it left. */
+  /** Edits the source, waits for the rollout to end, and returns its Reload. */
   readonly rollOut: (content: string) => Promise<Reload>;
-  /** The rollout that is under way, or the last one, has ended, and its Reload says how. */
+  /** Waits until this rollout has ended and its Reload has an outcome. */
   readonly ended: (rollout: number) => Promise<Reload>;
   readonly reload: (rollout: number) => Promise<Reload | null>;
   readonly events: () => Promise<readonly Event[]>;
-  /** Pods that are not on their way out, by name. */
+  /** The pods that are not terminating, sorted by name. */
   readonly pods: () => readonly Pod[];
   readonly pod: (name: string) => Pod;
-  /** How often each pod's app was told to reload since it started first, by its own log. */
+  /** The number of reloads in the log of each pod's app. */
   readonly told: () => Told;
-  /** For a second nobody is told anything. */
+  /** Asserts for one second that no app has reloaded since `before`. */
   readonly quiet: (before: Told) => Promise<void>;
   /** The version that each pod's app serves at this moment. */
   readonly serving: () => Promise<Serving>;
-  /** Every pod serves that version, at the latest in a moment: nginx's old workers take one more connection while they quit. */
+  /**
+   * Waits briefly until every pod serves this version. An old nginx worker may accept one more
+   * connection while it exits.
+   */
   readonly serves: (version: string) => Promise<void>;
-  /** `kubectl apply` of the policy as it was made. */
+  /** Applies the original policy again. */
   readonly applyPolicy: () => Promise<void>;
   /** `kubectl patch` of the policy's spec. */
   readonly patch: (spec: object) => Promise<void>;
   readonly scale: (replicas: number) => Promise<void>;
-  /** Every pod is Ready, and its sidecar is connected to the present leader. */
+  /** Waits until every pod is Ready and its sidecar is connected to the current leader. */
   readonly whole: (replicas: number) => Promise<void>;
 };
 
@@ -60,7 +63,7 @@ export type Told = Readonly<Record<string, number>>;
 export type Serving = Readonly<Record<string, string>>;
 export type Event = { readonly type: string; readonly reason: string; readonly message: string };
 
-/** What makes one kind of fleet: its manifests, and how its app is asked. */
+/** Describes a test app: its manifests, and how to query it. */
 export type Kind = {
   readonly replicas: number;
   /** Without `metadata.namespace`. `pods` comes last, when the operator has adopted the source, so that no pod waits for its files. */
@@ -72,7 +75,7 @@ export type Kind = {
   readonly serves: (ip: string) => Promise<string>;
 };
 
-/** In a namespace that is made anew, or (`isThere`) by `makeAnew` before. */
+/** Recreates the namespace first, unless `isThere` says that the caller has already called `makeAnew`. */
 export async function createFleet(
   namespace: string,
   kind: Kind,
@@ -232,7 +235,7 @@ async function recreateNamespace(name: string, ownLabels: object): Promise<void>
   await kubectl(['apply', '-f', '-'], JSON.stringify(namespace));
 }
 
-/** The same for every pod: `each(told, 1)`. */
+/** Maps every pod name to the same value, as in `each(told, 1)`. */
 export function each<T>(
   pods: Readonly<Record<string, unknown>>,
   value: T,
@@ -240,7 +243,7 @@ export function each<T>(
   return Object.fromEntries(Object.keys(pods).map((name) => [name, value]));
 }
 
-/** How much was added to each count since `before`; a pod that is new had none. */
+/** The increase of each count since `before`. A new pod starts at 0. */
 export function since(before: Told, now: Told): Told {
   return Object.fromEntries(
     Object.entries(now).map(([name, count]) => [name, count - (before[name] ?? 0)]),

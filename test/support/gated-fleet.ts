@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { appFleet } from './app-fleet.ts';
 import { counts, type Fleet, since } from './fleet.ts';
 
-/** An app that takes every config, says it is Ready, and is not well with some. */
+/** An app that accepts every config and stays Ready, so only a gate can detect a bad config. */
 export const GATED_FLEET = appFleet({
   replicas: 2,
   waves: '[{ upTo: 1, bake: 4s }, { upTo: 100%, bake: 1s }]',
@@ -11,12 +11,12 @@ export const GATED_FLEET = appFleet({
   source: 'ConfigMap',
 });
 
-/** The policy's gates, and no others. */
+/** Replaces the policy's HTTP, metrics and Job gates. */
 export function gated(fleet: Fleet, gates: object): Promise<void> {
   return fleet.patch({ gates: { http: null, metrics: null, job: null, ...gates } });
 }
 
-/** An edit that the canary takes and that is then taken back: it is told twice, and the other pod never. */
+/** Applies an edit and asserts that it is rolled back: the canary reloads twice, and the other pod never. */
 export async function comesBack(
   fleet: Fleet,
   content: string,

@@ -3,7 +3,10 @@ import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import { ARGO_CD_FILE } from '../../hack/generate/charts.ts';
 
-/** What GitOps tools make of an object: asked of test/cluster/go/gitops, which is built of their own libraries. */
+/**
+ * An object's health according to the GitOps tools. test/cluster/go/gitops computes it with their
+ * own libraries.
+ */
 export type Seen = { readonly argoCd: string; readonly kstatus: string; readonly message: string };
 
 type Thing = { readonly kind: string };
@@ -28,7 +31,7 @@ export async function seen(object: Thing): Promise<Seen> {
   };
 }
 
-/** The actions that its menu has enabled, in the order of their names. */
+/** The sorted names of the actions that Argo CD enables for the object. */
 export async function enabled(object: Thing): Promise<readonly string[]> {
   const [answer] = await ask({ object, script: actionsOf(object)['discovery.lua'] });
   if (answer?.value === undefined) throw new Error(answer?.error);
@@ -59,7 +62,7 @@ function actionsOf(object: Thing): Actions {
   return parse(dataOf('actions', object)) as Actions;
 }
 
-/** As Argo CD finds it in its ConfigMap. */
+/** Reads the customization for this kind from Argo CD's ConfigMap. */
 function dataOf(what: 'health' | 'actions', { kind }: Thing): string {
   const { data } = parse(readFileSync(ARGO_CD_FILE, 'utf8')) as {
     readonly data: Readonly<Record<string, string>>;

@@ -14,7 +14,7 @@ export function injectedFleet(replicas: number): Kind {
   return plainFleet(nginxFleet({ replicas, waves, maxUnavailable: 2 }));
 }
 
-/** A pod that is only tried. */
+/** Creates a pod in a dry run, and returns whether it got the sidecar. */
 export async function isInjected(fleet: Fleet): Promise<boolean> {
   const made = await fleet.cluster.kube.create<Pod>(
     `/api/v1/namespaces/${fleet.namespace}/pods`,

@@ -1,6 +1,9 @@
 import { readFileSync } from 'node:fs';
 
-/** In how many seconds the kernel asks the other end of that connection whether it is there; null where it will not. Of IPv4, on Linux. */
+/**
+ * The seconds until the connection's next TCP keepalive probe, or null if none is scheduled. IPv4
+ * on Linux only.
+ */
 export function keepaliveIn(
   of: { readonly localPort: number } | { readonly remotePort: number },
 ): number | null {

@@ -13,7 +13,7 @@ export function assertOwnCluster(action: string): void {
   );
 }
 
-/** What a user has: `kubectl ARGS`, with what it is to read on stdin. What it printed; throws with what it complained of. */
+/** Runs `kubectl ARGS` with `input` on stdin. Returns stdout, or throws with stderr. */
 export function kubectl(args: readonly string[], input = ''): Promise<string> {
   return run(process.env.KUBECTL ?? 'kubectl', args, input);
 }
@@ -28,7 +28,7 @@ export function onCluster(...verb: readonly string[]): Promise<string> {
   );
 }
 
-/** An image of test/cluster/images.sh, made and in that cluster. */
+/** Builds an image with test/cluster/images.sh, and imports it into the cluster. */
 export async function importImage(name: string): Promise<void> {
   await run(
     `${import.meta.dirname}/../cluster/images.sh`,
@@ -44,7 +44,7 @@ function run(program: string, args: readonly string[], input: string): Promise<s
       else
         reject(new Error(`${args.join(' ')}: ${stderr.trim() || error.message}`, { cause: error }));
     });
-    // Who ends before it has read that is no matter of the story: how it ended says enough.
+    // The child may exit before it reads stdin. Its exit status reports any failure.
     child.stdin?.on('error', () => {});
     child.stdin?.end(input);
   });

@@ -14,11 +14,11 @@ export type Heard = {
 export type Listener = {
   readonly url: (path: string) => string;
   readonly heard: (path: string) => readonly Heard[];
-  /** False: it reads each request, and breaks off without an answer, so that nobody knows whether it was taken. */
+  /** With false, the server reads each request and then drops the connection without a response. */
   readonly answers: (does: boolean) => void;
-  /** Nobody is there any more: connections are refused. */
+  /** Stops listening, so that connections are refused. */
   readonly close: () => void;
-  /** At the same address. */
+  /** Listens again at the same address. */
   readonly comeBack: () => Promise<void>;
 };
 
@@ -29,7 +29,7 @@ export async function createListener(answer = '{}'): Promise<Listener> {
     const headers = Object.fromEntries(
       Object.entries(sent).map(([name, value]) => [name, String(value)]),
     );
-    // Who breaks off in the middle has said nothing.
+    // An aborted request is not recorded.
     void text(response.req).then(
       (body) => {
         heard.push({ path, headers, body, isAnswered: isAnswering });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 
-/** Pods reach the machine at the first address of the network whose second one is the API server's. */
+/** The address at which pods reach the host: x.y.z.1, if the API server is at x.y.z.2. */
 export function machine(): string {
   assert.ok(process.env.KUBECONFIG, 'set KUBECONFIG, KUBECTL and CLUSTER: see test/cluster/up.sh');
   const server = /server: "?https:\/\/(\d+\.\d+\.\d+)\.2:/.exec(

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { dirname, join } from 'node:path';
 import { kubectl } from './kubectl.ts';
 
-/** Who has written what of an object, by the API server's own notes. */
+/** An object with its managedFields, which record the writer of each field. */
 export type Managed = {
   readonly kind: string;
   readonly metadata: {
@@ -20,7 +20,7 @@ export type Manager = {
 
 const folder = () => join(dirname(process.env.KUBECONFIG ?? ''), 'managers');
 
-/** Before a namespace goes, and its objects with it. */
+/** Saves the objects' field managers to disk. Call it before the namespace is deleted. */
 export function keepManagers(namespace: string, objects: readonly Managed[]): void {
   mkdirSync(folder(), { recursive: true });
   writeFileSync(
@@ -29,7 +29,7 @@ export function keepManagers(namespace: string, objects: readonly Managed[]): vo
   );
 }
 
-/** Of every namespace that was kept in this run. */
+/** Everything that `keepManagers` has saved in this run. */
 export function managedBefore(): readonly Managed[] {
   if (!existsSync(folder())) return [];
   return readdirSync(folder()).flatMap(
@@ -37,7 +37,7 @@ export function managedBefore(): readonly Managed[] {
   );
 }
 
-/** Of the Namespace, and of all that is in it, nothing but who wrote which fields. */
+/** The field managers of the Namespace and of every object in it. */
 export async function managedIn(namespace: string): Promise<readonly Managed[]> {
   return (await objectsIn(namespace)).map(managersOf);
 }

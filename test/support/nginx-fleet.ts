@@ -45,17 +45,17 @@ type Manifest = {
   readonly spec: Readonly<Record<string, unknown>>;
 };
 
-/** A config whose pages say the version. */
+/** An nginx config that serves its version. */
 export function page(version: string, more = ''): string {
   return pageWith(version, 'return 200 "ready\\n";', more);
 }
 
-/** nginx knows no such directive, and keeps its old config. */
+/** A config with an unknown directive. nginx rejects it and keeps the old one. */
 export function badPage(version: string): string {
   return page(version, 'keepalive_timeot 65;');
 }
 
-/** nginx takes it, and the first two probes pass. They all come from one address, so that the third one is answered 503. */
+/** A valid config with a rate limit: the first two probes pass, and the third gets a 503. */
 export function slowPoison(version: string): string {
   const limit = 'limit_req_zone $binary_remote_addr zone=health:32k rate=6r/m;\n';
   return (
@@ -79,7 +79,7 @@ function pageWith(version: string, healthz: string, more: string): string {
 `;
 }
 
-/** By the header of a connection of its own: what a worker answers that was started by the last reload. */
+/** Reads the X-Config header over a new connection, so that a worker from the latest reload answers. */
 function versionAt(ip: string): Promise<string> {
   return new Promise((resolve) => {
     get({ host: ip, port: 8080, path: '/', agent: false, timeout: 5000 }, (response) => {

@@ -4,7 +4,7 @@ import { pidOf, restartsOf } from './containers.ts';
 import { counts, each, type Fleet, since, type Told } from './fleet.ts';
 import { until } from './until.ts';
 
-/** How often each app was told before a rollout, and the rollout's number. */
+/** Each app's reload count before a rollout, and the rollout's number. */
 export type Start = { readonly old: Told; readonly rollout: number };
 
 /** Waits for two replicas of the operator, and until all pods are Ready and connected. */
@@ -39,7 +39,7 @@ export function canaryBakeStarts(fleet: Fleet): readonly string[] {
   ];
 }
 
-/** An edit, and the name of the one pod that runs it. */
+/** Applies an edit, waits until the canary is baking, and returns the canary's name. */
 export async function canaryBakes(
   fleet: Fleet,
   { old, rollout }: Start,
@@ -53,7 +53,7 @@ export async function canaryBakes(
   return canaryOf(fleet, old);
 }
 
-/** An edit, and the name of the one pod whose app was told of it. */
+/** Applies an edit, waits until one app starts to reload, and returns its pod's name. */
 export async function canaryIsTold(
   fleet: Fleet,
   { old }: Start,
@@ -73,7 +73,7 @@ function canaryOf(fleet: Fleet, old: Told): string {
   return canary;
 }
 
-/** And every app was told exactly once. */
+/** Asserts that the rollout succeeds and that every app reloads exactly once. */
 export async function succeeds(
   fleet: Fleet,
   { old, rollout }: Start,
@@ -87,14 +87,14 @@ export async function succeeds(
   assert.equal(fleet.status().rollout, rollout);
 }
 
-/** How often the apps of the others were told since. */
+/** The reload counts of all other pods since the start. */
 export function toldBeside(pod: string, fleet: Fleet, { old }: Start): readonly number[] {
   return Object.entries(since(old, fleet.told())).flatMap(([name, count]) =>
     name === pod ? [] : [count],
   );
 }
 
-/** The sidecars of these pods are there, hold their connections, and do nothing. */
+/** Freezes the sidecars of these pods while `act` runs. Their connections stay open. */
 export async function whileSilent(
   fleet: Fleet,
   names: readonly string[],

@@ -10,18 +10,18 @@ import { until } from './until.ts';
 export type Operator = {
   /** The pod of the process that holds the Lease. */
   readonly leader: () => Pod;
-  /** Of the process that holds the Lease: another one even where it runs in the same pod again. */
+  /** The Lease's holder identity. It changes when the process restarts, even in the same pod. */
   readonly identity: () => string;
   readonly pods: () => readonly Pod[];
-  /** Those of the webhook, which is a program of its own. */
+  /** The pods of the webhook, which runs separately from the operator. */
   readonly webhooks: () => readonly Pod[];
-  /** Two replicas are Ready, and one leads: whatever the story before did to them. */
+  /** Waits until two replicas are Ready and one is the leader, even if an earlier test disrupted them. */
   readonly settle: () => Promise<void>;
   /** kill -9 of the leader's process. The kubelet starts it again; meanwhile the other replica takes over. */
   readonly killLeader: () => void;
-  /** When another process than `identity` holds the Lease. */
+  /** Waits until a process other than `identity` holds the Lease. */
   readonly otherLeads: (identity: string) => Promise<void>;
-  /** Pods of that namespace whose streams the leader has, by its log. */
+  /** The pods in this namespace that are connected to the leader, according to its log. */
   readonly connected: (namespace: string) => ReadonlySet<string>;
   /** What the leader answers at /metrics. */
   readonly metrics: () => Promise<string>;
@@ -32,7 +32,7 @@ type Lease = KubeObject & { readonly spec?: { readonly holderIdentity?: string }
 export const SYSTEM = 'fleet-reload-system';
 export const CHART = `${import.meta.dirname}/../../charts/fleet-reload`;
 const QUICK = ['lease.duration=4s', 'lease.renewDeadline=3s', 'lease.retryPeriod=500ms'];
-/** The chart's own Lease, for what is measured. */
+/** The chart's default Lease settings. */
 export const USUAL_LEASE = [
   'lease.duration=15s',
   'lease.renewDeadline=10s',
@@ -43,7 +43,10 @@ const LEADER = 'fleetreload.dev/leader';
 /** What `describeInstall` gave after the last install of this process. */
 let lastInstall = '';
 
-/** Installs our release with these values, whatever a story did to it before. An operator that stories share is only followed. */
+/**
+ * Installs our release with these values, undoing changes by earlier tests. A shared operator is
+ * left as it is.
+ */
 export async function installOperator(
   cluster: Cluster,
   values: readonly string[] = [],
@@ -62,7 +65,7 @@ async function describeInstall(values: readonly string[]): Promise<string> {
   return `${values.join()} ${await kubectl(['get', 'deployments,secrets', '-n', SYSTEM, '-o', versions])}`;
 }
 
-/** The one that is installed already, whoever did it. */
+/** Watches an operator that is already installed. */
 export async function followOperator({ follow }: Cluster): Promise<Operator> {
   const all = await follow<Pod>(`/api/v1/namespaces/${SYSTEM}/pods`, keepLogs);
   const leases = await follow<Lease>(`/apis/coordination.k8s.io/v1/namespaces/${SYSTEM}/leases`);
@@ -101,7 +104,7 @@ export async function followOperator({ follow }: Cluster): Promise<Operator> {
           crashed.length === 0,
           `No story kills the shared operator, but it restarted.\n${describePods(crashed)}`,
         );
-      // The kubelet starts a container again at once, but makes it wait the second time; a new pod starts at once.
+      // The kubelet backs off from the second restart of a container, so a new pod starts sooner.
       const restarted = pods().filter((pod) => restartsOf(pod, 'operator') > 1);
       if (restarted.length > 0)
         await kubectl([
@@ -141,7 +144,7 @@ export async function applyOperator(
   more: Readonly<Record<string, unknown>> = {},
 ): Promise<void> {
   await makeSystem();
-  // The definitions of our kinds may be there by kubectl, of a test of the API alone; and what a story wrote is written over.
+  // Take over CRDs that an API test applied with kubectl, and overwrite changes by earlier tests.
   const there = ['--take-ownership', '--force-conflicts'];
   const set = [...QUICK, ...values].flatMap((value) => ['--set', value]);
   const json = Object.entries(more).flatMap(([name, value]) => [
@@ -175,7 +178,7 @@ function describePods(pods: readonly Pod[]): string {
   return pods.flatMap(describe).join('\n');
 }
 
-/** The namespace of our release, where it is not there yet. */
+/** Creates the release's namespace if it does not exist. */
 export async function makeSystem(): Promise<void> {
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
   await kubectl(

@@ -27,7 +27,7 @@ export function blocksOf(page: string): readonly Block[] {
   );
 }
 
-/** Manifests of our kinds: blocks of YAML, and what commands are given to read between `<<'YAML'` and `YAML`. */
+/** The manifests of our kinds in the docs, from YAML blocks and shell heredocs. */
 export function examples(): readonly Block[] {
   return pages()
     .flatMap(blocksOf)
@@ -42,7 +42,7 @@ function heredocsIn(block: Block): readonly Block[] {
   }));
 }
 
-/** The words of a page: what is in its blocks and in backticks is left out. */
+/** A page's prose, without code blocks and inline code. */
 export function wordsOf(page: string): string {
   return readFileSync(page, 'utf8')
     .replaceAll(/^```\w*\n[\s\S]*?^```$/gm, '')

@@ -1,7 +1,7 @@
 import { parse, stringify } from 'yaml';
 import type { Kind } from './fleet.ts';
 
-/** What somebody has before they know of us, and the one label that they add: the same fleet without our sidecar and its volumes. */
+/** The same fleet as a user would write it, without our sidecar and its volumes. */
 export function plainFleet(kind: Kind): Kind {
   return {
     ...kind,
@@ -38,7 +38,7 @@ function plain(deployment: Deployment): Deployment {
     metadata,
     spec: {
       ...rest,
-      // By hand, a pod mounts the sidecar's folder of the volume.
+      // Drop the subPath, which only a pod with a hand-written sidecar needs.
       containers: containers.map((container) => ({
         ...container,
         volumeMounts: container.volumeMounts.map(({ subPath: _folder, ...mount }) => mount),

@@ -8,7 +8,7 @@ import { plugin } from './plugin.ts';
 const folder = mkdtempSync(join(tmpdir(), 'plugin-'));
 after(() => rmSync(folder, { recursive: true }));
 
-/** Of nobody, so that whoever waits there waits in vain. */
+/** Points to a closed port, so that `wait` never succeeds. */
 const kubeconfig = join(folder, 'kubeconfig');
 writeFileSync(
   kubeconfig,
@@ -21,7 +21,7 @@ current-context: nobody
 );
 const TEN_SECONDS = ['wait', 'web', '--timeout=10s', `--kubeconfig=${kubeconfig}`];
 
-test('a command that is given up is killed', async () => {
+test('an aborted command is killed', async () => {
   const given = new AbortController();
   const ended = plugin(TEN_SECONDS, { givenUp: given.signal });
   given.abort();

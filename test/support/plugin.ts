@@ -11,36 +11,36 @@ export type Ended = {
   readonly stderr: string;
 };
 
-type How = {
-  /** Sees what it printed so far; true interrupts it as Ctrl-C does. */
+type Options = {
+  /** Called with the output so far. Returning true interrupts the command, like Ctrl-C. */
   readonly until?: (stdout: string) => boolean;
-  /** Nobody waits for it any more. */
+  /** Aborting this signal kills the command. */
   readonly givenUp?: AbortSignal;
   readonly maxMs?: number;
-  /** On stdin. */
+  /** The text for stdin. */
   readonly input?: string;
-  /** As another user: a file in place of $KUBECONFIG. */
+  /** Overrides $KUBECONFIG, to run as another user. */
   readonly kubeconfig?: string;
 };
 
-let made: Promise<string> | undefined;
+let bundled: Promise<string> | undefined;
 
 /** The plugin as one file, as users have it: it starts in a third of the time that its modules take. */
 export function program(): Promise<string> {
-  made ??= bundle('cli/main.ts', 'esm').then((text) => {
+  bundled ??= bundle('cli/main.ts', 'esm').then((text) => {
     const folder = mkdtempSync(join(tmpdir(), 'kubectl-reload-'));
     process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
     const file = join(folder, 'kubectl-reload.mjs');
     writeFileSync(file, text);
     return file;
   });
-  return made;
+  return bundled;
 }
 
-/** `kubectl reload ARGS`, as a user runs it. One that is given up, or is not there in time, is killed: its status is null. */
+/** Runs `kubectl reload ARGS`. A command that is aborted or times out is killed, and its status is null. */
 export async function plugin(
   args: readonly string[],
-  { until, givenUp, maxMs = 120_000, input = '', kubeconfig }: How = {},
+  { until, givenUp, maxMs = 120_000, input = '', kubeconfig }: Options = {},
 ): Promise<Ended> {
   const env = { ...process.env, ...(kubeconfig !== undefined && { KUBECONFIG: kubeconfig }) };
   const file = await program();
@@ -50,7 +50,7 @@ export async function plugin(
     stdio: ['pipe', 'pipe', 'pipe'],
     env,
   });
-  // Who ends before it has read that is no matter of the story: how it ended says enough.
+  // The child may exit before it reads stdin. Its exit status reports any failure.
   child.stdin.on('error', () => {}).end(input);
   const kill = () => child.kill('SIGKILL');
   if (givenUp?.aborted) kill();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { kubectl } from './kubectl.ts';
 
-/** PodSecurity `restricted` is enforced on the namespace: a pod that asks for nothing of it is refused. */
+/** Asserts that the namespace enforces the `restricted` Pod Security level. */
 export async function letsNoRootIn(namespace: string): Promise<void> {
   const pod = {
     apiVersion: 'v1',

@@ -1,7 +1,7 @@
 import { kubectl } from './kubectl.ts';
 import { until } from './until.ts';
 
-/** No pod is let into a namespace before that has its ServiceAccount, which comes a moment later. */
+/** Waits for the default ServiceAccount. A new namespace admits no pods until it exists. */
 export async function podsAreLetIn(namespace: string): Promise<void> {
   const isThere = () =>
     kubectl(['-n', namespace, 'get', 'serviceaccount', 'default']).then(

@@ -2,8 +2,9 @@ import { SOME_CPU } from './containers.ts';
 import { kubectl } from './kubectl.ts';
 
 /**
- * A real Prometheus in that namespace that scrapes its fleet each second; where it answers, once it does. To ask again costs nothing.
- * Debian's is built without the discovery of Kubernetes: it finds the pods by DNS, and they name themselves in their series.
+ * Starts a Prometheus that scrapes the fleet every second, and returns its URL once it is ready.
+ * Safe to call again. Debian's build lacks Kubernetes discovery, so it finds the pods by DNS, and
+ * each pod adds its own `pod` label.
  */
 export async function prometheus(namespace: string): Promise<string> {
   await kubectl(['apply', '-n', namespace, '-f', '-'], manifestsOf(namespace));

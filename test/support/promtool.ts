@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
 
-/** Prometheus' own checker, run where these files are; throws with what it complained of. */
+/** Runs promtool in a temporary folder with these files. Throws with its output on failure. */
 export async function promtool(
   args: readonly string[],
   files: Readonly<Record<string, unknown>>,

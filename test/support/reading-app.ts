@@ -6,18 +6,18 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { createServer } from 'node:http';
 
-type Asked = {
+type Options = {
   readonly mounts: readonly string[];
-  /** With an fsGroup the group of a file is the same whoever filled the volume. */
+  /** Also log each file's group. With an fsGroup, the group does not depend on who wrote the file. */
   readonly isGrouped: boolean;
-  /** An init container's or a Job's: it reads once, and ends. */
+  /** Read once and exit, as an init container or a Job does. */
   readonly endsAtOnce: boolean;
-  /** What it calls itself, for those who signal it. */
+  /** The process name, for the signal handle. */
   readonly title?: string;
   readonly port?: number;
 };
 
-const { mounts, isGrouped, endsAtOnce, title, port } = JSON.parse(process.argv[1] ?? '') as Asked;
+const { mounts, isGrouped, endsAtOnce, title, port } = JSON.parse(process.argv[1] ?? '') as Options;
 let shown = '';
 
 if (title !== undefined) process.title = title;
@@ -29,16 +29,16 @@ if (port !== undefined && !endsAtOnce) {
     response.end(JSON.stringify({ v: readFileSync(`${mounts[0]}/..revision`, 'utf8').trim() }));
   }).listen(port);
 }
-look();
-if (!endsAtOnce) setInterval(look, 200);
+logChanges();
+if (!endsAtOnce) setInterval(logChanges, 200);
 
-function look(): void {
+function logChanges(): void {
   const seen = JSON.stringify([...new Set(mounts.flatMap(filesIn))].toSorted());
   if (seen !== shown) console.log(`saw ${seen}`);
   shown = seen;
 }
 
-/** As an app finds them: by their names, through whatever links. */
+/** Lists the files as an app sees them, following symlinks. */
 function filesIn(path: string): string[] {
   try {
     const stat = statSync(path);
@@ -50,7 +50,7 @@ function filesIn(path: string): string[] {
       `${path} ${(stat.mode & 0o7777).toString(8)}${isGrouped ? `:${stat.gid}` : ''} ${readFileSync(path, 'utf8')}`,
     ];
   } catch (error) {
-    // A swap may come between two looks; the next one is whole.
+    // A swap may happen during the listing. The next poll is consistent again.
     return [`${path} ${(error as Error).message}`];
   }
 }

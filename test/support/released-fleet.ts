@@ -17,26 +17,26 @@ export type ReleasedFleet = {
   readonly namespace: string;
   readonly status: () => Status;
   readonly pods: () => readonly Pod[];
-  /** What the pods say, in order: `v1 1` is version v1 of the app with config 1. */
+  /** The pods' responses, sorted. `v1 1` means app version v1 with config 1. */
   readonly says: () => Promise<readonly string[]>;
-  /** Until they say so. */
+  /** Waits until the pods give exactly these responses. */
   readonly comesTo: (...said: readonly string[]) => Promise<void>;
   /** `helm upgrade`, which keeps the values that are not given. `wait: false`: it does not wait for the pods. */
   readonly upgrade: (values: Values, options?: { readonly wait?: boolean }) => Promise<void>;
   readonly helm: (...args: readonly string[]) => Promise<string>;
   readonly kubectl: (...args: readonly string[]) => Promise<string>;
   readonly until: (what: string, holds: (status: Status) => boolean) => Promise<void>;
-  /** How many pods say that. */
+  /** The number of pods that give this response. */
   readonly count: (said: string) => Promise<number>;
   /** How many pods were ever created. */
   readonly started: () => number;
   /** The fewest Ready pods at any moment since the install. */
   readonly fewestReady: () => number;
   readonly scale: (replicas: number) => Promise<string>;
-  /** Until the second wave of `APPROVAL` waits. */
+  /** Waits until the second wave of `APPROVAL` is awaiting approval. */
   readonly awaitsApproval: () => Promise<void>;
   readonly approve: () => Promise<void>;
-  /** Until a rollout has failed, and the pods say so. */
+  /** Waits until the rollout is rolled back and the pods give these responses. */
   readonly isRefused: (...said: readonly string[]) => Promise<void>;
 };
 

@@ -1,4 +1,7 @@
-/** An app of a release: it says its own version and its config. It reads that as it starts, and on POST /-/reload. `bad` in either ends it. With `wrong` it is Ready, and no order passes. */
+/**
+ * An app that serves its version and its config. It reads the config at startup and on POST
+ * /-/reload. It exits if either contains `bad`. With `wrong`, it stays Ready but /order fails.
+ */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';

@@ -1,7 +1,8 @@
 /**
- * An app that reloads over HTTP, for pods: `localhost/node:24` runs this file from a ConfigMap. POST /-/reload, or with WATCHES=true the swap of
- * its files, has it read the config again and log `told`; GET /version says what runs; GET /healthz is the readiness. It logs the trace that it is part of. It may be slow (RELOAD_MS), refuse a config, or take one that
- * makes it unready after a while, or that only GET /health/config and GET /metrics tell of.
+ * A test app that `localhost/node:24` runs from a ConfigMap. It reloads and logs `told` on POST
+ * /-/reload, or on a file swap if WATCHES=true. RELOAD_MS slows the reload down. GET /version
+ * returns the running version, and GET /healthz is the readiness probe. A config can make the app
+ * refuse the reload, become unready later, or report errors only at /health/config and /metrics.
  */
 
 import { readFileSync, watch } from 'node:fs';
@@ -65,7 +66,8 @@ const server = createServer((request, response) => {
   }
 });
 server.listen(8080);
-// As one that watches a mounted ConfigMap: what it refuses it tells nobody, and keeps what it has.
+// Like an app that watches a mounted ConfigMap, it silently keeps its old config if the new one is
+// bad.
 if (process.env.WATCHES === 'true')
   watch('/config', (_, name) => name === '..data' && void reload().catch(() => undefined));
 process.on('SIGTERM', () => process.exit(0));

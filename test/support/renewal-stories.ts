@@ -5,7 +5,10 @@ import { test } from 'node:test';
 /** Whether an app runs with that config and that Secret. */
 export type Fits = (written: string, renewed: string) => boolean;
 
-/** People change what is written, or a machine what is renewed. Answers what pods got after that, such as `A1 B0 P1 runs`. */
+/**
+ * Applies new versions of the hand-edited and the renewed sources. Returns what the pods got, such
+ * as `A1 B0 P1 runs`.
+ */
 type Change = (written: string, renewed: string) => Promise<readonly string[]> | readonly string[];
 
 const FOLDER = new URL('../scenarios/renewals/', import.meta.url);
@@ -18,13 +21,13 @@ export function testRenewals(title: string, open: (fits: Fits) => Change | Promi
   for (const file of readdirSync(FOLDER))
     test(`${title}: ${file}`, async () => {
       const script = readFileSync(new URL(file, FOLDER), 'utf8');
-      const told = await retell(script, open);
-      if (process.env['UPDATE']) writeFileSync(new URL(file, FOLDER), told);
-      else assert.equal(told, script);
+      const transcript = await replay(script, open);
+      if (process.env['UPDATE']) writeFileSync(new URL(file, FOLDER), transcript);
+      else assert.equal(transcript, script);
     });
 }
 
-async function retell(
+async function replay(
   script: string,
   open: (fits: Fits) => Change | Promise<Change>,
 ): Promise<string> {
@@ -41,14 +44,14 @@ async function retell(
     );
   });
   const live = new Map(['A', 'B', 'P'].map((source) => [source, `${source}0`]));
-  const told: string[] = [];
+  const transcript: string[] = [];
   for (const line of lines) {
-    told.push(line);
+    transcript.push(line);
     if (!/^>( \w\d)+$/.test(line)) continue;
     for (const version of line.slice(2).split(' ')) live.set(version.slice(0, 1), version);
     const [a, b, p = ''] = live.values();
     const got = await change(`${a} ${b}`, p);
-    told.push(...(got.length === 0 ? ['nothing'] : got).map((it) => `  ${it}`));
+    transcript.push(...(got.length === 0 ? ['nothing'] : got).map((it) => `  ${it}`));
   }
-  return told.join('\n');
+  return transcript.join('\n');
 }

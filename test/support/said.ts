@@ -14,14 +14,14 @@ import { keepManagers, type Managed, objectsIn } from './managers.ts';
 import type { Operator } from './operator.ts';
 
 /*
- * All that a cluster says anywhere but in Secrets. Pods take their logs with them, and namespaces their objects: so logs are kept as pods change,
- * and objects before a namespace goes.
+ * Collects all text in a cluster outside Secrets, to search it for leaks. Logs are saved as pods change,
+ * and objects before their namespace is deleted.
  */
 
 const home = () => dirname(process.env.KUBECONFIG ?? '');
 const kept = (...path: readonly string[]) => join(home(), 'said', ...path);
 
-/** Links its logs: what is written to them until it is gone can be read afterwards, too. */
+/** Hard-links the pod's log files, so that they can be read after the pod is deleted. */
 export function keepLogs({ metadata: { namespace, name, uid } }: Pick<Pod, 'metadata'>): void {
   const folder = `${namespace}_${name}_${uid}`;
   const from = join(home(), 'podlogs', folder);
@@ -37,7 +37,10 @@ export function keepLogs({ metadata: { namespace, name, uid } }: Pick<Pod, 'meta
   }
 }
 
-/** What the objects of a namespace say before it goes, who wrote to them, and what the operator says in its metrics. */
+/**
+ * Saves the namespace's objects except Secrets, their field managers and the operator's metrics,
+ * before the namespace is deleted.
+ */
 export async function keepWords(namespace: string, operator: Operator): Promise<void> {
   const objects = await objectsIn(namespace);
   keepManagers(namespace, objects);
@@ -49,7 +52,7 @@ export async function keepWords(namespace: string, operator: Operator): Promise<
   writeFileSync(kept('words', `${namespace}-${Date.now()}.json`), JSON.stringify(words));
 }
 
-/** Of the whole run: what was kept, and what there is now. */
+/** All text of the run, both saved and current. */
 export async function everythingSaid(operator: Operator): Promise<readonly Said[]> {
   const cluster = new RegExp(`/kube-${process.env.CLUSTER}(-sys)?(/|$)`, 'm');
   return [
@@ -84,7 +87,7 @@ export function processesWhere(isOurs: (pid: number) => boolean): readonly Said[
     ]);
 }
 
-/** Of every kind that can be listed, Events too, but of Secrets; with who manages what. */
+/** Every object that can be listed except Secrets, with its managedFields. */
 async function everyObject(): Promise<readonly Said[]> {
   const kinds = (await kubectl(['api-resources', '--verbs=list', '-o', 'name'])).trim().split('\n');
   const asked = kinds.filter((kind) => kind !== 'secrets').join();
@@ -115,7 +118,7 @@ function filesBelow(folder: string): readonly string[] {
   });
 }
 
-/** None where it is not there, or not any more. */
+/** Returns an empty list if the folder does not exist. */
 function entriesOf(folder: string): readonly Dirent[] {
   try {
     return readdirSync(folder, { withFileTypes: true });
@@ -124,7 +127,7 @@ function entriesOf(folder: string): readonly Dirent[] {
   }
 }
 
-/** Empty where it is gone. */
+/** Returns an empty string if the file cannot be read. */
 function read(file: string): string {
   try {
     return readFileSync(file, 'latin1');

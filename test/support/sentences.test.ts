@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isSaidBy, sentencesIn } from './sentences.ts';
 
-test('sentences of a source file are its texts of three words, with … for what is put in', () => {
+test('strings of three or more words are extracted, with … for each placeholder', () => {
   const code = [
     "import { a } from 'a b c.ts';",
     '/** `not a sentence` */',
@@ -31,9 +31,9 @@ for (const [message, sentence, isSame, reason] of [
     '… is away',
     '… was asked and has been away since',
     false,
-    'so few letters are in other texts, too',
+    'a very short text must match exactly',
   ],
-  ['… is away', '… is away', true, 'but they are the same'],
+  ['… is away', '… is away', true, 'the short texts are equal'],
 ] as const)
   test(`"${message}" is ${isSame ? '' : 'not '}what "${sentence}" says: ${reason}`, () =>
     assert.equal(isSaidBy(message, sentence), isSame));

@@ -1,6 +1,6 @@
 /**
- * Texts of a source file that are sentences, of three words at least, with `…` for what is put in. Comments and imports are
- * none; a text that goes over several lines is not seen.
+ * Extracts the string literals of three or more words, with `…` for each placeholder. Skips
+ * comments, imports and multi-line strings.
  */
 export function sentencesIn(code: string): readonly string[] {
   return code
@@ -16,7 +16,7 @@ export function sentencesIn(code: string): readonly string[] {
     .filter((text) => text.split(' ').length > 2);
 }
 
-/** From the inside out: what is put in may have a text of its own. */
+/** Replaces the innermost placeholders first, because a placeholder may contain a template of its own. */
 function withoutPlaceholders(line: string): string {
   const less = line.replaceAll(
     /\$\{(?:[^{}`]|\{[^{}`]*\})*(?:`[^`]*`(?:[^{}`]|\{[^{}`]*\})*)*\}/g,
@@ -25,14 +25,14 @@ function withoutPlaceholders(line: string): string {
   return less === line ? line : withoutPlaceholders(less);
 }
 
-/** Whether the message has all that the sentence says, or the sentence all that the message does, in its order. `…` is anything. */
+/** Whether either text contains all parts of the other, in order. `…` matches anything. */
 export function isSaidBy(message: string, sentence: string): boolean {
-  if (isJoint(message) || isJoint(sentence)) return message === sentence;
+  if (isTooShort(message) || isTooShort(sentence)) return message === sentence;
   return hasInOrder(message, piecesOf(sentence)) || hasInOrder(sentence, piecesOf(message));
 }
 
-/** It only joins others: so few letters are found in order in every text. */
-function isJoint(text: string): boolean {
+/** Whether the text has so few literal characters that it would match almost anything. */
+function isTooShort(text: string): boolean {
   return piecesOf(text).join('').length < 8;
 }
 

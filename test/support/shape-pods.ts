@@ -10,7 +10,7 @@ type RunnablePod = PodManifest & {
   readonly spec: { readonly terminationGracePeriodSeconds: number };
 };
 
-/** A golden shape's pod that runs: each of its containers is an app that shows what it reads, and all else is as it stands there. */
+/** Makes a golden shape's pod runnable by running reading-app.ts in each container. */
 export function runnable({ pod, policy }: Shape): RunnablePod {
   const { spec } = pod;
   const { signal, http, verify } = policy.spec.handle;
@@ -44,7 +44,7 @@ export function runnable({ pod, policy }: Shape): RunnablePod {
   };
 }
 
-/** As somebody makes it who wants it injected. */
+/** The pod with its original metadata, so that it gets the sidecar. */
 export function asked({ metadata, spec }: PodManifest, name: string): object {
   return {
     apiVersion: 'v1',
@@ -54,12 +54,12 @@ export function asked({ metadata, spec }: PodManifest, name: string): object {
   };
 }
 
-/** As somebody makes it who knows nothing of us. */
+/** The same pod without labels and annotations, so that it gets no sidecar. */
 export function twin({ spec }: PodManifest, name: string): object {
   return { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec };
 }
 
-/** The container that is told of an edit; null where the app watches its files. */
+/** The container that gets the reload signal or request, or null if the app watches its files. */
 export function toldIn({ pod: { spec }, policy }: Shape): string | null {
   const { signal, http } = policy.spec.handle;
   return signal?.container ?? (http ? (spec.containers[0]?.name ?? null) : null);
@@ -71,7 +71,7 @@ export function readsOnce({ spec }: PodManifest, container: string): boolean {
   return init !== undefined && init.restartPolicy !== 'Always';
 }
 
-/** Where a container has what a ConfigMap or a Secret shows. */
+/** The paths at which the container mounts a ConfigMap or a Secret. */
 function mountsOf({ volumeMounts = [] }: Container, { spec }: PodManifest): readonly string[] {
   const shows = ({ name }: Mount) =>
     (spec.volumes ?? []).some((volume) => volume.name === name && shownBy(volume).length > 0);

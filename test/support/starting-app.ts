@@ -1,6 +1,7 @@
 /**
- * An app that reads its config only as it starts: a file, one that is mounted alone, and a variable. `bad` ends it, `slow` never makes it Ready. It says all three over HTTP, and
- * a greeting, where there is one: that it reads again when it is asked to reload.
+ * An app that reads its config at startup from a volume, a subPath mount and a variable, and serves
+ * all three values. It exits on `bad`, and never becomes Ready on `slow`. It also serves an
+ * optional greeting, which it reads again on /reload.
  */
 
 import { existsSync, readFileSync } from 'node:fs';
@@ -24,5 +25,5 @@ const server = createServer(({ url }, response) => {
     .writeHead(said.includes('slow') ? 503 : 200, { connection: 'close' })
     .end(said + greeting);
 }).listen(8080);
-// Who is sent here while the node still has this address is answered.
+// Keep serving while the node may still route requests to this pod.
 process.once('SIGTERM', () => setTimeout(() => server.close(() => process.exit(0)), 2_000));

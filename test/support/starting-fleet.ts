@@ -10,18 +10,18 @@ import { until } from './until.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;
 
-/** Pods that know nothing of us but a label, read their config only as they start, and restart in waves. */
+/** Pods without a sidecar that read their config only at startup, and are restarted in waves. */
 export type StartingFleet = {
   readonly namespace: string;
   readonly status: () => Status;
-  /** Not on their way out. */
+  /** The pods that are not terminating. */
   readonly pods: () => readonly Pod[];
-  /** Every pod that ever was, by uid. */
+  /** Every pod seen so far, by uid. */
   readonly seen: () => ReadonlyMap<string, Pod>;
   readonly apply: (manifest: object | string) => Promise<string>;
   readonly edit: (version: string) => Promise<string>;
   readonly until: (what: string, holds: (status: Status) => boolean) => Promise<void>;
-  /** So many pods, all of them Ready, and what they say of the config that they started with. */
+  /** Waits until there are exactly this many pods, and all are Ready. */
   readonly whole: (replicas: number) => Promise<void>;
   readonly says: () => Promise<readonly string[]>;
   readonly close: () => Promise<void>;
@@ -34,9 +34,9 @@ export type Shape = {
   readonly waves?: string;
   readonly policy?: object;
   readonly workload?: object;
-  /** The policy names its targets alone. */
+  /** The policy has only `targets`. */
   readonly smallest?: boolean;
-  /** The policy comes last. */
+  /** The policy is created after the workload. */
   readonly adopted?: boolean;
   /** A Secret from which the app takes variables. */
   readonly secret?: { readonly metadata: { readonly name: string } };
@@ -122,7 +122,7 @@ export async function createStartingFleet(
   return fleet;
 }
 
-/** While a pod waits for its successor, it is released, and then its Deployment controls it. */
+/** False for a detached pod, which its Deployment controls directly while it waits for its replacement. */
 function hasController({ metadata }: Pod): boolean {
   if (metadata.labels?.['pod-template-hash']?.startsWith('detached-')) return false;
   return (
@@ -131,7 +131,7 @@ function hasController({ metadata }: Pod): boolean {
   );
 }
 
-/** The body; `failed: …` where there is none. */
+/** Returns the response body, or `failed: …` on an error. */
 export function ask(url: string): Promise<string> {
   return new Promise((resolve) => {
     const request = get(url, { agent: false, timeout: 2_000 }, (response) => {

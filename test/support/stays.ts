@@ -1,6 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Looks for `ms`, often, and throws at the first look at which the condition does not hold: what must not happen needs time to happen in. */
+/**
+ * Polls the condition for `ms`, and throws as soon as it is false. Use it to assert that something
+ * does not happen.
+ */
 export async function stays(
   what: string,
   condition: () => boolean | Promise<boolean>,

@@ -2,10 +2,13 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import type { Ended } from './plugin.ts';
 
-/** What was typed and what came of it, as a text that is kept: names that are made by chance and times are masked. UPDATE=1 writes it anew. */
+/**
+ * Commands and their output, compared with a golden file. Random names and times are masked.
+ * UPDATE=1 rewrites the file.
+ */
 export type Transcript = {
   readonly add: (command: string, ended: Ended) => void;
-  /** What was added since the last call is what the file has under that title. */
+  /** Asserts that the text added since the last call equals the file's section with this title. */
   readonly matches: (title: string) => void;
 };
 
@@ -52,7 +55,7 @@ function write(file: string, sections: ReadonlyMap<string, string>): void {
   );
 }
 
-/** The same name is the same mask, whenever it comes. */
+/** A name gets the same mask each time it appears. */
 function masking(namespace: string): (text: string) => string {
   const names = new Map<string, string>();
   const count: Record<string, number> = {};
@@ -65,13 +68,13 @@ function masking(namespace: string): (text: string) => string {
     text
       .replaceAll(namespace, '<namespace>')
       .replaceAll(/\b[0-9a-f]{16}\b/g, masked('revision'))
-      // Which of them is the canary, their names decide.
+      // All pods share one mask, because the choice of the canary is random.
       .replaceAll(/\bweb-[0-9a-z]{6,10}-[0-9a-z]{5}\b/g, '<pod>')
       .replaceAll(/\bweb-undo-[0-9a-z]{5}\b/g, masked('request'))
       .replaceAll(/\b(master|workers?) [0-9]+(, [0-9]+)*/g, '$1 <pid>')
       .replaceAll(/\b[0-9]+[smh]\b/g, '<time>')
       // Each new default changes the size of a policy.
       .replaceAll(/(?<=ReloadPolicy \S+, spec: changed, )[0-9]+ → [0-9]+ bytes/g, '<size>')
-      // Of what is masked the length is not known, and so no column's.
+      // Column widths depend on the masked values, so collapse the padding.
       .replaceAll(/(?<=\S) {2,}/g, '  ');
 }

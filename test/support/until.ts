@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 const PAUSE_MS = { least: 10, most: 250 };
 
-/** Resolves when `condition` holds; it is asked often. Throws after `ms`, with what was waited for. */
+/** Polls until `condition` is true. After `ms`, throws an error that includes `what`. */
 export async function until(
   what: string,
   condition: () => boolean | Promise<boolean>,

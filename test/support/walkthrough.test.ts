@@ -17,7 +17,7 @@ function page(...parts: readonly string[]): string {
   return file;
 }
 
-test('what is typed are the blocks of sh, and what each prints is in the block of text after it', () => {
+test('each sh block is a step, and the next text block is its expected output', () => {
   const markdown = [
     '# A page',
     block('sh', 'echo a'),
@@ -32,7 +32,7 @@ test('what is typed are the blocks of sh, and what each prints is in the block o
   ]);
 });
 
-test('a block that says why it is not run is left to the reader', () => {
+test('a block marked "not run" is skipped', () => {
   assert.deepEqual(
     stepsOf(`<!-- not run: it makes the cluster -->\n${block('sh', 'make cluster')}`),
     [],
@@ -40,36 +40,36 @@ test('a block that says why it is not run is left to the reader', () => {
 });
 
 for (const [says, printed, isSame, message] of [
-  ['web  1 of 4\n', 'web 1 of 4\n', true, 'columns are as wide as what is in them'],
+  ['web  1 of 4\n', 'web 1 of 4\n', true, 'column widths are ignored'],
   ['3bf1dfad069e78c9\n', '425c620ff0f6488c\n', true, 'revisions are named by a key of the cluster'],
   [
     'web-799d745b7b-fbw9s refused\n',
     'web-6d5f7c9b84-8x2lq refused\n',
     true,
-    'pods are named by chance',
+    'pod names are random',
   ],
   [
     'kept its workers 31, 32 for 3s\n',
     'kept its workers 7 for 3.1s\n',
     false,
-    'a time with a point is no time of a page',
+    'fractional durations are not masked',
   ],
   [
     'kept its workers 31, 32 for 3s\n',
     'kept its workers 7 for 4s\n',
     true,
-    'nobody knows pids and times',
+    'pids and durations are masked',
   ],
   ['a\n…\nz\n', 'a\nb\nc\nz\n', true, 'a line of … is any lines'],
-  ['a … z\n', 'a b c z\n', true, 'and … in a line any words of it'],
-  ['a … z\n', 'a b\nc z\n', false, 'but of one line'],
-  ['v2\n', 'v3\n', false, 'what is said is what is printed'],
-  ['a.c\n', 'abc\n', false, 'a point is a point'],
+  ['a … z\n', 'a b c z\n', true, '… within a line matches any text'],
+  ['a … z\n', 'a b\nc z\n', false, '… within a line does not match a line break'],
+  ['v2\n', 'v3\n', false, 'other text must match exactly'],
+  ['a.c\n', 'abc\n', false, 'a dot is not a wildcard'],
 ] as const)
   test(`${JSON.stringify(printed)} is ${isSame ? '' : 'not '}what a page says as ${JSON.stringify(says)}: ${message}`, () =>
     assert.equal(difference(says, printed) === null, isSame));
 
-test('a page is walked to its end, each block in a shell of its own', async () => {
+test('each block of a page runs in its own shell', async () => {
   await walk(
     page(
       block('sh', 'x=1; echo v$x'),
@@ -80,7 +80,7 @@ test('a page is walked to its end, each block in a shell of its own', async () =
   );
 });
 
-test('a command that fails, and one that prints something else, are told with their line', async () => {
+test('a failed command and unexpected output are reported with their line number', async () => {
   await assert.rejects(
     walk(page('# A page', block('sh', 'false | true'))),
     /page\.md:2 ended with 1/,

@@ -4,7 +4,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 
-/** A block of commands of a page, and what the block after it says that they print; null where it says nothing. */
+/** A block of commands and its expected output. `prints` is null if the page shows no output. */
 export type Step = {
   readonly line: number;
   readonly commands: string;
@@ -12,8 +12,8 @@ export type Step = {
 };
 
 /**
- * What a page tells the reader to type: its blocks of `sh`, in order, and the block of `text` that follows one with nothing but words between.
- * One below `<!-- not run: why -->` is left to the reader.
+ * Extracts a page's `sh` blocks in order, each with the `text` block that follows it. Skips blocks
+ * marked `<!-- not run: why -->`.
  */
 export function stepsOf(markdown: string): readonly Step[] {
   const steps: Step[] = [];
@@ -34,13 +34,16 @@ export function stepsOf(markdown: string): readonly Step[] {
 
 const BLOCK = /^(<!-- not run: .* -->\n)?```(\w*)\n([\s\S]*?)^```$/gm;
 
-/** Types them, each block in a shell of its own in the project's folder, up to the first that fails or prints something else. */
-export async function walk(page: string, tell: (step: Step) => void = () => {}): Promise<void> {
-  const bin = programs();
+/**
+ * Runs each block in its own shell in the project folder. Throws at the first failure or unexpected
+ * output.
+ */
+export async function walk(page: string, onStep: (step: Step) => void = () => {}): Promise<void> {
+  const bin = createBinFolder();
   try {
     for (const step of stepsOf(readFileSync(page, 'utf8'))) {
-      tell(step);
-      const { status, stdout, stderr } = await typed(step.commands, bin);
+      onStep(step);
+      const { status, stdout, stderr } = await runBlock(step.commands, bin);
       assert.equal(
         status,
         0,
@@ -58,7 +61,10 @@ export async function walk(page: string, tell: (step: Step) => void = () => {}):
   }
 }
 
-/** Null where it was printed as the page says, but for what is another one each time. A line `…` stands for any lines, and `…` in a line for any words. */
+/**
+ * Returns null if the output matches the page, ignoring values that vary between runs. A line `…`
+ * matches any lines, and `…` within a line matches any text.
+ */
 export function difference(says: string, printed: string): string | null {
   const pattern = masked(says)
     .split('\n')
@@ -72,7 +78,7 @@ function escaped(text: string): string {
   return text.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&');
 }
 
-/** Names that are made by chance, times, and the widths of columns that depend on them. */
+/** Masks random names, times and column widths. */
 function masked(text: string): string {
   return text
     .replaceAll(/\b[0-9a-f]{16}\b/g, '<revision>')
@@ -85,8 +91,8 @@ function masked(text: string): string {
     .trimEnd();
 }
 
-/** What a reader has on the PATH: kubectl, helm, and the plugin. */
-function programs(): string {
+/** Creates a folder for the PATH with kubectl, helm and the plugin. */
+function createBinFolder(): string {
   const bin = mkdtempSync(join(tmpdir(), 'walkthrough-'));
   const kubectl = process.env.KUBECTL;
   if (kubectl !== undefined)
@@ -98,7 +104,7 @@ function programs(): string {
   return bin;
 }
 
-function typed(
+function runBlock(
   commands: string,
   bin: string,
 ): Promise<{ readonly status: number; readonly stdout: string; readonly stderr: string }> {
@@ -115,5 +121,5 @@ function typed(
   );
 }
 
-/** No block of a page takes longer. */
+/** The timeout for one block. */
 const MAX_MS = 180_000;

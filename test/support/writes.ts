@@ -2,7 +2,10 @@ import type { Fleet } from './fleet.ts';
 import { kubectl } from './kubectl.ts';
 import { SYSTEM } from './operator.ts';
 
-/** How much was written that could be ours: equal at two moments, nothing was in between. */
+/**
+ * A snapshot of write counters and resource versions. Two equal snapshots mean that nothing was
+ * written in between.
+ */
 export type Writes = Readonly<Record<string, number | string>>;
 
 /** Kinds that nobody but users and us writes to: every request is counted, also one that changes nothing. */

@@ -28,7 +28,7 @@ const sha256 = (bytes: Buffer) => createHash('sha256').update(bytes).digest('hex
 
 type Answer = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** Files of these paths over HTTPS. `first`: what becomes of a request instead, until it answers with undefined. */
+/** Serves these files over HTTPS. `instead` may return a handler that overrides the response for a path. */
 async function aHost(
   t: TestContext,
   files: Readonly<Record<string, Buffer>>,
@@ -128,7 +128,7 @@ async function aHost(
 const FILES = { '/w': WEIGHTS, '/c': CONFIG };
 const BOTH = { '1/model.onnx': '/w', 'config.pbtxt': '/c' };
 
-test('the files of a version come to their places, and what two versions share comes once', async (t) => {
+test("a version's files are downloaded to their paths, and shared files are downloaded once", async (t) => {
   const host = await aHost(t, FILES);
   assert.equal(await host.fetchVersion('1', BOTH), WEIGHTS.length + CONFIG.length);
   assert.ok(host.read('fraud-1/1/model.onnx').equals(WEIGHTS));
@@ -150,7 +150,7 @@ test('the files of a version come to their places, and what two versions share c
   assert.deepEqual(readdirSync(join(host.models, '.fleet-reload')), []);
 });
 
-test('requests to a bucket are signed by the Secret, and those to where it redirects are not', async (t) => {
+test('requests to a bucket are signed, but redirected requests are not', async (t) => {
   const host = await aHost(t, { ...FILES, '/near': WEIGHTS }, (path) =>
     path === '/near'
       ? (_, response) =>
@@ -171,7 +171,7 @@ test('requests to a bucket are signed by the Secret, and those to where it redir
   assert.ok(host.read('fraud-1/m').equals(WEIGHTS));
 });
 
-test('a connection that breaks off is taken up where it ended, also by the next try', async (t) => {
+test('an interrupted download resumes where it stopped', async (t) => {
   let breaks = 1;
   const broken: Answer = (_, response) => {
     response.writeHead(200, { 'Content-Length': WEIGHTS.length });
@@ -183,7 +183,7 @@ test('a connection that breaks off is taken up where it ended, also by the next 
   assert.match(host.asked[1]?.range ?? '', /^bytes=[1-9]\d*-$/);
 });
 
-test('a host that is busy for a moment is asked again, and one that stays so is named', async (t) => {
+test('a 503 is retried, and is reported if it persists', async (t) => {
   let busy = 1;
   const host = await aHost(t, FILES, () =>
     busy-- > 0 ? (_, response) => void response.writeHead(503).end() : undefined,
@@ -197,7 +197,7 @@ test('a host that is busy for a moment is asked again, and one that stays so is 
   );
 });
 
-test('what is not what its sha256 says is thrown away', async (t) => {
+test('a file with the wrong sha256 is discarded', async (t) => {
   const host = await aHost(t, FILES);
   const wrong = { ...FILES, '/w': Buffer.from('another') };
   await assert.rejects(
@@ -208,7 +208,7 @@ test('what is not what its sha256 says is thrown away', async (t) => {
   assert.deepEqual(readdirSync(join(host.models, '.fleet-reload')), []);
 });
 
-test('a redirect is followed to HTTPS and to the hosts of the policy alone, and takes no login along', async (t) => {
+test('redirects are followed only over HTTPS to allowed hosts, without forwarding credentials', async (t) => {
   const to =
     (location: string): Answer =>
     (_, response) =>
@@ -243,7 +243,7 @@ test('a redirect is followed to HTTPS and to the hosts of the policy alone, and 
   );
 });
 
-test('more bytes than the policy allows are not written, whether the host says how many there are or not', async (t) => {
+test('the size limit is enforced with and without Content-Length', async (t) => {
   const endless: Answer = (_, response) => {
     response.on('error', () => {});
     const write = () => void (!response.destroyed && response.write(WEIGHTS, write));
@@ -261,7 +261,7 @@ test('more bytes than the policy allows are not written, whether the host says h
   );
 });
 
-test('a symlink that the app put in the way leads nowhere', async (t) => {
+test('a symlink that the app created is not followed', async (t) => {
   const host = await aHost(t, FILES);
   const outside = join(host.models, '../outside');
   mkdirSync(outside);
@@ -270,7 +270,7 @@ test('a symlink that the app put in the way leads nowhere', async (t) => {
   assert.deepEqual(readdirSync(outside), []);
 });
 
-test('a server loads a version when its files are there; without a place for them it is refused', async (t) => {
+test("a version's files are downloaded before it is loaded, and it is refused without handle.model.fetch", async (t) => {
   const host = await aHost(t, FILES);
   const server = await modelServer(t, { 'fraud-1': 1 });
   const pointer = { files: host.has(BOTH) };

@@ -19,7 +19,7 @@ const V1 = {
   'memory/memory.stat': `inactive_file 1\ntotal_inactive_file ${100 * MiB}\n`,
 };
 
-/** `/proc` of a pod in which process 7 listens on the port, beside one that nobody may look at. */
+/** A fake `/proc` in which process 7 listens on the port and process 5 cannot be inspected. */
 function procWith(t: TestContext, port: number, cgroup: Readonly<Record<string, string>>): string {
   const proc = mkdtempSync(join(tmpdir(), 'proc-'));
   t.after(() => rmSync(proc, { recursive: true }));
@@ -52,13 +52,13 @@ for (const [what, cgroup, room] of [
   ],
   ['a container that nobody may look into', {}, null],
 ] as const)
-  test(`the room of ${what} is ${room === null ? 'not known' : 'its limit less what is used'}`, (t) =>
+  test(`the free memory of ${what} is ${room === null ? 'not known' : 'its limit less what is used'}`, (t) =>
     assert.deepEqual(readContainerMemory(8000, procWith(t, 8000, cgroup)), room));
 
-test('where nobody listens in sight, as in a pod that does not share its processes, nothing is known', (t) =>
+test('the memory is unknown if no visible process listens on the port', (t) =>
   assert.equal(readContainerMemory(8001, procWith(t, 8000, V2)), null));
 
-test('too little memory for two versions is a refusal before the load, unless the old one goes first', async (t) => {
+test('a version that does not fit in memory is refused before loading, unless unloadFirst is set', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 2 }, ['fraud-1']);
   const proc = procWith(t, server.port, V2);
   const appWith = (memory: string, more: object = {}) =>

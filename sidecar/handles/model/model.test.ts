@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { appAt } from '../../testing/model-app.ts';
 import { modelServer } from '../../testing/model-server.ts';
 
-test('a new version is loaded and proved beside the old one, and only then clients are answered by it', async (t) => {
+test('a new version is loaded and tested next to the old one before it serves clients', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 2 }, ['fraud-1']);
   const app = appAt(server.port);
   await app.fire('1');
@@ -32,7 +32,7 @@ test('the old version stays loaded while it drains, and going back needs no load
   assert.equal(server.answerOf('fraud-2'), null);
 });
 
-test('a version that does not load is a refusal, and the old one serves on', async (t) => {
+test('a version that fails to load is refused, and the old one keeps serving', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': null }, ['fraud-1']);
   const app = appAt(server.port);
   await app.fire('1');
@@ -41,7 +41,7 @@ test('a version that does not load is a refusal, and the old one serves on', asy
   assert.equal(server.answerOf('fraud'), 1);
 });
 
-test('a server that hangs on a version is a refusal in time: the operator waits two seconds more than the policy’s timeout', async (t) => {
+test("a load that hangs is refused within the operator's extra two seconds after the timeout", async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 'silent' }, ['fraud-1']);
   await appAt(server.port).fire('1');
   const app = appAt(server.port, {}, { timeoutMs: 1_000 });
@@ -51,7 +51,7 @@ test('a server that hangs on a version is a refusal in time: the operator waits 
   assert.ok(tookMs < 3_000, `after ${tookMs} ms`);
 });
 
-test('a version that answers otherwise than the one that serves is refused, with the place', async (t) => {
+test('a version whose answers differ from the serving version is refused, naming the difference', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 5, 'fraud-3': 1.05 }, ['fraud-1']);
   const app = appAt(server.port, { tolerance: 0.1 });
   await app.fire('1');
@@ -62,13 +62,13 @@ test('a version that answers otherwise than the one that serves is refused, with
   assert.deepEqual(await app.precheck('3'), { kind: 'seen', before: null });
 });
 
-test('the way back asks no version to answer like the bad one', async (t) => {
+test('a rollback skips the comparison with the bad version', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 5 }, ['fraud-2']);
   const app = appAt(server.port, { tolerance: 0 }, { isRollback: true });
   assert.deepEqual(await app.precheck('1'), { kind: 'seen', before: null });
 });
 
-test('a server that started again gets the version that its files say', async (t) => {
+test("a restarted server gets the version named in the pod's files", async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 2 });
   const app = appAt(server.port);
   assert.equal(await app.keep('2', 0), 'serves fraud-2');
@@ -78,14 +78,14 @@ test('a server that started again gets the version that its files say', async (t
   assert.deepEqual(server.asked(), []);
 });
 
-test('where memory is too small for two, the old version is unloaded first', async (t) => {
+test('with unloadFirst, the old version is unloaded before the new one is loaded', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 2 }, ['fraud-1']);
   const app = appAt(server.port, { unloadFirst: true });
   await app.precheck('2');
   assert.deepEqual(server.asked(), ['unload fraud-1', 'load fraud-2', 'infer fraud-2']);
 });
 
-test('a server without aliases is swapped by the file: its clients ask for the version that it names', async (t) => {
+test('a server without aliases needs no swap request, because clients read the version from the file', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 2 }, ['fraud-1']);
   const app = appAt(server.port, { server: 'V2' });
   await app.precheck('2');

@@ -1,4 +1,7 @@
-/** Whom a signal is for among real processes of this machine, each of a name like no other. What takes containers is in test/integration/sidecar.test.ts. */
+/**
+ * Tests the choice of a signal's target among real processes with unique names. Cases that need
+ * containers are in test/integration/sidecar.test.ts.
+ */
 
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
@@ -19,7 +22,7 @@ let counter = 0;
 before(() => (folder = fs.mkdtempSync(path.join(os.tmpdir(), 'sidecar-real-'))));
 after(() => fs.rmSync(folder, { recursive: true }));
 
-test('a process that has not started yet is not there; once it is, it is told', async (t) => {
+test('a process is absent until it starts, and can then be signalled', async (t) => {
   const name = aName();
   assert.deepEqual(look(name), {
     kind: 'failed',
@@ -32,7 +35,7 @@ test('a process that has not started yet is not there; once it is, it is told', 
   await until('it was told', () => child.signalCode === 'SIGHUP');
 });
 
-test('of several of one name the oldest is told, and the others live on', async (t) => {
+test('only the oldest process with the name is signalled', async (t) => {
   const name = aName();
   const [oldest, younger] = [await start(t, name), await start(t, name)];
   assert.equal(send(name, seen(name)), 'fired');
@@ -40,7 +43,7 @@ test('of several of one name the oldest is told, and the others live on', async 
   assert.equal(seen(name).pid, younger.pid);
 });
 
-test('a zombie is nobody', async (t) => {
+test('a zombie is ignored', async (t) => {
   const name = aName();
   // The shell becomes a sleep, which waits for no child.
   const parent = spawn('sh', ['-c', `${path.join(folder, name)} 0 & exec sleep 1000`], {
@@ -51,7 +54,7 @@ test('a zombie is nobody', async (t) => {
   assert.equal(because(look(name)), `no process named ${name} runs`);
 });
 
-test('a process that was there a moment ago and is gone is told nothing', async (t) => {
+test('a process that exits after it was found is not signalled', async (t) => {
   const name = aName();
   const child = await start(t, name);
   const before = seen(name);
@@ -60,11 +63,11 @@ test('a process that was there a moment ago and is gone is told nothing', async 
   assert.equal(send(name, before), `${name} ${before.pid} was gone before SIGHUP was sent`);
 });
 
-test('another process at its pid is told nothing', async (t) => {
+test('a process that reuses the pid is not signalled', async (t) => {
   const name = aName();
   const child = await start(t, name);
   const now = seen(name);
-  // As of one that had the pid before this one.
+  // Pretend that an earlier process had the same pid.
   const earlier = { ...now, startTime: String(Number(now.startTime) - 1) };
   assert.equal(send(name, earlier), `${name} ${now.pid} was gone before SIGHUP was sent`);
   assert.deepEqual(
@@ -73,7 +76,7 @@ test('another process at its pid is told nothing', async (t) => {
   );
 });
 
-test('process 1 of its namespace is never told', {
+test('process 1 of a PID namespace is never signalled', {
   skip: !isRoot && 'a namespace takes root',
 }, async (t) => {
   const name = aName();
@@ -89,7 +92,7 @@ test('process 1 of its namespace is never told', {
   assert.equal(because(findTarget(hup(name), null, { proc: inside, self: 30 })), says);
 });
 
-test('a process of another user is told nothing, and whose uid is needed is said', {
+test("signalling another user's process fails with advice about runAsUser", {
   skip: !isRoot && 'another uid takes root',
 }, async (t) => {
   const name = aName();
@@ -143,7 +146,7 @@ function because(result: { readonly kind: string; readonly because?: string }): 
   return result.because;
 }
 
-/** `sleep` under a name of its own: the kernel keeps 15 characters. */
+/** Copies `sleep` to a unique name. The kernel keeps only 15 characters of a name. */
 function aName(): string {
   const name = `z${process.pid}r${counter++}`;
   fs.copyFileSync(fs.realpathSync('/bin/sleep'), path.join(folder, name));
@@ -163,7 +166,7 @@ function zombies(name: string): number {
   return stats.filter((entry) => statOf(entry).includes(`(${name}) Z `)).length;
 }
 
-/** Empty where it is gone. */
+/** Returns an empty string if the process has exited. */
 function statOf(pid: string): string {
   try {
     return fs.readFileSync(`/proc/${pid}/stat`, 'utf8');

@@ -141,7 +141,7 @@ describe('the process that a signal is for', () => {
       'several processes named nginx run in different containers (7, 8): name the container in handle.signal.container',
     ],
   ] as const) {
-    test(`that ${title} is refused in a sentence of its own`, (t) => {
+    test(`causes a specific error if it ${title}`, (t) => {
       const result = findTarget(hup('nginx', container), container && 'aaa', {
         proc: aProc(t, [...processes]),
         self,
@@ -151,7 +151,7 @@ describe('the process that a signal is for', () => {
     });
   }
 
-  test('is nobody where the container named does not run, whoever has that name in another one', (t) => {
+  test('is absent if the named container is not running, even if another container has a match', (t) => {
     const result = findTarget(hup('nginx', 'web'), null, {
       proc: aProc(t, [pause, { pid: 7, comm: 'nginx' }]),
       self: SELF,
@@ -208,7 +208,7 @@ describe('a signal', () => {
     assert.equal(signal, 'SIGHUP');
   });
 
-  test('goes to nobody who took over the pid, and not to process 1', (t) => {
+  test('is not sent to a reused pid or to process 1', (t) => {
     const proc = aProc(t, [pause, { pid: 7, comm: 'nginx', start: 99 }]);
     const sent: number[] = [];
     const send = (to: AppProcesses) =>
@@ -230,7 +230,7 @@ describe('a signal', () => {
     assert.deepEqual(sent, [7]);
   });
 
-  test('that may not be sent says whose uid is needed; one to a process that just ended says that', (t) => {
+  test('reports EPERM with advice about the uid, and ESRCH as an exited process', (t) => {
     const proc = aProc(t, [{ pid: 7, comm: 'nginx' }]);
     const send = (code: string) =>
       sendSignal(hup('nginx'), seen, { proc, kill: failing(code), wallClock: Date.now });

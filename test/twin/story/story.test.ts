@@ -1,3 +1,13 @@
+/**
+ * A story is written as `shape : steps`, such as `replicas=2 : bad-edit+image 5 revert`.
+ *
+ * - The shape lists the workload's settings that differ from the defaults. It may be empty.
+ * - Steps are separated by spaces, and `+` joins several changes into one commit.
+ * - A number waits that many seconds, and `rest` waits until no rollout is in progress.
+ *
+ * ../README.md lists all settings and steps.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { endsWell, listHeads } from './commits.ts';
@@ -35,6 +45,7 @@ for (const [text, message] of [
   test(`the story "${text}" is refused`, () => assert.throws(() => parseStory(text), message));
 
 test('a revert goes to the last good commit, and keeps the replicas', () => {
+  // The initial state, and the state after each step, as `replicas image/config`.
   const heads = listHeads(parseStory(': release+image bad-edit bad-image scale=1 revert'));
   assert.deepEqual(
     heads.map(({ replicas, image, value }) => `${replicas} ${image}/${value}`),

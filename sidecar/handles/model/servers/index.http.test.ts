@@ -1,4 +1,4 @@
-/** A server with requests of its own. */
+/** A model server whose requests are defined in the policy. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -14,7 +14,7 @@ const STEPS = {
   infer: { path: '/{{name}}/{{version}}/predict' },
 };
 
-/** It loads a version when it has been asked for it twice. Version 3 answers otherwise. */
+/** A version becomes ready on the second poll. Version 3 gives different predictions. */
 function aServer() {
   const versions = new Map<string, number>();
   const asked: string[] = [];
@@ -44,7 +44,7 @@ function aServer() {
   return { answer, asked: () => asked.splice(0), current: () => current, versions };
 }
 
-test('each step is the request that the policy says', async (t) => {
+test('each step sends the request that the policy defines', async (t) => {
   const server = aServer();
   const port = await listening(t, server.answer);
   const app = appAt(
@@ -80,7 +80,7 @@ test('each step is the request that the policy says', async (t) => {
   assert.equal(await app.keep('2', 60_000), 'serves fraud-2', 'it has started again');
 });
 
-test('what model.json says stays inside its place in a path and in a body', () => {
+test('values from model.json are escaped in paths and bodies', () => {
   const model = { name: 'fraud', version: '2', uri: '"}/../?x=1', files: [], memory: null };
   const { path, body } = fillPlaceholders(
     { method: 'POST', path: '/load/{{uri}}', body: '{"from":"{{uri}}"}' },

@@ -20,7 +20,7 @@ function aServe(version: string) {
     { name: 'scoring', import_path: 'fraud:app', deployments: [deployment, { name: 'Ingress' }] },
     other,
   ];
-  /** Answers until the replicas have changed. */
+  /** The number of polls left until the replicas are updated. */
   let changing = 0;
   const puts: { readonly http_options: object; readonly applications: readonly Config[] }[] = [];
   const applications = () =>
@@ -99,7 +99,7 @@ test('the deployment gets the version in its user_config, and nothing else of th
   assert.equal(serve.puts.length, 1);
 });
 
-test('a version on which the replicas do not start is refused, and they are told the one before', async (t) => {
+test('a version on which the replicas fail is refused, and the previous one can be restored', async (t) => {
   const serve = aServe('1');
   const app = appAt(await listening(t, serve.answer), { server: 'RayServe', samples: undefined });
   const fired = await app.fire('9');

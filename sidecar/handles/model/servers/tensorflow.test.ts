@@ -17,7 +17,7 @@ test("the request is the one that TensorFlow Serving's own Python classes make",
   assert.equal(reloadRequest(config).toString('hex'), made);
 });
 
-/** Of a config with versions below 128 and, at the end, the label's. */
+/** Decodes a config request. Assumes that versions are below 128 and that the labelled version comes last. */
 function configIn(message: Buffer): {
   readonly versions: readonly number[];
   readonly stable: number | null;
@@ -116,7 +116,7 @@ test('a version is loaded beside the old one, and gets the label when it is avai
   assert.deepEqual(configs.at(-1), { versions: [2], stable: 2 }, 'it is wanted no more');
 });
 
-test('a port where nobody speaks gRPC is named', async (t) => {
+test('an unreachable gRPC port is named in the error', async (t) => {
   const { port } = await aServer(t);
   const app = appAt(
     port,
