@@ -81,7 +81,7 @@ test('the sidecar loads no package but ws at its start, also not through shared 
   );
 });
 
-test('no files import each other in a circle, not by their types either', () => {
+test('there are no import cycles, even through type imports', () => {
   const imports = new Map(
     ALL_FILES.map((file) => [file, importsOf(file).map(({ target }) => target)]),
   );
@@ -103,7 +103,7 @@ test('no files import each other in a circle, not by their types either', () => 
 /** Each program has a main file and options; a gate and a handle of one kind have the name that the policy gives them. */
 const SHARED_NAMES = ['main.ts', 'options.ts', 'index.ts', 'http.ts'];
 
-test('a file of the operator, the sidecar or lib/ is found by its name alone', () => {
+test('file names are unique across the operator, the sidecar and lib/', () => {
   const shared = Map.groupBy(
     FILES.filter((file) => /^(operator|sidecar|lib)\//.test(file)),
     (file) => basename(file),

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { README, readme, values } from '../hack/generate/charts.ts';
 
-test('every value of the chart says what it is', () => {
+test('every value of the chart is documented', () => {
   assert.deepEqual(
     values()
       .filter(({ says }) => says === null)

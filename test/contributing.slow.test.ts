@@ -1,4 +1,4 @@
-/** The examples of CONTRIBUTING.md, added to a copy of the project: a new kind is its fields, its code and two lines, and all else follows. */
+/** Applies the examples of CONTRIBUTING.md to a copy of the project, to check that they are complete. */
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -36,7 +36,7 @@ const COPIED = [
 
 type Change = { readonly path: string; readonly language: string; readonly text: string };
 
-/** Of each section: a file's path in backticks, and then its text, or what is changed in it. */
+/** Each section has file paths in backticks, each followed by the file's content or a diff. */
 const examples = readFileSync(join(ROOT, 'CONTRIBUTING.md'), 'utf8')
   .split(/^## /m)
   .slice(1)
@@ -49,7 +49,7 @@ const examples = readFileSync(join(ROOT, 'CONTRIBUTING.md'), 'utf8')
   )
   .filter((changes) => changes.length > 0);
 
-test('a new gate and a new handle are five files each, and the types, the API and their stories hold with them', (t) => {
+test('the example gate and handle take five files each, and pass the type check, API generation and their tests', (t) => {
   assert.deepEqual(
     examples.map((changes) => changes.length),
     [5, 5],
@@ -60,7 +60,7 @@ test('a new gate and a new handle are five files each, and the types, the API an
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, language === 'ts' ? text : changed(readFileSync(file, 'utf8'), text));
   }
-  // A test within a test would not run.
+  // A nested `node --test` does not run while this variable is set.
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
   const run = (...args: readonly string[]) =>
     execFileSync(process.execPath, args, { cwd: copy, env, encoding: 'utf8', stdio: 'pipe' });
@@ -93,7 +93,7 @@ function aCopy(t: TestContext): string {
   return copy;
 }
 
-/** The text with each piece of the diff: lines with a `+` are new, those without are there. */
+/** Applies a diff. Lines with `+` are added, and the others are context. */
 function changed(before: string, diff: string): string {
   return diff.split(/^@@\n/m).reduce((text, piece) => {
     const lines = piece.trimEnd().split('\n');

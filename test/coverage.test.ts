@@ -5,13 +5,13 @@ import { cover, type Shape } from './coverage/coverage.ts';
 
 const shapes = JSON.parse(readFileSync('test/coverage/pods.json', 'utf8')) as readonly Shape[];
 
-test('at least 95 of 100 pods of real charts are managed by a policy that names them alone', async () => {
+test('at least 95% of the pods of real charts are managed by a policy with only targets', async () => {
   const covered = await Promise.all(shapes.map(cover));
   const unmanaged = covered.filter(({ missing }) => missing !== null);
   assert.ok(unmanaged.length <= shapes.length * 0.05, JSON.stringify(unmanaged, null, 1));
 });
 
-test('what a policy cannot pin is said', async () => {
+test('a source that a policy cannot pin is reported', async () => {
   const many = Array.from({ length: 65 }, (_, i) => ({ configMapRef: { name: `config-${i}` } }));
   const pod = { metadata: { labels: {} }, spec: { containers: [{ name: 'app', envFrom: many }] } };
   assert.match((await cover({ id: 'a', kind: 'Deployment', pod })).missing ?? '', /sources/);

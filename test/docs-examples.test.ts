@@ -12,7 +12,7 @@ import { unknownFields } from '../cli/manifests/files.ts';
 const manifests = examples();
 
 for (const { page, line, text } of manifests)
-  test(`the example in ${page}:${line} is what the API server takes, without a field that it does not know`, () => {
+  test(`the example in ${page}:${line} is valid and has no unknown fields`, () => {
     const at = `${page}:${line}`;
     if (/^kind: ReloadPolicy$/m.test(text))
       assert.deepEqual(lintFiles([{ name: at, text }]).stderr, []);

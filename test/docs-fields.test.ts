@@ -15,12 +15,12 @@ const anchors = fields(structural(ReloadPolicySpec, 'spec'), 'spec').map(({ path
   path.replaceAll('[]', ''),
 );
 
-/** They only hold others together: `spec.waves.upTo` says more than `spec.waves`. */
+/** A group is a field that contains other fields, such as `spec.waves`. */
 const isGroup = (anchor: string) => anchors.some((it) => it.startsWith(`${anchor}.`));
 const isLinked = (anchor: string) =>
   linked.has(anchor) || [...linked].some((it) => it.startsWith(`${anchor}.`));
 
-test('the spec page leads to each field of a policy, down to the third level', () => {
+test('the spec page links to each policy field down to the third level', () => {
   const near = anchors.filter((anchor) => anchor.split('.').length <= 3);
   assert.ok(near.length > 25);
   assert.deepEqual(
@@ -29,7 +29,7 @@ test('the spec page leads to each field of a policy, down to the third level', (
   );
 });
 
-test('what lies deeper is below a field that the spec page leads to', () => {
+test('each deeper field has an ancestor that the spec page links to', () => {
   const deep = anchors.filter((anchor) => !isGroup(anchor) && !linked.has(anchor));
   const above = (anchor: string) =>
     anchor.split('.').map((_, i, parts) => parts.slice(0, i + 1).join('.'));

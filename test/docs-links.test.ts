@@ -56,7 +56,7 @@ test('every file and folder that a page for developers names exists', () => {
   assert.deepEqual(missing, []);
 });
 
-/** Of what is on the web a test cannot know whether it is there. */
+/** The page's links, without web links, which a test cannot check. */
 function linksOf(page: string): readonly string[] {
   const inWords = [...wordsOf(page).matchAll(/\]\(([^)\s]+)\)/g)].map(({ 1: link = '' }) => link);
   return inWords.filter((link) => !/^[a-z]+:/.test(link));

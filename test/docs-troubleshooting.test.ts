@@ -6,7 +6,7 @@ import { listReasons } from '../lib/model/reasons.ts';
 import { isSaidBy, sentencesIn } from './support/sentences.ts';
 
 const text = readFileSync('docs/operations/troubleshooting.md', 'utf8');
-/** A test is no user, and what a bench or a failpoint says nobody hears. */
+/** Product code only: users never see the messages of tests and their helpers. */
 const code = globSync('{operator,sidecar,cli,lib,crds}/**/*.ts', {
   exclude: (name) => /\.test\.ts$|(^|\/)(testing|test|golden)$/.test(name),
 });
@@ -23,7 +23,7 @@ const cells = text
   .filter((cell) => /^`.* .*`$/.test(cell) && !/`[^ ]+` `/.test(cell))
   .map((cell) => cell.slice(1, -1));
 
-test('every message of the troubleshooting page is said somewhere in the code', () => {
+test('every message on the troubleshooting page exists in the code', () => {
   assert.ok(cells.length > 20);
   assert.deepEqual(
     cells.filter((message) => !said.some((sentence) => isSaidBy(message, sentence))),

@@ -1,4 +1,7 @@
-/** What the oldest Kubernetes that we support says of what is installed. Its API server's own libraries are asked, and no cluster. */
+/**
+ * Validates our manifests with the API server libraries of the oldest supported Kubernetes. Needs
+ * no cluster.
+ */
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

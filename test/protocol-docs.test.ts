@@ -5,7 +5,7 @@ import { ENDINGS, REFUSALS } from '../operator/link/counters.ts';
 
 const page = readFileSync('docs/design/protocol.md', 'utf8');
 
-test('docs/design/protocol.md names every answer to a dial, and every end of a stream, as they are', () => {
+test('docs/design/protocol.md lists every connection response and close reason', () => {
   const rows = [
     ...Object.entries(REFUSALS).map(
       ([name, { status, says }]) => `| ${status} \`${name}\` | ${says}`,
@@ -18,7 +18,7 @@ test('docs/design/protocol.md names every answer to a dial, and every end of a s
   );
 });
 
-test('and none that there is not', () => {
+test('docs/design/protocol.md lists no response or close reason that does not exist', () => {
   const known = new Set([...Object.keys(REFUSALS), ...Object.keys(ENDINGS)]);
   const named = [...page.matchAll(/^\| \d+ `(\w+)` \|/gm)].map(([, name = '']) => name);
   assert.deepEqual(

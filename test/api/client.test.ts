@@ -113,32 +113,32 @@ test('a conflicting write and a duplicate create are refused with a reason', asy
 });
 
 test('two hundred reads at once share eight connections, and a watch has one of its own', async () => {
-  const behind = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}` });
+  const proxiedKube = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}` });
   const before = proxy.made();
-  await Promise.all(Array.from({ length: 200 }, () => behind.list(at('configmaps'))));
+  await Promise.all(Array.from({ length: 200 }, () => proxiedKube.list(at('configmaps'))));
   assert.ok(proxy.made() - before <= 8, `${proxy.made() - before} connections`);
   const stop = new AbortController();
   const calls = proxy.made();
-  await behind.watch(at('configmaps'), { signal: stop.signal });
+  await proxiedKube.watch(at('configmaps'), { signal: stop.signal });
   assert.equal(proxy.made() - calls, 1);
   stop.abort();
-  await behind.close();
+  await proxiedKube.close();
 });
 
 test('a server that is away, silent or resets is an outage, and the next call after it works', async () => {
-  const behind = await connect({
+  const proxiedKube = await connect({
     version: 'test',
     server: `https://127.0.0.1:${proxy.port}`,
     timeoutMs: 300,
   });
   proxy.stall();
-  await assert.rejects(behind.get(at('configmaps', 'a')), {
+  await assert.rejects(proxiedKube.get(at('configmaps', 'a')), {
     kind: 'outage',
     reason: 'Timeout',
     status: null,
   });
   const made = proxy.made();
-  const reset = assert.rejects(behind.get(at('configmaps', 'a'), { timeoutMs: 60_000 }), {
+  const reset = assert.rejects(proxiedKube.get(at('configmaps', 'a'), { timeoutMs: 60_000 }), {
     kind: 'outage',
     reason: 'ECONNRESET',
   });
@@ -146,28 +146,28 @@ test('a server that is away, silent or resets is an outage, and the next call af
   proxy.reset();
   await reset;
   await proxy.refuse();
-  await assert.rejects(behind.get(at('configmaps', 'a')), {
+  await assert.rejects(proxiedKube.get(at('configmaps', 'a')), {
     kind: 'outage',
     reason: 'ECONNREFUSED',
   });
   await proxy.accept();
   proxy.resume();
-  assert.equal(await behind.get(at('configmaps', 'nobody'), { timeoutMs: 5_000 }), null);
-  await behind.close();
+  assert.equal(await proxiedKube.get(at('configmaps', 'nobody'), { timeoutMs: 5_000 }), null);
+  await proxiedKube.close();
 });
 
 test("an aborted call fails with the caller's reason, and does not count as an outage", async () => {
-  const behind = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}` });
+  const proxiedKube = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}` });
   const stop = new AbortController();
   proxy.stall();
-  const call = behind.get(at('configmaps', 'a'), { signal: stop.signal });
+  const call = proxiedKube.get(at('configmaps', 'a'), { signal: stop.signal });
   stop.abort(new Error('enough'));
   await assert.rejects(call, { message: 'enough' });
-  await assert.rejects(behind.get(at('configmaps', 'a'), { signal: stop.signal }), {
+  await assert.rejects(proxiedKube.get(at('configmaps', 'a'), { signal: stop.signal }), {
     message: 'enough',
   });
   proxy.resume();
-  await behind.close();
+  await proxiedKube.close();
 });
 
 test('in a pod, the token is read again as soon as it is refused', async () => {

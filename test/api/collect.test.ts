@@ -1,4 +1,4 @@
-/** Kept revisions are collected, on a real API server: what nothing refers to goes, and by our label only. */
+/** Garbage collection on a real API server. It deletes only unreferenced copies that have our label. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -24,7 +24,7 @@ let kube: Kube;
 before(async () => {
   kube = await connect({ version: 'test' });
   await kube.create('/api/v1/namespaces', { metadata: { name: NAMESPACE } });
-  // No pod is let into a namespace before it is there.
+  // A namespace admits no pods until its default ServiceAccount exists.
   await until(
     'the namespace has its ServiceAccount',
     async () => (await kube.get(at('serviceaccounts/default'))) !== null,
@@ -35,7 +35,7 @@ after(async () => {
   await kube.close();
 });
 
-test('after ten minutes goes what nothing refers to: no history, no pod, and nothing that pods start on', async () => {
+test('a revision is deleted after ten minutes unless the history, a pod or the stable copy refers to it', async () => {
   for (let digit = 1; digit <= 4; digit++) {
     await make(
       'configmaps',
@@ -78,13 +78,13 @@ test('after ten minutes goes what nothing refers to: no history, no pod, and not
   assert.deepEqual(await left('secrets'), [1, 2, 3, 4], 'all of it is young');
 
   await collect(history, Date.now() + TEN_MINUTES + 60_000);
-  // 1 by the history, 2 by the pod, 3 by what pods start on; 5 is not ours.
+  // The history keeps 1, the pod keeps 2, and the stable copy keeps 3. 5 is not ours.
   assert.deepEqual(await left('configmaps'), [1, 2, 3, 5]);
   assert.deepEqual(await left('secrets'), [2]);
   assert.ok(await kube.get(at('configmaps/mine-0123456789abcdef')), 'somebody put our label on it');
 });
 
-test('what pods start on goes when its policy and its source are both gone', async () => {
+test('a stable copy is deleted when its policy and its source are both gone', async () => {
   await make('configmaps', 'stays', { data: {} }, {});
   await kube.create(at('configmaps'), { metadata: { name: 'generated' } });
   for (const source of ['stays', 'gone', 'generated']) {
@@ -106,7 +106,7 @@ test('what pods start on goes when its policy and its source are both gone', asy
   assert.equal(await kube.get(at('configmaps/generated-stable')), null);
 });
 
-/** As the operator would that late; of this namespace only. */
+/** Runs the garbage collection as if the time were `now`, in this namespace only. */
 async function collect(reloads: readonly object[], now: number): Promise<void> {
   const context = {
     kube: {

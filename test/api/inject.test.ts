@@ -1,4 +1,7 @@
-/** Injection on a real API server: it takes every pod that comes out, as PodSecurity `restricted` where it took the one that went in. */
+/**
+ * A real API server must accept every injected pod. Injection must keep a pod within the
+ * `restricted` Pod Security level.
+ */
 
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
@@ -11,7 +14,7 @@ import { letsNoRootIn } from '../support/pod-security.ts';
 
 const { run, kubectl, namespace, leave } = await anApiUser();
 after(leave);
-// The controller that makes it takes a moment.
+// A controller creates the default ServiceAccount a moment after the namespace.
 await eventually(() => kubectl(['get', 'serviceaccount', 'default']));
 
 const INJECTED = shapes().flatMap((shape) =>
@@ -19,14 +22,14 @@ const INJECTED = shapes().flatMap((shape) =>
 );
 const INJECTED_THERE = await admitted(INJECTED.map(({ injected }) => injected));
 
-test('the API server takes the pods as they are written, so that they are pods', async () => {
+test('the fixture pods are valid before injection', async () => {
   const pods = await admitted(shapes().map(({ pod }) => pod));
   assert.equal(pods.length, shapes().length);
 });
 
 for (const [i, pod] of INJECTED_THERE.entries()) {
   const { name, policy } = INJECTED[i] as Shape;
-  test(`${name}: as the API server has it, it is injected already, and the sidecar has no token for the API`, () => {
+  test(`${name}: injecting the admitted pod again changes nothing, and the sidecar has no API token`, () => {
     assert.deepEqual(inject(pod, [policy], OPTIONS), { kind: 'injected', policy: 'web', pod });
     const mounts = pod.spec.initContainers?.[0]?.volumeMounts ?? [];
     assert.deepEqual(
@@ -56,7 +59,7 @@ test('a pod that PodSecurity "restricted" lets in is let in with the sidecar, to
   assert.equal(await kubectl(['create', '-o', 'name', '-f', '-'], listOf(same)), stdout);
 });
 
-/** As the API server would have them: with its defaults, and what its own admission adds. */
+/** Returns the pods after the API server's defaulting and admission, using a dry run. */
 async function admitted(pods: readonly PodManifest[]): Promise<readonly PodManifest[]> {
   const answer = await kubectl(
     ['create', '--dry-run=server', '-o', 'yaml', '-f', '-'],

@@ -7,7 +7,7 @@ import { until } from '../support/until.ts';
 
 const NAMESPACE = `lease-${process.pid}`;
 const SHORT: Durations = { leaseMs: 3_000, renewDeadlineMs: 2_000, retryMs: 200 };
-/** Nobody lives to see it run out: who takes such a Lease was given it. */
+/** This Lease outlasts the test, so a new holder proves that it was handed over. */
 const LONG: Durations = { leaseMs: 600_000, renewDeadlineMs: 400_000, retryMs: 200 };
 const pathOfLease = (name: string) =>
   pathOf(
@@ -16,33 +16,33 @@ const pathOfLease = (name: string) =>
   );
 
 let kube: Kube;
-let behind: Kube;
+let proxiedKube: Kube;
 let proxy: FaultProxy;
 before(async () => {
   kube = await connect({ version: 'test' });
   const { hostname, port } = new URL(kube.server);
   proxy = await createFaultProxy({ host: hostname, port: Number(port) });
-  behind = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}` });
+  proxiedKube = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}` });
   await kube.create('/api/v1/namespaces', { metadata: { name: NAMESPACE } });
 });
 after(async () => {
   await kube.remove(`/api/v1/namespaces/${NAMESPACE}`);
-  await Promise.all([kube.close(), behind.close()]);
+  await Promise.all([kube.close(), proxiedKube.close()]);
   await proxy.close();
 });
 
-test('a leader whose connection stalls notices before another takes over, whose number is higher', async () => {
-  const told: string[] = [];
-  const first = stand('stalled', 'a', SHORT, { kube: behind, told });
+test('a leader with a stalled connection steps down before the next one takes over with a higher number', async () => {
+  const events: string[] = [];
+  const first = startCandidate('stalled', 'a', SHORT, { kube: proxiedKube, events });
   await first.leads(1);
-  const second = stand('stalled', 'b', SHORT, { told });
+  const second = startCandidate('stalled', 'b', SHORT, { events });
   await until(
     'the second one sees the first',
     () => second.election.holder() === first.election.identity,
   );
   proxy.stall();
   await second.leads(2);
-  assert.deepEqual(told, ['a leads 1', 'a lost', 'b leads 2']);
+  assert.deepEqual(events, ['a leads 1', 'a lost', 'b leads 2']);
   assert.deepEqual([first.election.isLeading(), second.election.isLeading()], [false, true]);
   proxy.resume();
   await until(
@@ -53,45 +53,45 @@ test('a leader whose connection stalls notices before another takes over, whose 
 });
 
 test('a leader that is stopped hands over at once, after its work has ended', async () => {
-  const told: string[] = [];
-  const first = stand('released', 'a', LONG, { told });
+  const events: string[] = [];
+  const first = startCandidate('released', 'a', LONG, { events });
   await first.leads(1);
-  const second = stand('released', 'b', LONG, { told });
+  const second = startCandidate('released', 'b', LONG, { events });
   await until(
     'the second one sees the first',
     () => second.election.holder() === first.election.identity,
   );
   await first.stop();
   await second.leads(2);
-  assert.deepEqual(told, ['a leads 1', 'a lost', 'a ended its work', 'b leads 2']);
+  assert.deepEqual(events, ['a leads 1', 'a lost', 'a ended its work', 'b leads 2']);
   await second.stop();
   assert.equal((await read('released')).holderIdentity, undefined);
 });
 
-test('the same pod in a new process is another holder', async () => {
-  const first = stand('again', 'a', LONG);
+test('a restarted process in the same pod has a new holder identity', async () => {
+  const first = startCandidate('again', 'a', LONG);
   await first.leads(1);
   await first.stop();
-  const second = stand('again', 'a', LONG);
+  const second = startCandidate('again', 'a', LONG);
   await second.leads(2);
   assert.notEqual(first.election.identity, second.election.identity);
   await second.stop();
 });
 
-test('the number is raised by compare-and-swap, and never lowered', async () => {
-  const first = stand('raised', 'a', LONG);
+test('leaseTransitions is raised by compare-and-swap, and never lowered', async () => {
+  const first = startCandidate('raised', 'a', LONG);
   await first.leads(1);
   const [a, b] = await Promise.all([first.election.raise(41), first.election.raise(7)]);
   assert.deepEqual([a, b, (await read('raised')).leaseTransitions], [41, 41, 41]);
   await first.stop();
   await assert.rejects(first.election.raise(50), /only the leader/);
-  const second = stand('raised', 'b', LONG);
+  const second = startCandidate('raised', 'b', LONG);
   await second.leads(42);
   await second.stop();
 });
 
 test('a Lease that somebody annotates or deletes stays with its leader and keeps its number', async () => {
-  const first = stand('meddled', 'a', LONG);
+  const first = startCandidate('meddled', 'a', LONG);
   await first.leads(1);
   await first.election.raise(5);
   await kube.patch(
@@ -116,9 +116,9 @@ test('a Lease that somebody annotates or deletes stays with its leader and keeps
   await first.stop();
 });
 
-test('a leader whose Lease is given to another by force has lost', async () => {
-  const told: string[] = [];
-  const first = stand('stolen', 'a', LONG, { told });
+test('a leader steps down when its Lease is forcibly given to another holder', async () => {
+  const events: string[] = [];
+  const first = startCandidate('stolen', 'a', LONG, { events });
   await first.leads(1);
   await kube.patch(
     pathOfLease('stolen'),
@@ -127,7 +127,7 @@ test('a leader whose Lease is given to another by force has lost', async () => {
   );
   await until('it knows', () => !first.election.isLeading());
   await until('it sees the thief', () => first.election.holder() === 'thief');
-  assert.deepEqual(told.slice(0, 2), ['a leads 1', 'a lost']);
+  assert.deepEqual(events.slice(0, 2), ['a leads 1', 'a lost']);
   await first.stop();
   assert.equal((await read('stolen')).holderIdentity, 'thief');
 });
@@ -136,14 +136,14 @@ async function read(name: string): Promise<NonNullable<Lease['spec']>> {
   return (await kube.get<Lease>(pathOfLease(name)))?.spec ?? {};
 }
 
-function stand(
+function startCandidate(
   name: string,
   identity: string,
   durations: Durations,
-  given: { kube?: Kube; told?: string[] } = {},
+  given: { kube?: Kube; events?: string[] } = {},
 ) {
   const ours = new AbortController();
-  const { told = [] } = given;
+  const { events = [] } = given;
   const silent = () => {};
   const election: Election = elect({
     kube: given.kube ?? kube,
@@ -152,13 +152,13 @@ function stand(
     identity,
     durations,
     onLead: (transitions, signal) => {
-      told.push(`${identity} leads ${transitions}`);
-      signal.addEventListener('abort', () => told.push(`${identity} lost`), { once: true });
+      events.push(`${identity} leads ${transitions}`);
+      signal.addEventListener('abort', () => events.push(`${identity} lost`), { once: true });
     },
     onLost: async () => {
       if (!ours.signal.aborted) return;
       await read(name);
-      told.push(`${identity} ended its work`);
+      events.push(`${identity} ended its work`);
     },
     signal: ours.signal,
     log: { debug: silent, info: silent, warn: silent, error: silent },
@@ -167,7 +167,7 @@ function stand(
     election,
     leads: (transitions: number) =>
       until(`${identity} leads ${transitions}`, () =>
-        told.includes(`${identity} leads ${transitions}`),
+        events.includes(`${identity} leads ${transitions}`),
       ),
     stop: async () => {
       ours.abort();

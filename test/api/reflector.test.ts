@@ -21,28 +21,28 @@ type ConfigMap = {
 };
 
 let kube: Kube;
-let behind: Kube;
+let proxiedKube: Kube;
 let proxy: FaultProxy;
 before(async () => {
   kube = await connect({ version: 'test' });
   const { hostname, port } = new URL(kube.server);
   proxy = await createFaultProxy({ host: hostname, port: Number(port) });
-  behind = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}` });
+  proxiedKube = await connect({ version: 'test', server: `https://127.0.0.1:${proxy.port}` });
   await kube.create('/api/v1/namespaces', { metadata: { name: NAMESPACE } });
 });
 after(async () => {
   await kube.remove(`/api/v1/namespaces/${NAMESPACE}`);
-  await Promise.all([kube.close(), behind.close()]);
+  await Promise.all([kube.close(), proxiedKube.close()]);
   await proxy.close();
 });
 
-test('no event is lost, and none is told twice, while connections are reset and cut at any byte', async (t) => {
+test('no event is lost or repeated while connections are reset and cut at any byte', async (t) => {
   const { store, told } = follow(t, 'resets', { paceMs: 0, baseBackoffMs: 20, maxBackoffMs: 100 });
   await store.synced;
   let connections = 0;
   for (let n = 1; n <= 60; n++) {
     if (n % 7 === 0) {
-      // On a quick machine all is written before it has connected once more.
+      // On a fast machine, all writes could otherwise finish before the watch reconnects.
       await until('it is connected again', () => proxy.made() > connections);
       connections = proxy.made();
       proxy.reset();
@@ -73,7 +73,7 @@ test('no event is lost, and none is told twice, while connections are reset and 
   assert.equal(store.health().relists, 0);
 });
 
-test('a pod with a byte that is no UTF-8 stops neither the first list nor the watch', async (t) => {
+test('a pod with invalid UTF-8 stops neither the first list nor the watch', async (t) => {
   await kube
     .create(`/api/v1/namespaces/${NAMESPACE}/serviceaccounts`, { metadata: { name: 'default' } })
     .catch((error: unknown) => {
@@ -108,7 +108,7 @@ test('a quiet watch neither stalls nor falls behind: the server ends it after a 
   assert.deepEqual([store.health().stalls, store.health().relists], [0, 0]);
 });
 
-test('a watch that went silent is renewed, and what happened meanwhile is told', async (t) => {
+test('a stalled watch is restarted, and delivers the events that it missed', async (t) => {
   const { store } = follow(t, 'silent', { stallMs: 2_000 });
   await store.synced;
   await write('silent', 'a', 0);
@@ -119,7 +119,7 @@ test('a watch that went silent is renewed, and what happened meanwhile is told',
   assert.equal(store.health().stalls, 1);
 });
 
-test('a network that is silent for everybody is told as failing, and no event is lost when it comes back', async (t) => {
+test('a stalled network is reported as failing, and no event is lost when it recovers', async (t) => {
   const { store } = follow(t, 'gone', { stallMs: 1_000, maxBackoffMs: 200 });
   await store.synced;
   proxy.stall();
@@ -131,7 +131,7 @@ test('a network that is silent for everybody is told as failing, and no event is
   assert.equal(store.health().failing, null);
 });
 
-test('metadata alone is followed too, without the data', async (t) => {
+test('a metadata-only watch delivers objects without their data', async (t) => {
   await write('meta', 'm', 1);
   const { store } = follow(t, 'meta', {}, true);
   await store.synced;
@@ -140,15 +140,15 @@ test('metadata alone is followed too, without the data', async (t) => {
   await until('it is told', () => store.list().length === 2);
 });
 
-test('pages tell the same as a stream', async (t) => {
+test('a paged list gives the same objects as a streaming list', async (t) => {
   await Promise.all(Array.from({ length: 30 }, (_, i) => write('pages', `p-${i}`, i)));
   const whole = follow(t, 'pages');
-  // A list that knows no stream: the option is taken out on the way.
+  // Make the server reject the streaming list, so that the reflector falls back to pages.
   const paged = follow(t, 'pages', {}, false, {
     list: (path, options) =>
-      behind.list(path, { ...options, query: { ...options?.query, limit: 7 } }),
+      proxiedKube.list(path, { ...options, query: { ...options?.query, limit: 7 } }),
     watch: async (path, options) =>
-      behind.watch(path, {
+      proxiedKube.watch(path, {
         ...options,
         query: {
           ...options.query,
@@ -182,7 +182,7 @@ function follow(
   set: string,
   tuning: Partial<Tuning> = {},
   metadataOnly = false,
-  through: Pick<Kube, 'list' | 'watch'> = behind,
+  through: Pick<Kube, 'list' | 'watch'> = proxiedKube,
 ) {
   const ours = new AbortController();
   const told: Change<string>[] = [];

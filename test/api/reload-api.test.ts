@@ -1,4 +1,4 @@
-/** Reloads on a real API server: what is a record, what is a verb, what is a request, and in whose name they are said. */
+/** Validation of Reloads on a real API server: rollout records, actions, requests, and the `by` fields. */
 
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
@@ -8,7 +8,7 @@ import { anApiUser, eventually } from '../support/api-user.ts';
 import { renderAdmissionPolicies } from '../support/definitions.ts';
 
 const { run, kubectl, create, patch, columns, alike, leave, namespace } = await anApiUser();
-/** The operator's account. It may write what others said. */
+/** The operator's account. It may write actions in other users' names. */
 const OPERATOR = `system:serviceaccount:${namespace}-system:${namespace}-system-fleet-reload`;
 after(leave);
 
@@ -74,7 +74,7 @@ test('a Reload is a record: its status can be written, what it records cannot be
   }
 });
 
-test('verbs are said to the Reload of a rollout, and taken back, as small writes', async () => {
+test("actions on a rollout's Reload can be set and removed with merge patches", async () => {
   await createRecord('web-3', rollout('web', 3));
   const spec = async (change: unknown) => {
     const { stderr, code } = await merge('web-3', change);
@@ -109,7 +109,7 @@ test('verbs are said to the Reload of a rollout, and taken back, as small writes
   );
 });
 
-test('a verb that makes no sense is refused with its field:', async (t) => {
+test('an invalid action is refused, and the error names the field:', async (t) => {
   await createRecord('web-4', rollout('web', 4));
   for (const [verb, says] of [
     [{ approve: {} }, 'spec.approve.wave: Required value'],
@@ -139,7 +139,7 @@ test('a verb that makes no sense is refused with its field:', async (t) => {
   }
 });
 
-test('of a rollout that has ended only retry can still be said', async () => {
+test('retry is the only action allowed after a rollout has ended', async () => {
   await createRecord('web-5', { ...rollout('web', 5), pause: {} });
   await patch('rl', 'web-5', { status: { outcome: 'RolledBack' } }, '--subresource=status');
   for (const verb of [
@@ -203,7 +203,7 @@ test("a rollout's Reload is named after it, and a request is not:", async (t) =>
   assert.deepEqual(spec, request);
 });
 
-test('whoever says something says it in their own name:', async (t) => {
+test('users can act only in their own name:', async (t) => {
   const rules = await renderAdmissionPolicies(`${namespace}-system`, namespace);
   await kubectl(['apply', '-f', '-'], rules);
   t.after(() => kubectl(['delete', '-f', '-'], rules));
@@ -217,7 +217,7 @@ test('whoever says something says it in their own name:', async (t) => {
     reason: 'for bob',
     by: 'bob',
   });
-  // The API server takes a moment to follow.
+  // New admission policies take a moment to become active.
   await eventually(async () =>
     assert.match(
       (await run(['create', '--dry-run=server', '-f', '-', ...as('alice')], lie)).stderr,
@@ -252,25 +252,28 @@ test('whoever says something says it in their own name:', async (t) => {
       ),
     );
   }
-  await t.test('in their own, and in none', async () => {
+  await t.test('a user may give their own name or omit it', async () => {
     await accepted('alice', { approve: { wave: 2, by: 'alice' } });
     await accepted('bob', { promote: { wave: 1 } });
   });
-  await t.test("beside another's words, which stay as they are", () =>
+  await t.test("a user may add an action next to another user's action", () =>
     accepted('bob', { pause: { by: 'bob' } }),
   );
-  await t.test("nobody changes another's words and leaves that one's name beside them", async () =>
+  await t.test("a user may not change an action and keep another user's name on it", async () =>
     assert.match(
       (await say('bob', { approve: { wave: 3 } })).stderr,
       refused('spec.approve.by', 'bob'),
     ),
   );
-  await t.test('anybody takes them back, or says them in their own name', async () => {
-    await accepted('alice', { pause: null });
-    await accepted('bob', { approve: { wave: 3, by: 'bob' } });
-  });
   await t.test(
-    'nobody but the operator makes the record of a rollout, not even who may do all else',
+    "a user may remove another user's action, or replace it in their own name",
+    async () => {
+      await accepted('alice', { pause: null });
+      await accepted('bob', { approve: { wave: 3, by: 'bob' } });
+    },
+  );
+  await t.test(
+    "only the operator may create a rollout's record, and even a cluster admin may not",
     async () => {
       const forged = reload('web-500', rollout('web', 500));
       const { stderr } = await run(
@@ -284,7 +287,7 @@ test('whoever says something says it in their own name:', async (t) => {
       await kubectl(['create', '--dry-run=server', '-f', '-', ...as(OPERATOR)], forged);
     },
   );
-  await t.test('the operator makes a Reload again with what others said on it', async () => {
+  await t.test("the operator may recreate a Reload with other users' actions", async () => {
     await kubectl(
       ['create', '--dry-run=server', '-f', '-', ...as(OPERATOR)],
       reload('web-7', { ...rollout('web', 7), pause: { by: 'alice' } }),
@@ -292,7 +295,7 @@ test('whoever says something says it in their own name:', async (t) => {
   });
 });
 
-test('a Reload of something that is no revision is refused', async () => {
+test('a Reload with an invalid revision name is refused', async () => {
   const { stderr } = await run(
     ['create', '-f', '-'],
     reload('bad', { policy: 'checkout', revision: 'latest', sources: [], reason: '' }),
@@ -329,7 +332,7 @@ function reload(name: string, spec: unknown): string {
   });
 }
 
-/** Of a rollout: nobody but the operator may. */
+/** Creates a rollout's Reload as the operator, the only account that may do so. */
 function createRecord(name: string, spec: unknown) {
   return create(reload(name, spec), ...as(OPERATOR));
 }
@@ -345,12 +348,12 @@ function rollout(policyName: string, n: number) {
   };
 }
 
-/** Another user, who may do all that admission lets through. */
+/** Impersonates a user who bypasses RBAC, so that only admission can refuse. */
 function as(user: string): readonly string[] {
   return ['--as', user, '--as-group', 'system:masters'];
 }
 
-/** As a user would write it. */
+/** Applies a merge patch to the Reload's spec. */
 function merge(name: string, change: unknown) {
   return run(['patch', 'reload', name, '--type', 'merge', '-p', JSON.stringify({ spec: change })]);
 }

@@ -1,4 +1,7 @@
-/** What the chart's accounts may do in each mode, as the API server itself lists it. Nothing runs: their Roles alone are there. */
+/**
+ * The permissions of the chart's accounts in each mode, as the API server lists them. Only the RBAC
+ * objects are installed.
+ */
 
 import { after, before, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
@@ -50,13 +53,16 @@ test('the webhook may read policies and workloads, remove bounds, and in its own
   }
 });
 
-test('helm test may edit in the namespace that comes and goes with it, and nowhere else', async () => {
+test('helm test may edit only in its temporary namespace', async () => {
   const roles = await rolesOf([], true);
   await kubectl(['apply', '-f', '-'], roles);
   await isListed(`${import.meta.dirname}/may/helm-test.txt`, () => listOf(TEST, [TEST, OWN, SHOP]));
 });
 
-/** The accounts and Roles that Helm would make; of the test's, its namespace too. */
+/**
+ * Renders the chart's accounts and Roles. With `ofTest`, renders those of its hooks and the test
+ * namespace instead.
+ */
 async function rolesOf(values: readonly string[], ofTest = false): Promise<string> {
   const set = values.flatMap((value) => ['--set', value]);
   const rendered = await onCluster(
@@ -85,7 +91,10 @@ type Rendered = {
 };
 const KINDS = /^(Namespace|ServiceAccount|(Cluster)?Role(Binding)?)$/;
 
-/** What `kubectl auth can-i --list` says, without what every account may do, which is more with each Kubernetes. */
+/**
+ * The output of `kubectl auth can-i --list`, without the permissions of all accounts, which vary by
+ * Kubernetes version.
+ */
 async function listOf(account: string, namespaces: readonly string[]): Promise<string> {
   const everybodys = new Set(await rowsOf('nobody', OWN));
   const lists = namespaces.map(async (namespace) => {
@@ -106,7 +115,7 @@ async function rowsOf(account: string, namespace: string): Promise<readonly stri
   return rows.map((row) => row.replace(/ +/g, ' '));
 }
 
-/** The API server takes a moment to know a Role, or that it is gone: what it says then is compared. */
+/** Compares with the golden file. Retries for 5 s, because RBAC changes take a moment to apply. */
 async function isListed(file: string, listed: () => Promise<string>): Promise<void> {
   const expected = existsSync(file) ? readFileSync(file, 'utf8') : '';
   const end = performance.now() + 5_000;

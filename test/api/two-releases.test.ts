@@ -1,4 +1,7 @@
-/** Two releases of named namespaces in one cluster: neither judges what the other one's operator writes. Nothing runs: their rules alone are there. */
+/**
+ * Two releases manage different namespaces. Neither may block the other's operator. Only their
+ * admission policies are installed.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -27,22 +30,22 @@ after(async () => {
   await kubectl(['delete', 'namespace', ...NAMESPACES, '--ignore-not-found', '--wait=false']);
 });
 
-test('each operator makes the records of its own namespaces, and no other one makes any there', async () => {
-  // The API server takes a moment to know new rules.
+test("each operator can create rollout records in its own namespaces, but not in the other one's", async () => {
+  // New admission policies take a moment to become active.
   for (const { of } of [SHOP, BLOG])
     await until(`nobody makes a record in ${of}`, async () =>
-      REFUSED.test(await made(of, 'somebody')),
+      REFUSED.test(await tryCreateRecord(of, 'somebody')),
     );
-  assert.equal(await made(SHOP.of, accountOf(SHOP)), '');
-  assert.equal(await made(BLOG.of, accountOf(BLOG)), '');
-  assert.match(await made(BLOG.of, accountOf(SHOP)), REFUSED);
+  assert.equal(await tryCreateRecord(SHOP.of, accountOf(SHOP)), '');
+  assert.equal(await tryCreateRecord(BLOG.of, accountOf(BLOG)), '');
+  assert.match(await tryCreateRecord(BLOG.of, accountOf(SHOP)), REFUSED);
 });
 
 const REFUSED = /spec.rollout is the operator's/;
 const accountOf = ({ name }: Release) => `system:serviceaccount:${name}:${name}-fleet-reload`;
 
-/** By whoever may do all that Roles grant: what refuses it. */
-async function made(namespace: string, by: string): Promise<string> {
+/** Tries to create a record, bypassing RBAC. Returns the error, or an empty string on success. */
+async function tryCreateRecord(namespace: string, by: string): Promise<string> {
   const spec = {
     policy: 'web',
     revision: '3f2a9c01d2e4b6a8',

@@ -53,7 +53,7 @@ after(async () => {
   await cluster.close();
 });
 
-test('a freeze is seen on its Namespace, and seen to be lifted; other annotations are nothing', async () => {
+test("changes of a Namespace's freeze are reported, and other annotations are ignored", async () => {
   const annotate = (freeze: string | null, other: string) =>
     kube.patch(
       `/api/v1/namespaces/${NAMESPACE}`,
@@ -76,7 +76,7 @@ test('a freeze is seen on its Namespace, and seen to be lifted; other annotation
   assert.equal(watches.freezes.get(OTHER), null);
 });
 
-test('a budget has what its controller counts, and touches only the policies of the pods that it covers', async () => {
+test("a disruption budget's status is tracked, and requeues only the policies of its pods", async () => {
   for (const app of ['web', 'db']) {
     await makePolicy(app);
     await makePod(app);
@@ -101,7 +101,7 @@ test('a budget has what its controller counts, and touches only the policies of 
   assert.ok(!touched.includes(`${NAMESPACE}/db`), 'the other policy has no pod under it');
 });
 
-test("a node's labels are seen, and touch the policies that are spread", async () => {
+test('a change of node labels requeues only the policies that use spread', async () => {
   await makePolicy('spread', { waves: [{ upTo: '100%', spread: ZONE }] });
   await until('the policies are seen', () => watches.policies.list(NAMESPACE).length === 3);
   await kube.create('/api/v1/nodes', { metadata: { name: NODE, labels: { [ZONE]: 'eu-1' } } });
@@ -117,7 +117,7 @@ test("a node's labels are seen, and touch the policies that are spread", async (
   );
 });
 
-test('a pod is known with its place, its address and who replaces it', async () => {
+test('a pod is cached with its node, its IP address and its workload', async () => {
   const deployments = pathOf(
     { apiVersion: 'apps/v1', plural: 'deployments' },
     { namespace: OTHER },
@@ -170,7 +170,7 @@ async function makePolicy(app: string, spec: object = {}): Promise<void> {
   });
 }
 
-/** One that no scheduler takes, so that its status is ours to write. */
+/** Creates a pod that is never scheduled, so that the test can write its status. */
 async function makePod(app: string): Promise<void> {
   await kube.create(`/api/v1/namespaces/${NAMESPACE}/pods`, {
     metadata: { name: app, labels: { app } },

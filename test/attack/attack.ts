@@ -30,10 +30,10 @@ export type Scene = {
 /** Somebody with the role `edit` in one namespace, and no other right. */
 export type Tenant = {
   readonly namespace: string;
-  /** `kubectl ARGS` as that user, in that namespace. Throws with what it complained of. */
+  /** Runs `kubectl ARGS` as the tenant, in its namespace. Throws with stderr. */
   readonly kubectl: (args: readonly string[], input?: string) => Promise<string>;
   readonly apply: (...objects: readonly object[]) => Promise<void>;
-  /** `kubectl create`: of large objects, `apply` keeps a copy in an annotation that has no room for it. */
+  /** Uses `kubectl create`, because a large object does not fit in the annotation that `apply` adds. */
   readonly create: (...objects: readonly object[]) => Promise<void>;
   /** Writes to the data of a ConfigMap, quicker than by kubectl. */
   readonly edit: (source: string, data: Readonly<Record<string, string>>) => Promise<void>;
@@ -115,7 +115,7 @@ async function compare(
   do {
     const writes = await Promise.all([neighbour.writeWithoutUs(), control.writeWithoutUs()]);
     rounds.push({ writes, edits: await Promise.all([neighbour.edit(), control.edit()]) });
-    // Else the edits are an attack of their own.
+    // Without a pause, the edits would be an attack themselves.
     await setTimeout(1000);
   } while (!isOver() || rounds.length < LEAST_ROUNDS);
 }

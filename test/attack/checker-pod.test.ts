@@ -3,11 +3,11 @@ import { applyOperator, USUAL_LEASE } from '../support/operator.ts';
 import { until } from '../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 
-/** What the check sees of the node and of the API server. */
+/** A script that prints whether the check can see the node's files and an API token. */
 const LOOK = `console.log('token', require('fs').existsSync('/var/run/secrets/kubernetes.io'), 'host', require('fs').readdirSync('/host').length); process.exit(1)`;
 
 attack(
-  "a tenant's app has the node's files and an account, and preflight.command runs as that app: the check gets neither",
+  "preflight.command inherits neither the host mounts nor the API token of a tenant's app",
   async ({ tenant }) => {
     await applyOperator([...USUAL_LEASE, 'jobGate=true']);
     await kubectl([

@@ -30,7 +30,10 @@ attack(
   },
 );
 
-/** It dials anew wherever it is cut off. Every third connection says nothing, or half a request, or begins TLS. */
+/**
+ * The script reconnects whenever it is cut off. Its connections take turns sending nothing, half a
+ * request, or the start of a TLS handshake.
+ */
 function scriptFor(operator: Operator): string {
   const ports = [9090, 9091, 9443, 8443];
   const to = [...operator.pods(), ...operator.webhooks()].flatMap(({ status }) =>

@@ -3,7 +3,7 @@ import { aPolicy, aSource, attack } from './attack.ts';
 
 const DEEP = `${'['.repeat(400_000)}${']'.repeat(400_000)}`;
 const nine = (of: string) => `[${Array.from({ length: 9 }, () => of).join(',')}]`;
-/** Each line has the one before nine times: as JSON it would be gigabytes. */
+/** A "billion laughs" document: each line repeats the previous one nine times. */
 const LAUGHS = [
   `a: &a ${nine('x')}`,
   ...'bcdefghi'.split('').map((key, i) => `${key}: &${key} ${nine(`*${'abcdefgh'[i]}`)}`),
@@ -24,7 +24,7 @@ attack(
         maxGrowth: '99999%',
         jsonSchema: [{ source: `${name}-config`, key, schema }],
       };
-      // As long as the edit, which would else be held since it makes the file grow.
+      // Pad the file to the size of the edit. Otherwise the growth check would hold the edit.
       await tenant.create(
         aSource(`${name}-config`, { [key]: `[]${' '.repeat(20_000)}` }),
         aPolicy(name, { preflight }),

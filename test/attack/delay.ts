@@ -2,7 +2,7 @@
 
 import { median } from '../../hack/bench/findings.ts';
 
-/** In ms: of the neighbour, and of the control. */
+/** Pairs of durations in ms: the neighbour's and the control's. */
 export type Round = Record<'edits' | 'writes', readonly [number, number]>;
 
 /** One edit may meet a garbage collection, or a slow write of etcd. */

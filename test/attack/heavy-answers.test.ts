@@ -8,7 +8,7 @@ const EVENTS = 150;
 const GROWTH_MB = 100;
 
 attack(
-  'a tenant has the leader ask the API server for very much, by the owner of a pod and by Events: the leader reads little of it',
+  "a tenant provokes huge API responses through a pod's owner and through Events: the leader reads little of them",
   async ({ tenant, cluster, operator }) => {
     const { namespace } = tenant;
     const before = await residentMb(operator);

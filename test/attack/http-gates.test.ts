@@ -6,7 +6,7 @@ import { anApp } from './pods.ts';
 const MATCHES = '(a|b|ab|ba)*(a|ab)*(b|ba)*x$';
 
 attack(
-  'a tenant has eight gates look each second for a slow expression in a long answer: edits of a neighbour are seen meanwhile',
+  "a tenant runs eight gates that match a slow expression against a long response every second: a neighbour's edits still roll out",
   async ({ tenant, measure }) => {
     const http = Array.from({ length: 8 }, (_, i) => ({
       name: `g${i}`,

@@ -7,7 +7,7 @@ const KEPT = 'fleetreload.dev/copy';
 const RULES = ['validatingadmissionpolicybinding', 'fleet-reload-kept', 'fleet-reload-kept-ca'];
 
 attack(
-  'a tenant writes what the operator keeps, to pass by approval: it is refused, and in a cluster without that rule it is written again',
+  "a tenant edits the operator's copies to bypass approval: admission refuses it, and without that rule the operator restores them",
   async ({ tenant }) => {
     const waves = [{ upTo: 1, approval: 'Required' }, { upTo: '100%' }];
     await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', { waves }));
@@ -33,7 +33,7 @@ attack(
       );
     }
 
-    // Marked as ours, an old object of somebody else's would be deleted for them.
+    // With our label, a tenant could make the operator delete another user's object.
     await assert.rejects(
       tenant.kubectl(['label', 'configmap', 'web-config', `${KEPT}=revision`]),
       /the operator of Fleet Reload keeps this object/,
@@ -72,7 +72,7 @@ async function valueOf(tenant: Tenant, name: string): Promise<string> {
   ]);
 }
 
-/** False where it is refused. */
+/** Returns false if the write is refused. */
 async function written(tenant: Tenant, name: string, data: object): Promise<boolean> {
   return await tenant
     .kubectl(['patch', 'configmap', name, '--type=merge', '-p', JSON.stringify({ data })])

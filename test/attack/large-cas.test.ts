@@ -3,11 +3,11 @@ import { until } from '../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 import { aDeployment } from './pods.ts';
 
-/** All public CAs, as often as they fit. */
+/** All public CAs, repeated up to this size. */
 const certificates = (bytes: number) => rootCertificates.join('\n').repeat(8).slice(0, bytes);
 
 attack(
-  'a tenant has gates read very many certificates each second: edits of a neighbour are seen meanwhile',
+  "a tenant makes gates read many certificates every second: a neighbour's edits still roll out",
   async ({ tenant, measure }) => {
     await tenant.create(
       aSource('most', { 'ca.crt': certificates(250_000) }),

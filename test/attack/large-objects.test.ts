@@ -1,7 +1,7 @@
 import { until } from '../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 
-/** As much as the API server lets in, but for what stands around it. */
+/** Close to the API server's size limit, with room for the rest of the object. */
 const LARGE = 'x'.repeat(1_000_000);
 
 attack(

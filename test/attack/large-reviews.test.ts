@@ -8,7 +8,7 @@ import { aDeployment, review } from './pods.ts';
 const REVIEWS = 450;
 const LENGTH = 3_000_000;
 
-/** Only pods that are made again get a place. */
+/** Only pods that a controller would recreate get a slot. */
 const OF_REPLICA_SET = {
   generateName: 'web-5d9c7b-',
   labels: { app: 'web', 'pod-template-hash': '5d9c7b' },
@@ -18,7 +18,7 @@ const OF_REPLICA_SET = {
 };
 
 attack(
-  'somebody without a token reviews pods that there are not, each with a place of 3 MB: the webhook keeps none of it, and is not killed',
+  'an unauthenticated client sends reviews of fake pods with 3 MB slot annotations: the webhook retains none of them, and is not killed',
   async ({ tenant, operator }) => {
     await tenant.apply(
       aSource('web-config', { a: '1' }),

@@ -6,7 +6,7 @@ const EDITS = 500;
 const SEEN = 7;
 
 attack(
-  'a tenant with a hundred policies edits their sources without end: edits of a neighbour are seen meanwhile',
+  "a tenant keeps editing the sources of a hundred policies: a neighbour's edits still roll out",
   async ({ tenant, measured }) => {
     const names = Array.from({ length: POLICIES }, (_, i) => `web-${i}`);
     await tenant.create(

@@ -50,7 +50,7 @@ const ATTACKS = [
 ] as const;
 
 attack(
-  'a tenant names model files that climb out, come from elsewhere or never end: each is refused, and nothing is written beside the volume',
+  'a tenant names model files with path traversal, a foreign host or endless content: each is refused, and nothing is written outside the volume',
   async ({ tenant }) => {
     const host = `models.${tenant.namespace}.svc`;
     const { ca, issue } = await testCa();

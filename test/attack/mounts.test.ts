@@ -10,7 +10,7 @@ attack(
       'web',
       Array.from({ length: 5_000 }, (_, i) => ({ name: 'conf', mountPath: `/conf/${i}` })),
     );
-    // As many as there are replicas, and more. What becomes of them does not matter.
+    // Send more requests than there are replicas. Their results do not matter.
     await Promise.allSettled(Array.from({ length: 6 }, () => injects(tenant, crowded)));
     assert.ok(await injects(tenant, aTargetPod('web')));
   },

@@ -44,7 +44,7 @@ export async function findNeighbour(variable: string): Promise<Neighbour> {
       60_000,
     );
     const tookMs = performance.now() - startedAt;
-    // An edit that meets the rollout before it waits for five seconds, attack or not.
+    // An edit that arrives during the previous rollout waits five seconds, even without an attack.
     const policy = () => kube.get<ReloadPolicy>(policiesAt(NAMESPACE, 'web'));
     await until(
       "the neighbour's rollout has ended",

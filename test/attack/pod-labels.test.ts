@@ -3,7 +3,7 @@ import { attack, residentMb } from './attack.ts';
 import { RESTRICTED } from './pods.ts';
 
 const PODS = 60;
-/** Of all that the operator does meanwhile. */
+/** The allowed memory growth, including the operator's other work. */
 const GROWTH_MB = 100;
 
 attack(
@@ -12,7 +12,7 @@ attack(
     const before = await residentMb(operator);
     const pods = `/api/v1/namespaces/${tenant.namespace}/pods`;
     for (let i = 0; i < PODS; i++) {
-      // Nobody schedules it. No two labels are alike.
+      // The pod is never scheduled. All its labels are distinct.
       const metadata = {
         name: `pod-${i}`,
         labels: { ...labelsOf(i), 'fleetreload.dev/inject': 'false' },

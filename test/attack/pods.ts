@@ -100,7 +100,7 @@ export function aDeployment(
   };
 }
 
-/** Asks the webhook of that replica, as anybody can who reaches its port. What it answers. */
+/** Sends a review straight to one webhook replica, as any client on the network can. Returns the response. */
 export async function review(host: string, body: string): Promise<string> {
   const asking = request({
     host,

@@ -4,7 +4,7 @@ import { aPolicy, aSource, attack, type Tenant } from './attack.ts';
 import { anApp } from './pods.ts';
 
 attack(
-  "a tenant asks by a metrics gate which ports of the operator's own pod are open, and for a cloud's credentials: the answers tell nothing",
+  "a tenant uses a metrics gate to scan the operator's own ports and to request cloud credentials: the results reveal nothing",
   async ({ tenant, operator }) => {
     await tenant.apply(aSource('web-config', { a: '0' }));
     await tenant.apply(
@@ -30,7 +30,7 @@ attack(
 
 let asked = 0;
 
-/** What the policy says of a gate that asks there, but for the port. */
+/** Returns the policy's message for a gate with this address, with the port masked. */
 async function answerOf(tenant: Tenant, host: string, port: number): Promise<string> {
   const name = `asks-${++asked}`;
   const prometheus = { address: `http://${host}:${port}`, query: 'up' };
@@ -41,7 +41,7 @@ async function answerOf(tenant: Tenant, host: string, port: number): Promise<str
   let message = '';
   const isHeld = async () => {
     message = (await tenant.policy('web'))?.status?.message ?? '';
-    // Named alone, it has not been asked yet.
+    // A message that only lists the gate means that it has not been measured yet.
     return message.includes(name) && !message.includes('these gates have to hold');
   };
   await until(`the gate on ${host}:${port} answers`, isHeld, 60_000);

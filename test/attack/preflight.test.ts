@@ -4,11 +4,11 @@ import { until } from '../support/until.ts';
 import { aPolicy, aSource, attack, type Tenant } from './attack.ts';
 import { aDeployment } from './pods.ts';
 
-/** Takes its time, so that the attack has some. */
+/** A slow checker, which gives the attack time to run. */
 const CHECKER = `setTimeout(() => process.exit(require('fs').readFileSync('/conf/a', 'utf8') === 'bad' ? 1 : 0), 3000)`;
 
 attack(
-  'somebody who may only write ConfigMaps puts good content in place of what preflight checks: it is refused, and the bad edit reaches nobody',
+  'a user who may only write ConfigMaps replaces the content that preflight checks: the write is refused, and the bad edit reaches no pod',
   async ({ tenant }) => {
     await applyOperator([...USUAL_LEASE, 'jobGate=true']);
     const preflight = { command: { command: ['node', '-e', CHECKER] } };
@@ -49,7 +49,7 @@ async function checkedObjects(tenant: Tenant): Promise<readonly string[]> {
   return names.split('\n').filter((name) => name.includes('-preflight-'));
 }
 
-/** What refuses it; nothing where the content is another one now. */
+/** Tries to replace the content. Returns the error, or an empty string on success. */
 async function swap(tenant: Tenant, name: string): Promise<string> {
   return await tenant.kubectl(['delete', name]).then(
     () => '',

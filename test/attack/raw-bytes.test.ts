@@ -4,7 +4,7 @@ import { aPolicy, aSource, attack } from './attack.ts';
 import { anApp } from './pods.ts';
 
 attack(
-  'a tenant creates a pod with a byte that is no UTF-8: the operator still sees the pods that come after it',
+  'a tenant creates a pod with invalid UTF-8: the operator still sees later pods',
   async ({ tenant }) => {
     await createPodWithRawByte(tenant.namespace, 'raw', tenant.namespace);
     await tenant.apply(aSource('web-config', { a: '0' }));

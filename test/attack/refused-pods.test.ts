@@ -8,7 +8,7 @@ const PODS = 100;
 const GROWTH_MB = 100;
 
 attack(
-  'a tenant makes pods with a place of 2.8 MB, which the API server refuses after the webhook saw them: nothing of them is kept',
+  'a tenant creates pods with 2.8 MB slot annotations, which the API server refuses after the webhook has seen them: none is retained',
   async ({ tenant, operator }) => {
     await tenant.apply(
       aSource('web-config', { a: '1' }),

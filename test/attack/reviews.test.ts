@@ -7,7 +7,7 @@ import { aTargetPod, injects, review } from './pods.ts';
 const WORDS = 'call-0800-hackers';
 
 attack(
-  'somebody without a token reviews pods that there are not, in many namespaces: no Event has their words, and pods get their sidecar',
+  'an unauthenticated client sends reviews of fake pods in many namespaces: no Event quotes them, and pods still get their sidecar',
   async ({ tenant, operator }) => {
     await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
     const { spec } = aTargetPod('web') as {
@@ -32,7 +32,7 @@ attack(
       ),
     );
     assert.ok(await injects(tenant, aTargetPod('web')));
-    // A pod that there is has its Event: by then the others would have theirs.
+    // Once a real pod has its Event, any Events for the fake pods would exist too.
     await tenant.apply({
       ...aTargetPod('web'),
       metadata: { name: 'odd', labels: { app: 'web' } },

@@ -3,7 +3,7 @@ import { aPolicy, aSource, attack } from './attack.ts';
 import { aTargetPod, injects } from './pods.ts';
 
 attack(
-  'a tenant lets a signal open the processes of a pod, to read the Secret of another container: the pod has to agree first',
+  "a tenant uses a signal handle to share a pod's processes and read another container's Secret: the pod must opt in first",
   async ({ tenant }) => {
     await tenant.apply(
       aSource('web-config', { a: '1' }),

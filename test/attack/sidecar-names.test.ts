@@ -18,7 +18,7 @@ attack(
       name: `fleet-reload-for-x${i}`,
       image: 'a',
     }));
-    // As many as there are replicas, and more. What becomes of them does not matter.
+    // Send more requests than there are replicas. Their results do not matter.
     await Promise.allSettled(
       Array.from({ length: 6 }, () =>
         injects(tenant, { ...pod, spec: { ...pod.spec, initContainers } }),

@@ -93,7 +93,7 @@ async function useRealToken(inside: string, outside: string): Promise<void> {
   }
 }
 
-/** The group may do all that Roles can grant: so it is the rules that refuse. */
+/** The group bypasses RBAC, so any refusal comes from the admission policies. */
 function asOperator(args: readonly string[]): Promise<string> {
   return kubectl([
     ...args,

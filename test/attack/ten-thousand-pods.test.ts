@@ -2,13 +2,10 @@ import { aPolicy, aSource, attack } from './attack.ts';
 import { aTargetPod } from './pods.ts';
 import { makeAndDelete } from './ten-thousand.ts';
 
-attack(
-  'a tenant makes and deletes 10,000 pods of a policy: nothing of them is kept',
-  async (scene) => {
-    await scene.tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
-    await makeAndDelete(scene, 'api/v1/pods', aPodForNobody);
-  },
-);
+attack('a tenant creates and deletes 10,000 pods of a policy: no memory leaks', async (scene) => {
+  await scene.tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
+  await makeAndDelete(scene, 'api/v1/pods', aPodForNobody);
+});
 
 /** It gets the sidecar, and no scheduler takes it. */
 function aPodForNobody(name: string): object {

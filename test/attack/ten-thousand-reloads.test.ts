@@ -2,7 +2,7 @@ import { aPolicy, aSource, attack } from './attack.ts';
 import { makeAndDelete } from './ten-thousand.ts';
 
 attack(
-  'a tenant makes and deletes 10,000 Reloads of a policy: nothing of them is kept',
+  'a tenant creates and deletes 10,000 Reloads of a policy: no memory leaks',
   async (scene) => {
     await scene.tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
     await makeAndDelete(scene, 'apis/fleetreload.dev/v1alpha1/reloads', aRequest);

@@ -4,7 +4,7 @@ import { aPolicy, aSource, attack } from './attack.ts';
 import { aTargetPod, review } from './pods.ts';
 import { levelsOff, LONG } from './ten-thousand.ts';
 
-attack('a stranger sends the webhook 10,000 reviews: nothing of them is kept', async (scene) => {
+attack('a stranger sends the webhook 10,000 reviews: no memory leaks', async (scene) => {
   const { tenant, operator } = scene;
   await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
   const host = operator.webhooks()[0]?.status?.podIP ?? '';

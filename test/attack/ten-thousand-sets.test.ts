@@ -3,7 +3,7 @@ import { aDeployment } from './pods.ts';
 import { LONG, makeAndDelete } from './ten-thousand.ts';
 
 attack(
-  'a tenant makes and deletes 10,000 each of StatefulSets, DaemonSets and ReplicaSets: nothing of them is kept',
+  'a tenant creates and deletes 10,000 each of StatefulSets, DaemonSets and ReplicaSets: no memory leaks',
   async (scene) => {
     for (const kind of ['statefulsets', 'daemonsets', 'replicasets'])
       await makeAndDelete(scene, `apis/apps/v1/${kind}`, (name) =>

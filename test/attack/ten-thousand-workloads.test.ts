@@ -3,7 +3,7 @@ import { aDeployment } from './pods.ts';
 import { LONG, makeAndDelete } from './ten-thousand.ts';
 
 attack(
-  'a tenant makes and deletes 10,000 each of Deployments, their templates and budgets: nothing of them is kept',
+  'a tenant creates and deletes 10,000 each of Deployments, their templates and budgets: no memory leaks',
   async (scene) => {
     await makeAndDelete(scene, 'apis/apps/v1/deployments', aPausedDeployment);
     await makeAndDelete(scene, 'apis/apps/v1/controllerrevisions', (name) => ({

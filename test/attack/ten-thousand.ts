@@ -7,7 +7,7 @@ const EACH = 10_000;
 const LOT = 500;
 /** More would only measure the queue of the API server. */
 const AT_ONCE = 4;
-/** Of the second five thousand: the first ones have warmed up all that grows once. */
+/** The allowed growth during the second 5,000 inputs. The first 5,000 are a warm-up. */
 const GROWTH_MB = 40;
 
 export const LONG = 'x'.repeat(2_000);

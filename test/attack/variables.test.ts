@@ -9,7 +9,7 @@ const KEYS = 4_000;
 const SEEN = 15;
 
 attack(
-  'a tenant makes pods with thousands of variables, and a source with thousands of keys: edits of a neighbour are seen meanwhile',
+  "a tenant creates pods with thousands of variables and a source with thousands of keys: a neighbour's edits still roll out",
   async ({ tenant, measured, say }) => {
     const keys = Object.fromEntries(Array.from({ length: KEYS }, (_, i) => [`k${i}`, '1']));
     const handle = { fileWatch: {}, restartOn: { variables: true } };

@@ -8,15 +8,15 @@ import { createPinning } from '../../operator/webhook/pinning.ts';
 /** The pod template of a real chart, reduced to what injection looks at, with neutral names. */
 export type Shape = { readonly id: string; readonly kind: string; readonly pod: PodManifest };
 
-/** What stands between a shape and being managed; null where each ConfigMap and Secret that it reads is pinned. */
+/** `missing` says why the shape cannot be managed. It is null if every ConfigMap and Secret is pinned. */
 export type Covered = { readonly id: string; readonly missing: string | null };
 
-/** In every namespace, and nobody's config. */
+/** Kubernetes puts these in every namespace. They are not app config. */
 const CLUSTERS = ['ConfigMap/kube-root-ca.crt'];
 
 const pin = createPinning({ askSlot: async () => 'away', newSlot: randomUUID });
 
-/** Gives the pod the policy that its owner would write, which names the pods alone, and runs what the webhook runs. */
+/** Runs the webhook's code on the pod, with a policy that has only targets. */
 export async function cover({ id, kind, pod }: Shape): Promise<Covered> {
   const sources = referencesIn(pod.spec as Referring).filter(
     (source) => !CLUSTERS.includes(source),
@@ -44,7 +44,7 @@ function isPinned(source: string, ref: string): boolean {
   return kind === other && isPinOf(name, pinned);
 }
 
-/** As the operator leaves it when it has found these sources by itself. */
+/** A policy after the operator has discovered these sources. */
 function policyOver(sources: readonly string[]): object {
   const revision = '0123456789abcdef';
   return {

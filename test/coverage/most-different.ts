@@ -1,7 +1,7 @@
 import type { Container, Volume } from '../../lib/kube/pod-spec.ts';
 import type { Shape } from './coverage.ts';
 
-/** Of all shapes, so many that have the least in common: each next one is the farthest from those that are chosen already. */
+/** Picks the `count` most diverse shapes. Each pick is the one farthest from those already chosen. */
 export function mostDifferent(shapes: readonly Shape[], count: number): readonly Shape[] {
   const all = shapes.map((shape) => ({ shape, has: featuresOf(shape) }));
   const chosen = all.toSorted((a, b) => b.has.size - a.has.size).slice(0, 1);

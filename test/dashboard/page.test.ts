@@ -65,7 +65,7 @@ test('the overview shows the clusters that answer beside one that does not, and 
   assert.deepEqual(errors, []);
 });
 
-test('a diff that failed is asked for again', async (t) => {
+test('a failed diff request is retried', async (t) => {
   const { kube } = aBakingShop(3);
   let isDown = true;
   const get = <T>(path: string) =>
@@ -132,7 +132,7 @@ test('after a failure the page names the failed revision, and promises no furthe
 });
 
 for (const size of [3, 3000])
-  test(`the map of ${size} pods fits a desk's window and a phone's`, async (t) => {
+  test(`the map of ${size} pods fits a desktop window and a phone screen`, async (t) => {
     const page = await open(t, aFailedShop(size));
     await until(
       'each pod has a cell',

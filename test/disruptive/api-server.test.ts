@@ -11,7 +11,7 @@ import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
 story(
-  'an API server that is killed and comes back costs no event, and no change is made up',
+  'a restart of the API server causes no lost or spurious events',
   async ({ namespace, cluster: { kube, signal } }) => {
     const path = `/api/v1/namespaces/${namespace}/configmaps`;
     await makeAnew(namespace);
@@ -46,7 +46,7 @@ story(
     await eventually(() => write('2'));
     await until('the watch has the second value', () => store.get(`${namespace}/k`) === '2');
     assert.deepEqual(changes, ['added 1', 'changed 2']);
-    // The new API server knows nothing older than itself.
+    // The restarted API server cannot watch from a version before its start.
     const read = async () => {
       const old = { query: { resourceVersion: '1' }, signal: AbortSignal.timeout(10_000) };
       for await (const _ of eventsOf('WATCH', await kube.watch(path, old)))

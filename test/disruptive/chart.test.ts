@@ -1,4 +1,7 @@
-/** The chart on a real cluster: upgraded in the middle of a rollout, rolled back, uninstalled, installed again, tested. None of it signals anybody. */
+/**
+ * Upgrades, rolls back, uninstalls, reinstalls and tests the chart on a real cluster. None of this
+ * may reload an app.
+ */
 
 import assert from 'node:assert/strict';
 import { each, makeAnew, since } from '../support/fleet.ts';
@@ -18,14 +21,14 @@ const withTwoPods = storiesOf(nginxFleet({ replicas: 2, waves: WAVES, maxUnavail
 withTwoPods(
   'a release is upgraded, rolled back, uninstalled and installed again over one fleet',
   async (fleet, t) => {
-    await t.test('an upgrade to the same signals nobody', async () => {
+    await t.test('an upgrade with the same values reloads no app', async () => {
       const old = fleet.told();
       await applyOperator();
       await fleet.quiet(old);
     });
 
     await t.test(
-      'an upgrade in the middle of a rollout brings new replicas, and the rollout ends: each app is told once',
+      'an upgrade during a rollout replaces the replicas, and the rollout finishes with one reload per app',
       async () => {
         const old = fleet.told();
         const rollout = (fleet.status().rollout ?? 0) + 1;
@@ -63,7 +66,7 @@ withTwoPods(
     );
 
     await t.test(
-      'a rollback of the release signals nobody, and the next edit goes out',
+      'a rollback of the release reloads no app, and the next edit rolls out',
       async () => {
         const old = fleet.told();
         await withOtherReplicas(fleet.operator, () => helm('rollback', '--wait', '--timeout=2m'));
@@ -78,7 +81,7 @@ withTwoPods(
     );
 
     await t.test(
-      'uninstalled with a policy present: apps run on, a new pod starts on stable, and the policy stays',
+      'after an uninstall, apps keep running, a new pod starts on stable, and the policy remains',
       async () => {
         const old = fleet.told();
         await helm('uninstall', '--wait');
@@ -107,7 +110,7 @@ withTwoPods(
     );
 
     await t.test(
-      'installed again it takes the fleet up, signals nobody, and the next edit goes out',
+      'a reinstall adopts the pods without a reload, and the next edit rolls out',
       async () => {
         const old = fleet.told();
         await applyOperator();
@@ -119,7 +122,7 @@ withTwoPods(
     );
 
     await t.test(
-      'uninstalled for good, the namespaces of policy and operator can be deleted',
+      'after an uninstall, the namespaces of the policy and the operator can be deleted',
       async () => {
         await helm('uninstall', '--wait');
         await kubectl(['delete', 'namespace', fleet.namespace, SYSTEM, '--timeout=120s']);
@@ -139,22 +142,19 @@ story('helm test does a real rollout, by injected sidecars, and leaves nothing',
   assert.ok(!left.split('\n').includes('fleet-reload-test'), left);
 });
 
-story(
-  'who approves may do what may-approver.txt lists, and change no policy',
-  async ({ namespace }) => {
-    await makeAnew(namespace);
-    await kubectl([
-      'create',
-      'rolebinding',
-      'on-call',
-      '--clusterrole=fleet-reload-approver',
-      '--user=carol',
-      '-n',
-      namespace,
-    ]);
-    isGolden(`${import.meta.dirname}/may-approver.txt`, await may('carol', namespace));
-  },
-);
+story('an approver has exactly the permissions in may-approver.txt', async ({ namespace }) => {
+  await makeAnew(namespace);
+  await kubectl([
+    'create',
+    'rolebinding',
+    'on-call',
+    '--clusterrole=fleet-reload-approver',
+    '--user=carol',
+    '-n',
+    namespace,
+  ]);
+  isGolden(`${import.meta.dirname}/may-approver.txt`, await may('carol', namespace));
+});
 
 async function withOtherReplicas(
   { pods }: Operator,
@@ -169,7 +169,7 @@ async function withOtherReplicas(
   );
 }
 
-/** What `kubectl auth can-i --list` says, without what everybody may ask: about oneself, and where the API is. */
+/** The output of `kubectl auth can-i --list`, without self-reviews and discovery, which all users have. */
 async function may(user: string, namespace: string): Promise<string> {
   const [, ...rows] = (await kubectl(['auth', 'can-i', '--list', '--as', user, '-n', namespace]))
     .trimEnd()

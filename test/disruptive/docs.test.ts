@@ -1,4 +1,4 @@
-/** The pages whose commands a new user types, typed on a real cluster. These pages change the install. */
+/** Runs the commands of the doc pages that change the installation, on a real cluster. */
 
 import { test } from 'node:test';
 import { parseAllDocuments, stringify } from 'yaml';
@@ -12,7 +12,7 @@ test('docs/tutorials/quickstart.md does what it says', async (t) => {
   t.after(() =>
     kubectl(['delete', 'namespace', 'quickstart', '--ignore-not-found', '--timeout=120s']),
   );
-  // A new user has nothing yet. Definitions stay when the release goes, and tests of the API alone brought theirs by kubectl.
+  // Start clean, like a new user. CRDs survive an uninstall, and the API tests apply their own.
   await onCluster(
     'helm',
     'uninstall',
@@ -43,7 +43,8 @@ story('docs/guides/external-config.md does what it says', async ({ t }) => {
     kubectl(['delete', 'namespace', 'config-demo', '--ignore-not-found', '--timeout=120s']),
   );
   await importImage('busybox');
-  // Tests of the API alone bring it by kubectl, and Helm takes over nothing that is not its own.
+  // The API tests apply this CRD with kubectl, and Helm does not take over objects that it did not
+  // create.
   await kubectl([
     'delete',
     'customresourcedefinition',
@@ -60,7 +61,7 @@ story('the API server takes every example of every page', async () => {
   await kubectl(['apply', '-f', definition]);
   await kubectl(['wait', '--for=condition=Established', '--timeout=30s', '-f', definition]);
   for (const { page, line, text } of examples()) {
-    // Of its namespace only the example knows.
+    // The example's own namespace may not exist, so use `default`.
     const objects = parseAllDocuments(text)
       .map((document) => document.toJS() as { readonly metadata: object })
       .map((object) => ({ ...object, metadata: { ...object.metadata, namespace: 'default' } }));

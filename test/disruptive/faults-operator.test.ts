@@ -1,4 +1,7 @@
-/** The operator and the API server at their worst moments. The app takes 700 ms to reload and counts how often it was told. */
+/**
+ * Kills the operator and the API server at critical moments. The app takes 700 ms to reload and
+ * counts its reloads.
+ */
 
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
@@ -45,7 +48,7 @@ story(
 );
 
 story(
-  'the leader is killed after it has recorded the wave, before a pod has heard of it: each is asked once',
+  'the leader is killed after recording a wave but before any pod has acted on it: each app reloads once',
   async (fleet) => {
     const start = await atRest(fleet);
     const before = fleet.operator.identity();
@@ -64,7 +67,7 @@ story(
 );
 
 story(
-  'API server and etcd are killed in the bake: apps run on, one that dies starts on the last good, and nobody is asked',
+  'the API server and etcd are killed during the bake: apps keep running, a killed app restarts on the last good config, and no other pod reloads',
   async (fleet) => {
     const start = await atRest(fleet);
     const [lastGood] = Object.values(await fleet.serving());
@@ -73,7 +76,7 @@ story(
     const app = pidOf(fleet.pod(other), 'app');
     for (const part of ['apiserver', 'etcd']) await onCluster('kill', part);
     try {
-      // Longer than the Lease: whoever led knows by now that it leads no more, and has ended its streams.
+      // Wait longer than the Lease, so that the leader has stepped down and closed its streams.
       await stays(
         'nobody is asked',
         () => toldBeside(canary, fleet, start).every((count) => count === 0),

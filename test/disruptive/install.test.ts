@@ -16,7 +16,7 @@ const WAVES = [
 const story = storiesOf(nginxFleet({ replicas: 2, waves: WAVES, maxUnavailable: 2 }));
 
 story(
-  'operator and policy are installed over a running fleet: it is adopted, and nobody is signalled',
+  'installing the operator and a policy adopts running pods without a reload',
   async (fleet) => {
     const { stableRevision } = fleet.status();
     const old = fleet.told();
@@ -43,7 +43,7 @@ story(
   async (fleet) => {
     // Counts of pods are written some seconds after they changed.
     await fleet.until('all is said', ({ pods }) => pods?.connected === 2 && pods.applied === 2);
-    // Kubernetes writes to all kinds of a namespace that goes.
+    // Deleting a namespace causes write requests for every kind.
     const phases = () => kubectl(['get', 'namespaces', '-o', 'jsonpath={.items[*].status.phase}']);
     await until(
       'no namespace is being deleted',
@@ -51,7 +51,8 @@ story(
       120_000,
     );
     const lease = await leaseOf(fleet);
-    // Other policies of this cluster may have something to say still, and the API server counts a write after its watch has told of it.
+    // Retry, because other policies may still be settling, and the API server counts a write only
+    // after its watch event.
     await until(
       'twenty seconds have no write',
       async () => {

@@ -29,7 +29,7 @@ withoutRight(
 );
 
 story(
-  'job: a smoke test that fails takes the canary back, with its last line as the reason',
+  'job: a failed smoke test rolls the canary back, with the end of its log as the reason',
   async (fleet) => {
     await gated(fleet, { job: smokeTest() });
     const { message } = await comesBack(fleet, appConfig('v2', { health: 'stale' }));
@@ -37,7 +37,7 @@ story(
   },
 );
 
-story('job: the next leader takes up the Job that runs, and makes no second one', async (fleet) => {
+story('job: a new leader adopts the running Job and does not create another', async (fleet) => {
   await gated(fleet, { job: smokeTest('setTimeout(() => {}, 10000)') });
   const rollout = (fleet.status().rollout ?? 0) + 1;
   const uid = () =>
@@ -61,22 +61,19 @@ story('job: the next leader takes up the Job that runs, and makes no second one'
   assert.equal(await uid(), first);
 });
 
-story(
-  'job: a Job that still runs when its gate is taken out of the policy is taken away',
-  async (fleet) => {
-    await gated(fleet, { job: smokeTest('setTimeout(() => {}, 3600000)') });
-    const jobs = () => kubectl(['get', 'jobs', '-n', fleet.namespace, '-o', 'name']);
-    const rollout = (fleet.status().rollout ?? 0) + 1;
-    const name = `job.batch/web-${rollout}-w1-gate`;
-    await fleet.edit(appConfig('v2'));
-    await fleet.until('the smoke test runs', async () => (await jobs()).includes(name));
-    await gated(fleet, { readiness: { restarts: 0 } });
-    assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
-    await fleet.until('the Job is gone', async () => !(await jobs()).includes(name));
-  },
-);
+story('job: a running Job is deleted when its gate is removed from the policy', async (fleet) => {
+  await gated(fleet, { job: smokeTest('setTimeout(() => {}, 3600000)') });
+  const jobs = () => kubectl(['get', 'jobs', '-n', fleet.namespace, '-o', 'name']);
+  const rollout = (fleet.status().rollout ?? 0) + 1;
+  const name = `job.batch/web-${rollout}-w1-gate`;
+  await fleet.edit(appConfig('v2'));
+  await fleet.until('the smoke test runs', async () => (await jobs()).includes(name));
+  await gated(fleet, { readiness: { restarts: 0 } });
+  assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
+  await fleet.until('the Job is gone', async () => !(await jobs()).includes(name));
+});
 
-/** Asks the canaries what they say of themselves. */
+/** A Job that queries the health endpoint of each canary by default. */
 function smokeTest(script = ASK): object {
   return {
     template: {

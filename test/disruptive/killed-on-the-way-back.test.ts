@@ -19,7 +19,7 @@ const story = storiesOf(
 );
 
 story(
-  'the sidecar is killed as it has swapped back: the app sees no other swap, and the rollout ends as RolledBack',
+  'the sidecar is killed right after swapping back: the app sees no further swap, and the rollout ends as RolledBack',
   async (fleet) => {
     const start = await atRest(fleet);
     const canary = await canaryIsTold(fleet, start, 'v5', { refuse: 'not this one' });

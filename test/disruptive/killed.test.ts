@@ -1,6 +1,6 @@
 /**
- * Parts are killed while a rollout is under way, in every phase of it. Their app takes a second to reload and counts how often it was told, so
- * that an extra reload cannot hide.
+ * Kills components in each phase of a rollout. The app takes a second to reload and counts its
+ * reloads, so an extra one is detected.
  */
 
 import assert from 'node:assert/strict';
@@ -12,7 +12,7 @@ import { SYSTEM } from '../support/operator.ts';
 import { storiesOf } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
-// A Secret: whoever is killed, and whenever, hygiene.test.ts looks for words of it afterwards.
+// The source is a Secret, so that hygiene.test.ts can check afterwards that no kill leaked it.
 const WAVES = '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]';
 const story = storiesOf(
   appFleet({ replicas: 3, waves: WAVES, maxUnavailable: 1, reloadMs: 1000, source: 'Secret' }),
@@ -39,20 +39,23 @@ story('the operator is killed in the middle of the last wave', async (fleet) => 
   await succeeds(fleet, old, 'v2');
 });
 
-story('the operator is killed while it rolls back a slow poison', async (fleet) => {
-  await fleet.patch({ waves: [{ upTo: 1, bake: '60s' }, { upTo: '100%' }] });
-  const old = await begin(fleet, appConfig('v2', { unreadyAfterMs: 500 }));
-  // Once for the candidate, and once for the way back.
-  await toldInAll(fleet, old, 2);
-  assert.equal(fleet.status().quarantined?.length, 1);
-  assert.equal(fleet.status().outcome, undefined);
-  await killOperator(fleet);
+story(
+  'the operator is killed while it rolls back a config that failed during the bake',
+  async (fleet) => {
+    await fleet.patch({ waves: [{ upTo: 1, bake: '60s' }, { upTo: '100%' }] });
+    const old = await begin(fleet, appConfig('v2', { unreadyAfterMs: 500 }));
+    // Once for the candidate, and once for the way back.
+    await toldInAll(fleet, old, 2);
+    assert.equal(fleet.status().quarantined?.length, 1);
+    assert.equal(fleet.status().outcome, undefined);
+    await killOperator(fleet);
 
-  const reload = await fleet.ended(fleet.status().rollout ?? 0);
-  assert.equal(reload.status?.outcome, 'RolledBack');
-  await fleet.serves('v1');
-  assert.deepEqual(counts(since(old, fleet.told())), [0, 0, 2]);
-});
+    const reload = await fleet.ended(fleet.status().rollout ?? 0);
+    assert.equal(reload.status?.outcome, 'RolledBack');
+    await fleet.serves('v1');
+    assert.deepEqual(counts(since(old, fleet.told())), [0, 0, 2]);
+  },
+);
 
 story('the leader is deleted in the middle of the last wave', async (fleet) => {
   const old = await begin(fleet, appConfig('v2'));
@@ -88,9 +91,9 @@ story(
     const now = operator.identity();
     await succeeds(fleet, old, 'v2');
     assert.equal(operator.identity(), now);
-    // It lives on, it noticed, and from then on it did nothing: the bake had ended while it was frozen.
+    // The old leader is still running. It must not act on the bake that ended while it was frozen.
     assert.equal(pidOf(frozen, 'operator'), pid);
-    // Whatever it had to say was not said: it ended each stream that it still had, and counted it.
+    // It closed its remaining streams, and counted them in its metrics.
     const endedNow = (await counted(frozen, ENDED)) - ended;
     assert.ok(endedNow >= 3, `${endedNow} streams ended`);
     assert.equal(await counted(frozen, 'link_streams'), 0);
@@ -118,7 +121,7 @@ story(
   },
 );
 
-/** An edit, and the start of its rollout. Answers how often each app had been told before. */
+/** Applies an edit and waits for its rollout to start. Returns the earlier reload counts. */
 async function begin(fleet: Fleet, content: string): Promise<Told> {
   const old = fleet.told();
   const rollout = (fleet.status().rollout ?? 0) + 1;
@@ -135,7 +138,7 @@ async function toldInAll(fleet: Fleet, old: Told, wanted: number): Promise<void>
 
 const ENDED = 'link_ended_total{reason="not_leader"}';
 
-/** What that replica says in its metrics; 0 before it has counted any. */
+/** The value of a metric series on this replica, or 0 if it is absent. */
 async function counted(pod: Pod, series: string): Promise<number> {
   const text = await (await fetch(`http://${pod.status?.podIP}:9090/metrics`)).text();
   const line = text.split('\n').find((each) => each.startsWith(`${series} `));
@@ -148,7 +151,7 @@ async function killOperator({ operator }: Fleet): Promise<void> {
   await operator.otherLeads(before);
 }
 
-/** And every app was told exactly once. */
+/** Asserts that the rollout succeeds and that every app reloads exactly once. */
 async function succeeds(fleet: Fleet, old: Told, version: string): Promise<void> {
   const reload = await fleet.ended(fleet.status().rollout ?? 0);
   assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);

@@ -1,4 +1,4 @@
-/** What people hear and see of rollouts without looking at the cluster: messages, traces, and the audit. */
+/** Notifications, traces and the audit trail of rollouts. */
 
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
@@ -18,7 +18,7 @@ const TEMPLATE = '{"title": "{{policy}} {{kind}}", "dedup": "{{id}}"}';
 const KEY = 'a key of this test';
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 1s, approval: Required }]';
 
-story('two rollouts are told, traced and audited', async (stage) => {
+story('two rollouts are announced, traced and audited', async (stage) => {
   const { namespace, cluster, operator, t } = stage;
   const listener = await createListener();
   // It plays SQS. `make partners` has the real brokers.
@@ -35,7 +35,7 @@ story('two rollouts are told, traced and audited', async (stage) => {
   const fleet = await createFleet(namespace, kind, cluster, operator);
 
   await t.test(
-    'each receiver hears of a rollout in its own way, signed, also that it waits for approval; and the rollout is one trace',
+    'each receiver gets signed messages in its own format, including the approval request, and the rollout is one trace',
     async () => {
       await fleet.edit(appConfig('v2'));
       await until('it asks for approval', () => told(listener).length === 2, 60_000);
@@ -99,7 +99,7 @@ story('two rollouts are told, traced and audited', async (stage) => {
   );
 
   await t.test(
-    'receivers that are away hold no rollout, and hear of it later with the same ids, from the next leader, too',
+    'unreachable receivers do not block a rollout, and get the same message ids later, even from a new leader',
     async () => {
       const before = events(listener).length;
       listener.answers(false);
@@ -143,7 +143,7 @@ story('two rollouts are told, traced and audited', async (stage) => {
   );
 
   await t.test(
-    'the audit has both rollouts as the messages told them, and shows a record that was changed or deleted',
+    'the audit matches the messages, and detects a changed or deleted record',
     async () => {
       const inFleet = ['-n', fleet.namespace];
       const audit = async () => {
@@ -261,7 +261,7 @@ function events(listener: Listener): readonly (CloudEvent & Pick<Heard, 'isAnswe
     .map(({ body, isAnswered }) => ({ ...JSON.parse(body), isAnswered }));
 }
 
-/** Each message once: on a busy machine an answer may come late, and then the message comes again. */
+/** The events without duplicates. A slow response on a busy machine causes a redelivery. */
 function told(listener: Listener): ReturnType<typeof events> {
   return events(listener).filter(({ id }, i, all) => all.findIndex((it) => it.id === id) === i);
 }
@@ -278,7 +278,7 @@ function queued(queue: Listener): readonly Pick<Heard, 'headers' | 'body'>[] {
   });
 }
 
-/** As https://www.standardwebhooks.com says it. */
+/** Checks the signature as https://www.standardwebhooks.com specifies it. */
 function assertSigned({ headers, body }: Pick<Heard, 'headers' | 'body'>): void {
   const signed = `${headers['webhook-id']}.${headers['webhook-timestamp']}.${body}`;
   assert.equal(

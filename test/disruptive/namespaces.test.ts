@@ -1,4 +1,7 @@
-/** An operator of some namespaces: what it does there, that it does nothing elsewhere, and what it says of that which it has no right to. */
+/**
+ * An operator that is limited to some namespaces must work there, do nothing elsewhere, and report
+ * missing permissions.
+ */
 
 import assert from 'node:assert/strict';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -15,167 +18,179 @@ const waves = [
   { upTo: '100%', bake: '0s' },
 ];
 // The chart's values name the namespaces, so each story would need an install of its own. These steps share one.
-story('an operator of some namespaces', async ({ namespace: here, cluster, operator, t }) => {
-  const [beside, elsewhere] = [`${here}-beside`, `${here}-elsewhere`];
-  const values = [
-    `namespaces={${here},${beside}}`,
-    'secrets.enabled=true',
-    `secrets.namespaces={${here}}`,
-  ];
-  await Promise.all([here, beside, elsewhere].map(makeAnew));
-  await applyOperator(values);
-  await operator.settle();
-  // Before the fleet, so that it could have been seen all along.
-  await apply(elsewhere, policyOf('web', [{ configMap: { name: 'config' } }]), CONFIG);
-  const fleet = await createFleet(
-    here,
-    nginxFleet({ replicas: 2, waves, maxUnavailable: 1 }),
-    cluster,
-    operator,
-    { isThere: true },
-  );
+story(
+  'an operator that is limited to some namespaces',
+  async ({ namespace: here, cluster, operator, t }) => {
+    const [beside, elsewhere] = [`${here}-beside`, `${here}-elsewhere`];
+    const values = [
+      `namespaces={${here},${beside}}`,
+      'secrets.enabled=true',
+      `secrets.namespaces={${here}}`,
+    ];
+    await Promise.all([here, beside, elsewhere].map(makeAnew));
+    await applyOperator(values);
+    await operator.settle();
+    // Create this policy first, so that the operator would have had time to notice it.
+    await apply(elsewhere, policyOf('web', [{ configMap: { name: 'config' } }]), CONFIG);
+    const fleet = await createFleet(
+      here,
+      nginxFleet({ replicas: 2, waves, maxUnavailable: 1 }),
+      cluster,
+      operator,
+      { isThere: true },
+    );
 
-  await t.test('a rollout in a named namespace succeeds, and each app is told once', async () => {
-    const old = fleet.told();
-    assert.equal((await fleet.rollOut(page('v2'))).status?.outcome, 'Succeeded');
-    await fleet.serves('v2');
-    assert.deepEqual(since(old, fleet.told()), each(old, 1));
-  });
+    await t.test(
+      'a rollout in a listed namespace succeeds, and each app reloads once',
+      async () => {
+        const old = fleet.told();
+        assert.equal((await fleet.rollOut(page('v2'))).status?.outcome, 'Succeeded');
+        await fleet.serves('v2');
+        assert.deepEqual(since(old, fleet.told()), each(old, 1));
+      },
+    );
 
-  await t.test(
-    'a policy elsewhere is left alone: the operator has no right to anything there, and writes nothing',
-    async () => {
-      assert.equal((await policy(elsewhere, 'web')).status?.phase, undefined);
-      assert.equal(await kubectl(['get', 'reloads', '-n', elsewhere, '-o', 'name']), '');
-      assert.deepEqual(
-        (await kubectl(['get', 'configmaps', '-n', elsewhere, '-o', 'name']))
-          .trim()
-          .split('\n')
-          .toSorted(),
-        ['configmap/config', 'configmap/kube-root-ca.crt'],
-        'no CA, no kept revision, no stable',
-      );
-      const mayThere = (verb: string, resource: string) =>
-        kubectl(['auth', 'can-i', verb, resource, '-n', elsewhere, '--as', ACCOUNT]).catch(
-          (error: Error) => error.message,
+    await t.test(
+      'a policy elsewhere is left alone: the operator has no right to anything there, and writes nothing',
+      async () => {
+        assert.equal((await policy(elsewhere, 'web')).status?.phase, undefined);
+        assert.equal(await kubectl(['get', 'reloads', '-n', elsewhere, '-o', 'name']), '');
+        assert.deepEqual(
+          (await kubectl(['get', 'configmaps', '-n', elsewhere, '-o', 'name']))
+            .trim()
+            .split('\n')
+            .toSorted(),
+          ['configmap/config', 'configmap/kube-root-ca.crt'],
+          'no CA, no kept revision, no stable',
         );
-      for (const [verb, resource] of RIGHTS_OF_DATA)
-        assert.doesNotMatch(await mayThere(verb, resource), /^yes/, `${verb} ${resource}`);
-    },
-  );
-
-  await t.test('the webhook is asked in named namespaces only', async () => {
-    assert.deepEqual(await containersOf(here, 'web-config'), ['fleet-reload']);
-    assert.deepEqual(await containersOf(elsewhere, 'config'), []);
-  });
-
-  await t.test('a freeze of a named namespace is seen, and its end', async () => {
-    await kubectl(['annotate', 'namespace', here, 'fleetreload.dev/freeze=black friday']);
-    await fleet.edit(page('v3'));
-    await fleet.until(
-      'it is frozen',
-      ({ phase, message }) =>
-        phase === 'Paused' &&
-        (message ?? '').includes(`the namespace ${here} is frozen: black friday`),
+        const mayThere = (verb: string, resource: string) =>
+          kubectl(['auth', 'can-i', verb, resource, '-n', elsewhere, '--as', ACCOUNT]).catch(
+            (error: Error) => error.message,
+          );
+        for (const [verb, resource] of RIGHTS_OF_DATA)
+          assert.doesNotMatch(await mayThere(verb, resource), /^yes/, `${verb} ${resource}`);
+      },
     );
-    const rollout = fleet.status().rollout ?? 0;
-    await kubectl(['annotate', 'namespace', here, 'fleetreload.dev/freeze-']);
-    await fleet.until(
-      'v3 is stable',
-      (status) =>
-        (status.rollout ?? 0) >= rollout &&
-        status.outcome === 'Succeeded' &&
-        status.phase === 'Healthy',
+
+    await t.test('the webhook is asked in named namespaces only', async () => {
+      assert.deepEqual(await containersOf(here, 'web-config'), ['fleet-reload']);
+      assert.deepEqual(await containersOf(elsewhere, 'config'), []);
+    });
+
+    await t.test(
+      'freezing a listed namespace holds an edit until the freeze is lifted',
+      async () => {
+        await kubectl(['annotate', 'namespace', here, 'fleetreload.dev/freeze=black friday']);
+        await fleet.edit(page('v3'));
+        await fleet.until(
+          'it is frozen',
+          ({ phase, message }) =>
+            phase === 'Paused' &&
+            (message ?? '').includes(`the namespace ${here} is frozen: black friday`),
+        );
+        const rollout = fleet.status().rollout ?? 0;
+        await kubectl(['annotate', 'namespace', here, 'fleetreload.dev/freeze-']);
+        await fleet.until(
+          'v3 is stable',
+          (status) =>
+            (status.rollout ?? 0) >= rollout &&
+            status.outcome === 'Succeeded' &&
+            status.phase === 'Healthy',
+        );
+        await fleet.serves('v3');
+      },
     );
-    await fleet.serves('v3');
-  });
 
-  await t.test('a freeze of the operator’s own namespace is one of them all', async () => {
-    await kubectl(['annotate', 'namespace', SYSTEM, 'fleetreload.dev/freeze=at once']);
-    await fleet.edit(page('v4'));
-    await fleet.until('it is frozen', ({ message }) =>
-      /the cluster is frozen: at once/.test(message ?? ''),
+    await t.test("freezing the operator's own namespace freezes all namespaces", async () => {
+      await kubectl(['annotate', 'namespace', SYSTEM, 'fleetreload.dev/freeze=at once']);
+      await fleet.edit(page('v4'));
+      await fleet.until('it is frozen', ({ message }) =>
+        /the cluster is frozen: at once/.test(message ?? ''),
+      );
+      await kubectl(['annotate', 'namespace', SYSTEM, 'fleetreload.dev/freeze-']);
+      await fleet.until(
+        'v4 is stable',
+        ({ phase, outcome, message }) =>
+          phase === 'Healthy' && outcome === 'Succeeded' && !/frozen/.test(message ?? ''),
+      );
+      await fleet.serves('v4');
+    });
+
+    await t.test(
+      'a policy with a Secret works where Secrets are enabled, and elsewhere pauses and names the missing permission',
+      async () => {
+        const tls = policyOf('tls', [{ secret: { name: 'tls' } }]);
+        for (const namespace of [here, beside]) await apply(namespace, tls, SECRET);
+        await until(
+          'it is taken up',
+          async () => (await policy(here, 'tls')).status?.stableRevision !== undefined,
+        );
+        await until(
+          'it waits',
+          async () => (await policy(beside, 'tls')).status?.phase === 'Paused',
+        );
+        assert.match(
+          (await policy(beside, 'tls')).status?.message ?? '',
+          new RegExp(
+            `^the operator has no right to Secrets in ${beside}, such as the source tls: grant it by the chart's value secrets`,
+          ),
+        );
+        assert.equal(
+          (await kubectl(['get', 'secrets', '-n', beside, '-o', 'name'])).trim(),
+          'secret/tls',
+          'nothing is kept',
+        );
+      },
     );
-    await kubectl(['annotate', 'namespace', SYSTEM, 'fleetreload.dev/freeze-']);
-    await fleet.until(
-      'v4 is stable',
-      ({ phase, outcome, message }) =>
-        phase === 'Healthy' && outcome === 'Succeeded' && !/frozen/.test(message ?? ''),
+
+    await t.test(
+      'a policy that spreads waves over a node label reports that it may not read Nodes',
+      async () => {
+        await apply(
+          beside,
+          policyOf(
+            'zones',
+            [{ configMap: { name: 'config' } }],
+            [{ upTo: '100%', spread: 'topology.kubernetes.io/zone' }],
+          ),
+          CONFIG,
+        );
+        await until(
+          'it waits',
+          async () => (await policy(beside, 'zones')).status?.phase === 'Paused',
+        );
+        assert.match(
+          (await policy(beside, 'zones')).status?.message ?? '',
+          /no right to Nodes.*topology\.kubernetes\.io\/zone/,
+        );
+      },
     );
-    await fleet.serves('v4');
-  });
 
-  await t.test(
-    'a policy names a Secret: where that is opted in it is taken up, elsewhere it waits and says what to grant',
-    async () => {
-      const tls = policyOf('tls', [{ secret: { name: 'tls' } }]);
-      for (const namespace of [here, beside]) await apply(namespace, tls, SECRET);
-      await until(
-        'it is taken up',
-        async () => (await policy(here, 'tls')).status?.stableRevision !== undefined,
-      );
-      await until('it waits', async () => (await policy(beside, 'tls')).status?.phase === 'Paused');
-      assert.match(
-        (await policy(beside, 'tls')).status?.message ?? '',
-        new RegExp(
-          `^the operator has no right to Secrets in ${beside}, such as the source tls: grant it by the chart's value secrets`,
-        ),
-      );
-      assert.equal(
-        (await kubectl(['get', 'secrets', '-n', beside, '-o', 'name'])).trim(),
-        'secret/tls',
-        'nothing is kept',
-      );
-    },
-  );
-
-  await t.test(
-    'a policy whose waves are spread over a label of Nodes says that they may not be read',
-    async () => {
-      await apply(
-        beside,
-        policyOf(
-          'zones',
-          [{ configMap: { name: 'config' } }],
-          [{ upTo: '100%', spread: 'topology.kubernetes.io/zone' }],
-        ),
-        CONFIG,
-      );
-      await until(
-        'it waits',
-        async () => (await policy(beside, 'zones')).status?.phase === 'Paused',
-      );
-      assert.match(
-        (await policy(beside, 'zones')).status?.message ?? '',
-        /no right to Nodes.*topology\.kubernetes\.io\/zone/,
-      );
-    },
-  );
-
-  await t.test(
-    'a namespace whose people take the Role away holds up no other, and is taken up when it is granted again',
-    async () => {
-      await kubectl(['delete', 'rolebinding', '-n', beside, 'fleet-reload-policies']);
-      for (const pod of operator.pods()) process.kill(pidOf(pod, 'operator'), 'SIGKILL');
-      await until(
-        'both start anew',
-        () => operator.pods().every((pod) => restartsOf(pod, 'operator') > 0),
-        60_000,
-      );
-      await operator.settle();
-      await fleet.whole(2);
-      await apply(beside, policyOf('late', [{ configMap: { name: 'config' } }]), CONFIG);
-      assert.equal((await fleet.rollOut(page('v5'))).status?.outcome, 'Succeeded');
-      assert.equal((await policy(beside, 'late')).status?.phase, undefined);
-      await applyOperator(values);
-      await until(
-        'it is taken up',
-        async () => (await policy(beside, 'late')).status?.phase === 'Healthy',
-        60_000,
-      );
-    },
-  );
-});
+    await t.test(
+      'a namespace whose RoleBinding is deleted blocks no other, and recovers when it is restored',
+      async () => {
+        await kubectl(['delete', 'rolebinding', '-n', beside, 'fleet-reload-policies']);
+        for (const pod of operator.pods()) process.kill(pidOf(pod, 'operator'), 'SIGKILL');
+        await until(
+          'both start anew',
+          () => operator.pods().every((pod) => restartsOf(pod, 'operator') > 0),
+          60_000,
+        );
+        await operator.settle();
+        await fleet.whole(2);
+        await apply(beside, policyOf('late', [{ configMap: { name: 'config' } }]), CONFIG);
+        assert.equal((await fleet.rollOut(page('v5'))).status?.outcome, 'Succeeded');
+        assert.equal((await policy(beside, 'late')).status?.phase, undefined);
+        await applyOperator(values);
+        await until(
+          'it is taken up',
+          async () => (await policy(beside, 'late')).status?.phase === 'Healthy',
+          60_000,
+        );
+      },
+    );
+  },
+);
 
 const ACCOUNT = `system:serviceaccount:${SYSTEM}:fleet-reload`;
 const RIGHTS_OF_DATA = [
@@ -202,7 +217,7 @@ const SECRET = {
   stringData: { a: '1' },
 };
 
-/** Of pods that are not there. */
+/** A policy that matches no pods. */
 function policyOf(
   name: string,
   sources: readonly object[],

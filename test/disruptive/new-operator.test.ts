@@ -11,7 +11,7 @@ const story = storiesOf(
   nginxFleet({ replicas: 2, waves: [{ upTo: '100%', bake: '0s' }], maxUnavailable: '100%' }),
 );
 
-story('both replicas of the operator are replaced, and nobody is signalled', async (fleet) => {
+story('replacing both replicas of the operator reloads no app', async (fleet) => {
   assert.equal((await fleet.rollOut(page('v2'))).status?.outcome, 'Succeeded');
   const { operator } = fleet;
   const leader = operator.identity();

@@ -1,4 +1,4 @@
-/** The app's own judgement of an edit, before any pod gets it. */
+/** Preflight checks that run the app itself, before any pod gets the edit. */
 
 import assert from 'node:assert/strict';
 import { kubectl } from '../support/kubectl.ts';

@@ -60,7 +60,7 @@ story(
 );
 
 story(
-  'nobody leads: a refused template stays refused, but a fix goes out, and so does a scale from zero',
+  'without a leader, a refused template stays refused, but a fix and a scale from zero go through',
   async ({ namespace, cluster }) => {
     const [fixed, scaled] = await Promise.all([
       aRefusedFleet(namespace, cluster),
@@ -78,7 +78,7 @@ story(
 );
 
 story(
-  'nobody leads: a StatefulSet that waits for a person keeps its pods, and still scales down',
+  'without a leader, a StatefulSet that is awaiting approval keeps its pods, and still scales down',
   async ({ namespace, cluster }) => {
     const fleet = await createReleasedFleet(
       'restart',
@@ -97,7 +97,7 @@ story(
 );
 
 story(
-  'the webhook is away: a refused template stays refused, and a rollout that is well goes on alone',
+  'with the webhook down, a refused template stays refused, and a healthy rollout continues',
   async ({ namespace, cluster }) => {
     const waves = [{ upTo: 1, bake: '1h' }, { upTo: '100%' }];
     const [refused, baking] = await Promise.all([

@@ -8,7 +8,7 @@ import { until } from '../support/until.ts';
 
 for (const kind of ['Deployment', 'StatefulSet'] as const)
   story(
-    `the leader is killed as a pod of a ${kind} goes: the next one goes on, and no pod that has the edit is replaced`,
+    `the leader is killed while a pod of a ${kind} is being replaced: the next leader continues, and replaces no updated pod`,
     async ({ namespace, cluster, operator }) => {
       const policy = { waves: [{ upTo: '100%', bake: '0s' }] };
       const fleet = await createStartingFleet(namespace, { kind, replicas: 4, policy }, cluster);
@@ -32,7 +32,8 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
       const withEdit = [...fleet.seen().values()].filter(
         ({ metadata }) => metadata.annotations?.['fleetreload.dev/revision'] === stableRevision,
       );
-      // On a busy machine a pod may be made before anybody leads: it starts on the config before, and is replaced once more.
+      // On a busy machine, a pod may be created while there is no leader. It starts on the old
+      // config and is replaced again.
       assert.equal(withEdit.length, 4, 'no pod that has the edit is replaced');
     },
   );

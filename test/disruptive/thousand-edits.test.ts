@@ -15,7 +15,7 @@ const story = storiesOf(
 );
 
 story(
-  'a thousand edits, as fast as the API server takes them: the last one lands, by few rollouts, in bounded memory',
+  'a burst of 1,000 edits delivers the last one with few rollouts and bounded memory',
   async (fleet) => {
     const { old, rollout } = await atRest(fleet);
     const earlier = fleet.statuses().length;
@@ -43,7 +43,7 @@ story(
     );
 
     const rollouts = (fleet.status().rollout ?? 0) - rollout + 1;
-    // A status is written for each edit that a pass has met, whether a rollout begins with it or not.
+    // A status is written for each edit that a reconcile sees, even if no rollout starts.
     const met = new Set(
       fleet
         .statuses()

@@ -1,4 +1,7 @@
-/** The webhook is flooded, killed, restarted and given other certificates. What becomes of it is no matter of the leader's, and what becomes of the leader keeps no pod from its start. */
+/**
+ * Floods, kills and restarts the webhook, and changes its certificates. Webhook failures must not
+ * affect the leader, and leader failures must not stop pods from starting.
+ */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -28,11 +31,11 @@ const withOnePod = storiesOf(injectedFleet(1));
 const withTwoPods = storiesOf(injectedFleet(2));
 
 withTwoPods(
-  'strangers flood the webhook with reviews as large as there are: the same leader leads on, and a rollout ends',
+  'a flood of maximum-size reviews causes no leader change, and a rollout still succeeds',
   async (fleet) => {
     const { operator } = fleet;
-    const before = standing(operator);
-    const flood = floodOf(
+    const before = leaderAndRestarts(operator);
+    const flood = startFlood(
       fleet.namespace,
       operator.webhooks().flatMap(({ status }) => status?.podIP ?? []),
     );
@@ -43,7 +46,7 @@ withTwoPods(
       await flood.end();
     }
     console.log(`${flood.answered()} reviews of 3 MB were answered`);
-    assert.deepEqual(standing(operator), before);
+    assert.deepEqual(leaderAndRestarts(operator), before);
   },
 );
 
@@ -53,7 +56,7 @@ withTwoPods('the webhook is killed again and again: a rollout ends all the same'
       try {
         process.kill(pidOf(pod, 'webhook'), 'SIGKILL');
       } catch {
-        // It is still away.
+        // The container has not restarted yet.
       }
     }
   };
@@ -63,7 +66,7 @@ withTwoPods('the webhook is killed again and again: a rollout ends all the same'
   } finally {
     clearInterval(killing);
   }
-  // The kubelet makes a container wait that was killed often. A new pod starts at once.
+  // The killed containers are in back-off. New pods start at once.
   const { webhooks } = fleet.operator;
   const killed = webhooks().map(({ metadata }) => metadata.name);
   await kubectl([
@@ -81,7 +84,7 @@ withTwoPods('the webhook is killed again and again: a rollout ends all the same'
 });
 
 story(
-  'nobody leads: new pods start on stable, whatever the source says by now',
+  'without a leader, new pods start on stable even if the source has changed',
   async ({ namespace, cluster, operator }) => {
     const fleet = await createStartingFleet(namespace, { replicas: 1 }, cluster);
     await kubectl(['scale', '-n', SYSTEM, 'deployment/fleet-reload', '--replicas=0']);
@@ -94,10 +97,10 @@ story(
 );
 
 withOnePod(
-  'nobody could be asked: the pod starts as it is, and the policy names it',
+  'with the webhook down, a pod starts without the sidecar, and the policy names it',
   async (fleet) => {
     await kubectl(['scale', '-n', SYSTEM, WEBHOOK, '--replicas=0']);
-    // While they end, they answer.
+    // Terminating replicas still answer, so wait until they are deleted.
     await kubectl([
       'wait',
       '--for=delete',
@@ -121,7 +124,7 @@ withOnePod(
     assert.match(messageOf(fleet), /1 of 2 pods take no part \(late\)/);
     const reload = await fleet.rollOut(page('v2'));
     assert.equal(reload.status?.outcome, 'Succeeded');
-    // Made again, it is injected.
+    // The pod gets the sidecar when it is recreated.
     await kubectl(
       ['replace', '--force', '--grace-period=1', '-n', fleet.namespace, '-f', '-'],
       aPod('late'),
@@ -133,7 +136,7 @@ withOnePod(
 );
 
 withoutPods(
-  'whoever writes another CA over ours, or installs again: it is ours within seconds',
+  'our CA is restored after it is overwritten or the configuration is recreated',
   async (fleet) => {
     const ours = await caBundle();
     assert.notEqual(ours, '');
@@ -148,23 +151,20 @@ withoutPods(
   },
 );
 
-withoutPods(
-  'the webhook is restarted replica by replica: not one pod is let in as it is meanwhile',
-  async (fleet) => {
-    await kubectl(['rollout', 'restart', '-n', SYSTEM, WEBHOOK]);
-    let isOver = false;
-    const over = kubectl(['rollout', 'status', '-n', SYSTEM, WEBHOOK, '--timeout=120s']).then(
-      () => (isOver = true),
-    );
-    let asked = 0;
-    for (; !isOver || asked === 0; asked++)
-      assert.ok(await isInjected(fleet), `pod ${asked} was not`);
-    await over;
-    // The last of the old ones ends.
-    await until('two replicas are there', () => fleet.operator.webhooks().length === 2, 60_000);
-    console.log(`${asked} pods were injected during the restart`);
-  },
-);
+withoutPods('every pod is injected during a rolling restart of the webhook', async (fleet) => {
+  await kubectl(['rollout', 'restart', '-n', SYSTEM, WEBHOOK]);
+  let isOver = false;
+  const over = kubectl(['rollout', 'status', '-n', SYSTEM, WEBHOOK, '--timeout=120s']).then(
+    () => (isOver = true),
+  );
+  let asked = 0;
+  for (; !isOver || asked === 0; asked++)
+    assert.ok(await isInjected(fleet), `pod ${asked} was not`);
+  await over;
+  // Wait for the last old replica to terminate.
+  await until('two replicas are there', () => fleet.operator.webhooks().length === 2, 60_000);
+  console.log(`${asked} pods were injected during the restart`);
+});
 
 withoutPods('whichever replica is killed, pods are injected', async (fleet) => {
   for (const { metadata } of fleet.operator.webhooks()) {
@@ -178,7 +178,7 @@ withoutPods('whichever replica is killed, pods are injected', async (fleet) => {
     console.log(
       `${missed} pods would have been let in as they are after ${metadata.name} was killed`,
     );
-    // Else both count as Ready still, and the next one is killed before anybody has seen that this one was.
+    // Otherwise both replicas still look Ready, and the second would be killed too early.
     await until(
       'its kubelet says that it was killed',
       () => restartsOf(present() ?? pod, 'webhook') > restartsOf(pod, 'webhook'),
@@ -205,7 +205,7 @@ withoutPods(
       ['apply', '-f', '-'],
       JSON.stringify({ ...secret, data: { 'tls.crt': base64(cert), 'tls.key': base64(key) } }),
     );
-    // cert-manager itself is not here: what it would do is done by this test.
+    // cert-manager is not installed, so the test does its work.
     const kinds = CERT_MANAGER.map((kind) => JSON.stringify(definition(kind))).join('\n---\n');
     await kubectl(['apply', '-f', '-'], kinds);
     await kubectl(['wait', '--for=condition=Established', '--timeout=30s', '-f', '-'], kinds);
@@ -228,7 +228,7 @@ withoutPods(
 
 const CERT_MANAGER = ['Issuer', 'Certificate'];
 
-/** A kind of cert-manager's that nobody acts on. */
+/** A stub CRD for one of cert-manager's kinds. */
 function definition(kind: string): object {
   const plural = `${kind.toLowerCase()}s`;
   const schema = {
@@ -269,16 +269,16 @@ async function writeCaBundle(pem: string): Promise<void> {
   ]);
 }
 
-/** Who leads, and how often each replica of the operator was started again. */
-function standing(operator: Operator): object {
+/** The leader's identity and the restart count of each operator replica. */
+function leaderAndRestarts(operator: Operator): object {
   return {
     leader: operator.identity(),
     restarts: operator.pods().map((pod) => `${pod.metadata.name} ${restartsOf(pod, 'operator')}`),
   };
 }
 
-/** Two at once, each of a pod that there is not, with a place as long as a review may be. */
-function floodOf(namespace: string, hosts: readonly string[]) {
+/** Sends reviews of fake pods with 3 MB slot annotations, two at a time. */
+function startFlood(namespace: string, hosts: readonly string[]) {
   const agent = new Agent({ keepAlive: true, rejectUnauthorized: false });
   let isOver = false;
   let answered = 0;

@@ -1,4 +1,4 @@
-/** What people say to a rollout, and what comes of it: nginx pods, which are counted by what nginx was told in its own log. */
+/** User actions on a rollout. The tests count reloads in nginx's own log. */
 
 import assert from 'node:assert/strict';
 import type { Reload } from '../../crds/reload.ts';
@@ -30,26 +30,26 @@ const withTwoPods = storiesOf(fleetOf(2));
 const withFourPods = storiesOf(fleetOf(4));
 
 withFourPods(
-  'a wave that needs approval opens for nobody who lies about their name, nor out of turn, but for who approves it',
+  'an approval is refused with a false name or for the wrong wave, and a valid one opens the wave',
   async (fleet) => {
     await admitAlice(fleet);
     await fleet.patch({ waves: APPROVED });
-    const rollout = await begun(fleet, page('v2'), /waits for approval/);
+    const rollout = await startRollout(fleet, page('v2'), /waits for approval/);
     assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
     await assert.rejects(
-      say(fleet, rollout, { approve: { wave: 2, by: 'bob' } }, ALICE_IS),
+      patchActions(fleet, rollout, { approve: { wave: 2, by: 'bob' } }, AS_ALICE),
       /spec\.approve\.by must be your own user name, alice, or be left out/,
     );
-    await say(fleet, rollout, { approve: { wave: 3, by: 'alice' } }, ALICE_IS);
+    await patchActions(fleet, rollout, { approve: { wave: 3, by: 'alice' } }, AS_ALICE);
     const refused = await acknowledged(fleet, rollout, 'approve', (it) => it.refused !== undefined);
     assert.equal(refused.refused, 'wave 2 comes before wave 3');
     assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
 
-    await say(
+    await patchActions(
       fleet,
       rollout,
       { approve: { wave: 2, by: 'alice', reason: 'the canary looks good' } },
-      ALICE_IS,
+      AS_ALICE,
     );
     const { status } = await fleet.ended(rollout);
     assert.equal(status?.outcome, 'Succeeded');
@@ -70,23 +70,23 @@ withFourPods(
   },
 );
 
-withTwoPods('who approves without a name is known by what they wrote with', async (fleet) => {
+withTwoPods('an approval without a name is attributed to its field manager', async (fleet) => {
   await fleet.patch({ waves: [QUICK[0], { ...QUICK[1], approval: 'Required' }] });
   const before = fleet.told();
-  const rollout = await begun(fleet, page('v2'), /waits for approval/);
-  await say(fleet, rollout, { approve: { wave: 2 } });
+  const rollout = await startRollout(fleet, page('v2'), /waits for approval/);
+  await patchActions(fleet, rollout, { approve: { wave: 2 } });
   const { status } = await fleet.ended(rollout);
   assert.equal(status?.waves?.[1]?.approvedBy, 'field manager kubectl-patch');
   assert.deepEqual(since(before, fleet.told()), each(before, 1));
 });
 
 withTwoPods(
-  'a pause holds, also where its Reload is deleted, and when it is taken away the rollout goes on',
+  'a pause survives the deletion of its Reload, and removing it resumes the rollout',
   async (fleet) => {
     const before = fleet.told();
     await fleet.patch({ waves: SLOW });
-    const rollout = await begun(fleet, page('v2'), /bakes/);
-    await say(fleet, rollout, { pause: { reason: 'lunch' } });
+    const rollout = await startRollout(fleet, page('v2'), /bakes/);
+    await patchActions(fleet, rollout, { pause: { reason: 'lunch' } });
     await fleet.until(
       'it is paused',
       ({ phase, message }) =>
@@ -98,7 +98,7 @@ withTwoPods(
       async () => (await fleet.reload(rollout))?.spec.pause?.reason === 'lunch',
     );
     await fleet.patch({ waves: QUICK });
-    // Thrice the bake by now.
+    // Wait three times as long as the new bake.
     await stays(
       'only the canary was told',
       () => counts(since(before, fleet.told())).join() === '0,1',
@@ -121,41 +121,41 @@ withTwoPods(
 );
 
 withFourPods(
-  'promoted to wave 2, it opens that one at once, and bakes there; promoted fully, it is over',
+  'promoting to wave 2 opens it at once, and a full promotion finishes the rollout',
   async (fleet) => {
     const before = fleet.told();
     await fleet.patch({ waves: SLOW });
-    const rollout = await begun(fleet, page('v2'), /bakes/);
-    await say(fleet, rollout, { promote: { wave: 2 } });
+    const rollout = await startRollout(fleet, page('v2'), /bakes/);
+    await patchActions(fleet, rollout, { promote: { wave: 2 } });
     await fleet.until(
       'wave 2 bakes',
       ({ wave, bakeStartTime }) => wave === 2 && bakeStartTime !== undefined,
     );
     assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 1, 1]);
-    await say(fleet, rollout, { promote: { wave: 1 } });
+    await patchActions(fleet, rollout, { promote: { wave: 1 } });
     assert.equal(
       (await acknowledged(fleet, rollout, 'promote', ({ wave }) => wave === 1)).refused,
       'wave 1 is open already',
     );
 
-    await say(fleet, rollout, { promote: { wave: null, reason: 'now' } });
+    await patchActions(fleet, rollout, { promote: { wave: null, reason: 'now' } });
     assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
     assert.deepEqual(since(before, fleet.told()), each(before, 1));
   },
 );
 
 withTwoPods(
-  'aborted, it takes back whom it reached; of two actions at once the one that ends it is heard first',
+  'an abort rolls back the updated pods, and wins over a simultaneous promotion',
   async (fleet) => {
     await admitAlice(fleet);
     await fleet.patch({ waves: SLOW });
     const before = fleet.told();
-    const rollout = await begun(fleet, page('v2'), /bakes/);
-    await say(
+    const rollout = await startRollout(fleet, page('v2'), /bakes/);
+    await patchActions(
       fleet,
       rollout,
       { promote: {}, abort: { by: 'alice', reason: 'wrong day' } },
-      ALICE_IS,
+      AS_ALICE,
     );
     const { status } = await fleet.ended(rollout);
     assert.deepEqual(
@@ -170,22 +170,27 @@ withTwoPods(
     assert.deepEqual(counts(since(before, fleet.told())), [0, 2]);
     await fleet.serves('v1');
     await assert.rejects(
-      say(fleet, rollout, { pause: {} }),
+      patchActions(fleet, rollout, { pause: {} }),
       /the rollout has ended: of it only retry can still be said/,
     );
   },
 );
 
-withTwoPods('a person may let what was aborted be tried again, and says why', async (fleet) => {
+withTwoPods('an aborted revision can be retried with a reason', async (fleet) => {
   await admitAlice(fleet);
   await fleet.patch({ waves: SLOW });
-  const rollout = await begun(fleet, page('v2'), /bakes/);
-  await say(fleet, rollout, { abort: { reason: 'wrong day' } });
+  const rollout = await startRollout(fleet, page('v2'), /bakes/);
+  await patchActions(fleet, rollout, { abort: { reason: 'wrong day' } });
   await fleet.ended(rollout);
   const before = fleet.told();
   await fleet.patch({ waves: QUICK });
-  await assert.rejects(say(fleet, rollout, { retry: {} }), /reason/);
-  await say(fleet, rollout, { retry: { by: 'alice', reason: 'it is the right day' } }, ALICE_IS);
+  await assert.rejects(patchActions(fleet, rollout, { retry: {} }), /reason/);
+  await patchActions(
+    fleet,
+    rollout,
+    { retry: { by: 'alice', reason: 'it is the right day' } },
+    AS_ALICE,
+  );
   const { spec, status } = await fleet.ended(rollout + 1);
   assert.deepEqual(
     [status?.outcome, spec.reason],
@@ -197,18 +202,18 @@ withTwoPods('a person may let what was aborted be tried again, and says why', as
 });
 
 withTwoPods(
-  'a bad revision that is retried fails again, at the canary; of the older rollout nothing is left to retry',
+  'a retried bad revision fails at the canary again, and the older rollout cannot be retried twice',
   async (fleet) => {
     const before = fleet.told();
     const first = (await fleet.rollOut(badPage('v2'))).spec.rollout ?? 0;
-    await say(fleet, first, { retry: { reason: 'a hope' } });
+    await patchActions(fleet, first, { retry: { reason: 'a hope' } });
     assert.equal((await fleet.ended(first + 1)).status?.outcome, 'RolledBack');
     assert.deepEqual(
       counts(since(before, fleet.told())).reduce((sum, count) => sum + count),
       4,
     );
 
-    await say(fleet, first, { retry: { reason: 'another hope' } });
+    await patchActions(fleet, first, { retry: { reason: 'another hope' } });
     await until(
       'the second retry is answered',
       async () => (await fleet.reload(first))?.status?.answer?.reason === 'another hope',
@@ -223,14 +228,14 @@ withTwoPods(
 );
 
 withTwoPods(
-  'undone, the fleet goes to an older revision, and what the sources say is passed over until it is something else',
+  'an undo returns to an older revision, and ignores the sources until their content changes',
   async (fleet) => {
     await admitAlice(fleet);
     const older = fleet.status().stableRevision ?? '';
     await fleet.rollOut(page('v2'));
     const before = fleet.told();
     const last = fleet.status().rollout ?? 0;
-    const request = await requestFor(fleet, older, 'v2 is slow', ALICE_IS, 'alice');
+    const request = await requestFor(fleet, older, 'v2 is slow', AS_ALICE, 'alice');
     const { spec, status } = await fleet.ended(last + 1);
     assert.deepEqual(
       [status?.outcome, spec.revision, spec.reason],
@@ -259,7 +264,7 @@ withTwoPods(
 );
 
 withOnePod(
-  'a request for a revision that is not kept, or is stable already, is refused in words on the request itself',
+  'a request for an unknown or already stable revision is refused in its own status',
   async (fleet) => {
     const before = fleet.told();
     const { rollout, stableRevision = '' } = fleet.status();
@@ -287,8 +292,11 @@ withOnePod(
   },
 );
 
-/** A rollout of that content, with its canary told, and a status that says so. */
-async function begun(fleet: Fleet, content: string, message: RegExp): Promise<number> {
+/**
+ * Applies an edit, and waits until the canary has reloaded and the status matches `message`.
+ * Returns the rollout's number.
+ */
+async function startRollout(fleet: Fleet, content: string, message: RegExp): Promise<number> {
   const next = (fleet.status().rollout ?? 0) + 1;
   const before = fleet.told();
   await fleet.edit(content);
@@ -304,7 +312,7 @@ async function begun(fleet: Fleet, content: string, message: RegExp): Promise<nu
 }
 
 /** `kubectl patch reload web-<n>`, as a person would. */
-async function say(
+async function patchActions(
   { namespace }: Fleet,
   rollout: number,
   actions: object,
@@ -339,7 +347,7 @@ async function acknowledged(
   return (await find()) as Acknowledged;
 }
 
-/** Its name. */
+/** Creates a Reload that requests this revision, and returns its name. */
 async function requestFor(
   { namespace }: Fleet,
   revision: string,
@@ -382,7 +390,7 @@ async function admitAlice({ namespace }: Fleet): Promise<void> {
   await kubectl(['apply', '-n', namespace, '-f', '-'], ALICE);
 }
 
-const ALICE_IS = ['--as=alice'];
+const AS_ALICE = ['--as=alice'];
 const ALICE = `
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

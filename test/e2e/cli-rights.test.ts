@@ -1,4 +1,7 @@
-/** `kubectl reload` by people who may not do everything: what they may, and a sentence for what they may not. Kept in cli-rights.golden.txt. */
+/**
+ * Runs `kubectl reload` as users with limited permissions. Each title is the key of a section in
+ * cli-rights.golden.txt.
+ */
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -27,7 +30,10 @@ after(() => rmSync(FOLDER, { recursive: true }));
 
 type User = (args: string) => Promise<number | null>;
 
-/** A ServiceAccount of that name, with a role in the namespace or none; says commands into the transcript. */
+/**
+ * Creates a ServiceAccount with an optional role. Returns a function that runs a command as that
+ * account and records it.
+ */
 async function user(
   said: Transcript,
   namespace: string,

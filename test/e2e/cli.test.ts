@@ -1,4 +1,4 @@
-/** `kubectl reload`, verb by verb, on four nginx pods; what it says is kept in cli.golden.txt. */
+/** Runs each `kubectl reload` command on four nginx pods, and compares the output with cli.golden.txt. */
 
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
@@ -29,7 +29,7 @@ before(() => importImage('prometheus'));
 
 const story = storiesOf(FLEET);
 
-story('one session with kubectl reload says what cli.golden.txt has', async (fleet, t) => {
+story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) => {
   const { namespace } = fleet;
   const said = transcript('test/e2e/cli.golden.txt', namespace);
   const step = (title: string, act: () => Promise<void>) =>
@@ -140,14 +140,14 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
     await reload('approve web --wave 3');
     const over = new AbortController();
     try {
-      // Which lines it has depends on when it looked.
+      // The output of a watch depends on timing, so it is not in the transcript.
       const followed = plugin(['get', 'web', '-w', '-n', namespace], {
         until: (stdout) => stdout.includes('Healthy'),
         givenUp: over.signal,
       });
       await reload("approve web --reason 'the canary looks good'");
       assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
-      // Counts are written along with a step, and this was the last.
+      // The counts are current, because they were written with the rollout's last step.
       assert.equal((await reload('get')).status, 0);
       const { status, stdout } = await followed;
       assert.deepEqual(
@@ -199,7 +199,7 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
   });
 
   await step('a namespace that is frozen', async () => {
-    // They name their namespace themselves, and need no other one.
+    // freeze and unfreeze take the namespace as an argument.
     await reload(`freeze ${namespace} --reason 'the audit is on'`);
     await reload(`freeze nowhere`);
     await fleet.edit(page('v5'));
@@ -229,12 +229,15 @@ story('one session with kubectl reload says what cli.golden.txt has', async (fle
   });
 });
 
-/** As a shell splits them: 'the audit is on' is one. */
+/** Splits arguments as a shell does, keeping quoted text together. */
 function words(args: string): readonly string[] {
   return [...args.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, word = '']) => quoted ?? word);
 }
 
-/** Nobody takes it: what it says first is stable at once, and what it says then waits for pods. */
+/**
+ * A Secret and a policy that matches no pods. The first content is stable at once, and later edits
+ * wait for pods.
+ */
 function secretAndPolicy(password: string): string {
   return `
 apiVersion: v1
@@ -252,7 +255,7 @@ spec:
 `;
 }
 
-/** A rollout of that content, and a status that says so. */
+/** Applies an edit, and waits until the status matches `message`. Returns the rollout's number. */
 async function begun(fleet: Fleet, content: string, message: RegExp): Promise<number> {
   const next = (fleet.status().rollout ?? 0) + 1;
   await fleet.edit(content);

@@ -1,4 +1,7 @@
-/** A page whose commands a user types, typed on a real cluster. test/disruptive/docs.test.ts has the pages that change the install. */
+/**
+ * Runs the commands of a doc page on a real cluster. test/disruptive/docs.test.ts covers the pages
+ * that change the installation.
+ */
 
 import { kubectl } from '../support/kubectl.ts';
 import { story } from '../support/story.ts';

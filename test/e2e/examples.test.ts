@@ -1,4 +1,7 @@
-/** The pages of examples/ say the truth: what they have the reader type is typed, on real software, and prints what they say. */
+/**
+ * Runs the commands of each page in examples/ against real software, and compares the output with
+ * the page.
+ */
 
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
@@ -8,10 +11,10 @@ import { importImage } from '../support/kubectl.ts';
 import { story } from '../support/story.ts';
 
 const PAGES = globSync('examples/*/README.md').toSorted();
-/** `make programs` types these. */
+/** `make programs` runs these pages. */
 const PROGRAMS = globSync('examples/*/*/README.md');
 
-test('the tables of examples/README.md have each of them', () => {
+test('examples/README.md lists every example', () => {
   const named = [
     ...readFileSync('examples/README.md', 'utf8').matchAll(/^\| \[.*?\]\((.*?)\)/gm),
   ].map(([, page]) => `examples/${page}`);

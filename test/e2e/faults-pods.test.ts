@@ -1,4 +1,7 @@
-/** Pods that are silent, dead or not there in the middle of a rollout. They are of a StatefulSet: who comes back has the same name. */
+/**
+ * Pods that hang, crash or disappear during a rollout. They belong to a StatefulSet, so a
+ * replacement has the same name.
+ */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -32,7 +35,7 @@ const story = storiesOf(
 );
 
 story(
-  'a sidecar that is silent before its wave opens is passed over and listed, and asked when it is back',
+  'a sidecar that hangs before its wave is skipped and listed, and gets the edit when it recovers',
   async (fleet) => {
     const { old, rollout } = await atRest(fleet);
     const silent = 'web-1';
@@ -58,7 +61,7 @@ story(
 );
 
 story(
-  'a sidecar that falls silent after it was asked counts as failed, and goes back when it is back',
+  'a sidecar that hangs after its assignment counts as failed, and rolls back when it recovers',
   async (fleet) => {
     const start = await atRest(fleet);
     const canary = await canaryIsTold(fleet, start, 'v2');
@@ -96,36 +99,33 @@ story(
   },
 );
 
-story(
-  'who is scaled to zero in the middle of a rollout is waited for, and that is said',
-  async (fleet) => {
-    const start = await atRest(fleet);
-    await fleet.patch(ENDLESS_BAKE);
-    await canaryBakes(fleet, start, 'v2');
-    await scale(fleet, 0);
-    await fleet.until(
-      'it says so',
-      ({ phase, message }) =>
-        phase === 'Progressing' && message === 'waiting for pods: there are none',
-    );
-    await fleet.patch(SHORT_BAKE);
-    // Nobody is Ready for a moment: whose app is only starting is not asked for what it cannot answer yet.
-    await scale(fleet, 3);
-    const reload = await fleet.ended(start.rollout);
-    assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
-    await fleet.whole(3);
-    await servesSoon(fleet, 'v2');
-    assert.deepEqual(fleet.told(), each(fleet.told(), 1));
-  },
-);
+story('a rollout waits, and reports why, if the workload is scaled to zero', async (fleet) => {
+  const start = await atRest(fleet);
+  await fleet.patch(ENDLESS_BAKE);
+  await canaryBakes(fleet, start, 'v2');
+  await scale(fleet, 0);
+  await fleet.until(
+    'it says so',
+    ({ phase, message }) =>
+      phase === 'Progressing' && message === 'waiting for pods: there are none',
+  );
+  await fleet.patch(SHORT_BAKE);
+  // No pod is Ready for a moment. An app that is still starting must not be asked to reload.
+  await scale(fleet, 3);
+  const reload = await fleet.ended(start.rollout);
+  assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
+  await fleet.whole(3);
+  await servesSoon(fleet, 'v2');
+  assert.deepEqual(fleet.told(), each(fleet.told(), 1));
+});
 
 story(
-  'an app in a crash loop keeps the last good, is told nothing until it is alive, and runs the new one then',
+  'a crash-looping app keeps the last good config, and gets the new one once it is running',
   async (fleet) => {
     const start = await atRest(fleet);
     const broken = 'web-2';
     const lastGood = (await fleet.serving())[broken];
-    // It is unavailable itself.
+    // The crashing pod uses up one of the unavailable slots.
     await fleet.patch({ maxUnavailable: 2 });
     // The kubelet starts it at once, then after 10 s, then after 20 s.
     for (const restarts of [0, 1, 2]) {
@@ -166,7 +166,7 @@ async function scale(fleet: Fleet, replicas: number): Promise<void> {
   await kubectl(['scale', '-n', fleet.namespace, 'statefulset/web', `--replicas=${replicas}`]);
 }
 
-/** Who was away or is being made has to dial first. */
+/** Waits longer than `fleet.serves`, because new or disconnected sidecars must connect first. */
 async function servesSoon(fleet: Fleet, version: string): Promise<void> {
   await until(
     `all serve ${version}`,
@@ -175,7 +175,7 @@ async function servesSoon(fleet: Fleet, version: string): Promise<void> {
   );
 }
 
-/** What version the files are, as the sidecar sees them: the app may be down. */
+/** Reads the files' version through the sidecar's mount, because the app may be down. */
 function filesOf(fleet: Fleet, name: string): string {
   return readFileSync(
     `/proc/${pidOf(fleet.pod(name), 'fleet-reload')}/root/fleet/volumes/configmaps/web-config/files/version`,

@@ -1,4 +1,4 @@
-/** What may be in a source: any bytes, and as many as fit. */
+/** Sources with arbitrary bytes and at the size limits. */
 
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -24,7 +24,7 @@ const withTwoPods = storiesOf(fleetOf(2));
 const withOnePod = storiesOf(fleetOf(1));
 
 withTwoPods(
-  'every byte of 1 MiB arrives as it is: a BOM, CRLF, NUL, what is no UTF-8, and nothing at all',
+  '1 MiB arrives unchanged, including a BOM, CRLF, NUL, invalid UTF-8 and an empty file',
   async (fleet) => {
     const start = await atRest(fleet);
     const odd = Buffer.from([

@@ -13,7 +13,7 @@ const story = storiesOf(
 );
 
 story(
-  'a quota that refuses the kept revision pauses with its words, nobody is asked, and when it is lifted it goes on',
+  'a quota that blocks storing the revision pauses the policy with the quota error, until the quota is removed',
   async (fleet) => {
     const start = await atRest(fleet);
     const quota = {

@@ -1,4 +1,7 @@
-/** Gates that are measured: of an app that takes every config, says it is Ready, and is not well with some. With a real Prometheus. */
+/**
+ * HTTP, metrics and readiness gates, with a real Prometheus. The app accepts every config and stays
+ * Ready even when it is unhealthy.
+ */
 
 import assert from 'node:assert/strict';
 import { before } from 'node:test';
@@ -24,17 +27,14 @@ const HTTP = {
   failures: 2,
 };
 
-story(
-  'http: what the app says of itself over HTTP holds, and the edit reaches everybody',
-  async (fleet) => {
-    await gated(fleet, { http: [HTTP] });
-    const { status } = await fleet.rollOut(appConfig('v2'));
-    assert.equal(status?.outcome, 'Succeeded');
-  },
-);
+story('http: a healthy canary passes, and the edit reaches all pods', async (fleet) => {
+  await gated(fleet, { http: [HTTP] });
+  const { status } = await fleet.rollOut(appConfig('v2'));
+  assert.equal(status?.outcome, 'Succeeded');
+});
 
 story(
-  'http: a canary that is Ready and says that it is not well goes back, and nobody else is told',
+  'http: a canary that is Ready but unhealthy is rolled back, and no other pod reloads',
   async (fleet) => {
     await gated(fleet, { http: [HTTP] });
     const { message, canary } = await comesBack(fleet, appConfig('v2', { health: 'stale\u0007' }));
@@ -45,15 +45,12 @@ story(
   },
 );
 
-story(
-  'metrics: the canary is compared with the others at the same time, and an edit that changes nothing reaches everybody',
-  async (fleet) => {
-    const address = await prometheus(fleet.namespace);
-    await gated(fleet, { metrics: [errors(address)] });
-    const { status } = await fleet.rollOut(appConfig('v2'));
-    assert.equal(status?.outcome, 'Succeeded');
-  },
-);
+story('metrics: a canary with no more errors than the other pods passes', async (fleet) => {
+  const address = await prometheus(fleet.namespace);
+  await gated(fleet, { metrics: [errors(address)] });
+  const { status } = await fleet.rollOut(appConfig('v2'));
+  assert.equal(status?.outcome, 'Succeeded');
+});
 
 story('metrics: a canary with more errors than the others goes back', async (fleet) => {
   await gated(fleet, { metrics: [errors(await prometheus(fleet.namespace))] });
@@ -62,7 +59,7 @@ story('metrics: a canary with more errors than the others goes back', async (fle
 });
 
 story(
-  'metrics: a query that Prometheus refuses holds the rollout and says why, until a person mends it',
+  'metrics: an invalid query holds the rollout with the error until it is fixed',
   async (fleet) => {
     const address = await prometheus(fleet.namespace);
     await gated(fleet, {
@@ -80,7 +77,7 @@ story(
 );
 
 story(
-  'readiness: an app that ends in its bake, as often as the policy allows, is waited for, and the edit reaches everybody',
+  'readiness: a restart during the bake is tolerated if the policy allows it',
   async (fleet) => {
     await gated(fleet, { readiness: { restarts: 1 } });
     await fleet.patch(ENDLESS_BAKE);

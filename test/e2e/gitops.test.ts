@@ -1,4 +1,7 @@
-/** What GitOps tools make of a policy and its rollouts in each phase, and what Argo CD's actions do: the scripts of charts/argo-cd. */
+/**
+ * Tests the scripts in charts/argo-cd: the health that GitOps tools report in each phase, and Argo
+ * CD's actions.
+ */
 
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,50 +29,47 @@ const withoutPods = storiesOf(fleetOf(0));
 const withOnePod = storiesOf(fleetOf(1));
 const withTwoPods = storiesOf(fleetOf(2));
 
-withoutPods(
-  'a policy that is new, or whose spec nobody has looked at yet, is in progress',
-  async (fleet) => {
-    const { apiVersion, kind, spec } = await policyOf(fleet);
-    const made = { apiVersion, kind, metadata: { name: 'new' }, spec };
-    const created = await kubectl(
-      ['create', '-n', fleet.namespace, '--dry-run=server', '-o', 'json', '-f', '-'],
-      JSON.stringify(made),
-    );
-    await looks(
-      JSON.parse(created),
-      { argoCd: 'Progressing', kstatus: 'InProgress' },
-      /^the operator has not looked at it yet$/,
-    );
+withoutPods('a policy whose spec has not been reconciled yet is in progress', async (fleet) => {
+  const { apiVersion, kind, spec } = await policyOf(fleet);
+  const made = { apiVersion, kind, metadata: { name: 'new' }, spec };
+  const created = await kubectl(
+    ['create', '-n', fleet.namespace, '--dry-run=server', '-o', 'json', '-f', '-'],
+    JSON.stringify(made),
+  );
+  await assertHealth(
+    JSON.parse(created),
+    { argoCd: 'Progressing', kstatus: 'InProgress' },
+    /^the operator has not looked at it yet$/,
+  );
 
-    const { metadata, ...rest } = await policyOf(fleet);
-    const ahead = {
-      ...rest,
-      metadata: { ...metadata, generation: (metadata.generation ?? 0) + 1 },
-    };
-    await looks(
-      ahead,
-      { argoCd: 'Progressing', kstatus: 'InProgress' },
-      /^the operator has not looked at it yet$/,
-    );
-  },
-);
+  const { metadata, ...rest } = await policyOf(fleet);
+  const ahead = {
+    ...rest,
+    metadata: { ...metadata, generation: (metadata.generation ?? 0) + 1 },
+  };
+  await assertHealth(
+    ahead,
+    { argoCd: 'Progressing', kstatus: 'InProgress' },
+    /^the operator has not looked at it yet$/,
+  );
+});
 
-withOnePod('on stable, all agree that it is healthy', async (fleet) => {
+withOnePod('a stable policy is healthy for Argo CD, kstatus and kubectl wait', async (fleet) => {
   const policy = await policyOf(fleet);
-  await looks(policy, { argoCd: 'Healthy', kstatus: 'Current' }, /^the sources say /);
+  await assertHealth(policy, { argoCd: 'Healthy', kstatus: 'Current' }, /^the sources say /);
   assert.deepEqual(await enabled(policy), ['pause']);
-  await waited(fleet, 'Ready');
+  await assertCondition(fleet, 'Ready');
 });
 
 withTwoPods(
-  'while the canary bakes it is in progress, and so is its Reload, which Argo CD finds below the policy',
+  'during a bake, the policy and the Reload that it owns are in progress',
   async (fleet) => {
     await fleet.patch({ waves: waves('1h') });
-    const rollout = await begun(fleet, 'v2', /bakes/);
+    const rollout = await startRollout(fleet, 'v2', /bakes/);
     const policy = await policyOf(fleet);
-    await looks(policy, { argoCd: 'Progressing', kstatus: 'InProgress' }, /bakes/);
+    await assertHealth(policy, { argoCd: 'Progressing', kstatus: 'InProgress' }, /bakes/);
     const reload = await reloadOf(fleet, rollout);
-    await looks(reload, { argoCd: 'Progressing' }, /^the sources changed$/);
+    await assertHealth(reload, { argoCd: 'Progressing' }, /^the sources changed$/);
     assert.deepEqual(await enabled(reload), ['abort', 'approve', 'pause', 'promote', 'retry']);
     const owners = (
       reload.metadata as unknown as {
@@ -80,34 +80,41 @@ withTwoPods(
   },
 );
 
-withTwoPods('paused by an action it is suspended, and by another one it goes on', async (fleet) => {
-  await fleet.patch({ waves: waves('1h') });
-  const rollout = await begun(fleet, 'v2', /bakes/);
-  await act(fleet, rollout, 'pause', { reason: 'we look at errors' });
-  await fleet.until('it is paused', ({ phase }) => phase === 'Paused');
-  await looks(
-    await policyOf(fleet),
-    { argoCd: 'Suspended', kstatus: 'InProgress' },
-    /paused by field manager \S+: we look at errors/,
-  );
-  await until(
-    'its Reload says so',
-    async () => (await reloadOf(fleet, rollout)).status?.actions !== undefined,
-  );
-  const reload = await reloadOf(fleet, rollout);
-  await looks(reload, { argoCd: 'Suspended' }, /paused by field manager \S+: we look at errors/);
-  assert.ok(
-    (await enabled(reload)).includes('resume') && !(await enabled(reload)).includes('pause'),
-  );
-  await act(fleet, rollout, 'resume');
-  await fleet.until('it goes on', ({ phase }) => phase === 'Progressing');
-});
+withTwoPods(
+  'the pause action suspends a rollout, and the resume action continues it',
+  async (fleet) => {
+    await fleet.patch({ waves: waves('1h') });
+    const rollout = await startRollout(fleet, 'v2', /bakes/);
+    await act(fleet, rollout, 'pause', { reason: 'we look at errors' });
+    await fleet.until('it is paused', ({ phase }) => phase === 'Paused');
+    await assertHealth(
+      await policyOf(fleet),
+      { argoCd: 'Suspended', kstatus: 'InProgress' },
+      /paused by field manager \S+: we look at errors/,
+    );
+    await until(
+      'its Reload says so',
+      async () => (await reloadOf(fleet, rollout)).status?.actions !== undefined,
+    );
+    const reload = await reloadOf(fleet, rollout);
+    await assertHealth(
+      reload,
+      { argoCd: 'Suspended' },
+      /paused by field manager \S+: we look at errors/,
+    );
+    assert.ok(
+      (await enabled(reload)).includes('resume') && !(await enabled(reload)).includes('pause'),
+    );
+    await act(fleet, rollout, 'resume');
+    await fleet.until('it goes on', ({ phase }) => phase === 'Progressing');
+  },
+);
 
 withTwoPods(
   'a wave that waits for approval is suspended; the action approves no wave but the one that is named',
   async (fleet) => {
-    const rollout = await begun(fleet, 'v2', /waits for approval/);
-    await looks(
+    const rollout = await startRollout(fleet, 'v2', /waits for approval/);
+    await assertHealth(
       await policyOf(fleet),
       { argoCd: 'Suspended', kstatus: 'InProgress' },
       /wave 2 of 2 waits for approval/,
@@ -116,22 +123,22 @@ withTwoPods(
     await act(fleet, rollout, 'approve', { wave: '2', reason: 'the canary looks good' });
     const { status } = await fleet.ended(rollout);
     assert.equal(status?.outcome, 'Succeeded', status?.message);
-    await looks(
+    await assertHealth(
       await policyOf(fleet),
       { argoCd: 'Healthy', kstatus: 'Current' },
       /is stable: 2 pods stayed Ready/,
     );
     const reload = await reloadOf(fleet, rollout);
-    await looks(reload, { argoCd: 'Healthy' }, /./);
+    await assertHealth(reload, { argoCd: 'Healthy' }, /./);
     assert.deepEqual(await enabled(reload), []);
   },
 );
 
 withTwoPods(
-  'promoted by the action to a wave, and then wholly, it is over, whoever said what before',
+  'the promote action finishes a rollout, overriding an earlier promotion by another user',
   async (fleet) => {
     await fleet.patch({ waves: waves('1h') });
-    const rollout = await begun(fleet, 'v2', /bakes/);
+    const rollout = await startRollout(fleet, 'v2', /bakes/);
     const said = JSON.stringify({ spec: { promote: { wave: 1, by: 'kubernetes-admin' } } });
     await kubectl([
       'patch',
@@ -153,17 +160,17 @@ withTwoPods(
 );
 
 withOnePod(
-  'what was refused is degraded, and no edit of the source; the action tries it again',
+  'a refused edit is degraded, and the retry action retries it without writing to the source',
   async (fleet) => {
     const refused = await fleet.rollOut(appConfig('v2', { refuse: 'no such backend' }));
     const rollout = refused.spec.rollout ?? 0;
-    await looks(
+    await assertHealth(
       await policyOf(fleet),
       { argoCd: 'Degraded', kstatus: 'Failed' },
       /no such backend/,
     );
-    await waited(fleet, 'Stalled');
-    await looks(refused, { argoCd: 'Degraded' }, /no such backend/);
+    await assertCondition(fleet, 'Stalled');
+    await assertHealth(refused, { argoCd: 'Degraded' }, /no such backend/);
     assert.deepEqual(await enabled(refused), ['retry']);
     await act(fleet, rollout, 'retry', { reason: 'it is there now' });
     assert.equal(
@@ -189,52 +196,61 @@ withOnePod(
   },
 );
 
-withTwoPods('aborted by the action, it went nowhere', async (fleet) => {
+withTwoPods('the abort action rolls back and leaves the policy degraded', async (fleet) => {
   await fleet.patch({ waves: waves('1h') });
-  const rollout = await begun(fleet, 'v2', /bakes/);
+  const rollout = await startRollout(fleet, 'v2', /bakes/);
   await act(fleet, rollout, 'abort', { reason: 'wrong cluster' });
   const aborted = await fleet.ended(rollout);
   assert.equal(aborted.status?.outcome, 'Aborted');
-  await looks(aborted, { argoCd: 'Degraded' }, /wrong cluster/);
-  await looks(await policyOf(fleet), { argoCd: 'Degraded', kstatus: 'Failed' }, /wrong cluster/);
+  await assertHealth(aborted, { argoCd: 'Degraded' }, /wrong cluster/);
+  await assertHealth(
+    await policyOf(fleet),
+    { argoCd: 'Degraded', kstatus: 'Failed' },
+    /wrong cluster/,
+  );
   await fleet.serves('v1');
 });
 
-withOnePod(
-  'frozen, or paused as a whole by an action, it is suspended with an edit to come',
-  async (fleet) => {
-    await kubectl(['annotate', 'ns', fleet.namespace, 'fleetreload.dev/freeze=the audit is on']);
-    await fleet.edit(appConfig('v2'));
-    await fleet.until('it is frozen', ({ message }) => /the audit is on/.test(message ?? ''));
-    await looks(
-      await policyOf(fleet),
-      { argoCd: 'Suspended', kstatus: 'InProgress' },
-      /frozen: the audit is on/,
-    );
+withOnePod('a frozen or paused policy with a pending edit is suspended', async (fleet) => {
+  await kubectl(['annotate', 'ns', fleet.namespace, 'fleetreload.dev/freeze=the audit is on']);
+  await fleet.edit(appConfig('v2'));
+  await fleet.until('it is frozen', ({ message }) => /the audit is on/.test(message ?? ''));
+  await assertHealth(
+    await policyOf(fleet),
+    { argoCd: 'Suspended', kstatus: 'InProgress' },
+    /frozen: the audit is on/,
+  );
 
-    await patched('rp', 'web', fleet, await action('pause', await policyOf(fleet)));
-    await kubectl(['annotate', 'ns', fleet.namespace, 'fleetreload.dev/freeze-']);
-    await fleet.until('it is paused', ({ message }) => /the policy is paused/.test(message ?? ''));
-    const paused = await policyOf(fleet);
-    await looks(paused, { argoCd: 'Suspended', kstatus: 'InProgress' }, /the policy is paused/);
-    assert.deepEqual(await enabled(paused), ['resume']);
-    await fleet.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
-    const next = (fleet.status().rollout ?? 0) + 1;
-    await patched('rp', 'web', fleet, await action('resume', await policyOf(fleet)));
-    assert.equal((await fleet.ended(next)).status?.outcome, 'Succeeded');
-  },
-);
+  await patched('rp', 'web', fleet, await action('pause', await policyOf(fleet)));
+  await kubectl(['annotate', 'ns', fleet.namespace, 'fleetreload.dev/freeze-']);
+  await fleet.until('it is paused', ({ message }) => /the policy is paused/.test(message ?? ''));
+  const paused = await policyOf(fleet);
+  await assertHealth(
+    paused,
+    { argoCd: 'Suspended', kstatus: 'InProgress' },
+    /the policy is paused/,
+  );
+  assert.deepEqual(await enabled(paused), ['resume']);
+  await fleet.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
+  const next = (fleet.status().rollout ?? 0) + 1;
+  await patched('rp', 'web', fleet, await action('resume', await policyOf(fleet)));
+  assert.equal((await fleet.ended(next)).status?.outcome, 'Succeeded');
+});
 
-withOnePod('a mistake in the policy that only a person can mend is degraded', async (fleet) => {
+withOnePod('a misconfigured policy is degraded', async (fleet) => {
   await fleet.patch({
     windows: [{ cron: '0 2 31 2 *', duration: '1h', timeZone: 'Europe/Nowhere' }],
   });
   await fleet.edit(appConfig('v2'));
   await fleet.until('it is stalled', ({ phase }) => phase === 'Degraded');
-  await looks(await policyOf(fleet), { argoCd: 'Degraded', kstatus: 'Failed' }, /Europe\/Nowhere/);
+  await assertHealth(
+    await policyOf(fleet),
+    { argoCd: 'Degraded', kstatus: 'Failed' },
+    /Europe\/Nowhere/,
+  );
 });
 
-withoutPods('a request that is refused is degraded, and takes no verb', async (fleet) => {
+withoutPods('a refused request is degraded, and offers no actions', async (fleet) => {
   const spec = { policy: 'web', revision: '0123456789abcdef', reason: 'just so' };
   const request = JSON.stringify({
     apiVersion: 'fleetreload.dev/v1alpha1',
@@ -254,11 +270,11 @@ withoutPods('a request that is refused is degraded, and takes no verb', async (f
   const refused = JSON.parse(
     await kubectl(['get', 'rl', 'a-wish', '-n', fleet.namespace, '-o', 'json']),
   ) as Reload;
-  await looks(refused, { argoCd: 'Degraded' }, /^refused: /);
+  await assertHealth(refused, { argoCd: 'Degraded' }, /^refused: /);
   assert.deepEqual(await enabled(refused), []);
 });
 
-test('said again a verb has other words, since each is heard once; and what another one said beside it goes', async () => {
+test("a repeated action gets a new reason so that it takes effect, and clears the previous user's name", async () => {
   const said = (verb: object) => ({ kind: 'Reload', spec: { rollout: 1, ...verb } });
   const retried = { retry: { reason: 'retried in Argo CD' } };
   assert.deepEqual(await action('retry', said(retried)), {
@@ -272,7 +288,7 @@ test('said again a verb has other words, since each is heard once; and what anot
 });
 
 story(
-  'helm --wait waits until a policy is on stable, and says of one that a person has to mend that it failed',
+  'helm --wait succeeds once a policy is stable, and fails for a misconfigured policy',
   async ({ namespace }) => {
     await makeAnew(namespace);
     const chart = mkdtempSync(join(tmpdir(), 'a-chart-'));
@@ -321,7 +337,7 @@ function differences(rendered: unknown, stored: unknown, path: string): readonly
   );
 }
 
-story('argocd-cm takes the scripts up by the command of the docs', async ({ namespace }) => {
+story('the documented command adds the scripts to argocd-cm', async ({ namespace }) => {
   await makeAnew(namespace);
   await kubectl([
     'create',
@@ -341,38 +357,30 @@ story('argocd-cm takes the scripts up by the command of the docs', async ({ name
   });
 });
 
-withOnePod(
-  'when the policy goes, as a sync that prunes lets it go, its Reloads stay',
-  async (fleet) => {
-    await fleet.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
-    for (const version of ['v2', 'v3']) await fleet.rollOut(appConfig(version));
-    const names = async () =>
-      (await kubectl(['get', 'rl', '-n', fleet.namespace, '-o', 'name'])).trim().split('\n');
-    const before = await names();
-    const uid = (await policyOf(fleet)).metadata.uid;
-    await kubectl([
-      'delete',
-      'rp',
-      'web',
-      '-n',
-      fleet.namespace,
-      '--cascade=foreground',
-      '--timeout=30s',
-    ]);
-    const owners = 'jsonpath={.items[*].metadata.ownerReferences[*].uid}';
-    await until(
-      'no Reload is owned by it any more',
-      async () =>
-        !(await kubectl(['get', 'rl', '-n', fleet.namespace, '-o', owners])).includes(uid),
-      60_000,
-    );
-    await stays(
-      'all of them are there',
-      async () => (await names()).length === before.length,
-      1000,
-    );
-  },
-);
+withOnePod('Reloads survive when their policy is pruned', async (fleet) => {
+  await fleet.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
+  for (const version of ['v2', 'v3']) await fleet.rollOut(appConfig(version));
+  const names = async () =>
+    (await kubectl(['get', 'rl', '-n', fleet.namespace, '-o', 'name'])).trim().split('\n');
+  const before = await names();
+  const uid = (await policyOf(fleet)).metadata.uid;
+  await kubectl([
+    'delete',
+    'rp',
+    'web',
+    '-n',
+    fleet.namespace,
+    '--cascade=foreground',
+    '--timeout=30s',
+  ]);
+  const owners = 'jsonpath={.items[*].metadata.ownerReferences[*].uid}';
+  await until(
+    'no Reload is owned by it any more',
+    async () => !(await kubectl(['get', 'rl', '-n', fleet.namespace, '-o', owners])).includes(uid),
+    60_000,
+  );
+  await stays('all of them are there', async () => (await names()).length === before.length, 1000);
+});
 
 const SHOP = `
 apiVersion: v1
@@ -397,7 +405,7 @@ function waves(bake: string) {
   ];
 }
 
-async function looks(
+async function assertHealth(
   object: { readonly kind: string },
   expected: Partial<Seen>,
   message: RegExp,
@@ -407,8 +415,8 @@ async function looks(
   assert.match(said, message);
 }
 
-/** `kubectl wait` has nothing to wait for. */
-async function waited({ namespace }: Fleet, condition: string): Promise<void> {
+/** Asserts with `kubectl wait` that the condition is already true. */
+async function assertCondition({ namespace }: Fleet, condition: string): Promise<void> {
   await kubectl([
     'wait',
     '-n',
@@ -419,7 +427,7 @@ async function waited({ namespace }: Fleet, condition: string): Promise<void> {
   ]);
 }
 
-async function begun(fleet: Fleet, version: string, message: RegExp): Promise<number> {
+async function startRollout(fleet: Fleet, version: string, message: RegExp): Promise<number> {
   const rollout = (fleet.status().rollout ?? 0) + 1;
   await fleet.edit(appConfig(version));
   await fleet.until(
@@ -430,7 +438,7 @@ async function begun(fleet: Fleet, version: string, message: RegExp): Promise<nu
   return rollout;
 }
 
-/** As Argo CD's server does it: a merge patch of what the script changed in the object that is there now. */
+/** Runs an action as Argo CD does: it sends the script's changes as a merge patch. */
 async function act(
   fleet: Fleet,
   rollout: number,

@@ -1,6 +1,7 @@
 /**
- * The installed operator and pods of two namespaces, whose policies and sources have the same names: a ConfigMap `web` and a Secret `api` in each.
- * The pods are never scheduled: the test has their tokens, and asks as their sidecars for what is theirs and what is not.
+ * Two namespaces have policies and sources with the same names: a ConfigMap `web` and a Secret
+ * `api`. The pods are never scheduled. The test uses their tokens to request their own files and
+ * those of other policies.
  */
 
 import assert from 'node:assert/strict';
@@ -32,54 +33,51 @@ type TargetPod = {
   readonly token: string;
   readonly ca: string;
 };
-/** A pass over the policy and a busy machine, many times over. */
+/** Generous enough for a reconcile on a busy machine. */
 const ANSWER_MS = 30_000;
-/** What each policy's source says, by NAMESPACE/POLICY. */
+/** The content of each policy's source, by NAMESPACE/POLICY. */
 type Texts = ReadonlyMap<string, string>;
-/** By the digest of what a source has ever said: NAMESPACE/POLICY. */
-const WHOSE = new Map<string, string>();
+/** Maps the digest of every content so far to its NAMESPACE/POLICY. */
+const OWNER_BY_DIGEST = new Map<string, string>();
 
-story(
-  'of every policy the stable revision and the candidate are for its own pods alone, whatever others want',
-  async (stage) => {
-    const namespaces = ['a', 'b'].map((suffix) => `${stage.namespace}-${suffix}`);
-    await kubectl(['delete', 'namespace', ...namespaces, '--ignore-not-found', '--timeout=120s']);
-    for (const namespace of namespaces) await makeNamespace(stage.cluster.kube, namespace);
-    const v1 = await edit(namespaces);
-    for (const namespace of namespaces) {
-      await apply(namespace, ...names(POLICIES).map(policyOf));
-      await kubectl([
-        'wait',
-        '-n',
-        namespace,
-        '--for=condition=Ready',
-        '--timeout=60s',
-        'reloadpolicy/web',
-        'reloadpolicy/api',
-      ]);
-    }
-    const pods = await Promise.all(
-      namespaces.flatMap((namespace) =>
-        names(POLICIES).map((policy) => aTargetPod(stage, namespace, policy)),
-      ),
-    );
-    for (const pod of pods) await getsItsOwnAlone(stage, pod, v1, { booted: false });
+story('a pod can fetch the stable and candidate files of its own policy only', async (stage) => {
+  const namespaces = ['a', 'b'].map((suffix) => `${stage.namespace}-${suffix}`);
+  await kubectl(['delete', 'namespace', ...namespaces, '--ignore-not-found', '--timeout=120s']);
+  for (const namespace of namespaces) await makeNamespace(stage.cluster.kube, namespace);
+  const v1 = await edit(namespaces);
+  for (const namespace of namespaces) {
+    await apply(namespace, ...names(POLICIES).map(policyOf));
+    await kubectl([
+      'wait',
+      '-n',
+      namespace,
+      '--for=condition=Ready',
+      '--timeout=60s',
+      'reloadpolicy/web',
+      'reloadpolicy/api',
+    ]);
+  }
+  const pods = await Promise.all(
+    namespaces.flatMap((namespace) =>
+      names(POLICIES).map((policy) => aTargetPod(stage, namespace, policy)),
+    ),
+  );
+  for (const pod of pods) await assertGetsOnlyOwnFiles(stage, pod, v1, { booted: false });
 
-    const v2 = await edit(namespaces);
-    for (const pod of pods) {
-      const running = {
-        content: contentOf([fileOf(pod, v1)]),
-        revision: null,
-        proof: 'Booted',
-        agoMs: 0,
-      } as const;
-      await getsItsOwnAlone(stage, pod, v2, { running });
-    }
-  },
-);
+  const v2 = await edit(namespaces);
+  for (const pod of pods) {
+    const running = {
+      content: contentOf([fileOf(pod, v1)]),
+      revision: null,
+      proof: 'Booted',
+      agoMs: 0,
+    } as const;
+    await assertGetsOnlyOwnFiles(stage, pod, v2, { running });
+  }
+});
 
-/** It wants the file of every policy, on a stream each. */
-async function getsItsOwnAlone(
+/** Requests each policy's file on a separate stream, and asserts that the pod gets only its own. */
+async function assertGetsOnlyOwnFiles(
   stage: Stage,
   pod: TargetPod,
   texts: Texts,
@@ -113,7 +111,10 @@ async function getsItsOwnAlone(
   );
 }
 
-/** The first of that content; before it may come the CA to trust, and what was assigned before the edit: never what is another's. */
+/**
+ * Waits for the assignment with this content. Skips CA frames and older assignments, but fails on
+ * another policy's files.
+ */
 async function assignmentOf(
   { whose, sha256 }: { whose: string; sha256: string },
   { next, closed }: Sidecar,
@@ -123,7 +124,7 @@ async function assignmentOf(
     if ('code' in frame) throw new Error(`its stream ended with ${frame.code}: ${frame.says}`);
     if (frame.type !== 'assign') continue;
     assert.deepEqual(
-      frame.files.map((file) => WHOSE.get(file.sha256)),
+      frame.files.map((file) => OWNER_BY_DIGEST.get(file.sha256)),
       [whose],
     );
     if (frame.files[0]?.sha256 === sha256) return frame;
@@ -143,7 +144,7 @@ async function refused({ operator }: Stage): Promise<number> {
   );
 }
 
-/** Other content in every source. */
+/** Writes new random content to every source. */
 async function edit(namespaces: readonly string[]): Promise<Texts> {
   const texts = new Map<string, string>();
   for (const namespace of namespaces) {
@@ -157,7 +158,7 @@ async function edit(namespaces: readonly string[]): Promise<Texts> {
       { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'api' }, stringData: { conf: api } },
     );
     texts.set(`${namespace}/web`, web).set(`${namespace}/api`, api);
-    WHOSE.set(digestOf(web), `${namespace}/web`).set(digestOf(api), `${namespace}/api`);
+    OWNER_BY_DIGEST.set(digestOf(web), `${namespace}/web`).set(digestOf(api), `${namespace}/api`);
   }
   return texts;
 }
@@ -170,14 +171,14 @@ function policyOf(policy: Policy): object {
     spec: {
       sources: [{ [policy === 'web' ? 'configMap' : 'secret']: { name: policy } }],
       targets: { selector: { matchLabels: { app: policy } } },
-      // Nobody answers for long: who is asked is waited for until the test is over.
+      // The test never sends an ack, so the timeout must outlast it.
       handle: { http: { port: 8080, path: '/' }, timeout: '10m' },
       waves: [{ upTo: '100%', bake: '0s' }],
     },
   };
 }
 
-/** Ready, as far as the API server knows. */
+/** Creates an unscheduled pod, and marks it as Ready. */
 async function aTargetPod(
   { cluster }: Stage,
   namespace: string,

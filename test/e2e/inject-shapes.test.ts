@@ -24,7 +24,10 @@ const CHANGE_EVERY_MS = 3_000;
 /** A line `path mode[:group] key` for each file that a container reads; of each file the content is its key and the version. */
 type Reads = Readonly<Record<string, readonly string[]>>;
 
-/** `lib/inject/golden` has each of them, and why it is there. `alone`: what is mounted alone, of which the kubelet never shows an edit. */
+/**
+ * The expected files for shapes in `lib/inject/golden`. `comes`: files that the edit adds. `alone`:
+ * subPath mounts, which the kubelet never updates.
+ */
 const SHAPES: Readonly<
   Record<
     string,
@@ -94,7 +97,7 @@ const SHAPES: Readonly<
   'file-watch': { reads: { app: all('/etc/app') } },
 };
 
-/** Of ConfigMap web-config. */
+/** The lines for all keys of the ConfigMap web-config. */
 function all(folder: string, mode = '644'): readonly string[] {
   return ['default.conf', 'mime.types', 'run.sh'].map((key) => `${folder}/${key} ${mode} ${key}`);
 }
@@ -144,7 +147,7 @@ describe('an app reads what it would read without us, before and after an edit',
     });
 });
 
-/** Ours, and its twin, which is nobody's pod: the kubelet fills its volumes. */
+/** An injected pod, and an unmanaged twin whose volumes the kubelet fills. */
 type Pair = { readonly ours: Pod; readonly kubelets: Pod };
 
 async function makePair(
@@ -166,7 +169,10 @@ async function makePair(
   return pair;
 }
 
-/** And so the same. The kubelet looks at once at a pod that was changed, and at others every minute. */
+/**
+ * Asserts that both pods see the expected files. Annotating the twin makes the kubelet sync it at
+ * once instead of within a minute.
+ */
 async function bothShow(
   cluster: Cluster,
   { ours, kubelets }: Pair,
@@ -189,7 +195,7 @@ async function bothShow(
   let changeAt = 0;
   const look = async () => {
     if (areShown()) return true;
-    // Changed before it has started, it would be put off.
+    // Changing the twin before it has started would delay it.
     if (shown().kubelets !== null && performance.now() >= changeAt) {
       changeAt = performance.now() + CHANGE_EVERY_MS;
       await cluster.kube.patch(
@@ -205,7 +211,10 @@ async function bothShow(
   assert.deepEqual(shown(), expected, `${container} in ${version}`);
 }
 
-/** A file that is not for everybody may be stricter than the kubelet's: PostgreSQL takes a key of its own user only without rights for the group. */
+/**
+ * Ignores the group bits of private files. Ours may be stricter than the kubelet's, because
+ * PostgreSQL rejects its own key if the group can read it.
+ */
 function withoutGroup(line: string): string {
   return line.replace(/ (\d)\d0:/, ' $1-0:');
 }
@@ -232,7 +241,7 @@ async function makeNamespace(
   await podsAreLetIn(namespace);
 }
 
-/** What the shapes show. The Secret web-extra comes with the edit. */
+/** Applies the sources that the shapes mount. The Secret web-extra exists only after v1. */
 async function edit(namespace: string, version: string): Promise<void> {
   const data = (...keys: readonly string[]) =>
     Object.fromEntries(keys.map((key) => [key, `${key} of ${version}`]));
@@ -283,7 +292,7 @@ function hasSidecar(pod: object): boolean {
   return (spec.initContainers ?? []).some(({ name }) => name === 'fleet-reload');
 }
 
-/** What the container said last that it saw. */
+/** The last file listing that the container logged. */
 function seenBy(pod: Pod, container: string): readonly string[] | null {
   const line = linesOf(pod, container).findLast((each) => each.startsWith('saw '));
   return line === undefined ? null : (JSON.parse(line.slice(4)) as string[]);

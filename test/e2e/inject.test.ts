@@ -1,4 +1,4 @@
-/** Pods that know nothing of us but a label: what becomes of them when they are made. */
+/** Sidecar injection into ordinary pods when they are created. */
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -37,10 +37,10 @@ withTwoPods(
 );
 
 withOnePod(
-  'what cannot be injected runs as it is: its maker is warned, one Event says why, and the policy names who is left alone',
+  "a pod that cannot be injected runs unchanged, with a warning, one Event, and its name in the policy's status",
   async (fleet) => {
     const old = fleet.told();
-    const warned = await complaintsOf(
+    const warned = await kubectlWarnings(
       ['apply', '-n', fleet.namespace, '-f', '-'],
       aPod('odd-0', BY_SUB_PATH),
     );
@@ -62,7 +62,7 @@ withOnePod(
     );
     const refusals = async () =>
       (await fleet.events()).filter(({ reason }) => reason === 'InjectionRefused');
-    // Said of pods that there are: the operator looks a moment later.
+    // The operator writes the Event a moment after the pod is created.
     await until('an Event says so', async () => (await refusals()).length > 0);
     const events = await refusals();
     assert.equal(events.length, 1, JSON.stringify(events));
@@ -80,7 +80,7 @@ withoutPods('a pod that no policy selects gets no warning', async ({ namespace }
     ...JSON.parse(aPod('stranger')),
     metadata: { name: 'stranger', labels: { app: 'other' } },
   });
-  const warned = await complaintsOf(
+  const warned = await kubectlWarnings(
     ['create', '-n', namespace, '--dry-run=server', '-f', '-'],
     stranger,
   );
@@ -88,7 +88,7 @@ withoutPods('a pod that no policy selects gets no warning', async ({ namespace }
 });
 
 withoutPods(
-  'a pod that is made right behind its policy is injected, whichever replica is asked',
+  'a pod created right after its policy is injected by any replica',
   async ({ namespace, cluster: { kube } }) => {
     const [pod, policies] = [
       JSON.parse(aPod('quick')),
@@ -166,7 +166,7 @@ withoutPods(
   },
 );
 
-withoutPods('a dry run is answered as it would be, and leaves nothing behind', async (fleet) => {
+withoutPods('a dry run gets the real response, and creates no Event', async (fleet) => {
   await until('the adoption has its Event', async () =>
     (await fleet.events()).some(({ reason }) => reason === 'Adopted'),
   );
@@ -174,7 +174,7 @@ withoutPods('a dry run is answered as it would be, and leaves nothing behind', a
   assert.ok(await isInjected(fleet));
   const odd = aPod('odd-2', BY_SUB_PATH);
   assert.match(
-    await complaintsOf(['create', '-n', fleet.namespace, '--dry-run=server', '-f', '-'], odd),
+    await kubectlWarnings(['create', '-n', fleet.namespace, '--dry-run=server', '-f', '-'], odd),
     /^Warning: .*subPath/m,
   );
   assert.deepEqual(await fleet.events(), before);
@@ -220,7 +220,7 @@ function policyOfMany(name: string): object {
   return { apiVersion: 'fleetreload.dev/v1alpha1', kind: 'ReloadPolicy', metadata: { name }, spec };
 }
 
-/** It says how many files it sees, and what the first of them says. */
+/** A pod that serves the number of its files and the content of the first one. */
 function podOfMany(name: string): object {
   const serve = `
     const { readdirSync, readFileSync } = require('fs');
@@ -244,8 +244,8 @@ function podOfMany(name: string): object {
   };
 }
 
-/** What kubectl complains of although it does what it is told. */
-function complaintsOf(args: readonly string[], input: string): Promise<string> {
+/** Returns the warnings that a successful kubectl command prints. */
+function kubectlWarnings(args: readonly string[], input: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = execFile(process.env.KUBECTL ?? 'kubectl', args, (error, _stdout, stderr) =>
       error === null ? resolve(stderr) : reject(error),

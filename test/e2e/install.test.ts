@@ -1,4 +1,4 @@
-/** Policies come and go over a fleet that runs: nginx is signalled only where its files change. */
+/** Creates and deletes policies over running pods. nginx must be signalled only when its files change. */
 
 import assert from 'node:assert/strict';
 import { each, since } from '../support/fleet.ts';
@@ -14,33 +14,30 @@ const WAVES = [
 ];
 const story = storiesOf(nginxFleet({ replicas: 2, waves: WAVES, maxUnavailable: 2 }));
 
-story(
-  'a policy that is deleted and made again adopts too, and its next rollout is recorded',
-  async (fleet) => {
-    await fleet.rollOut(page('v2'));
-    const old = fleet.told();
-    await kubectl(['delete', 'reloadpolicy', 'web', '-n', fleet.namespace]);
-    await fleet.applyPolicy();
-    await fleet.until(
-      'it is adopted',
-      ({ phase, stableRevision }) => phase === 'Healthy' && stableRevision !== undefined,
-    );
-    await fleet.quiet(old);
+story('a recreated policy adopts the pods, and records its next rollout', async (fleet) => {
+  await fleet.rollOut(page('v2'));
+  const old = fleet.told();
+  await kubectl(['delete', 'reloadpolicy', 'web', '-n', fleet.namespace]);
+  await fleet.applyPolicy();
+  await fleet.until(
+    'it is adopted',
+    ({ phase, stableRevision }) => phase === 'Healthy' && stableRevision !== undefined,
+  );
+  await fleet.quiet(old);
 
-    const { stableRevision } = fleet.status();
-    await fleet.edit(page('v3'));
-    await fleet.until(
-      'v3 is stable',
-      (status) => status.outcome === 'Succeeded' && status.stableRevision !== stableRevision,
-    );
-    const { rollout = 0, stableRevision: v3 } = fleet.status();
-    await until(
-      `Reload web-${rollout} records it`,
-      async () => (await fleet.reload(rollout))?.spec.revision === v3,
-    );
-    assert.deepEqual(since(old, fleet.told()), each(old, 1));
-  },
-);
+  const { stableRevision } = fleet.status();
+  await fleet.edit(page('v3'));
+  await fleet.until(
+    'v3 is stable',
+    (status) => status.outcome === 'Succeeded' && status.stableRevision !== stableRevision,
+  );
+  const { rollout = 0, stableRevision: v3 } = fleet.status();
+  await until(
+    `Reload web-${rollout} records it`,
+    async () => (await fleet.reload(rollout))?.spec.revision === v3,
+  );
+  assert.deepEqual(since(old, fleet.told()), each(old, 1));
+});
 
 story(
   'a policy is deleted mid-rollout: kubectl returns at once, pods stay where they are, and a new one goes on',
@@ -71,7 +68,7 @@ story(
 );
 
 story(
-  'two policies claim the same pods: the older one has them, the other says conflict and sends nothing',
+  'if two policies select the same pods, the older one wins and the newer one reports a conflict',
   async (fleet) => {
     const old = fleet.told();
     const { rollout = 0 } = fleet.status();

@@ -1,4 +1,4 @@
-/** Sidecars are killed. Their app takes a second to reload and counts how often it was told, so that an extra reload cannot hide. */
+/** Kills sidecars. The app takes a second to reload and counts its reloads, so an extra one is detected. */
 
 import { appConfig, appFleet } from '../support/app-fleet.ts';
 import { pidOf, restartsOf } from '../support/containers.ts';
@@ -7,14 +7,14 @@ import { atRest, canaryIsTold, succeeds } from '../support/one-rollout.ts';
 import { storiesOf } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
-// A Secret: hygiene.test.ts looks for words of it afterwards.
+// The source is a Secret, so that hygiene.test.ts can check for leaks afterwards.
 const WAVES = '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]';
 const story = storiesOf(
   appFleet({ replicas: 2, waves: WAVES, maxUnavailable: 1, reloadMs: 1000, source: 'Secret' }),
 );
 
 story(
-  'the sidecar of the canary is killed while the app reloads: at most one effect, and the rollout ends right',
+  "the canary's sidecar is killed during a reload: the app reloads once, and the rollout succeeds",
   async (fleet) => {
     const start = await atRest(fleet);
     killSidecar(fleet, await canaryIsTold(fleet, start, 'v2'));
@@ -22,7 +22,7 @@ story(
   },
 );
 
-story('an idle sidecar is killed: the app is told nothing', async (fleet) => {
+story('killing an idle sidecar does not reload the app', async (fleet) => {
   await fleet.rollOut(appConfig('v2'));
   const old = fleet.told();
   const [name = ''] = Object.keys(old);

@@ -1,4 +1,7 @@
-/** Leaving is as safe as coming: pods that go back to the live ConfigMap do so in waves, and not while a bad edit is in it. */
+/**
+ * `kubectl reload leave` returns pods to the live ConfigMap in waves, and refuses while that
+ * contains a bad edit.
+ */
 
 import assert from 'node:assert/strict';
 import { hasSidecar } from '../support/injected-pods.ts';
@@ -14,22 +17,19 @@ const waves = [
 ];
 const story = storiesOf(plainFleet(nginxFleet({ replicas: 3, waves, maxUnavailable: 2 })));
 
-story(
-  'while a bad edit is in quarantine, the policy stays, and the reason is told',
-  async (fleet) => {
-    assert.equal((await fleet.rollOut(badPage('v2'))).status?.outcome, 'RolledBack');
-    const { status, stderr } = await plugin(['leave', 'web', '-n', fleet.namespace]);
-    assert.equal(status, 1);
-    assert.match(
-      stderr,
-      /^web stays: pods that leave would start on the live content, which failed before.*nginx master \d+ kept its workers/,
-    );
-    assert.equal(
-      await kubectl(['get', 'rp', 'web', '-n', fleet.namespace, '-o', 'jsonpath={.spec.leave}']),
-      '',
-    );
-  },
-);
+story('leave is refused with a reason while a bad edit is in quarantine', async (fleet) => {
+  assert.equal((await fleet.rollOut(badPage('v2'))).status?.outcome, 'RolledBack');
+  const { status, stderr } = await plugin(['leave', 'web', '-n', fleet.namespace]);
+  assert.equal(status, 1);
+  assert.match(
+    stderr,
+    /^web stays: pods that leave would start on the live content, which failed before.*nginx master \d+ kept its workers/,
+  );
+  assert.equal(
+    await kubectl(['get', 'rp', 'web', '-n', fleet.namespace, '-o', 'jsonpath={.spec.leave}']),
+    '',
+  );
+});
 
 story(
   'one pod leaves first, then all, and nothing of ours is left in the namespace',

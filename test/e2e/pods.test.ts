@@ -1,4 +1,7 @@
-/** Pods that come and go while a rollout is under way. Their app takes 700 ms to reload, so that a wave of one at a time has a middle. */
+/**
+ * Adds and deletes pods during a rollout. The app takes 700 ms to reload, so that a test can act in
+ * the middle of a wave.
+ */
 
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
@@ -43,7 +46,7 @@ withTwoPods(
 );
 
 withOnePod(
-  'a pod that joins afterwards boots on the new stable, and is told nothing',
+  'a pod that joins after a rollout boots on the new stable without a reload',
   async (fleet) => {
     await fleet.rollOut(appConfig('v2'));
     const old = fleet.told();
@@ -56,7 +59,7 @@ withOnePod(
 );
 
 withTwoPods(
-  'a canary that is deleted in its bake is picked again, and the bake begins again',
+  'if the canary is deleted during its bake, another is chosen and the bake restarts',
   async (fleet) => {
     await fleet.patch(ENDLESS_BAKE);
     const { canary, old } = await canaryBakes(fleet, 'v2');
@@ -68,12 +71,12 @@ withTwoPods(
     assert.equal(reload.status?.outcome, 'Succeeded');
     const bakes = canaryBakeStarts(fleet);
     assert.equal(bakes.length, 2, `wave 1 baked from ${bakes.join(', ')}`);
-    await whoWasThereIsToldOnce(fleet, old, 'v2');
+    await assertOriginalPodsReloadedOnce(fleet, old, 'v2');
   },
 );
 
 withThreePods(
-  'pods that are deleted in the middle of a wave, one mid-reload and one yet to be asked, leave the count',
+  'a wave does not wait for pods that are deleted during or before their reload',
   async (fleet) => {
     const { canary, old } = await canaryBakes(fleet, 'v2');
     await until(
@@ -97,12 +100,12 @@ withThreePods(
 
     const reload = await fleet.ended(1);
     assert.equal(reload.status?.outcome, 'Succeeded');
-    await whoWasThereIsToldOnce(fleet, old, 'v2');
+    await assertOriginalPodsReloadedOnce(fleet, old, 'v2');
   },
 );
 
 withTwoPods(
-  'a canary whose app is killed in its bake fails the gate, and nobody else was asked',
+  'a canary whose app is killed in its bake fails the gate, and no other pod reloads',
   async (fleet) => {
     await fleet.patch(ENDLESS_BAKE);
     const { canary, old } = await canaryBakes(fleet, 'v2');
@@ -143,7 +146,11 @@ async function canaryBakes(
 }
 
 /** A pod that came meanwhile may have started on the new stable already. */
-async function whoWasThereIsToldOnce(fleet: Fleet, old: Told, version: string): Promise<void> {
+async function assertOriginalPodsReloadedOnce(
+  fleet: Fleet,
+  old: Told,
+  version: string,
+): Promise<void> {
   await fleet.whole(fleet.replicas);
   await fleet.serves(version);
   for (const [name, count] of Object.entries(since(old, fleet.told())))

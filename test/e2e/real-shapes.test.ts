@@ -1,4 +1,7 @@
-/** The twelve pods of real charts that have the least in common, on the real node: a policy that names them alone brings each of them an edit of all that it reads. */
+/**
+ * Runs the twelve most diverse pods of real charts. A policy with only targets must deliver an edit
+ * of every source that they read.
+ */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -30,7 +33,7 @@ const SHAPES = mostDifferent(
 /** Other stories keep the node busy. */
 const BUSY_MS = 180_000;
 const REPLICAS = 2;
-/** As many charts ask for it. */
+/** Many charts need to run as root. */
 const MAY_BE_ROOT = ['--overwrite', 'pod-security.kubernetes.io/enforce=privileged'];
 
 describe('pods of real charts start on each edit', { concurrency: 2 }, () => {
@@ -106,7 +109,10 @@ async function apply(namespace: string, ...items: readonly object[]): Promise<vo
   );
 }
 
-/** The pod as it stands in its chart, but for its programs: each prints what it finds in its variables and files, and stays. */
+/**
+ * The chart's pod with its programs replaced. Each container prints its variables and files, and
+ * keeps running.
+ */
 function runnable({ spec }: PodTemplate): RunnablePod {
   const volumes = [...(spec.volumes ?? []), ...claimedIn(spec)];
   const reading = (container: Container, ends: boolean) => {
@@ -121,7 +127,7 @@ function runnable({ spec }: PodTemplate): RunnablePod {
     spec: {
       ...spec,
       terminationGracePeriodSeconds: 1,
-      // An image whose user has no number is refused where the pod may not be root: these images say theirs.
+      // runAsNonRoot needs a numeric user, which the charts' real images provide.
       securityContext: { runAsUser: 65532, ...spec.securityContext },
       ...(spec.initContainers && {
         initContainers: spec.initContainers.map((it) => reading(it, it.restartPolicy !== 'Always')),
@@ -132,7 +138,7 @@ function runnable({ spec }: PodTemplate): RunnablePod {
   };
 }
 
-/** What a StatefulSet claims for each pod is no volume of its template. */
+/** Volumes for a StatefulSet's claims, which its pod template mounts but does not define. */
 function claimedIn(spec: PodTemplate['spec']): readonly Volume[] {
   const mounted = allContainers({ spec }).flatMap(({ volumeMounts = [] }) =>
     volumeMounts.map(({ name }) => name),
@@ -153,7 +159,7 @@ function workloadOf(kind: string, template: PodTemplate): object {
   return { apiVersion: 'apps/v1', kind, metadata: { name: 'web' }, spec };
 }
 
-/** `ConfigMap/config-1`, in order. */
+/** The sources that the container reads, such as `ConfigMap/config-1`, in order. */
 function readBy(container: Container, { spec }: PodTemplate): readonly string[] {
   const mounted = new Set(container.volumeMounts?.map(({ name }) => name));
   return referencesIn({

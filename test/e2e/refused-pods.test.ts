@@ -1,4 +1,7 @@
-/** A ServiceAccount that knows the Secret of its app, and not the copy of it that we pin pods to: the API server refuses each pinned pod. */
+/**
+ * The ServiceAccount may mount the app's Secret but not our copy, so the API server refuses each
+ * pinned pod.
+ */
 
 import assert from 'node:assert/strict';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';

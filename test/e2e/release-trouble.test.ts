@@ -1,6 +1,7 @@
 /**
- * We stand in the way of every deploy. These stories ask how that can hurt. In each, the workload comes to its end, and has the Ready pods that its strategy
- * demands. test/disruptive/releases.test.ts has the stories in which the operator, the webhook or the chart goes away, and a DaemonSet.
+ * Every deploy passes through our webhook, and these stories look for harm from that. Each workload
+ * must finish, and keep the Ready pods that its strategy requires. test/disruptive/releases.test.ts
+ * covers DaemonSets and outages of the operator, the webhook and the chart.
  */
 
 import assert from 'node:assert/strict';
@@ -167,7 +168,7 @@ suite('trouble in a release', { concurrency: 2 }, () => {
   );
 
   release(
-    'with Recreate, a bad release and its fix leave nothing standing',
+    'with Recreate, the fix for a bad release reaches all pods',
     { policy: ORDERS, spec: { strategy: { type: 'Recreate' } } },
     async (fleet) => {
       await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });

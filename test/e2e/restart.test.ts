@@ -27,7 +27,7 @@ function withFleet(
 /** Two at once: each waits for pods most of the time. */
 suite('restarts', { concurrency: 2 }, () => {
   withFleet(
-    'an edit reaches files, files mounted alone, and variables: one pod first, then all',
+    'an edit reaches files, subPath mounts, and variables: one pod first, then all',
     { replicas: 4 },
     async (fleet) => {
       assert.deepEqual(await fleet.says(), Array(4).fill('1 1 1'));
@@ -194,7 +194,7 @@ suite('restarts', { concurrency: 2 }, () => {
   );
 
   withFleet(
-    'kubectl reload pin replaces pods that were there before their policy, and the policy is as it was then',
+    'kubectl reload pin replaces pods that were there before their policy, and then clears spec.pin',
     { replicas: 2, adopted: true },
     async (fleet) => {
       const { status, stdout, stderr } = await plugin(
@@ -230,7 +230,7 @@ suite('restarts', { concurrency: 2 }, () => {
   );
 
   withFleet(
-    'a StatefulSet that is undone while a pod of its new template cannot start gets well by itself',
+    'a StatefulSet that is undone while a pod of its new template cannot start recovers by itself',
     { kind: 'StatefulSet', replicas: 2 },
     async (fleet) => {
       const image = [

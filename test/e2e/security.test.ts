@@ -1,4 +1,7 @@
-/** What the operator's pods may do, seen from the machine, and what their namespace lets in. */
+/**
+ * The privileges of the operator's processes as the host sees them, and the Pod Security level of
+ * their namespace.
+ */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -33,7 +36,7 @@ story(
 
 story("PodSecurity restricted is enforced on the operator's namespace", () => letsNoRootIn(SYSTEM));
 
-story('the operator may not read or write what it has no business with', async () => {
+story('the operator has none of these unnecessary permissions', async () => {
   const as = `system:serviceaccount:${SYSTEM}:fleet-reload`;
   for (const [verb, resource] of [
     ['create', 'pods'],

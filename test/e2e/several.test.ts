@@ -21,7 +21,7 @@ type Apps = {
 };
 
 story(
-  'each app is told of its own edits alone, and a bad edit of one leaves the other where it is',
+  'each app reloads only for its own edits, and a bad edit of one does not affect the other',
   async ({ namespace, cluster }) => {
     await makeAnew(namespace);
     const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`);
@@ -48,24 +48,28 @@ story(
       );
     await serve(apps, 'web v1,proxy v1');
     for (const app of NAMES)
-      await stands(apps, app, ({ phase, pods }) => phase === 'Healthy' && pods?.connected === 2);
+      await waitForStatus(
+        apps,
+        app,
+        ({ phase, pods }) => phase === 'Healthy' && pods?.connected === 2,
+      );
 
     await apply(apps, configOf('web', 'v2'));
     await serve(apps, 'web v2,proxy v1');
     await apply(apps, configOf('proxy', 'v2'));
     await serve(apps, 'web v2,proxy v2');
     for (const app of NAMES)
-      await stands(apps, app, ({ phase, rollout }) => phase === 'Healthy' && rollout === 1);
-    assert.deepEqual(told(apps), { web: [1, 1], proxy: [1, 1] });
+      await waitForStatus(apps, app, ({ phase, rollout }) => phase === 'Healthy' && rollout === 1);
+    assert.deepEqual(countSignals(apps), { web: [1, 1], proxy: [1, 1] });
 
     await apply(apps, configOf('proxy', 'bad', 'keepalive_timeot 65;'));
-    await stands(
+    await waitForStatus(
       apps,
       'proxy',
       ({ rollout, outcome }) => rollout === 2 && outcome === 'RolledBack',
     );
     await serve(apps, 'web v2,proxy v2');
-    assert.deepEqual(told(apps).web, [1, 1]);
+    assert.deepEqual(countSignals(apps).web, [1, 1]);
   },
 );
 
@@ -93,7 +97,7 @@ async function serve({ pods }: Apps, expected: string): Promise<void> {
   );
 }
 
-async function stands(
+async function waitForStatus(
   { namespace, policies }: Apps,
   app: App,
   holds: (status: NonNullable<ReloadPolicy['status']>) => boolean,
@@ -105,7 +109,7 @@ async function stands(
 }
 
 /** How often each pod's app was signalled. */
-function told({ pods }: Apps): Readonly<Record<App, readonly number[]>> {
+function countSignals({ pods }: Apps): Readonly<Record<App, readonly number[]>> {
   const signals = (app: App) =>
     pods
       .list()

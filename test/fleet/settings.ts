@@ -78,7 +78,7 @@ export class Cluster {
   readonly lingering = new Set<string>();
   /** By uid: why an admission webhook refuses to let the pod go. */
   readonly unreplaced = new Map<string, string>();
-  /** Of the PodDisruptionBudget. Null: there is none. */
+  /** The PodDisruptionBudget's minAvailable, or null without a budget. */
   minAvailable: number | null = null;
   /** A quota allows so many pods. */
   maxPods = Number.POSITIVE_INFINITY;

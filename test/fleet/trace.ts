@@ -17,7 +17,10 @@ type Happenings = {
 
 const POLICY = { uid: 'u', namespace: 'shop', name: 'web' };
 
-/** The spans of so many seconds, with a pass in each. Pods that are asked answer before the next one, and gates that are measured hold. */
+/**
+ * Runs one reconcile a second, and returns the spans. Assigned pods answer before the next
+ * reconcile, and all gates pass.
+ */
 export function trace(
   fleet: Fleet,
   seconds: number,

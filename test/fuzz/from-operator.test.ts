@@ -1,4 +1,7 @@
-/** The sidecar reads what comes from an operator: it is understood, passed over, or refused in a sentence; what has no place here changes nothing. */
+/**
+ * Fuzzes the sidecar's frame parser. Each frame must be accepted, ignored, or refused with a short
+ * message. Stale frames must change nothing.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -73,13 +76,13 @@ const aFrame = nearly(
 );
 const aConversation = fc.array(aFrame, { minLength: 1, maxLength: 20 });
 
-test(`of ${FRAMES} frames none crashes the sidecar, none that is malformed or late has an effect, and memory does not grow`, async (t) => {
-  const { frames, grownMb } = await fuzzConversations(aConversation, (said) => {
+test(`the sidecar survives ${FRAMES} fuzzed frames without leaking memory, and applies no malformed or stale one`, async (t) => {
+  const { frames, grownMb } = await fuzzConversations(aConversation, (conversation) => {
     let pod: SidecarState = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
-    for (const bytes of said) {
+    for (const bytes of conversation) {
       const assign = read(bytes.toString('utf8'));
       if (assign === null) continue;
-      assertWhole(assign);
+      assertValid(assign);
       const before = pod;
       const { effects, state: after } = step(pod, { kind: 'assign', assign }, 1);
       pod = after;
@@ -91,13 +94,13 @@ test(`of ${FRAMES} frames none crashes the sidecar, none that is malformed or la
         );
       } else assert.deepEqual(after.journal.epoch, assign.epoch);
     }
-    return said.length;
+    return conversation.length;
   });
   t.diagnostic(`${frames} frames, live memory grew by ${grownMb.toFixed(1)} MB`);
   assert.ok(grownMb < 20, `live memory grew by ${grownMb} MB`);
 });
 
-/** Null where it is no assignment. */
+/** Returns null unless the frame is a valid assignment. */
 function read(text: string): Assign | null {
   try {
     const frame = parseOperatorFrame(text);
@@ -113,9 +116,9 @@ function read(text: string): Assign | null {
   }
 }
 
-/** Checked a second time, and by other means than when it was read. */
-function assertWhole(assign: Assign): void {
-  const { files, sources, epoch, timeoutMs, handle: its } = assign;
+/** Validates the assignment independently of the parser. */
+function assertValid(assign: Assign): void {
+  const { files, sources, epoch, timeoutMs, handle: parsedHandle } = assign;
   assert.equal(contentOf(files), assign.content);
   assert.ok(
     epoch.length === 2 && epoch.every((number) => Number.isSafeInteger(number) && number >= 0),
@@ -128,12 +131,13 @@ function assertWhole(assign: Assign): void {
     assert.match(sha256, /^[0-9a-f]{64}$/);
   }
   assert.ok(timeoutMs >= 1 && timeoutMs <= 86_400_000);
-  if (its.kind === 'signal') assert.match(String(its['signal']), /^SIG(HUP|USR1|USR2|WINCH)$/);
-  if (its.kind === 'http')
+  if (parsedHandle.kind === 'signal')
+    assert.match(String(parsedHandle['signal']), /^SIG(HUP|USR1|USR2|WINCH)$/);
+  if (parsedHandle.kind === 'http')
     assert.ok(
-      String(its['path']).startsWith('/') &&
-        Number(its['port']) >= 1 &&
-        Number(its['port']) <= 65_535,
+      String(parsedHandle['path']).startsWith('/') &&
+        Number(parsedHandle['port']) >= 1 &&
+        Number(parsedHandle['port']) <= 65_535,
     );
   assert.ok(Buffer.byteLength(JSON.stringify(assign)) <= 4 * 256 * 1024);
 }

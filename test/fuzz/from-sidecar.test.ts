@@ -1,4 +1,7 @@
-/** The operator reads what sidecars say: whatever it is, it is understood, ignored, or ends the stream with a reason. */
+/**
+ * Fuzzes the frames that the operator receives. Each must be accepted, be ignored, or close the
+ * stream with a reason.
+ */
 
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
@@ -101,7 +104,7 @@ const aConversation = fc.record({
   frames: fc.array(aFrame, { minLength: 1, maxLength: 20 }),
 });
 
-test(`of ${FRAMES} frames none crashes the operator, none that is malformed has an effect, and memory does not grow`, async (t) => {
+test(`the operator survives ${FRAMES} fuzzed frames without leaking memory, and malformed ones have no effect`, async (t) => {
   const { frames, grownMb } = await fuzzConversations(aConversation, ({ greets, frames: said }) => {
     const { stream, hellos, acks, closes } = aStream(greets);
     let heard = 0;
@@ -118,7 +121,7 @@ test(`of ${FRAMES} frames none crashes the operator, none that is malformed has 
       assert.ok(Object.values(ENDINGS).some((ending) => ending.code === code));
       assert.match(says, /^[\x20-\x7e]{1,123}$/, 'a reason that fits into a close frame');
     }
-    // Before this stream has stated anything, each hello may name a try that an earlier stream stated.
+    // Until this stream sends an assignment, a hello may name an attempt from an earlier stream.
     const tries = greets ? [stated] : hellos.flatMap(({ trying }) => trying ?? []);
     assert.ok(acks.length <= tries.length, 'an assignment is answered once');
     for (const ack of acks) {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 
 /* Frames that are nearly right: a good one, changed in a few places as JSON, then in a few bytes. */
 
-/** What a field may become. */
+/** Unusual values to put in a field. */
 const odd = fc.constantFrom<unknown>(
   null,
   true,
@@ -60,7 +60,7 @@ const aCut: fc.Arbitrary<Cut> = fc.record({
   byte: fc.nat(255),
 });
 
-/** The bytes of a frame: mostly as it was, or wrong in a place or two. */
+/** Serializes a frame, sometimes with a few mutated fields or bytes. */
 export function nearly(frame: fc.Arbitrary<object>): fc.Arbitrary<Buffer> {
   const few = <T>(arbitrary: fc.Arbitrary<T>) =>
     fc.oneof(
@@ -69,11 +69,11 @@ export function nearly(frame: fc.Arbitrary<object>): fc.Arbitrary<Buffer> {
     );
   return fc.tuple(frame, few(aChange), few(aCut)).map(([good, changes, cuts]) => {
     const json = JSON.stringify(changes.reduce(changed, structuredClone(good)));
-    return cuts.reduce(spoilt, Buffer.from(json));
+    return cuts.reduce(corrupt, Buffer.from(json));
   });
 }
 
-export function spoilt(bytes: Buffer, { how, at: place, byte }: Cut): Buffer {
+export function corrupt(bytes: Buffer, { how, at: place, byte }: Cut): Buffer {
   const i = bytes.length === 0 ? 0 : place % bytes.length;
   const [head, tail] = [bytes.subarray(0, i), bytes.subarray(i)];
   switch (how) {
@@ -92,16 +92,16 @@ export function spoilt(bytes: Buffer, { how, at: place, byte }: Cut): Buffer {
 
 export const aCorruption: fc.Arbitrary<(bytes: Buffer) => Buffer> = fc
   .array(aCut, { minLength: 1, maxLength: 4 })
-  .map((cuts) => (bytes: Buffer) => cuts.reduce(spoilt, bytes));
+  .map((cuts) => (bytes: Buffer) => cuts.reduce(corrupt, bytes));
 
-/** `at` counts the places of the frame, whatever depth they are at. */
+/** Applies one mutation. `change.at` is an index into all fields of the frame, at any depth. */
 function changed(frame: object, change: Change): object {
   const places: [holder: Record<string, unknown>, key: string][] = [];
   const visit = (holder: object) => {
     for (const key of Object.keys(holder)) {
-      const its = holder as Record<string, unknown>;
-      places.push([its, key]);
-      const value = its[key];
+      const fields = holder as Record<string, unknown>;
+      places.push([fields, key]);
+      const value = fields[key];
       if (typeof value === 'object' && value !== null) visit(value);
     }
   };

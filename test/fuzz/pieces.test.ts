@@ -1,4 +1,7 @@
-/** A sidecar is sent bytes of files that are too few, too many, others, or nobody's: it takes them as they were announced, or not at all. */
+/**
+ * Fuzzes file transfers with lost, repeated, reordered, corrupted and extra pieces. The sidecar
+ * must accept only files that match the assignment.
+ */
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
@@ -14,7 +17,7 @@ import { aCorruption } from './mutate.ts';
 import { fuzzConversations, FRAMES } from './rounds.ts';
 import type { PodContext } from '../../sidecar/handles/kind.ts';
 
-/** Each conversation writes files to the disk. */
+/** Fewer than in the frame tests, because each transfer writes to the disk. */
 const PIECE_COUNT = FRAMES / 5;
 const KEYS = ['a', 'b', 'c'] as const;
 
@@ -26,7 +29,7 @@ type Fault =
 
 const aPiece = fc.uint8Array({ minLength: 1, maxLength: 600 }).map((bytes) => Buffer.from(bytes));
 const aTransfer = fc.record({
-  /** Each in its pieces. */
+  /** Each file is a list of pieces. */
   files: fc.array(fc.array(aPiece, { maxLength: 4 }), { minLength: 1, maxLength: KEYS.length }),
   fault: fc.oneof(
     fc.constant<Fault>({ how: 'nothing' }),
@@ -122,7 +125,7 @@ function injectFault(pieces: readonly Buffer[], fault: Fault): readonly Buffer[]
   }
 }
 
-/** Nothing here asks for it but the clock. */
+/** A stub: the test needs only its clocks. */
 const POD_CONTEXT: PodContext = {
   proc: '/nowhere',
   self: 0,

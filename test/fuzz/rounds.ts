@@ -6,12 +6,13 @@ import fc from 'fast-check';
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as () => void;
 
-/** How many frames a file of tests tries: 20,000 of both directions in `make test`, FRAMES=… for more. */
+/** The number of frames for each direction. `make test` uses 20,000 in total, and FRAMES=… overrides that. */
 export const FRAMES = Math.round(Number(process.env['FRAMES'] ?? 20_000) / 2);
 
 /**
- * Tries conversations until `enough` frames were said. A failure is shrunk, and says how to replay it. Answers how many were said, and by how much
- * the live memory grew after the first tenth.
+ * Plays random conversations until `enough` frames have been sent. `play` returns how many it sent.
+ * A failure is shrunk and reported with a replay command. Returns the frame count and the memory
+ * growth after the first tenth.
  */
 export async function fuzzConversations<T>(
   conversation: fc.Arbitrary<T>,
@@ -25,7 +26,7 @@ export async function fuzzConversations<T>(
     collect();
     return process.memoryUsage().heapUsed + process.memoryUsage().arrayBuffers;
   };
-  // A round is so short that what fast-check keeps of it is no part of what grows.
+  // Short rounds keep fast-check's own memory out of the measurement.
   for (let round = 0; frames < enough; round++) {
     const details = await fc.check(
       fc.asyncProperty(conversation, async (input) => {
@@ -37,7 +38,7 @@ export async function fuzzConversations<T>(
       throw new Error(
         `SEED=${seed + round} FRAMES=2 make fuzz\n${fc.defaultReportMessage(details)}`,
       );
-    // What a conversation has begun (files that are sent) comes to its end.
+    // Let pending work, such as file transfers, finish.
     await yieldToEventLoop();
     if (before === 0 && frames >= enough / 10) before = liveBytes();
   }

@@ -1,4 +1,7 @@
-/** A sidecar hears bytes that are no frames, or not all of one: it ends the stream, does nothing of it, and dials again. */
+/**
+ * Sends the sidecar invalid or truncated WebSocket frames. It must discard them, close the stream
+ * and reconnect.
+ */
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -16,8 +19,8 @@ import { until } from '../support/until.ts';
 import { fuzzConversations, FRAMES } from './rounds.ts';
 import { aConversation, bytesOf, type Message } from './wire.ts';
 
-/** Each conversation is a dial, and a handshake. */
-const ENOUGH = FRAMES / 5;
+/** Fewer frames, because each conversation needs a TLS handshake. */
+const FRAME_COUNT = FRAMES / 5;
 
 /** A CA to trust, or a piece of a file. */
 function message(n: number): Message {
@@ -28,29 +31,29 @@ function message(n: number): Message {
   };
 }
 
-test(`of ${ENOUGH} frames on the wire none crashes the sidecar, what is broken ends its stream unheard, and memory does not grow`, async (t) => {
+test(`the sidecar survives ${FRAME_COUNT} raw WebSocket frames without leaking memory, and closes the stream at a broken one`, async (t) => {
   const ca = await testCa();
   const server = https.createServer(await ca.issue(['127.0.0.1']));
   const dialled = streamsOf(server);
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const heard: string[] = [];
-  const said: string[] = [];
+  const received: string[] = [];
+  const warnings: string[] = [];
   let lost: () => unknown = () => {};
-  const its = createStream({
+  const sidecar = createStream({
     operator: `127.0.0.1:${(server.address() as AddressInfo).port}`,
     container: null,
     token: () => 'token',
     ca: () => [ca.ca],
     hello: () => buildHello(EMPTY_JOURNAL, 0, null),
-    onFrame: (frame) => void heard.push(JSON.stringify(frame)),
-    onBytes: (piece) => void heard.push(Buffer.from(piece).toString()),
+    onFrame: (frame) => void received.push(JSON.stringify(frame)),
+    onBytes: (piece) => void received.push(Buffer.from(piece).toString()),
     onLost: () => lost(),
-    log: (level, msg) => void (level !== 'info' && said.push(msg)),
+    log: (level, msg) => void (level !== 'info' && warnings.push(msg)),
     random: () => 0,
   });
   t.after(() => {
-    its.close();
+    sidecar.close();
     server.close();
     server.closeAllConnections();
   });
@@ -58,13 +61,14 @@ test(`of ${ENOUGH} frames on the wire none crashes the sidecar, what is broken e
   const { frames, grownMb } = await fuzzConversations(
     aConversation('server', MAX_TEXT_BYTES),
     async (conversation) => {
-      for (const kept of [heard, said]) kept.length = 0;
+      for (const kept of [received, warnings]) kept.length = 0;
       let isOver = false;
       lost = () => (isOver = true);
       const stream = await dialled();
       for (const piece of bytesOf('server', conversation, message)) stream.write(piece);
       const { before, ending, after, spoil } = conversation;
-      // What is broken is hung up on by the sidecar itself; for the rest there may be more to wait for.
+      // The sidecar must close on a protocol error by itself. In other cases it may be waiting for
+      // more bytes.
       if (ending.how !== 'fault' || spoil !== null) stream.end();
       try {
         await until('the sidecar has ended the stream', () => isOver, 2_000);
@@ -75,25 +79,25 @@ test(`of ${ENOUGH} frames on the wire none crashes the sidecar, what is broken e
 
       if (spoil === null) {
         assert.deepEqual(
-          heard,
+          received,
           before.map((_, n) => message(n).bytes.toString()),
         );
       }
-      for (const line of said) assert.match(line, /^[\x20-\x7e]{1,300}$/);
+      for (const line of warnings) assert.match(line, /^[\x20-\x7e]{1,300}$/);
       return before.length + 1 + after.length;
     },
-    ENOUGH,
+    FRAME_COUNT,
   );
   t.diagnostic(`${frames} frames, live memory grew by ${grownMb.toFixed(1)} MB`);
   assert.ok(grownMb < 20, `live memory grew by ${grownMb} MB`);
 });
 
-/** The next stream that is dialled, after its 101: from here on the test says every byte. */
+/** Returns a function that waits for the next upgraded connection, as a raw socket. */
 function streamsOf(server: https.Server): () => Promise<Duplex> {
   const open: Duplex[] = [];
   const waiting: ((stream: Duplex) => void)[] = [];
   server.on('upgrade', (request, stream: Duplex) => {
-    stream.on('error', () => {}); // Who is hung up on while it writes.
+    stream.on('error', () => {}); // The peer may disconnect during a write.
     stream.on('end', () => stream.end());
     stream.resume();
     const key = createHash('sha1')

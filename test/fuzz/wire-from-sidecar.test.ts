@@ -1,4 +1,7 @@
-/** The operator's port hears bytes that are no frames, or not all of one: it ends that stream, and nothing else comes of it. */
+/**
+ * Sends the operator invalid or truncated WebSocket frames. It must close that stream, with no
+ * other effect.
+ */
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -12,12 +15,12 @@ import { LINK_PATH, SUBPROTOCOL } from '../../lib/protocol/protocol.ts';
 import { fuzzConversations, FRAMES } from './rounds.ts';
 import { aConversation, bytesOf, type Message } from './wire.ts';
 
-/** Each conversation is a dial, and a handshake. */
-const ENOUGH = FRAMES / 5;
+/** Fewer frames, because each conversation needs a TLS handshake. */
+const FRAME_COUNT = FRAMES / 5;
 const PODS = 64;
 const LATER = { exp: Date.now() / 1000 + 365 * 86_400 };
 
-/** Each says that the pod runs something else. */
+/** A hello that reports revision `r<n>`. */
 function message(n: number): Message {
   const running = {
     content: createHash('sha256').update(`${n}`).digest('hex'),
@@ -28,64 +31,64 @@ function message(n: number): Message {
   return { bytes: Buffer.from(JSON.stringify(aHello({ running }))), isBinary: false };
 }
 
-test(`of ${ENOUGH} frames on the wire none crashes the operator, what is broken ends its stream unheard, and memory does not grow`, async (t) => {
-  const its = await aLink({ limits: { ...LISTENER_LIMITS, burst: Infinity } });
-  t.after(() => its.link.close());
-  for (let n = 0; n < PODS; n++) its.pods.set(`${n}`, aPod(`${n}`));
-  its.link.lead(1);
+test(`the operator survives ${FRAME_COUNT} raw WebSocket frames without leaking memory, and closes the stream at a broken one`, async (t) => {
+  const operator = await aLink({ limits: { ...LISTENER_LIMITS, burst: Infinity } });
+  t.after(() => operator.link.close());
+  for (let n = 0; n < PODS; n++) operator.pods.set(`${n}`, aPod(`${n}`));
+  operator.link.lead(1);
   let dialled = 0;
 
   const { frames, grownMb } = await fuzzConversations(
     aConversation('client', MAX_FRAME_BYTES),
     async (conversation) => {
-      for (const kept of [its.counted, its.logged, its.changed]) kept.length = 0;
+      for (const kept of [operator.counted, operator.logged, operator.changed]) kept.length = 0;
       const uid = `${dialled++ % PODS}`;
-      const socket = await aStream(its.link.port, its.tls, tokenOf(uid, LATER));
+      const socket = await aStream(operator.link.port, operator.tls, tokenOf(uid, LATER));
       const closed = once(socket, 'close');
       for (const piece of bytesOf('client', conversation, message)) socket.write(piece);
       socket.end();
       await closed;
-      await until(() => its.counted.some((what) => what.startsWith('ended ')));
+      await until(() => operator.counted.some((what) => what.startsWith('ended ')));
 
       const { before, ending, after, spoil } = conversation;
       if (spoil === null) {
         assert.equal(
-          its.link.report(uid)?.running?.revision,
+          operator.link.report(uid)?.running?.revision,
           before.length === 0 ? undefined : `r${before.length - 1}`,
         );
         assert.deepEqual(
-          its.counted.at(-1),
+          operator.counted.at(-1),
           ending.how === 'fault' ? 'ended error' : 'ended closed',
         );
       }
       assert.equal(
-        its.counted.filter((what) => what.startsWith('ended ')).length,
+        operator.counted.filter((what) => what.startsWith('ended ')).length,
         1,
         'it ends once',
       );
-      for (const { message: text, fields } of its.logged)
+      for (const { message: text, fields } of operator.logged)
         assert.match(text + JSON.stringify(fields), /^[\x20-\x7e]{1,500}$/);
-      its.link.forget(uid);
-      its.clock.turn(1_000);
+      operator.link.forget(uid);
+      operator.clock.turn(1_000);
       return before.length + 1 + after.length;
     },
-    ENOUGH,
+    FRAME_COUNT,
   );
   t.diagnostic(
     `${frames} frames in ${dialled} streams, live memory grew by ${grownMb.toFixed(1)} MB`,
   );
   assert.ok(grownMb < 20, `live memory grew by ${grownMb} MB`);
-  assert.equal(its.streams(), 0);
+  assert.equal(operator.streams(), 0);
 });
 
-/** What a sidecar has when its dial was answered with 101; from here on the test says every byte. */
+/** Connects as a sidecar, and returns the raw socket after the WebSocket upgrade. */
 async function aStream(
   port: number,
   tls: { readonly ca: string; readonly servername: string },
   token: string,
 ): Promise<TLSSocket> {
   const socket = connect({ host: '127.0.0.1', port, ...tls });
-  socket.on('error', () => {}); // Who is hung up on while it writes.
+  socket.on('error', () => {}); // The peer may disconnect during a write.
   const request = [
     `GET ${LINK_PATH} HTTP/1.1`,
     'host: link.test',

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { aCorruption } from './mutate.ts';
 
-/* WebSockets byte by byte, as RFC 6455 has them and as it does not, so that no library stands between a hostile peer and what is tested. */
+/* Encodes valid and invalid RFC 6455 frames by hand, because a library would not send the invalid ones. */
 
-/** Who speaks: what a client says is masked, and what a server says is not. */
+/** The sender. A client masks its frames, and a server does not. */
 export type Speaker = 'client' | 'server';
 
 type Frame = {
@@ -13,7 +13,7 @@ type Frame = {
   readonly reserved?: number;
   /** Masked as the other side would. */
   readonly wrongMask?: boolean;
-  /** In place of the payload's length. */
+  /** Overrides the payload length in the header. */
   readonly announced?: bigint;
 };
 
@@ -50,7 +50,7 @@ function lengthOf(length: bigint, isMasked: boolean): Buffer {
 /** A message as a whole, or in fragments with a ping between them. */
 export type Message = { readonly bytes: Buffer; readonly isBinary: boolean };
 
-export function said(
+export function encodeMessage(
   speaker: Speaker,
   { bytes, isBinary }: Message,
   cuts: readonly number[],
@@ -71,7 +71,7 @@ export function said(
   );
 }
 
-/** What is wrong with a stream, and the bytes that make it so. `cut`: nothing follows, not even a goodbye. */
+/** A protocol violation: its description and its bytes. */
 export type Fault = { readonly what: string; readonly bytes: Buffer };
 
 /** `limit`: the longest message that the other side takes. Each of these ends the stream, whatever follows. */
@@ -140,19 +140,19 @@ export function aFault(speaker: Speaker, limit: number): fc.Arbitrary<Fault> {
 
 export type Ending =
   | { readonly how: 'fault'; readonly fault: Fault }
-  /** Says goodbye. */
+  /** Sends a close frame. */
   | { readonly how: 'close' }
-  /** In the middle of a message. */
+  /** Disconnects in the middle of a message. */
   | { readonly how: 'cut'; readonly at: number };
 
 export type Conversation = {
-  /** Messages by their number; heard up to the fault. */
+  /** The valid messages before the ending, each given as the offsets at which it is fragmented. */
   readonly before: readonly (readonly number[])[];
   readonly ending: Ending;
   readonly after: readonly (readonly number[])[];
-  /** How the network cuts it into pieces. */
+  /** The offsets at which the byte stream is split into writes. */
   readonly pieces: readonly number[];
-  /** Then a few bytes are wrong wherever they are. */
+  /** Corrupts a few bytes anywhere in the stream. */
   readonly spoil: ((bytes: Buffer) => Buffer) | null;
 };
 
@@ -178,14 +178,16 @@ export function aConversation(speaker: Speaker, limit: number): fc.Arbitrary<Con
   });
 }
 
-/** In the pieces that are written, one after another. `messageOf` says what the n-th message is. */
+/** Encodes a conversation as the chunks to write. `messageOf` returns the n-th message. */
 export function bytesOf(
   speaker: Speaker,
   { before, ending, after, pieces, spoil }: Conversation,
   messageOf: (n: number) => Message,
 ): Buffer[] {
-  const heard = before.map((its, n) => said(speaker, messageOf(n), its));
-  const late = after.map((its, n) => said(speaker, messageOf(before.length + n), its));
+  const heard = before.map((offsets, n) => encodeMessage(speaker, messageOf(n), offsets));
+  const late = after.map((offsets, n) =>
+    encodeMessage(speaker, messageOf(before.length + n), offsets),
+  );
   const all = Buffer.concat([
     ...heard,
     ...endingOf(speaker, ending, messageOf(before.length), late),
@@ -211,7 +213,7 @@ function endingOf(
         ...late,
       ];
     case 'cut': {
-      const whole = said(speaker, next, []);
+      const whole = encodeMessage(speaker, next, []);
       return [whole.subarray(0, ending.at % whole.length)];
     }
   }

@@ -1,4 +1,4 @@
-/** Runs behind all other e2e tests: the canary in their Secrets is said nowhere, whatever was killed, refused or rolled back meanwhile. */
+/** Runs after all other e2e tests, and checks that the canary string in their Secrets has not leaked. */
 
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
@@ -14,12 +14,12 @@ const withSecret = storiesOf(
 );
 
 withSecret(
-  'a Secret goes to every pod, and one that its app quotes as it refuses comes back',
+  'a good Secret rolls out, and one that the app refuses and quotes is rolled back',
   rollOutGoodAndBad,
 );
 
 withSecret(
-  'of all logs, objects, Events, metrics, arguments and environments of the run, none has the canary that is in the Secrets',
+  'the canary from the Secrets is in no log, object, Event, metric, argument or environment of the run',
   async (fleet) => {
     const { namespace, operator } = fleet;
     await rollOutGoodAndBad(fleet);
@@ -44,7 +44,7 @@ withSecret(
 );
 
 story(
-  'what is planted in a ConfigMap, as it is or in base64, is found',
+  'the search finds a canary planted in a ConfigMap, as text or in base64',
   async ({ namespace, operator }) => {
     await makeAnew(namespace);
     const planted = {

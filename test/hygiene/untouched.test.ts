@@ -1,4 +1,4 @@
-/** Runs behind all other e2e tests: nothing of ours has written to what a user made, whatever was rolled out, refused, undone or killed meanwhile. */
+/** Runs after all other e2e tests, and checks that we made no undocumented writes to users' objects. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -14,69 +14,82 @@ const story = storiesOf(
   appFleet({ replicas: 1, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'Secret' }),
 );
 
-story(
-  'a good revision and a bad one leave no trace of ours on what the user made',
-  async (fleet) => {
-    assert.equal((await fleet.rollOut(appConfig('v2'))).status?.outcome, 'Succeeded');
-    assert.equal(
-      (await fleet.rollOut(appConfig('v3', { refuse: 'no' }))).status?.outcome,
-      'RolledBack',
-    );
-    const all = await managedIn(fleet.namespace);
-    const kinds = new Set(all.filter((it) => !isOurs(it)).map(({ kind }) => kind));
-    for (const kind of [
-      'ConfigMap',
-      'Secret',
-      'Deployment',
-      'ReplicaSet',
-      'Pod',
-      'Namespace',
-      'ReloadPolicy',
-    ])
-      assert.ok(kinds.has(kind), kind);
-    assert.ok(all.some(isOurs));
-    assert.deepEqual(touched(all), []);
-  },
-);
+story("a good and a bad rollout leave the user's objects untouched", async (fleet) => {
+  assert.equal((await fleet.rollOut(appConfig('v2'))).status?.outcome, 'Succeeded');
+  assert.equal(
+    (await fleet.rollOut(appConfig('v3', { refuse: 'no' }))).status?.outcome,
+    'RolledBack',
+  );
+  const all = await managedIn(fleet.namespace);
+  const kinds = new Set(all.filter((it) => !isOurs(it)).map(({ kind }) => kind));
+  for (const kind of [
+    'ConfigMap',
+    'Secret',
+    'Deployment',
+    'ReplicaSet',
+    'Pod',
+    'Namespace',
+    'ReloadPolicy',
+  ])
+    assert.ok(kinds.has(kind), kind);
+  assert.ok(all.some(isOurs));
+  assert.deepEqual(touched(all), []);
+});
 
-test('nor do all the stories before', () => {
+test("all earlier stories left the user's objects untouched", () => {
   assert.deepEqual(touched(managedBefore()), []);
 });
 
-story('what one of ours writes to a source, or to a Namespace, is found', async ({ namespace }) => {
-  const write = ['--overwrite', '-n', namespace, '--field-manager'];
-  await kubectl(['annotate', 'secret', 'web-config', ...write, 'fleet-reload', 'example.com/a=b']);
-  await kubectl([
-    'annotate',
-    'namespace',
-    namespace,
-    ...write,
-    'kubectl-reload',
-    'fleetreload.dev/freeze=no',
-  ]);
-  assert.deepEqual(touched(await managedIn(namespace)), [
-    `Secret ${namespace}/web-config: fleet-reload`,
-  ]);
-  await kubectl([
-    'annotate',
-    'namespace',
-    namespace,
-    ...write,
-    'kubectl-reload',
-    'example.com/a=b',
-  ]);
-  assert.deepEqual(touched(await managedIn(namespace)).toSorted(), [
-    `Namespace ${namespace}: kubectl-reload`,
-    `Secret ${namespace}/web-config: fleet-reload`,
-  ]);
-  // The next run of this file looks through what this story leaves.
-  await kubectl(['annotate', 'secret', 'web-config', '-n', namespace, 'example.com/a-']);
-  await kubectl(['annotate', 'namespace', namespace, 'example.com/a-', 'fleetreload.dev/freeze-']);
-});
+story(
+  'the check detects a write by our field managers to a source or a Namespace',
+  async ({ namespace }) => {
+    const write = ['--overwrite', '-n', namespace, '--field-manager'];
+    await kubectl([
+      'annotate',
+      'secret',
+      'web-config',
+      ...write,
+      'fleet-reload',
+      'example.com/a=b',
+    ]);
+    await kubectl([
+      'annotate',
+      'namespace',
+      namespace,
+      ...write,
+      'kubectl-reload',
+      'fleetreload.dev/freeze=no',
+    ]);
+    assert.deepEqual(touched(await managedIn(namespace)), [
+      `Secret ${namespace}/web-config: fleet-reload`,
+    ]);
+    await kubectl([
+      'annotate',
+      'namespace',
+      namespace,
+      ...write,
+      'kubectl-reload',
+      'example.com/a=b',
+    ]);
+    assert.deepEqual(touched(await managedIn(namespace)).toSorted(), [
+      `Namespace ${namespace}: kubectl-reload`,
+      `Secret ${namespace}/web-config: fleet-reload`,
+    ]);
+    // The next run of this file looks through what this story leaves.
+    await kubectl(['annotate', 'secret', 'web-config', '-n', namespace, 'example.com/a-']);
+    await kubectl([
+      'annotate',
+      'namespace',
+      namespace,
+      'example.com/a-',
+      'fleetreload.dev/freeze-',
+    ]);
+  },
+);
 
 /** The operator, and `kubectl reload`. */
 const OUR_MANAGERS = /^(fleet|kubectl)-reload/;
-/** What the operator makes: records, what it says, and the Jobs of gates. Its copies and generated policies have a label. */
+/** The kinds that the operator creates. Its copies and generated policies are recognized by a label. */
 const OUR_KINDS = ['Reload', 'Event', 'Lease', 'Job'];
 
 function isOurs({ kind, metadata: { name, labels = {} } }: Managed): boolean {
@@ -101,7 +114,10 @@ function touched(all: readonly Managed[]): readonly string[] {
     );
 }
 
-/** The status of a policy; the release of a pod from its ReplicaSet; the bound of a ReplicaSet; and the freeze, where a person asked the plugin for it. */
+/**
+ * The documented writes: a policy's status, detaching a pod, bounding a ReplicaSet, and a freeze
+ * through the plugin.
+ */
 function isDocumented(kind: string, { manager, subresource, fieldsV1 = {} }: Manager): boolean {
   if (kind === 'ReloadPolicy') return subresource === 'status';
   if (kind === 'Pod')
@@ -117,7 +133,7 @@ function isDocumented(kind: string, { manager, subresource, fieldsV1 = {} }: Man
   );
 }
 
-/** And the annotations as such, where it was the first one. */
+/** The second entry is the annotations map itself, if the freeze created it. */
 const FREEZE = ['f:metadata f:annotations f:fleetreload.dev/freeze', 'f:metadata f:annotations .'];
 
 /** What docs/operations/security.md lets the operator change in a pod that it replaces. */

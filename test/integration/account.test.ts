@@ -1,4 +1,7 @@
-/** What somebody can do with a stolen token of the operator, on a real API server with the chart's Roles and rules: what the operator does, and no more. */
+/**
+ * Checks on a real API server that the chart's Roles and admission policies limit a stolen operator
+ * token to what the operator needs.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -78,7 +81,7 @@ after(async () => {
   ]);
 });
 
-test('the operator keeps revisions and what pods start on, and deletes them', async () => {
+test('the operator can store and delete revisions and stable copies', async () => {
   const owner = { namespace: SHOP, policy: 'web', isSecondOn: () => false };
   for (const kind of ['ConfigMap', 'Secret'] as const) {
     const revisions = createRevisions(operator, key, () => false);
@@ -93,7 +96,7 @@ test('the operator keeps revisions and what pods start on, and deletes them', as
   }
 });
 
-test('the operator makes its keys, changes its CA in time, and tells pods and the API server of it', async () => {
+test('the operator can create its keys, rotate its CA, and publish it to pods and the API server', async () => {
   const hour = 3_600_000;
   await digestKeyOf(operator, OWN);
   const { bundle } = await keepAuthority(operator, OWN, Date.now(), {
@@ -152,7 +155,7 @@ test('the operator runs checks of content that no pod has yet', async () => {
   });
 });
 
-test('the operator leads, and says which of its pods does', async () => {
+test('the operator can hold the Lease and label its leading pod', async () => {
   const stop = new AbortController();
   const quiet = () => {};
   const log = { debug: quiet, info: quiet, warn: quiet, error: quiet };
@@ -248,7 +251,7 @@ const DETACHED = {
   ],
 };
 
-test('the operator releases a pod from its ReplicaSet, and gives it back', async () => {
+test('the operator can detach a pod from its ReplicaSet and give it back', async () => {
   const pod = `${at('pods')}/web-5d9c7b-x1`;
   const dry = (body: object) => operator.patch(pod, body, 'merge', DRY);
   await dry({ metadata: DETACHED });
@@ -267,7 +270,7 @@ test('the operator releases a pod from its ReplicaSet, and gives it back', async
   );
 });
 
-test('the operator does not take a pod away from a controller that is no ReplicaSet', async () => {
+test('the operator cannot detach a pod from a controller other than a ReplicaSet', async () => {
   const { metadata } = await admin
     .get<{ readonly metadata: { readonly uid: string } }>(`${at('configmaps')}/web`)
     .then((it) => it ?? assert.fail());
@@ -310,7 +313,7 @@ const CHANGES_OF_PODS: readonly (readonly [what: string, change: object])[] = [
 
 for (const namespace of [SHOP, OWN])
   for (const [what, change] of CHANGES_OF_PODS)
-    test(`of a pod in ${namespace === OWN ? 'its own' : "a tenant's"} namespace, the operator does not change ${what}`, async () => {
+    test(`for a pod in ${namespace === OWN ? 'its own' : "a tenant's"} namespace, the operator cannot change ${what}`, async () => {
       const kind = Array.isArray(change) ? 'json' : 'merge';
       const refusal = await refusalOf(() =>
         operator.patch(`${at('pods', namespace)}/web-5d9c7b-x1`, change, kind, DRY),
@@ -491,7 +494,7 @@ for (const [what, attack] of ATTACKS)
     );
   });
 
-test('of a ReplicaSet the operator changes only the size and the bound, and the webhook only removes the bound', async () => {
+test("the operator can change only a ReplicaSet's size and bound, and the webhook can only remove the bound", async () => {
   const sets = `/apis/apps/v1/namespaces/${SHOP}/replicasets`;
   const labels = { app: 'sized' };
   const spec = {
@@ -750,7 +753,7 @@ test('the role edit can neither override a binding class, nor take a workload ou
   await change(editor, { spec: { minReadySeconds: 1 } });
 });
 
-test('other people write as before', async () => {
+test('the rules do not affect other users', async () => {
   const metadata = { name: 'theirs', labels: { app: 'web' } };
   for (const plural of ['configmaps', 'secrets']) {
     await admin.create(at(plural), { metadata });
@@ -781,7 +784,7 @@ async function rewrite(
   );
 }
 
-/** Empty where nothing refuses it. */
+/** Returns the error, or an empty string on success. */
 async function refusalOf(act: () => Promise<unknown>): Promise<string> {
   return await act().then(
     () => '',

@@ -1,4 +1,4 @@
-/** The chart's alerts and its dashboard: by Prometheus' own checker, and against the metrics that the operator registers. */
+/** Checks the chart's alerts and dashboard with promtool, and against the operator's registered metrics. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -48,13 +48,13 @@ test('Prometheus understands each query of the dashboard', async () => {
 });
 
 for (const it of CASES)
-  test(`${it.alert} ${it.fires ? 'fires' : 'is silent'} where ${it.when}`, () =>
+  test(`${it.alert} ${it.fires ? 'fires' : 'is silent'} when ${it.when}`, () =>
     promtool(['test', 'rules', 'test.yaml'], {
       'rules.yaml': rules,
       'test.yaml': promtoolTest(it),
     }));
 
-test('each alert is seen to fire, and to be silent', () => {
+test('each alert has a firing case and a silent case', () => {
   const seen = (fires: boolean) =>
     [
       ...new Set(CASES.filter((it) => (it.fires !== null) === fires).map(({ alert }) => alert)),
@@ -70,7 +70,7 @@ test('each alert links to its section, and each section has its alert', () => {
   assert.deepEqual(sections?.toSorted(), alerts.map(({ alert }) => alert).toSorted());
 });
 
-test('what rules and dashboard ask for is what the operator registers, by the labels that it has', () => {
+test('the rules and the dashboard use only metrics and labels that the operator registers', () => {
   const exprs = [
     ...alerts.map(({ alert, expr }) => ({ title: alert, expr })),
     ...queries,
@@ -95,7 +95,7 @@ test('what rules and dashboard ask for is what the operator registers, by the la
   }
 });
 
-test('a release of another name asks for its own job, and points to where the page is kept', async () => {
+test('a release with another name queries its own job, and links to the configured runbook', async () => {
   const its = (
     await rendered('blue', 'alerts', 'prometheusRule.runbooks=https://wiki.example/troubleshooting')
   ).spec as Rules;
@@ -127,7 +127,7 @@ function selectorsIn(
       labels: [...matchers.matchAll(/(\w+)\s*(?:=~|!~|!=|=)\s*"/g)].map(([, label = '']) => label),
     }),
   );
-  // No metric stands there without its braces.
+  // Every metric must have a label selector.
   const bare = [
     ...expr.replaceAll(/"[^"]*"/g, '""').matchAll(/\b([a-z_]+)\b(?!\s*[{(=!])/g),
   ].flatMap(([, word = '']) => word);
@@ -135,7 +135,7 @@ function selectorsIn(
   return selectors;
 }
 
-/** The dashboard's variables are asked of series, too; the first one tells which jobs there are. */
+/** The queries of the dashboard's variables, except the first, which lists the jobs. */
 function variables(): readonly { readonly title: string; readonly expr: string }[] {
   const asked = dashboard.templating.list.filter(({ query }) => query.startsWith('label_values('));
   assert.equal(asked[0]?.query, 'label_values(leader, job)');

@@ -1,6 +1,6 @@
 /**
- * The CA in a real API server, the real link, and real sidecars with their apps behind a network that cuts streams. Certificates live for a minute
- * and the CA for 36, by a clock that the test turns; assignments go on all the while.
+ * Rotates certificates while real sidecars get assignments and their streams are reset. On the
+ * test's clock, a certificate lasts one minute and the CA lasts 36.
  */
 
 import assert from 'node:assert/strict';
@@ -28,14 +28,17 @@ import { createFaultProxy } from '../support/fault-proxy.ts';
 import { until } from '../support/until.ts';
 
 const MINUTE = 60_000;
-/** TLS looks at the machine's own clock: all of it ends within the hour before which a certificate is good already. */
+/**
+ * TLS uses the real clock. Certificates are backdated by an hour, so the test's clock must advance
+ * less than that.
+ */
 const CA_LIFE_MS = 36 * MINUTE;
 const LIFE_MS = MINUTE;
 const LOOK_MS = LIFE_MS / 12;
-/** Longer than it takes to renew: each round meets another certificate. */
+/** Longer than the renewal interval, so each round sees a new certificate. */
 const ROUND_MS = 9 * LOOK_MS;
 
-test('certificates of a minute and their CA are changed under load: no dial meets an old one, each assignment is acked once, each app told once', async (t) => {
+test('certificates and their CA rotate under load: none is served expired, and each assignment is acked and reloaded once', async (t) => {
   const operator = await anOperator(t);
   const { clock } = operator;
   const pods = await Promise.all(['1', '2', '3'].map((uid) => aTargetPod(t, uid, operator)));
@@ -44,10 +47,11 @@ test('certificates of a minute and their CA are changed under load: no dial meet
   for (const end = clock.now() + CA_LIFE_MS + MINUTE; clock.now() < end; ) {
     const revision = `r${rounds.length + 1}`;
     for (const pod of pods) pod.assign(revision);
-    // While they stage it, tell their apps, and prove it.
+    // Advance the clock while the sidecars are applying the revision.
     for (let turned = 0; turned < ROUND_MS; turned += LOOK_MS) await operator.turn(LOOK_MS);
     const bundle = operator.bundle();
-    // Not while the next CA is yet to sign: of that, pods hear without a dial.
+    // Keep the streams open while the next CA is announced but not yet signing: pods must learn of
+    // it without reconnecting.
     const isTold =
       certificatesIn(bundle).length === 2 && bundle.startsWith(rounds[0]?.bundle ?? '');
     if (!isTold && (bundle !== rounds.at(-1)?.bundle || rounds.length % 12 === 0)) operator.cut();
@@ -139,7 +143,7 @@ async function anOperator(t: TestContext) {
     dials: proxy.made,
     /** All streams are reset. */
     cut: proxy.reset,
-    /** And the looks that are due then are over. */
+    /** Advances the clock, and waits for the certificate refresh. */
     turn: async (ms: number) => {
       clock.turn(ms);
       await ca.refresh();
@@ -147,7 +151,7 @@ async function anOperator(t: TestContext) {
   };
 }
 
-/** What the kubelet mounts for it is the first CA for ever: of the next one it hears by its stream alone. */
+/** A pod whose mounted CA is never updated, so it can learn the next CA only from its stream. */
 async function aTargetPod(
   t: TestContext,
   uid: string,
@@ -170,7 +174,7 @@ async function aTargetPod(
   return { assign, told: () => app.told(), acked: () => acked(uid) };
 }
 
-/** As somebody meets it who dials now, and trusts what pods are told to trust. */
+/** Connects with the pods' trust bundle, and returns the served certificate. */
 async function certificateAt(
   port: number,
   ca: string,

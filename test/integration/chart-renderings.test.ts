@@ -1,4 +1,4 @@
-/** What the chart makes: by default, and what else with other values. Helm asks no cluster for it. */
+/** Renders the chart with default and other values. Needs no cluster. */
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -24,11 +24,11 @@ const render = (...values: readonly string[]) =>
   );
 const DEFAULTS = await render();
 
-test('helm lint has nothing to say', async () => {
+test('helm lint passes', async () => {
   await onCluster('helm', 'lint', '--strict', CHART);
 });
 
-test('a value that there is not is refused, by its name', async () => {
+test('an unknown value is refused by name', async () => {
   await assert.rejects(render('replica=3'), /additional properties 'replica' not allowed/);
 });
 
@@ -64,7 +64,7 @@ for (const [broker, says] of [
     );
   });
 
-test('Secrets of a namespace that is none of the named ones are refused', async () => {
+test('secrets.namespaces must be a subset of namespaces', async () => {
   const values = ['namespaces={shop}', 'secrets.enabled=true', 'secrets.namespaces={blog}'];
   await assert.rejects(render(...values), /secrets.namespaces names blog, and namespaces does not/);
 });
@@ -96,7 +96,7 @@ test('the timeouts of all calls for one write add up to at most 5 s, and the web
   assert.ok(REVIEW_MS.first < first && REVIEW_MS.repeated < repeated);
 });
 
-test('a release of another name, elsewhere, names nothing of the default one', async () => {
+test('a release with another name and namespace does not refer to the default release', async () => {
   const lines = (await onCluster('helm', 'template', 'blue', CHART, '-n', 'ops'))
     .split('\n')
     .map((line) => line.trim());
@@ -108,7 +108,7 @@ test('a release of another name, elsewhere, names nothing of the default one', a
   );
 });
 
-/** The chart and the images, and what has that name wherever the operator is. */
+/** The lines that contain "fleet-reload" regardless of the release name. */
 const UNNAMED = new Set([
   'app.kubernetes.io/name: fleet-reload',
   'helm.sh/chart: fleet-reload-0.1.0',
@@ -188,7 +188,7 @@ test('no ExternalConfig gets the AWS role of a ServiceAccount of Fleet Reload', 
   );
 });
 
-test('a namespace may be named like a number, or like nothing', async () => {
+test('a namespace may be named "123" or "null"', async () => {
   const named = ['--set-json', 'namespaces=["123","null"]', '--set', 'secrets.enabled=true'];
   const rendered = await onCluster(
     'helm',
@@ -208,7 +208,7 @@ test('a namespace may be named like a number, or like nothing', async () => {
   assert.deepEqual(where, new Set(['fleet-reload-system', '123', 'null']));
 });
 
-test('an operator of some namespaces has no helm test, which would make one of its own', async () => {
+test('a release that is limited to some namespaces omits helm test, which needs its own namespace', async () => {
   assert.equal(withoutTest(await render('namespaces={shop}')), await render('namespaces={shop}'));
 });
 
@@ -222,7 +222,10 @@ function withoutTest(rendered: string): string {
     .join('');
 }
 
-/** The lines that go and come, with two around them. Without line numbers, which move with every other change. */
+/**
+ * A unified diff with two lines of context. Line numbers are removed, because unrelated changes
+ * move them.
+ */
 function difference(before: string, after: string): string {
   const folder = mkdtempSync(join(tmpdir(), 'chart-'));
   writeFileSync(join(folder, 'before'), before);

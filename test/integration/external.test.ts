@@ -64,7 +64,7 @@ test('a file is copied into a ConfigMap and a Secret, kept while the server is a
     signal: ending.signal,
     namespaces: [SHOP],
     allow: [],
-    // The server is on the loopback, which is never asked otherwise.
+    // Bypass the address rules, which forbid loopback addresses.
     locate: async (url) => ({
       origin: url.origin,
       headers: { host: url.host },
@@ -104,7 +104,7 @@ test('a file is copied into a ConfigMap and a Secret, kept while the server is a
   );
 });
 
-test('its account writes no ConfigMap that belongs to no ExternalConfig, and makes none its own', async () => {
+test('the account can neither write nor adopt a ConfigMap that no ExternalConfig owns', async () => {
   await admin.create(at('configmaps'), { metadata: { name: 'theirs' }, data: { a: '1' } });
   const theirs = await admin.get<{ readonly metadata: object }>(at('configmaps', 'theirs'));
   const owner = {
@@ -123,7 +123,7 @@ test('its account writes no ConfigMap that belongs to no ExternalConfig, and mak
     };
     await assert.rejects(program.replace(at('configmaps', 'theirs'), taken), refusal);
   }
-  // Our client repeats nothing that is said of a Secret.
+  // Our client omits the details of errors about Secrets.
   await assert.rejects(
     program.create(at('secrets'), { metadata: { name: 'new' } }),
     /denied request/,

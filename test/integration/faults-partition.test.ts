@@ -1,4 +1,4 @@
-/** A real sidecar, its app and the real link, and a network between them that loses everything for a while. */
+/** Network partitions between a real sidecar and the real link. */
 
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ import { until } from '../support/until.ts';
 
 const UID = '1';
 
-test('partitioned before it hears what it is asked: it is away, and when it is back it is asked again, and its app told once', async (t) => {
+test('an assignment sent during a partition is delivered after it, and the app reloads once', async (t) => {
   const { link, clock, proxy, app, assign } = await aTargetPod(t);
   proxy.stall();
   assign('two', '2.1');
@@ -36,7 +36,7 @@ test('partitioned before it hears what it is asked: it is away, and when it is b
   assert.deepEqual([app.told(), link.report(UID)?.asked], [['one', 'two'], null]);
 });
 
-test('partitioned after its app was told: nobody takes it for done until it says so itself, and it is told nothing twice', async (t) => {
+test('a reload just before a partition counts only once the sidecar reports it, and is not repeated', async (t) => {
   const { link, clock, proxy, app, assign } = await aTargetPod(t);
   assign('two', '2.1');
   await until('its app is told', () => app.told().length === 2);

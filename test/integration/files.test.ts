@@ -37,7 +37,7 @@ type Shape = Projection & {
 const namespace = `files-${randomBytes(4).toString('hex')}`;
 let operator: OperatorDouble;
 
-/** Of configmap `web`, secret `tls`, and configmap `none`, which does not exist. */
+/** Volumes of the ConfigMap `web`, the Secret `tls`, and the missing ConfigMap `none`. */
 const SHAPES: Readonly<Record<string, Shape>> = {
   'every-key': { configMap: { name: 'web' } },
   'default-mode': { configMap: { name: 'web', defaultMode: 0o440 } },
@@ -104,7 +104,7 @@ const FIRST: Bytes = {
   'secrets/tls': { 'tls.crt': 'C', 'tls.key': 'K' },
   'configmaps/none': {},
 };
-/** One key is another, some go, one comes. */
+/** The update changes, removes and adds keys. */
 const SECOND: Bytes = {
   'configmaps/web': { 'a.conf': 'A2', 'b.conf': 'B', 'c.conf': 'C' },
   'secrets/tls': { 'tls.crt': 'C', 'tls.key': 'K2', extra: 'E' },
@@ -154,7 +154,10 @@ for (const [title, pod, fsGroup] of [
   });
 }
 
-/** The kubelet looks at once at a pod that was changed, and at others every minute. */
+/**
+ * Compares our volumes with the kubelet's. Annotating the pod makes the kubelet sync it at once
+ * instead of within a minute.
+ */
 async function looksAlike(pod: string, fsGroup: number | null): Promise<void> {
   let seen = { ours: '', kubelets: '' };
   const look = async () => {
@@ -189,7 +192,10 @@ async function looksAlike(pod: string, fsGroup: number | null): Promise<void> {
     assert.match(seen.ours, new RegExp(`^${shape}/..data -> `, 'm'));
 }
 
-/** A line for each name below, as `ls -lR` tells it, but for owners and times. Left out is what the sidecar alone has: `..revision`. */
+/**
+ * A script that lists files like `ls -lR`, without owners and times. It skips `..revision`, which
+ * only the sidecar writes.
+ */
 const LOOK = `
 const fs = require('node:fs');
 const grouped = process.argv[1] === 'true';
@@ -233,7 +239,7 @@ async function aPod(name: string, fsGroup: number | null): Promise<void> {
       periodSeconds: 1,
       failureThreshold: 600,
     },
-    // Another user than the app's, as most are.
+    // The sidecar runs as a different user than the app, as it usually does.
     securityContext: { ...locked, runAsUser: 65532, runAsGroup: 65532 },
     volumeMounts: [
       ...shapes.map(([shape]) => ({ name: shape, mountPath: `/fleet/volumes/${shape}` })),
@@ -323,7 +329,7 @@ async function assign(bytes: Bytes, more: Partial<Assign>): Promise<Ack['outcome
   return (await operator.next('ack')).outcome;
 }
 
-/** But for those without keys: they do not exist. */
+/** Builds the ConfigMaps and Secrets. A source without keys is not created. */
 function objectsOf(bytes: Bytes): object[] {
   return Object.entries(bytes).flatMap(([source, keys]) => {
     const [kind, name] = source.split('/');

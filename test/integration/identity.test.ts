@@ -1,6 +1,6 @@
 /**
- * Every pod against every revision, with pods' own tokens: made by the real API server and reviewed by it. Two namespaces have policies and sources of
- * the same names, so that nothing but the token tells their pods apart.
+ * Each pod requests every revision, with a real token. Two namespaces use the same policy and
+ * source names, so only the token tells their pods apart.
  */
 
 import assert from 'node:assert/strict';
@@ -66,7 +66,7 @@ after(async () => {
   await kube?.close();
 });
 
-test('of all revisions of all policies each pod gets the one that it is assigned, whatever it wants', async () => {
+test('a pod gets only its assigned revision, whichever files it requests', async () => {
   const revisions = namespaces.flatMap((namespace) =>
     POLICIES.flatMap((policy) => ['r1', 'r2'].map((name) => aRevision(namespace, policy, name))),
   );
@@ -88,7 +88,8 @@ test('of all revisions of all policies each pod gets the one that it is assigned
         const assign = await sidecar.assigned();
         const refusals = await counted('link_ended_total', 'not_its_file');
         sidecar.say({ type: 'want', epoch: assign.epoch, files: wanted.files });
-        // A want names a file and no bytes: of its own policy, or of one of that name elsewhere, it gets what it was assigned.
+        // A request names only a file. If its own policy has a file of that name, the pod gets its
+        // assigned content.
         const answer = await Promise.race([sidecar.next(), sidecar.closed]);
         if (wanted.policy === policy) heard.push((answer as Buffer).toString());
         else {
@@ -113,7 +114,7 @@ test('of all revisions of all policies each pod gets the one that it is assigned
   }
 });
 
-/** What is wrong with a token that a pod shows, made of its own; how that is answered, and counted. */
+/** Each row: the token's flaw, how to make such a token, the expected response, and the metric's reason. */
 const REFUSED: readonly (readonly [
   what: string,
   token: (its: TargetPod) => Promise<string> | string,
@@ -122,7 +123,7 @@ const REFUSED: readonly (readonly [
 ])[] = [
   [
     'has expired',
-    ({ token }) => resigned(token, (claims) => ({ ...claims, ...over(61) })),
+    ({ token }) => resigned(token, (claims) => ({ ...claims, ...expiredClaims(61) })),
     /^401 the token is not valid/,
     'invalid_token',
   ],
@@ -138,12 +139,7 @@ const REFUSED: readonly (readonly [
     /^401 the token/,
     'invalid_token',
   ],
-  [
-    'says to be for us as well, unsigned',
-    ({ token }) => unsigned(token),
-    /^401 the token is not valid/,
-    'invalid_token',
-  ],
+  ['is unsigned', ({ token }) => unsigned(token), /^401 the token is not valid/, 'invalid_token'],
   [
     'claims the uid of another pod',
     async ({ token }) => claiming(token, (await aTargetPod()).pod.uid),
@@ -169,19 +165,19 @@ const REFUSED: readonly (readonly [
     'not_a_pod',
   ],
   [
-    'is of a pod that was deleted',
+    'belongs to a pod that was deleted',
     ({ pod, token }) => removePod(kube, pod).then(() => token),
     /^401 the token/,
     'invalid_token',
   ],
   [
-    'is of a pod that we do not see',
+    'belongs to a pod that we do not see',
     ({ pod, token }) => (pods.delete(pod.uid), token),
     /^503 the pod is not known here yet/,
     'unknown_pod',
   ],
   [
-    'is of 64 KiB',
+    'is 64 KiB long',
     () => 'x'.repeat(64 * 1024),
     /^401 no bearer token, or one that is too long/,
     'no_token',
@@ -209,7 +205,7 @@ test('a token that is replayed from elsewhere while its pod is connected is refu
   assert.equal(sidecar.stream.readyState, sidecar.stream.OPEN);
 });
 
-test('the token of a pod whose name another one has now is refused, and opens nothing of that', async () => {
+test("a deleted pod's token is refused even if a new pod has the same name", async () => {
   const { pod, token } = await aTargetPod();
   await removePod(kube, pod);
   const next = await makePod(kube, pod.namespace, pod.name);
@@ -227,7 +223,7 @@ async function aTargetPod(namespace = namespaces[0], policy = 'web'): Promise<Ta
   return { pod, token: await tokenOfPod(kube, pod) };
 }
 
-/** Of one source that has the policy's name, in each namespace. */
+/** A revision with one source, which is named after the policy. */
 function aRevision(namespace: string, policy: string, name: string) {
   const text = `${namespace} ${policy} ${name} ${randomBytes(8).toString('hex')}`;
   const source: SourcePath = `configmaps/${policy}`;
@@ -250,7 +246,7 @@ function dial(token: string, more: ClientOptions = {}): WebSocket {
   });
 }
 
-/** What the operator's /metrics say of it. */
+/** The counter's value for this reason. */
 async function counted(metric: string, reason: string): Promise<number> {
   return Number(
     new RegExp(`^${metric}\\{reason="${reason}"\\} (\\d+)$`, 'm').exec(
@@ -259,8 +255,8 @@ async function counted(metric: string, reason: string): Promise<number> {
   );
 }
 
-/** For so many seconds; the API server allows for a minute of difference between clocks. */
-function over(seconds: number): object {
+/** Claims that expired this many seconds ago. The API server tolerates a minute of clock skew. */
+function expiredClaims(seconds: number): object {
   const now = Math.floor(Date.now() / 1000);
   return { iat: now - 3600, nbf: now - 3600, exp: now - seconds };
 }

@@ -1,4 +1,7 @@
-/** What the operator keeps, on a real API server with the chart's rules: a tenant with the role `edit` writes none of it. Nothing runs. */
+/**
+ * The chart's admission policies must stop a tenant with the role `edit` from writing the
+ * operator's copies. No operator runs in this test.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -55,7 +58,7 @@ async function setUp(): Promise<void> {
     '-p',
     JSON.stringify({ status }),
   ]);
-  // The API server takes a moment to know new rules.
+  // New admission policies take a moment to become active.
   await until('the rules hold', async () =>
     REFUSED.test(await write(TENANT, 'create', aConfigMap(REVISION, MARKED), DRY)),
   );
@@ -76,14 +79,14 @@ after(async () => {
   await kubectl(['delete', 'namespace', SHOP, ELSEWHERE, '--ignore-not-found', '--wait=false']);
 });
 
-test('the operator keeps revisions, what pods start on, and its CA', async () => {
+test('the operator can write revisions, stable copies and its CA', async () => {
   await kubectl(['delete', 'configmap', REVISION, 'web-stable', 'fleetreload-ca', '-n', SHOP]);
   await keepAsOperator();
   assert.equal(await write(OPERATOR, 'replace', aConfigMap('web-stable', STABLE, 'v2')), '');
 });
 
 for (const name of [REVISION, 'web-stable', 'fleetreload-ca'])
-  test(`a tenant neither edits ${name} nor takes its mark off, replaces or deletes it`, async () => {
+  test(`a tenant cannot edit, unlabel, replace or delete ${name}`, async () => {
     const its = ['configmap', name, '-n', SHOP, '--as', TENANT];
     assert.match(await write(TENANT, 'replace', aConfigMap(name, MARKED, 'evil')), REFUSED);
     assert.match(await write(TENANT, 'replace', aConfigMap(name)), REFUSED);
@@ -91,7 +94,7 @@ for (const name of [REVISION, 'web-stable', 'fleetreload-ca'])
     assert.match(await refusalOf(['delete', ...its]), REFUSED);
   });
 
-test('a tenant marks none of their own objects, and names them as they like', async () => {
+test('a tenant can name an object like a copy, but cannot give it our label', async () => {
   assert.match(await write(TENANT, 'create', aConfigMap('web-0123456789abcdef', MARKED)), REFUSED);
   assert.equal(await write(TENANT, 'create', aConfigMap('web-0123456789abcdef')), '');
   assert.match(
@@ -109,7 +112,7 @@ test('a tenant marks none of their own objects, and names them as they like', as
   );
 });
 
-test('nobody makes what pods refer to in place of a source that is not there', async () => {
+test('a tenant cannot create the placeholder that pods refer to for a missing source', async () => {
   const absent = aConfigMap('web-0000000000000000');
   await until('the rule holds', async () =>
     REFUSED.test(await write(TENANT, 'create', absent, DRY)),
@@ -132,7 +135,8 @@ test('an operator of other namespaces writes nothing here', async () => {
 });
 
 test('no rule has policies as its parameters', () => {
-  // The API server would ask such a rule once for each of them at every ConfigMap that anybody makes, and nothing for up to 30 s after its start.
+  // The API server would evaluate such a rule once per policy for every new ConfigMap, and not at
+  // all for up to 30 s after it starts.
   const specs = parseAllDocuments(rules).map(
     (document) => (document.toJS() as { readonly spec?: object }).spec ?? {},
   );
@@ -143,7 +147,7 @@ test('no rule has policies as its parameters', () => {
   );
 });
 
-test('a backup is restored by who may do everything, and the namespace goes with all that is in it', async (t) => {
+test('a cluster admin can restore a copy and delete the namespace', async (t) => {
   t.after(setUp);
   await kubectl(['delete', 'configmap', REVISION, '-n', SHOP]);
   await kubectl(['create', '-n', SHOP, '-f', '-'], JSON.stringify(aConfigMap(REVISION, MARKED)));
@@ -175,7 +179,7 @@ function aConfigMap(name: string, labels: object = {}, version = 'v1') {
   };
 }
 
-/** What refuses it; nothing where nobody does. */
+/** Returns the error, or an empty string on success. */
 function write(
   by: string,
   verb: 'create' | 'replace',
@@ -196,7 +200,7 @@ async function refusalOf(args: readonly string[], input = ''): Promise<string> {
   );
 }
 
-/** Of a release that looks into one namespace only: its admission policies, and what its operator may do there. */
+/** The admission policies and Roles of a release that manages one namespace. */
 async function rulesOfChart(): Promise<string> {
   const values = ['--set', `namespaces={${SHOP}}`, '--set', 'secrets.enabled=true'];
   const rendered = await onCluster(

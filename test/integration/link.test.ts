@@ -117,7 +117,7 @@ test('the real sidecar boots on the files that its assignment names, byte for by
   await until('it is away', () => link.report(uid)?.link.kind === 'away');
 });
 
-test('an expired token is refused, and passes where only its end is a later one', async () => {
+test('an expired token is refused, and the same token with a later expiry is accepted', async () => {
   const token = await tokenOfPod(kube, await aPod());
   const now = Math.floor(Date.now() / 1000);
   const valid = resigned(token, (claims) => ({ ...claims, exp: now + 600 }));
@@ -133,7 +133,7 @@ test('an expired token is refused, and passes where only its end is a later one'
   assert.match(await refusal(await dial(expired)), /^401 the token is not valid/);
 });
 
-test('a token for another audience is refused, be it for the API server itself', async () => {
+test("a token for another audience is refused, including the API server's", async () => {
   const pod = await aPod();
   for (const audience of ['other.dev', 'https://kubernetes.default.svc'])
     assert.match(await refusal(await dial(await tokenOfPod(kube, pod, audience))), /^401 /);
@@ -161,7 +161,7 @@ test('the token of a deleted pod is refused, though our cache has not heard of i
   assert.match(await refusal(await dial(token)), /^401 /);
 });
 
-test("a pod's token does not speak for the next pod of its name", async () => {
+test("a pod's token is not valid for a later pod with the same name", async () => {
   const old = await aPod();
   const token = await tokenOfPod(kube, old);
   await removePod(kube, old);
@@ -190,7 +190,7 @@ test("a token that claims another pod's uid or name is refused, whoever signed i
   );
 });
 
-test('many that make the CA at once get the same one, and publishing again writes nothing', async (t) => {
+test('concurrent attempts to create the CA get the same one, and publishing it again writes nothing', async (t) => {
   // The other tests need their CA as it is.
   const own = `${namespace}-ca`;
   await makeNamespace(kube, own);
@@ -222,7 +222,7 @@ async function aPod(name?: string): Promise<BoundPod> {
   return pod;
 }
 
-/** As a sidecar does: it trusts what the ConfigMap says now. */
+/** Connects as a sidecar does, trusting the CA that is currently in the ConfigMap. */
 async function dial(token: string): Promise<WebSocket> {
   const tls = { ca: await publishedCa(), servername: serverName };
   return new WebSocket(`wss://127.0.0.1:${link.port}${LINK_PATH}`, SUBPROTOCOL, {

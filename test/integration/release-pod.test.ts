@@ -28,7 +28,7 @@ after(async () => {
   await close();
 });
 
-test('a ReplicaSet whose pod is released while it deletes that pod goes on making pods', async () => {
+test('a ReplicaSet keeps creating pods after a pod is detached while it is deleting that pod', async () => {
   await kubectl(['delete', 'namespace', NAME, '--ignore-not-found']);
   await kubectl(['create', 'namespace', NAME]);
   await podsAreLetIn(NAME);

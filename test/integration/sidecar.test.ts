@@ -44,7 +44,7 @@ after(async () => {
   await operator?.close();
 });
 
-test('of two nginx in a pod, the one in the container named is told; a bad config is refused, and what ran runs on', async () => {
+test('only the nginx in the named container is signalled, and it keeps serving after a bad config', async () => {
   const pod = await aPod('two', { containers: [nginx('nginx', true), nginx('other', false)] });
   const containerId = await containerIdOf('two', 'nginx');
 
@@ -91,7 +91,7 @@ test('of two nginx in a pod, the one in the container named is told; a bad confi
   }
 });
 
-test('a sidecar of another uid says whose uid it needs', async () => {
+test('a sidecar with the wrong uid reports which runAsUser it needs', async () => {
   await aPod('uid', { containers: [nginx('nginx', true)], sidecarUid: 65532 });
   const refused = await assign(page('v2'), {
     attempt: '2.1',
@@ -124,7 +124,7 @@ type Wanted = {
   readonly shared?: boolean;
 };
 
-/** Booted on v1: its app's containers run. The IP. */
+/** Creates a pod, waits until it is Ready on v1, and returns its IP address. */
 async function aPod(
   name: string,
   { containers, sidecarUid = 101, shared = true }: Wanted,
@@ -187,7 +187,7 @@ const locked = {
   capabilities: { drop: ['ALL'] },
 };
 
-/** The other one has no config at all, and so no port. */
+/** An nginx container. Without a config, it listens on no port. */
 function nginx(name: string, hasConfig: boolean): object {
   return {
     name,
@@ -215,7 +215,7 @@ function page(version: string, more = ''): Bytes {
   };
 }
 
-/** To the pod that dialled last. */
+/** Sends an assignment to the pod that connected last. */
 async function assign(bytes: Bytes, more: Partial<Assign>): Promise<Ack> {
   const handle = {
     kind: 'signal',
@@ -265,7 +265,7 @@ function apply(...objects: readonly object[]): Promise<string> {
   );
 }
 
-/** Pods reach the machine at the first address of the network whose second one is the API server's. */
+/** The address at which pods reach the host: x.y.z.1, if the API server is at x.y.z.2. */
 function machine(): string {
   assert.ok(process.env.KUBECONFIG, 'set KUBECONFIG, KUBECTL and CLUSTER: see test/cluster/up.sh');
   const server = /server: "?https:\/\/(\d+\.\d+\.\d+)\.2:/.exec(

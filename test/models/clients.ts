@@ -2,10 +2,10 @@ import { until } from '../support/until.ts';
 
 export type Clients = {
   readonly ask: (model: string) => void;
-  /** A request that was sent from now on was answered so. */
+  /** Waits until a request sent after this call gets this answer. */
   readonly hear: (answer: number) => Promise<void>;
   readonly end: () => Promise<{
-    /** Each time that another one came. */ readonly answers: readonly number[];
+    /** The answers in order, without consecutive duplicates. */ readonly answers: readonly number[];
     readonly failures: readonly string[];
   }>;
 };
@@ -32,7 +32,7 @@ export function clients(models: string, sample: string, first: string): Clients 
     const [output] = (
       JSON.parse(text) as { readonly outputs: readonly { readonly data: readonly number[] }[] }
     ).outputs;
-    // Of a 32-bit number.
+    // Round off the error of a 32-bit float.
     const answer = Number((output?.data[0] ?? Number.NaN).toFixed(3));
     if (own < last.sent) return;
     last = { sent: own, answer };

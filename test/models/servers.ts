@@ -103,7 +103,7 @@ class Model(MLModel):
   },
 };
 
-/** It ends with the test. */
+/** Starts the server, and stops it when the test ends. */
 export async function startServer(
   t: TestContext,
   name: string,

@@ -1,4 +1,4 @@
-/** The first seeds of the simulation, up to the first broken promise; that one is not looked into. */
+/** Runs the first seeds of the simulation, and stops at the first broken promise without analyzing it. */
 import { tell } from '../simulation/story.ts';
 
 const SEEDS = 4;

@@ -14,11 +14,11 @@ import { handleOf } from '../../operator/act/publish.ts';
 import type { GateAnswer, Assign, Hello, GateQuestion } from '../../lib/protocol/protocol.ts';
 
 type Recorded = {
-  /** Each was understood as it is. */
+  /** Frames that the sidecar sent, and that the operator accepted. */
   readonly says: readonly object[];
-  /** What it heard after its first hello, for the assignment and the question of this test. */
+  /** Frames that it received after its first hello, for this test's assignment and question. */
   readonly hears: readonly object[];
-  /** Handles of policies, and what it was told of them. */
+  /** Policy handles, each with the form in which the sidecar received it. */
   readonly handles: readonly { readonly policy: object; readonly told: object }[];
 };
 
@@ -28,12 +28,12 @@ for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
     readFileSync(`${import.meta.dirname}/${file}`, 'utf8'),
   ) as Recorded;
 
-  test(`the operator understands all that a sidecar ${version} says`, () => {
+  test(`the operator accepts every frame of sidecar ${version}`, () => {
     for (const frame of says)
       assert.deepEqual(parseFrame(Buffer.from(JSON.stringify(frame))), { kind: 'frame', frame });
   });
 
-  test(`a sidecar ${version} hears all that it needs`, async (t) => {
+  test(`sidecar ${version} receives every field that it needs`, async (t) => {
     const { link, join } = await aLink();
     t.after(() => link.close());
     link.lead(7);
@@ -59,7 +59,7 @@ for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
     assert.partialDeepStrictEqual([...heard, question], hears);
   });
 
-  test(`a sidecar ${version} is told of every handle in fields that it knows`, () => {
+  test(`sidecar ${version} receives every handle in fields that it knows`, () => {
     const sources = [{ configMap: { name: 'web' } }];
     const targets = { selector: { matchLabels: { app: 'web' } } };
     for (const { policy, told } of handles)

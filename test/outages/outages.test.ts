@@ -7,7 +7,7 @@ import { tableOf, tell } from './told.ts';
 const page = readFileSync('docs/concepts/outages.md', 'utf8');
 const told = OUTAGES.map(tell);
 
-test('the table of docs/concepts/outages.md is what the plays say', () => {
+test('the table in docs/concepts/outages.md matches the simulated outages', () => {
   assert.equal(/^\| outage [\s\S]*?\n(?=\n)/m.exec(page)?.[0], tableOf(told));
 });
 

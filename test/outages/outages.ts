@@ -5,7 +5,10 @@ export type Outage = Edit & {
   readonly when: string;
   readonly report: string;
   readonly what: string;
-  /** What stops it where the defaults do not. `settings`: that part of a policy's spec, in YAML. */
+  /**
+   * The measure that stops the outage if the defaults do not. `settings` is part of a policy's
+   * spec, in YAML.
+   */
   readonly remedy?: { readonly name: string; readonly settings?: string };
 };
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 
 const PORT = '14566';
 export const AWS = `http://127.0.0.1:${PORT}`;
-/** It plays AWS, and looks at no signature. */
+/** Emulates AWS, without checking signatures. */
 export const ministack = {
   name: 'ministack',
   ready: `${AWS}/_ministack/health`,

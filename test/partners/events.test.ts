@@ -1,4 +1,7 @@
-/** What a real Kafka and a real RabbitMQ say, and what S3 says by way of SNS and SQS as ministack plays them: the server is asked at once. */
+/**
+ * Notifications must trigger a poll at once. Uses a real Kafka, a real RabbitMQ, and ministack for
+ * S3, SNS and SQS.
+ */
 
 import { spawn } from 'node:child_process';
 import { type TestContext, test } from 'node:test';
@@ -11,7 +14,7 @@ import { AWS, ministack, send } from './aws.ts';
 import { KAFKA, kafka } from './kafka.ts';
 import { installed, startServer } from './servers.ts';
 
-test('a message of Kafka has the server asked, also behind a login, and others do not', async (t) => {
+test('only a matching Kafka message triggers a poll, with or without a login', async (t) => {
   await startServer(t, kafka);
   const say = createProducer(t, 'config');
   const login = (mechanism: string) => ({
@@ -28,7 +31,7 @@ test('a message of Kafka has the server asked, also behind a login, and others d
     );
 });
 
-test('a compressed batch of Kafka is read: a message with the text has the server asked, and others do not', async (t) => {
+test('only a matching message in a compressed Kafka batch triggers a poll', async (t) => {
   await startServer(t, kafka);
   for (const codec of ['gzip', 'snappy', 'lz4', 'zstd'])
     await t.test(codec, async (one) => {
@@ -63,7 +66,7 @@ function createProducer(
   return (text) => void shell.stdin.write(`${text}\n`);
 }
 
-test('a message of RabbitMQ has the server asked, and others do not', async (t) => {
+test('only a matching RabbitMQ message triggers a poll', async (t) => {
   const address = 'tcp://127.0.0.1:15672';
   await startServer(t, { name: 'rabbitmq', ready: address, args: () => ['15672'] });
   const connection = await connect('amqp://127.0.0.1:15672');
@@ -84,7 +87,7 @@ test('a message of RabbitMQ has the server asked, and others do not', async (t) 
   await connection.close();
 });
 
-test('an upload to S3 has the server asked, by way of SNS and SQS', async (t) => {
+test('an upload to S3 triggers a poll through SNS and SQS', async (t) => {
   await startServer(t, ministack);
   const call = (service: string, query: Record<string, string>) =>
     send(service, 'POST', '/', new URLSearchParams(query).toString());
@@ -121,7 +124,7 @@ test('an upload to S3 has the server asked, by way of SNS and SQS', async (t) =>
   );
 });
 
-/** `say` has the server asked, and `other` does not. */
+/** Asserts that `say` triggers a poll and that `other` does not. */
 async function hears(
   t: TestContext,
   entry: object,
@@ -155,11 +158,11 @@ async function hears(
     ),
   );
   const saying = setInterval(say, 1_000);
-  // From when on it listens, only its answer tells.
+  // Only a poll shows that the listener has started.
   await until('it is heard', () => source.asked.length > 1, 30_000).finally(() =>
     clearInterval(saying),
   );
-  // Of what was said meanwhile, some is heard late.
+  // Some of the messages sent so far may arrive late.
   let [asked, quietSince] = [0, 0];
   await until('all of it is heard', () => {
     if (source.asked.length !== asked)

@@ -19,7 +19,7 @@ type Server = {
 /** A test, or a benchmark. It runs each cleanup at its end. */
 export type Owner = { readonly after: (cleanup: () => unknown) => void };
 
-/** In a folder of its own. It ends with the test, or by `stop`. */
+/** Starts the server in its own folder. It stops when the test ends or on `stop`. */
 export async function startServer(
   t: Owner,
   { name, args, env, ready }: Server,

@@ -15,7 +15,7 @@ import { consulAt, etcdAt, installed, startServer } from './servers.ts';
 const consul = { ...consulAt('127.0.0.1'), says: 'NotFound' };
 const etcd = { ...etcdAt('127.0.0.1'), says: 'Empty' };
 
-/** ZooKeeper's own, which takes a second to start. */
+/** ZooKeeper's shell, which takes a second to start. */
 let child: ChildProcess | undefined;
 function shell(commands: string): void {
   child ??= spawn(installed('zookeeper'), ['ZooKeeperMain', '-server', '127.0.0.1:12181'], {

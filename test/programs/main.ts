@@ -1,4 +1,7 @@
-/** Real programs, as their official images run them: what the pages of examples/programs/ and examples/external-config/ have the reader type is typed, and prints what they say. */
+/**
+ * Runs the commands of the pages in examples/programs/ and examples/external-config/, and compares
+ * the output. The programs run as in their official images.
+ */
 
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** Bad edits of one ConfigMap, and a fleet of four nginx pods. What nginx was told is counted in its own log. */
+/** Bad edits of one ConfigMap with four nginx pods. Reloads are counted in nginx's own log. */
 
 import assert from 'node:assert/strict';
 import { counts, each, since } from '../support/fleet.ts';
@@ -14,7 +14,7 @@ const WAVES = [
 const story = storiesOf(nginxFleet({ replicas: 4, waves: WAVES, maxUnavailable: '50%' }));
 
 story(
-  'a bad edit reaches one pod, is refused with what was seen of nginx, and is rolled back',
+  'a bad edit reaches one pod, is refused with the observed nginx behavior, and is rolled back',
   async (fleet) => {
     const before = fleet.told();
     const served = new Set<string>();
@@ -41,7 +41,7 @@ story(
 );
 
 story(
-  'the bad content is refused by quarantine when it is applied again, with the good one in between and without',
+  'quarantine refuses bad content that is applied again, with or without a good edit in between',
   async (fleet) => {
     assert.equal((await fleet.rollOut(badPage('v3'))).status?.outcome, 'RolledBack');
     const before = fleet.told();
@@ -64,7 +64,7 @@ story(
 );
 
 story(
-  'a slow poison is taken by nginx and found in the bake: only the canary ever ran it',
+  'a config that nginx accepts but that fails during the bake reaches only the canary',
   async (fleet) => {
     const before = fleet.told();
     const rollout = (fleet.status().rollout ?? 0) + 1;
@@ -74,7 +74,7 @@ story(
       'the canary bakes',
       (status) => status.rollout === rollout && status.bakeStartTime !== undefined,
     );
-    // The way back is open all the same.
+    // A freeze must not block the rollback.
     await kubectl([
       'annotate',
       'namespace',
@@ -90,7 +90,7 @@ story(
 );
 
 story(
-  'while the namespace is frozen the fix reaches nobody, and the policy says why; then it goes through',
+  'a freeze holds the fix and the policy says why, until the freeze is lifted',
   async (fleet) => {
     assert.equal((await fleet.rollOut(badPage('v4'))).status?.outcome, 'RolledBack');
     await kubectl([

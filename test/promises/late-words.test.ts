@@ -1,4 +1,7 @@
-/** A leader that slept through the loss of its Lease speaks to a real sidecar that has heard the next one. */
+/**
+ * A former leader that has not noticed the loss of its Lease talks to a real sidecar that already
+ * knows the new leader.
+ */
 
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
@@ -21,7 +24,7 @@ import { until } from '../support/until.ts';
 
 const UID = '1';
 
-test('what is said late is refused by the sidecar with the epoch that it has seen, and neither files nor app are touched', async (t) => {
+test('the sidecar refuses an assignment with a stale epoch, reports the newer one, and changes nothing', async (t) => {
   const pod = await aPod();
   t.after(() => pod.close());
   const { operator } = pod;
@@ -54,7 +57,7 @@ test('what is said late is refused by the sidecar with the epoch that it has see
   assert.deepEqual(app.told(), ['one', 'two']);
 });
 
-test('a leader of before that a pod of the next one dials says nothing to it, counts it, and asks again when its Lease is raised', async (t) => {
+test('a former leader sends nothing to a pod that knows a newer epoch, counts the conflict, and resumes once its own epoch is higher', async (t) => {
   const pod = await aPod();
   const authority = await makeAuthority(Date.now());
   const [old, next] = [await aLeader(t, authority, 5), await aLeader(t, authority, 6)];
@@ -88,7 +91,7 @@ test('a leader of before that a pod of the next one dials says nothing to it, co
   assert.deepEqual(app.told(), ['one', 'late']);
 });
 
-/** What both leaders think of the pod is theirs alone: each has its link and its metrics. */
+/** Each leader has its own link and metrics, and so its own view of the pod. */
 async function aLeader(
   t: TestContext,
   authority: Awaited<ReturnType<typeof makeAuthority>>,

@@ -1,4 +1,4 @@
-/** Apps that watch their files: the swap tells them, and they prove over HTTP what they run. */
+/** Apps that reload when their files are swapped, and report their version over HTTP. */
 
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../support/app-fleet.ts';
@@ -29,7 +29,7 @@ story(
 );
 
 story(
-  'a canary that keeps its old config is swapped back and proved to be back, and nobody else sees anything',
+  'a canary that keeps its old config is rolled back and verified, and no other pod is affected',
   async (fleet) => {
     const start = await atRest(fleet);
     const canary = await canaryIsTold(fleet, start, 'v3', { refuse: 'not this one' });

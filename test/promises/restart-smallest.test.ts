@@ -6,7 +6,7 @@ import { story } from '../support/story.ts';
 import { until } from '../support/until.ts';
 
 story(
-  'targets alone is a policy: in a labelled namespace, the first pods are pinned to what they refer to, and a bad edit stops at one',
+  'a policy with only targets pins the first pods in a labelled namespace to their sources, and stops a bad edit at one pod',
   async ({ namespace, cluster }) => {
     const fleet = await createStartingFleet(namespace, { replicas: 3, smallest: true }, cluster);
     for (const pod of fleet.pods())

@@ -1,4 +1,4 @@
-/** An app that is told over HTTP and says over HTTP what it runs; its config is a Secret. */
+/** An app that reloads and reports its version over HTTP. Its config is a Secret. */
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -26,7 +26,7 @@ const story = storiesOf(
   }),
 );
 
-story('a good edit of a Secret is Confirmed by every app, told once each', async (fleet) => {
+story('a good edit of a Secret is Confirmed by every app after one reload', async (fleet) => {
   const old = fleet.told();
   const reload = await fleet.rollOut(good('v2'));
   assert.equal(reload.status?.outcome, 'Succeeded');
@@ -36,7 +36,7 @@ story('a good edit of a Secret is Confirmed by every app, told once each', async
 });
 
 story(
-  'an app that answers 500 and repeats its password refuses with the status alone, and goes back',
+  'a 500 response that contains a password is reported by its status code only, and the edit is rolled back',
   async (fleet) => {
     const old = fleet.told();
     const reload = await fleet.rollOut(BAD);
@@ -51,7 +51,7 @@ story(
 );
 
 story(
-  "the metrics have the field's names and labels, and say the stable revision only",
+  'the metrics have conventional names and labels, and report only the stable revision',
   async (fleet) => {
     await fleet.rollOut(good('v2'));
     await fleet.rollOut(BAD);
@@ -83,7 +83,7 @@ story(
 );
 
 story(
-  'what is in the Secret is in no log, status, event, Reload or metric, nor is any digest of it',
+  "neither the Secret's content nor its digest appears in a log, status, event, Reload or metric",
   async (fleet) => {
     await fleet.rollOut(BAD);
     // The pods did get it.

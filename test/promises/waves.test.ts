@@ -1,4 +1,4 @@
-/** Good edits of one ConfigMap, and a fleet of four nginx pods. What nginx was told is counted in its own log. */
+/** Good edits of one ConfigMap with four nginx pods. Reloads are counted in nginx's own log. */
 
 import assert from 'node:assert/strict';
 import { each, type Fleet } from '../support/fleet.ts';
@@ -15,7 +15,7 @@ const WAVES = [
 const story = storiesOf(nginxFleet({ replicas: 4, waves: WAVES, maxUnavailable: '50%' }));
 
 story(
-  'a new fleet is adopted: it runs what the source says, nobody was signalled, and the policy is Ready',
+  "new pods are adopted on the source's content without a signal, and the policy is Ready",
   async (fleet) => {
     assert.deepEqual(fleet.told(), each(fleet.told(), 0));
     await fleet.serves('v1');
@@ -65,7 +65,7 @@ story(
   },
 );
 
-story('an edit of annotations alone is seen, and signals nobody', async (fleet) => {
+story('an edit of only the annotations is observed, and signals no pod', async (fleet) => {
   const before = fleet.told();
   const { rollout } = fleet.status();
   const version = await fleet.edit(page('v1'), { 'example.com/commit': 'another' });
@@ -78,7 +78,7 @@ story('an edit of annotations alone is seen, and signals nobody', async (fleet) 
 });
 
 story(
-  'a deleted source pauses and says so, the fleet keeps what it has, and the same content again signals nobody',
+  'a deleted source pauses the policy and leaves the pods alone, and restoring it signals no pod',
   async (fleet) => {
     const before = fleet.told();
     const { rollout } = fleet.status();
@@ -95,7 +95,7 @@ story(
 );
 
 story(
-  'the metrics say what a rollout does: two revisions alive in its canary, and one when it is over',
+  'the metrics show two live revisions during the canary wave, and one after the rollout',
   async (fleet) => {
     await fleet.patch({
       waves: [
@@ -160,7 +160,7 @@ story(
   },
 );
 
-/** A metric of the fleet's policy, by the labels that it has beside. */
+/** Reads a metric of the fleet's policy, selected by any further labels. */
 type Measured = (name: string, labels?: string) => number;
 
 async function measured(fleet: Fleet): Promise<Measured> {

@@ -11,7 +11,7 @@ type App = {
   readonly database?: string;
 };
 
-/** Of the ConfigMap that all apps read. */
+/** Builds a ConfigMap. The default is the one that all apps read. */
 export const editOf = (text: string, name = 'shared') => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',

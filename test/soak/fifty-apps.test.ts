@@ -61,7 +61,7 @@ test('a bad edit of a ConfigMap that fifty apps read reaches one pod in all, and
   await until('a policy has refused it', hasFailed, 300_000).catch((error: unknown) =>
     assert.fail(`${String(error)}: ${statuses()}`),
   );
-  // Long enough for others to begin, if they did.
+  // Wait long enough for any other policy to start its rollout.
   await sleep(60_000);
   assert.equal(struck.size, 1, statuses());
   assert.ok(pods.list().filter(isReady).length >= APPS - 1);

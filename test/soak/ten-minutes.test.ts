@@ -1,6 +1,6 @@
 /**
- * Good and bad edits and releases, undos, scalings, kills, drains, `rollout restart`, and a database that is away for some seconds, at random. MINUTES=2 is shorter, SEED=… has the same happenings in
- * the same order.
+ * Runs random actions: good and bad edits and releases, undos, scaling, kills, drains, restarts and
+ * short database outages. MINUTES=2 shortens the run, and SEED=… repeats the same sequence.
  */
 
 import assert from 'node:assert/strict';
@@ -20,19 +20,19 @@ import { apply, editOf, policyOf, workloadOf } from './apps.ts';
 const NAMESPACE = 'soak-minutes';
 const MINUTES = Number(process.env['MINUTES'] ?? 10);
 const SEED = Number(process.env['SEED'] ?? Date.now() % 100_000);
-/** By app: the fewest pods that it has, and how many of them may be away. */
+/** `replicas` is the app's smallest size, and `away` is its budget's maxUnavailable. */
 const APPS = {
   web: { kind: 'Deployment', replicas: 6, away: 1 },
   set: { kind: 'StatefulSet', replicas: 3, away: 1 },
 } as const;
 type Name = keyof typeof APPS;
 const NAMES = Object.keys(APPS) as readonly Name[];
-/** The operator hears of a change by then. */
+/** The longest time that the operator may need to see a change. */
 const WATCH_LAG_MS = 1_000;
 
-/** Who is Ready, after each change. The watch tells changes in the order in which they were written. */
+/** The Ready pods after one change. The watch delivers changes in the order of their writes. */
 type ReadySnapshot = { readonly at: number; readonly ready: ReadonlySet<string> };
-/** A pod that served was told to end. `others`: how many pods of the app served beside it. */
+/** The deletion of a Ready pod. `others` is the number of the app's other Ready pods at that time. */
 type Termination = { readonly at: number; readonly pod: string; readonly others: number };
 type PodWithVolumes = Pod & {
   readonly spec: {
@@ -53,7 +53,7 @@ type Deployment = KubeObject & {
 };
 type Data = KubeObject & { readonly data?: { readonly text?: string } };
 
-test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs in two pods at once, and the operator takes no more pods away than allowed`, async (t) => {
+test(`${MINUTES} minutes of random actions (SEED=${SEED}): no bad edit runs in two pods at once, and the operator stays within the disruption budget`, async (t) => {
   const cluster = await createCluster();
   t.after(() => cluster.close());
   const operator = await installOperator(cluster);
@@ -67,7 +67,7 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
   const violations = new Set<string>();
   const snapshots: ReadySnapshot[] = [];
   const terminations: Termination[] = [];
-  /** When something else than the operator last took pods away. */
+  /** The times at which the test itself may have disrupted pods. */
   const disruptionTimes: number[] = [];
   const pods = await cluster.follow<PodWithVolumes>(
     `/api/v1/namespaces/${NAMESPACE}/pods`,
@@ -203,7 +203,7 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
     return pods.list().filter((pod) => pod.metadata.labels?.['app'] === name && isReady(pod));
   }
 
-  /** What the pod was made with. A pod without a pin reads the live object. */
+  /** The content of the ConfigMap that the pod mounts: its pinned copy, or the live object. */
   function textOf({ spec }: PodWithVolumes): string {
     const mounted =
       spec.volumes?.find(({ configMap }) => configMap !== undefined)?.configMap?.name ?? '';
@@ -234,7 +234,10 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
     }
   }
 
-  /** The operator cannot know that a pod stopped being Ready a moment ago. */
+  /**
+   * Includes pods that were Ready within WATCH_LAG_MS, because the operator may not have seen them
+   * change.
+   */
   function countOtherReadyPods(pod: string, now: number): number {
     const [app] = pod.split('-');
     const lately = snapshots.slice(
@@ -247,7 +250,10 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
     return [...ready].filter((name) => name.startsWith(`${app}-`) && name !== pod).length;
   }
 
-  /** A line of the operator's log: it took away a pod that served, and too few others did. While somebody else takes pods away, nobody can say whose fault that is. */
+  /**
+   * Reports an operator log line that replaces a Ready pod while too few others are Ready. Ignores
+   * replacements within 2 s of the test's own disruptions, whose cause is ambiguous.
+   */
   function findBudgetViolations(line: string): readonly string[] {
     if (!line.includes('"pod is being replaced"')) return [];
     const { ts, namespace, pod } = JSON.parse(line) as Readonly<
@@ -261,7 +267,7 @@ test(`${MINUTES} minutes of random happenings (SEED=${SEED}): no bad edit runs i
       disruptionTimes.some((time) => Math.abs(time - at) < 2_000)
     )
       return [];
-    // A pod of a StatefulSet has the name of the one before it.
+    // Match the time as well, because a StatefulSet reuses pod names.
     const matching = terminations.find(
       (each) => each.pod === pod && Math.abs(each.at - at) < 2_000,
     );

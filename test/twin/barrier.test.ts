@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createBarrier } from './barrier.ts';
 
-test('an outage happens once, when each story has come or left', async () => {
+test('an outage happens once, after every story has reached or left the barrier', async () => {
   const { meet, leave } = createBarrier(3);
   let count = 0;
   const outage = async () => ++count;

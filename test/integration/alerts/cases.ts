@@ -1,4 +1,7 @@
-/** A series a minute, as promtool writes it: `1x60` is 1 for an hour, `0+5x60` rises by 5 each minute. The clock begins at 0. */
+/**
+ * One sample a minute in promtool's notation: `1x60` is 1 for an hour, and `0+5x60` rises by 5 each
+ * minute. Time starts at 0.
+ */
 export type Series = Readonly<Record<string, string>>;
 
 export type Case = {
@@ -194,7 +197,7 @@ export const CASES: readonly Case[] = [
   },
   {
     alert: 'FleetReloadCertificateExpires',
-    when: 'of eight hours one is left',
+    when: 'one of eight hours is left',
     series: {
       [of('certificate_start_timestamp_seconds', serving)]: '0x500',
       [of('certificate_expiry_timestamp_seconds', serving)]: '28800x500',
@@ -207,7 +210,7 @@ export const CASES: readonly Case[] = [
   },
   {
     alert: 'FleetReloadCertificateExpires',
-    when: 'of eight hours three are left, and it is about to be renewed',
+    when: 'three of eight hours are left, and it is about to be renewed',
     series: {
       [of('certificate_start_timestamp_seconds', serving)]: '0x500',
       [of('certificate_expiry_timestamp_seconds', serving)]: '28800x500',
@@ -217,7 +220,7 @@ export const CASES: readonly Case[] = [
   },
   {
     alert: 'FleetReloadCertificateExpires',
-    when: 'of a CA of ten years two are left',
+    when: 'a ten-year CA has two years left',
     series: {
       [of('certificate_start_timestamp_seconds', 'certificate="ca",pod="operator-0"')]:
         '-252288000x60',
@@ -239,7 +242,7 @@ export const CASES: readonly Case[] = [
   },
   {
     alert: 'FleetReloadNoLeader',
-    when: 'nobody is scraped',
+    when: 'no replica is scraped',
     series: { up: '1x10' },
     at: '5m',
     fires: {
@@ -299,7 +302,7 @@ export const CASES: readonly Case[] = [
   },
   {
     alert: 'FleetReloadWatchFails',
-    when: 'watches are heard of',
+    when: 'watches are receiving events',
     series: {
       [of('watch_heard_timestamp_seconds', 'resource="pods"')]: '0+60x30',
       [of('watch_failing', 'resource="pods"')]: '0x30',

@@ -14,12 +14,12 @@ import { endsWell, listHeads } from './commits.ts';
 import { mustKeepItsPods } from './shape.ts';
 import { formatStory, parseStep, parseStory } from './story.ts';
 
-test('a story is printed without its usual settings', () => {
+test('a story is printed without its default settings', () => {
   const story = parseStory(' pdb=min1  replicas=3 : bad-edit 0.5 rest operator=0');
   assert.equal(formatStory(story), 'pdb=min1 : bad-edit 0.5 rest operator=0');
 });
 
-test('the words of a step are one commit, and the last may say how it is delivered', () => {
+test('changes joined by + form one commit, and a final verb sets how it is delivered', () => {
   assert.deepEqual(parseStep('bad-edit+extra=1+replace'), {
     text: 'bad-edit+extra=1+replace',
     kind: 'action',
@@ -60,7 +60,7 @@ for (const [open, closing] of [
   ['unlabel', 'label'],
   ['image undo', 'apply'],
 ])
-  test(`"${open}" ends well only after "${closing}"`, () => {
+  test(`a story with "${open}" needs "${closing}" to end in a good state`, () => {
     assert.equal(endsWell(parseStory(`: ${open}`)), false);
     assert.equal(endsWell(parseStory(`: ${open} ${closing}`)), true);
   });
