@@ -11,7 +11,7 @@ test('at least 95% of the pods of real charts are managed by a policy with only 
   assert.ok(unmanaged.length <= shapes.length * 0.05, JSON.stringify(unmanaged, null, 1));
 });
 
-test('a source that a policy cannot pin is reported', async () => {
+test('a pod that a policy cannot pin is reported with the reason', async () => {
   const many = Array.from({ length: 65 }, (_, i) => ({ configMapRef: { name: `config-${i}` } }));
   const pod = { metadata: { labels: {} }, spec: { containers: [{ name: 'app', envFrom: many }] } };
   assert.match((await cover({ id: 'a', kind: 'Deployment', pod })).missing ?? '', /sources/);
