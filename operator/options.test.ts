@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { isUsage } from '../lib/process/process.ts';
 import { parseOptions, parseWebhookOptions } from './options.ts';
 
-const wrong: [args: string[], says: RegExp][] = [
+const wrong: [args: string[], expected: RegExp][] = [
   [
     ['--lease-duraton', '4s'],
     /unknown option '--lease-duraton'\n\(Did you mean --lease-duration\?/,
@@ -35,15 +35,15 @@ const wrong: [args: string[], says: RegExp][] = [
   [['serve'], /serve/],
 ];
 
-for (const [args, says] of wrong) {
-  test(`${args.join(' ')} is refused in a sentence`, () => {
+for (const [args, expected] of wrong) {
+  test(`${args.join(' ')} is rejected with an explanation`, () => {
     const parsed = parseOptions(args, {});
     assert.ok(isUsage(parsed) && parsed.exitCode === 2);
-    assert.match(parsed.text, says);
+    assert.match(parsed.text, expected);
   });
 }
 
-test('what is not said has a default, and the pod tells the rest by its environment', () => {
+test('omitted options use their defaults, and the pod name and namespace come from the environment', () => {
   const parsed = parseOptions(
     ['--lease-duration=4s', '--renew-deadline=3s', '--retry-period=500ms'],
     {
@@ -60,7 +60,7 @@ test('what is not said has a default, and the pod tells the rest by its environm
 });
 
 for (const [args, namespaces, secretsIn, why] of [
-  [[], null, null, 'all that its Roles allow, where nothing is said'],
+  [[], null, null, 'everything that its Roles allow, by default'],
   [['--secrets-in='], null, [], 'all namespaces, and no Secrets'],
   [['--secrets-in=shop'], null, ['shop'], 'all namespaces, and the Secrets of one'],
   [['--namespaces=shop, blog,shop'], ['shop', 'blog'], null, 'two namespaces, and their Secrets'],
@@ -71,19 +71,19 @@ for (const [args, namespaces, secretsIn, why] of [
     'two namespaces, and the Secrets of one',
   ],
 ] as const)
-  test(`it looks into ${why}`, () => {
+  test(`the operator watches ${why}`, () => {
     const parsed = parseOptions(args, {});
     assert.ok(!isUsage(parsed));
     assert.deepEqual(parsed.rights, { namespaces, secretsIn });
   });
 
-test('--help names every option, and is no failure', () => {
+test('--help lists options with their defaults and exits with 0', () => {
   const parsed = parseOptions(['--help'], {});
   assert.ok(isUsage(parsed) && parsed.exitCode === 0);
   assert.match(parsed.text, /--lease-duration .*\(15s\)/);
 });
 
-test('the webhook has options of its own, and looks into the same namespaces', () => {
+test('the webhook has its own options and also accepts --namespaces', () => {
   const parsed = parseWebhookOptions(['--namespaces=shop, blog', '--certificate=theirs'], {
     POD_NAMESPACE: 'ops',
   });

@@ -29,7 +29,7 @@ const prometheus = (...flags: string[]) => ({
   image: 'prom/prometheus',
   args: ['--config.file=/etc/app/p.yml', ...flags],
 });
-const asking = (value: string) => ({ 'fleetreload.dev/delivery': value });
+const deliveryAnnotation = (value: string) => ({ 'fleetreload.dev/delivery': value });
 const RELOADER = { 'reloader.stakater.com/auto': 'true' };
 
 function choose({
@@ -63,25 +63,29 @@ const CASES: readonly (readonly [string, Given, string])[] = [
   ['an ordinary app', {}, 'Restart'],
   ['a program that watches its files', { app: TRAEFIK }, 'Watch'],
   [
-    'that program with another mount',
+    'a file watcher that watches another path',
     { app: { ...TRAEFIK, args: ['--providers.file.directory=/etc/application'] } },
     'Restart',
   ],
-  ['that program with a subPath', { app: { ...TRAEFIK, ...SUB_PATH } }, 'Restart'],
-  ['that program with a password', { app: { ...TRAEFIK, ...PASSWORD } }, 'Watch Restart'],
+  ['a file watcher with a subPath', { app: { ...TRAEFIK, ...SUB_PATH } }, 'Restart'],
+  ['a file watcher with a password', { app: { ...TRAEFIK, ...PASSWORD } }, 'Watch Restart'],
   [
-    'that program where the sidecar cannot run',
+    'a file watcher in a pod where the sidecar cannot run',
     { app: TRAEFIK, pod: { hostNetwork: true } },
     'Live',
   ],
-  ['that program with an annotation', { app: TRAEFIK, annotations: asking('Restart') }, 'Restart'],
   [
-    'that program, if the class replaces its profile',
+    'a file watcher with a Restart annotation',
+    { app: TRAEFIK, annotations: deliveryAnnotation('Restart') },
+    'Restart',
+  ],
+  [
+    'a file watcher whose profile the class overrides',
     { app: TRAEFIK, profiles: [{ name: 'traefik' }] },
     'Restart',
   ],
   [
-    "a program of the class's own",
+    'a program with a custom profile in the class',
     { profiles: [{ name: 'shop', images: ['shop'], paths: ['/etc/app'], watches: true }] },
     'Watch',
   ],
@@ -89,45 +93,49 @@ const CASES: readonly (readonly [string, Given, string])[] = [
   ['a reloader by its arguments', { second: { args: ['--watched-dir=/etc/app'] } }, 'Watch'],
   ['a reloader of other files', { second: { name: 'reloader', volumeMounts: [] } }, 'Restart'],
   [
-    'a container that only sounds like one',
+    'a container whose name and arguments only resemble a reloader',
     { second: { name: 'cloudwatch', args: ['--preload', '--watch-namespace'] } },
     'Restart',
   ],
   ['a certificate', { category: 'certificate' }, 'Live'],
   ['a certificate with a subPath', { category: 'certificate', app: SUB_PATH }, 'Restart'],
   ['a certificate and Reloader', { category: 'certificate', annotations: RELOADER }, 'Restart'],
-  ['an only pod and Reloader', { workload: FRAGILE, annotations: RELOADER }, 'Restart'],
+  ['a single pod and Reloader', { workload: FRAGILE, annotations: RELOADER }, 'Restart'],
   ['OnDelete and Reloader', { workload: { isOnDelete: true }, annotations: RELOADER }, 'Watch'],
-  ['an only pod', { workload: FRAGILE }, 'Watch'],
-  ['an only pod with a subPath', { workload: FRAGILE, app: SUB_PATH }, 'NextStart'],
-  ['an only pod with a file and a password', { workload: FRAGILE, app: PASSWORD }, 'Watch Live'],
-  ['an only pod that can surge', { workload: { wanted: 1 } }, 'Restart'],
+  ['a single pod', { workload: FRAGILE }, 'Watch'],
+  ['a single pod with a subPath', { workload: FRAGILE, app: SUB_PATH }, 'NextStart'],
+  ['a single pod with a file and a password', { workload: FRAGILE, app: PASSWORD }, 'Watch Live'],
+  ['a single pod that can surge', { workload: { wanted: 1 } }, 'Restart'],
   [
-    'an only pod whose profile has state',
+    'a single pod whose profile has state',
     { workload: { wanted: 1 }, app: { image: 'valkey' } },
     'Watch',
   ],
   [
-    'an only pod with an endpoint',
+    'a single pod with an endpoint',
     { workload: FRAGILE, app: prometheus('--web.enable-lifecycle') },
     'Reload',
   ],
-  ['an only pod whose endpoint is off', { workload: FRAGILE, app: prometheus() }, 'Watch'],
+  ['a single pod whose endpoint is off', { workload: FRAGILE, app: prometheus() }, 'Watch'],
   [
-    'an only pod whose endpoint has moved',
+    'a single pod whose endpoint has moved',
     { workload: FRAGILE, app: prometheus('--web.enable-lifecycle', '--web.listen-address=:80') },
     'Watch',
   ],
-  ['an only pod that needs a signal', { workload: FRAGILE, app: NGINX }, 'Watch'],
-  ['a signal that was asked for', { app: NGINX, annotations: asking('Reload') }, 'Reload'],
+  ['a single pod that needs a signal', { workload: FRAGILE, app: NGINX }, 'Watch'],
+  [
+    'a signal that was asked for',
+    { app: NGINX, annotations: deliveryAnnotation('Reload') },
+    'Reload',
+  ],
   [
     'Watch for all, beside a variable',
-    { app: PASSWORD, annotations: asking('Watch') },
+    { app: PASSWORD, annotations: deliveryAnnotation('Watch') },
     'Watch Restart',
   ],
   [
     'an annotation for one source',
-    { app: PASSWORD, annotations: asking('Watch, secret/db=Live') },
+    { app: PASSWORD, annotations: deliveryAnnotation('Watch, secret/db=Live') },
     'Watch Live',
   ],
 ];
@@ -141,7 +149,7 @@ for (const [title, given, expected] of CASES)
       expected,
     ));
 
-for (const [value, words] of [
+for (const [value, pattern] of [
   ['watch', /unknown value "watch".*Watch, Reload, Restart, NextStart, Live/],
   ['wbe=Live', /names "wbe"/],
   ['db=Watch', /needs a source that is mounted/],
@@ -150,9 +158,9 @@ for (const [value, words] of [
   test(`the annotation "${value}" is a mistake, and allows no restart`, () => {
     const { mistake, harm } = choose({
       app: PASSWORD,
-      annotations: { ...asking(value), ...RELOADER },
+      annotations: { ...deliveryAnnotation(value), ...RELOADER },
     });
-    assert.match(mistake ?? '', words);
+    assert.match(mistake ?? '', pattern);
     assert.equal(harm, 'InvalidAnnotation');
   });
 

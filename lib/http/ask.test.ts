@@ -9,38 +9,38 @@ const never = new AbortController().signal;
 
 const misbehaving: readonly [string, http.RequestListener, RegExp][] = [
   [
-    'a redirect is an answer, and not followed',
+    'a redirect is returned, not followed',
     (_, to) => to.writeHead(301, { location: '/elsewhere' }).end('moved'),
     /^301 moved$/,
   ],
   [
-    'an error is an answer',
+    'an error status is returned with its body',
     (_, to) => to.writeHead(500).end('out of memory'),
     /^500 out of memory$/,
   ],
   [
-    'a body that is too large is not read on',
+    'reading stops when the body is too large',
     (_, to) => flood(to),
     /^answered 200 with more than 64 KiB$/,
   ],
   [
-    'a reset is no answer',
+    'a connection reset is a failure',
     (from) => from.socket.resetAndDestroy(),
     /^does not answer: ECONNRESET$/,
   ],
   [
-    'a reset in the body is no answer',
+    'a connection reset during the body is a failure',
     (from, to) => void to.write('half', () => from.socket.resetAndDestroy()),
     /^does not answer: ./,
   ],
   [
-    'a body that ends too early is no answer',
+    'a truncated body is a failure',
     (from, to) =>
       void to.writeHead(200, { 'content-length': 9 }).write('half', () => from.socket.end()),
     /^does not answer: .*content-length/,
   ],
   [
-    'what is no HTTP is no answer',
+    'a response that is not HTTP is a failure',
     (from) => void from.socket.end('hello\r\n\r\n'),
     /^does not answer: .*HTTP/,
   ],
@@ -49,7 +49,7 @@ for (const [title, answer, expected] of misbehaving) {
   test(title, async (t) => {
     const server = await aServer(t, answer);
     assert.match(
-      told(await createAsk(turnedClock(), () => true)(to(server.port), never)),
+      describeAnswer(await createAsk(turnedClock(), () => true)(to(server.port), never)),
       expected,
     );
     assert.equal(server.asked.length, 1);
@@ -57,33 +57,33 @@ for (const [title, answer, expected] of misbehaving) {
 }
 
 const hanging: readonly [string, http.RequestListener][] = [
-  ['who hangs has five seconds', () => {}],
-  ['who drips has five seconds, up to the last byte', (_, to) => drip(to)],
+  ['a server that hangs times out after five seconds', () => {}],
+  ['a server that trickles its body times out after five seconds', (_, to) => drip(to)],
 ];
 for (const [title, answer] of hanging) {
   test(title, async (t) => {
     const clock = turnedClock();
     const server = await aServer(t, answer);
-    const asking = createAsk(clock, () => true)(to(server.port), never);
+    const pending = createAsk(clock, () => true)(to(server.port), never);
     await server.next();
     clock.turn(5_000);
-    assert.equal(told(await asking), 'does not answer within 5s');
+    assert.equal(describeAnswer(await pending), 'does not answer within 5s');
   });
 }
 
-test('who is not there does not answer', async (t) => {
+test('a refused connection is a failure', async (t) => {
   const { port } = await aServer(t, () => {}, { host: '127.0.0.2' });
   assert.equal(
-    told(await createAsk(turnedClock(), () => true)(to(port), never)),
+    describeAnswer(await createAsk(turnedClock(), () => true)(to(port), never)),
     'does not answer: ECONNREFUSED',
   );
 });
 
-test('of many questions, 32 are under way at once, and all are answered', async (t) => {
+test('at most 32 requests run at once, and the rest are queued', async (t) => {
   const { port } = await aServer(t, (_, response) => response.end('ok'));
   const clock = turnedClock();
   let begun = 0;
-  // The deadline is set when a question has its turn.
+  // A request sets its deadline when it starts, so timers count the started requests.
   const after = (ms: number, run: () => void) => {
     begun += 1;
     return clock.after(ms, run);
@@ -92,17 +92,17 @@ test('of many questions, 32 are under way at once, and all are answered', async 
   const answers = Promise.all(Array.from({ length: 40 }, () => ask(to(port), never)));
   await Promise.resolve();
   assert.equal(begun, 32);
-  assert.deepEqual(new Set((await answers).map(told)), new Set(['200 ok']));
+  assert.deepEqual(new Set((await answers).map(describeAnswer)), new Set(['200 ok']));
   assert.equal(begun, 40);
 });
 
-test('a bake that ends cuts its questions off', async (t) => {
+test('an abort signal cancels a pending request', async (t) => {
   const server = await aServer(t, () => {});
   const ending = new AbortController();
-  const asking = createAsk(turnedClock(), () => true)(to(server.port), ending.signal);
+  const pending = createAsk(turnedClock(), () => true)(to(server.port), ending.signal);
   await server.next();
   ending.abort(new Error('over'));
-  await assert.rejects(asking, /over/);
+  await assert.rejects(pending, /over/);
 });
 
 function to(port: number): HttpRequest {
@@ -116,7 +116,7 @@ function to(port: number): HttpRequest {
   };
 }
 
-function told(answer: Awaited<ReturnType<ReturnType<typeof createAsk>>>): string {
+function describeAnswer(answer: Awaited<ReturnType<ReturnType<typeof createAsk>>>): string {
   return answer.kind === 'answer' ? `${answer.status} ${answer.body}` : answer.message;
 }
 
@@ -155,10 +155,10 @@ for (const [address, expected] of [
   ['fd00::7', true],
   ['64:ff9b::a00:7', true],
 ] as const)
-  test(`a gate ${expected ? 'may' : 'may not'} ask at ${address}`, () =>
+  test(`a gate ${expected ? 'may' : 'may not'} connect to ${address}`, () =>
     assert.equal(isAllowedAddress(address), expected));
 
-test("nobody at the operator's own addresses is asked, however they are written, and it is not told who listens there", async (t) => {
+test('loopback addresses are blocked in any notation, without revealing which ports are open', async (t) => {
   const { port, asked } = await aServer(t, (_, response) => response.end('ok'));
   const ask = createAsk(turnedClock());
   for (const host of [
@@ -198,7 +198,7 @@ test('a server that sends 64 KB around each byte of its body is cut off', async 
     ),
   );
   assert.match(
-    told(await createAsk(turnedClock(), () => true)(to(server.port), never)),
+    describeAnswer(await createAsk(turnedClock(), () => true)(to(server.port), never)),
     /far more bytes than its body has/,
   );
 });

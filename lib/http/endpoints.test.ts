@@ -21,26 +21,26 @@ for (const [what, path, endpoints, limits] of [
   ['probes', '/healthz', probeEndpoints(() => null), PROBE_LIMITS],
   ['metrics', '/metrics', metricsEndpoints(metrics, Date.now), METRICS_LIMITS],
 ] as const) {
-  test(`${what}: a stranger who holds 300 connections and says nothing, or half of something, keeps nobody else from an answer`, async (t) => {
-    const { ask, crowd } = await served(t, endpoints, limits);
-    await crowd('127.0.0.2', 300);
+  test(`${what}: 300 idle or stalled connections from one address do not block other clients`, async (t) => {
+    const { ask, openConnections } = await served(t, endpoints, limits);
+    await openConnections('127.0.0.2', 300);
     assert.equal(await ask(path), 200);
   });
 
-  test(`${what}: strangers of ten addresses who fill it all make room for one who has no connection`, async (t) => {
-    // None of them is cut because it takes too long.
-    const { ask, crowd } = await served(
+  test(`${what}: a new client gets a slot even if ten addresses hold them all`, async (t) => {
+    // The long timeout ensures that no slot is freed by timing out.
+    const { ask, openConnections } = await served(
       t,
       endpoints,
       { ...limits, timeoutMs: 3_600_000 },
       machineClock,
     );
-    for (let i = 10; i < 20; i++) await crowd(`127.0.0.${i}`, 40);
+    for (let i = 10; i < 20; i++) await openConnections(`127.0.0.${i}`, 40);
     assert.equal(await ask(path), 200);
   });
 }
 
-test('who takes the metrics and does not read them is cut off, and what was kept for it is free again', async (t) => {
+test('a client that does not read the metrics response is disconnected', async (t) => {
   const clock = turnedClock();
   const long = { ...metrics, metrics: async () => 'x'.repeat(64 << 20) };
   const { port } = await served(t, metricsEndpoints(long, Date.now), METRICS_LIMITS, clock);
@@ -54,11 +54,11 @@ test('who takes the metrics and does not read them is cut off, and what was kept
   assert.ok(reader.bytesRead < 64 << 20);
 });
 
-test('metrics are made anew for a tenth of the time at most, however many ask', async () => {
-  let [now, made] = [0, 0];
+test('metrics are cached so that rendering takes at most a tenth of the time', async () => {
+  let [now, renders] = [0, 0];
   const text = async () => {
     now += 100;
-    return `made ${++made}`;
+    return `made ${++renders}`;
   };
   const endpoint = metricsEndpoints({ ...metrics, metrics: text }, () => now)['/metrics'];
   const body = async () => (await endpoint?.())?.body;
@@ -69,7 +69,7 @@ test('metrics are made anew for a tenth of the time at most, however many ask', 
   assert.equal(await body(), 'made 2');
 });
 
-test('where there is a token, the metrics are told to nobody without it', async () => {
+test('metrics require the token if one is configured', async () => {
   const endpoint = metricsEndpoints(metrics, Date.now, 's3cret')['/metrics'];
   const asked = [undefined, 'Bearer other', 'Bearer s3cret'].map(
     async (authorization) => (await endpoint?.(authorization))?.status,
@@ -99,7 +99,7 @@ async function served(
       response.resume();
       return response.statusCode as number;
     },
-    crowd: async (localAddress: string, many: number) => {
+    openConnections: async (localAddress: string, many: number) => {
       const more = Array.from({ length: many }, (_, i) => {
         const socket = connect({ port: http.port, host: '127.0.0.1', localAddress }).on(
           'error',
@@ -114,15 +114,15 @@ async function served(
   };
 }
 
-test('a connection gets one page, however many requests it sends at once', async (t) => {
-  let made = 0;
+test('a connection gets one response, however many requests it pipelines', async (t) => {
+  let renders = 0;
   const { port } = await served(
     t,
-    { '/': () => ({ status: 200, type: 'text/plain', body: `${++made}` }) },
+    { '/': () => ({ status: 200, type: 'text/plain', body: `${++renders}` }) },
     METRICS_LIMITS,
   );
   const client = connect({ port, host: '127.0.0.1' }).on('error', () => {});
   client.write('GET / HTTP/1.1\r\nhost: a\r\n\r\n'.repeat(1_000));
   await new Promise((closed) => client.resume().once('close', closed));
-  assert.equal(made, 1);
+  assert.equal(renders, 1);
 });

@@ -16,7 +16,7 @@ function aSocket(remoteAddress: string, remotePort: number) {
   return socket as unknown as Socket & { readonly cut: boolean };
 }
 
-test('a handshake under way is not cut to make room: only one that had a second for it is', () => {
+test('a handshake is dropped to free a slot only after it has had one second', () => {
   const clock = turnedClock();
   const gate = createAdmission(clock, { ...LISTENER_LIMITS, maxHandshakes: 3 });
   const completeHandshake: string[] = [];
@@ -35,7 +35,7 @@ test('a handshake under way is not cut to make room: only one that had a second 
   );
 });
 
-test('who has a place already waits for one that is slow, and no longer', () => {
+test('an address that already has a slot gets another as soon as a slow handshake can be dropped', () => {
   const clock = turnedClock();
   const gate = createAdmission(clock, { ...LISTENER_LIMITS, maxHandshakes: 4 });
   const enter = (address: string, port: number) => {

@@ -17,19 +17,19 @@ const twin = aged('a', '2026-01-01T00:00:00Z');
 const leaving = aged('c', '2025-01-01T00:00:00Z', { deletionTimestamp: '2026-01-03T00:00:00Z' });
 
 for (const [policies, all, why] of [
-  [[newer, older], [older, newer], 'each policy that selects it has it, the oldest first'],
-  [[older, twin], [twin, older], 'of two of an age, the first by name comes first'],
-  [[leaving, newer], [newer], 'one that is being deleted has nothing any more'],
-  [[], [], 'no policy, no claim'],
+  [[newer, older], [older, newer], 'all selecting policies are listed, oldest first'],
+  [[older, twin], [twin, older], 'policies of the same age are sorted by name'],
+  [[leaving, newer], [newer], 'a policy that is being deleted is skipped'],
+  [[], [], 'the list is empty without policies'],
 ] as const) {
-  test(`a pod that is selected: ${why}`, () =>
+  test(`the policies of a pod: ${why}`, () =>
     assert.deepEqual(policiesSelecting({ labels: { app: 'web' }, owner: null }, policies), all));
 }
 
-test('a pod that no policy selects has none', () =>
+test('a policy with another selector is not listed', () =>
   assert.deepEqual(policiesSelecting({ labels: { app: 'batch' }, owner: null }, [older]), []));
 
-test('of several policies that restart pods the oldest one replaces a pod, whoever else reloads it', () => {
+test('the oldest restart policy replaces a pod, regardless of reload policies', () => {
   const restarts = { ...SPEC, handle: { restart: {} } };
   const [first, second] = [
     aged('r1', '2026-02-01T00:00:00Z', {}, restarts),
@@ -54,7 +54,7 @@ for (const [pod, container, why] of [
     null,
     "it starts on another policy's sources",
   ],
-  [{ managed: true }, 'fleet-reload', 'one that was written by hand may start on nothing'],
+  [{ managed: true }, 'fleet-reload', 'a hand-written sidecar needs no stable copy'],
   [
     { managed: false, sidecars: ['fleet-reload-for-b'] },
     'fleet-reload-for-b',
@@ -67,10 +67,10 @@ for (const [pod, container, why] of [
   ],
   [{ managed: false }, null, 'there is none'],
 ] as const)
-  test(`the sidecar of a policy in a pod is ${container ?? 'nobody'}: ${why}`, () =>
+  test(`the sidecar of a policy in a pod is ${container ?? 'absent'}: ${why}`, () =>
     assert.equal(web(pod), container));
 
-test('pods of a policy that has no stable yet start on what an older policy of the same source has written', () => {
+test('until a policy has a stable revision, its pods start on the stable copy of an older policy', () => {
   const source = { kind: 'ConfigMap', name: 'web-config' } as const;
   const second = { ...newer, status: { stableRevision: '0123456789abcdef' } };
   assert.equal(startsOn(newer, [older, newer])(source), 'web-config-stable');

@@ -44,7 +44,7 @@ const sidecarsIn = ({ spec }: PodManifest) =>
     ),
   }));
 
-test('of two apps in a pod each has a sidecar, which runs as its user and fills its volumes', () => {
+test('two apps in a pod each get a sidecar that runs as their user and fills their volumes', () => {
   const injections = injectEach(POD, [proxy, web], OPTIONS);
   assert.deepEqual(
     injections.map((it) => [it.kind, it.kind !== 'none' && it.policy]),
@@ -68,16 +68,12 @@ test('of two apps in a pod each has a sidecar, which runs as its user and fills 
   assert.deepEqual(
     [...mounted].filter((name) => !names.includes(name)),
     [],
-    'all that is mounted is there',
+    'every mounted volume exists',
   );
-  assert.deepEqual(
-    podIn(injectEach(pod, [proxy, web], OPTIONS)),
-    pod,
-    'injected again, nothing changes',
-  );
+  assert.deepEqual(podIn(injectEach(pod, [proxy, web], OPTIONS)), pod, 'injection is idempotent');
 });
 
-test('a pod that was made for one policy keeps its sidecar, and a policy that is new to it gets one more', () => {
+test('an injected pod keeps its sidecar and gets a second one for a new policy', () => {
   const before = podIn(injectEach(POD, [web], OPTIONS));
   assert.deepEqual(
     sidecarsIn(before).map(({ name }) => name),
@@ -95,14 +91,16 @@ test('a pod that was made for one policy keeps its sidecar, and a policy that is
   );
 });
 
-test('a pod that one policy reloads and another restarts has one sidecar, and keeps what the other one pins', () => {
+test('a pod with a reload policy and a restart policy gets one sidecar, which leaves the restart sources alone', () => {
   const restarts = aged('all', 1, { sources: maps('proxy-config'), handle: { restart: {} } });
   const pod = podIn(injectEach(POD, [restarts, web], OPTIONS));
   assert.deepEqual(sidecarsIn(pod), [{ name: 'fleet-reload', user: 101, fills: ['web'] }]);
   assert.ok(pod.spec.volumes?.some((volume) => volume.configMap?.name === 'proxy-config'));
 });
 
-/** Both apps have the certificate: `tls` is what nginx mounts, and `haproxy` what haproxy does. */
+/**
+ * Both apps use the certificate: nginx mounts the volume `tls`, and haproxy the volume `ofProxy`.
+ */
 const certified = (ofProxy: string): PodManifest => ({
   ...POD,
   spec: {
@@ -143,7 +141,7 @@ for (const [handles, how] of [
     );
   });
 
-test('of two policies that claim one volume the older one has it, and the other one is refused', () => {
+test('if two policies claim one volume, the older one gets it and the newer one is refused', () => {
   const policies = [
     aged('web', 1, { sources: maps('web-config', 'cert'), handle: signals('nginx') }),
     aged('proxy', 2, { sources: maps('proxy-config', 'cert'), handle: signals('haproxy') }),

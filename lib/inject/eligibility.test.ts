@@ -15,7 +15,7 @@ containers: [{ name: nginx, volumeMounts: [{ name: conf, mountPath: /etc/nginx/c
 volumes: [{ name: conf, configMap: { name: web-config } }]
 `;
 
-/** The fields of `spec` and `policy` replace those above; `says` is the whole sentence. */
+/** The fields of `spec` and `policy` override those above. `says` is the expected message. */
 const REFUSED: readonly {
   readonly title: string;
   readonly spec?: string;
@@ -24,14 +24,14 @@ const REFUSED: readonly {
   readonly says: string;
 }[] = [
   {
-    title: 'a file mounted alone',
+    title: 'a subPath mount with fileWatch',
     policy:
       'handle: { fileWatch: {}, verify: { http: { port: 8080, path: /, equals: { revision: Name } } } }',
     spec: 'containers: [{ name: nginx, volumeMounts: [{ name: conf, mountPath: /etc/nginx/nginx.conf, subPath: nginx.conf }] }]',
     says: 'container nginx mounts volume conf with subPath nginx.conf, and a file that is mounted alone is not swapped at once, as fileWatch needs it: mount the folder whole',
   },
   {
-    title: 'a file of a name that is made of variables, mounted alone by an init container',
+    title: 'a subPathExpr mount in an init container',
     spec: 'initContainers: [{ name: check, volumeMounts: [{ name: conf, mountPath: /c, subPathExpr: $(POD).conf }] }]',
     says: 'container check mounts volume conf with subPath $(POD).conf, which shows a running container no edit: mount the folder whole',
   },
@@ -54,7 +54,7 @@ volumes: []
     says: 'only init container render reads the sources of the policy, and it ends before the app starts, so that no reload brings the app an edit: let the policy restart the pods (handle.restart)',
   },
   {
-    title: 'a folder mounted where the volume shows an item',
+    title: 'a mount that hides an item of the volume',
     spec: `
 containers: [{ name: nginx, volumeMounts: [{ name: conf, mountPath: /c }, { name: tls, mountPath: /c/sites/tls }] }]
 volumes: [{ name: conf, configMap: { name: web-config, items: [{ key: a, path: a }, { key: b, path: ./sites/b }] } }, { name: tls, emptyDir: {} }]
@@ -62,7 +62,7 @@ volumes: [{ name: conf, configMap: { name: web-config, items: [{ key: a, path: a
     says: "the pod mounts something at sites/tls inside volume conf, which hides the volume's item ./sites/b: mount it elsewhere, or give the item another path",
   },
   {
-    title: "a folder mounted at a name that is the sidecar's",
+    title: 'a mount at a name that is reserved for the sidecar',
     spec: 'containers: [{ name: nginx, volumeMounts: [{ name: conf, mountPath: /c }, { name: cache, mountPath: /c/..cache/a }] }]',
     says: "the pod mounts something at ..cache/a inside volume conf, and names that begin with '..' are the sidecar's there: mount it elsewhere",
   },
@@ -82,12 +82,12 @@ volumes: [{ name: conf, configMap: { name: web-config, items: [{ key: a, path: a
     says: 'container nginx takes its variables (envFrom) from Secret web-tls, and variables never change in a running container: read a file instead, take it from an object that is no source, or set handle.restartOn.variables',
   },
   {
-    title: "the node's processes",
+    title: 'hostPID',
     spec: 'hostPID: true',
     says: 'the pod has hostPID: true, with which the sidecar would see every process of the node: take it out',
   },
   {
-    title: 'processes that a signal does not reach',
+    title: 'a signal handle with shareProcessNamespace: false',
     spec: 'shareProcessNamespace: false',
     says: 'the pod has shareProcessNamespace: false, and the handle of its policy is a signal, which would not reach the app: take it out, or reload by http',
   },
@@ -112,12 +112,12 @@ volumes: [{ name: conf, configMap: { name: web-config, items: [{ key: a, path: a
     says: "the projected volume all shows ConfigMap other beside the policy's sources, and the sidecar has these only: split it into two volumes",
   },
   {
-    title: 'a volume that shows all keys, of which the policy takes some',
+    title: 'a volume with all keys, when the policy lists only some',
     spec: 'volumes: [{ name: tls, secret: { secretName: web-tls } }]',
     says: "volume tls shows every key of Secret web-tls, and the policy takes only tls.crt, tls.key of it: name these in the volume's items, or let the policy take more keys",
   },
   {
-    title: 'a volume that shows a key which the policy does not take',
+    title: 'a volume with a key that the policy does not list',
     spec: 'volumes: [{ name: tls, secret: { secretName: web-tls, items: [{ key: tls.crt, path: c }, { key: ca.crt, path: ca }] } }]',
     says: "volume tls shows the key ca.crt of Secret web-tls, and the policy takes only tls.crt, tls.key of it: name these in the volume's items, or let the policy take more keys",
   },
@@ -127,41 +127,41 @@ volumes: [{ name: conf, configMap: { name: web-config, items: [{ key: a, path: a
     says: 'no volume of the pod shows a source of its policy (ConfigMap web-config, Secret web-tls): mount one, or let the policy not select the pod',
   },
   {
-    title: "a volume of one of the sidecar's names",
+    title: 'a volume with the name of a sidecar volume',
     spec: 'volumes: [{ name: conf, configMap: { name: web-config } }, { name: fleet-state, emptyDir: {} }]',
     says: 'the pod has a volume fleet-state, and the sidecar brings one of that name: give it another one',
   },
   {
-    title: 'a volume of the name of what the pod starts on',
+    title: 'a volume with the name of the stable copy',
     spec: 'volumes: [{ name: web-config-stable, configMap: { name: web-config } }]',
     says: 'the pod has a volume web-config-stable, and the sidecar brings one of that name: give it another one',
   },
   {
-    title: 'no volume for the files of models',
+    title: 'a missing volume for model files',
     policy:
       'handle: { model: { port: 8000, server: Triton, fetch: { volume: models, hosts: [models.example.com] } } }',
     spec: '',
     says: 'the pod has no volume models, which handle.model.fetch names: add one, such as an emptyDir',
   },
   {
-    title: 'a volume for the files of models that nobody can write',
+    title: 'a read-only volume for model files',
     policy:
       'handle: { model: { port: 8000, server: Triton, fetch: { volume: info, hosts: [models.example.com] } } }',
     spec: 'volumes: [{ name: conf, configMap: { name: web-config } }, { name: info, downwardAPI: {} }]',
     says: 'volume info cannot be written, and handle.model.fetch names it: name another one, such as an emptyDir',
   },
   {
-    title: "somebody else's container of our name",
+    title: 'an unrelated container with the name of the sidecar',
     spec: 'containers: [{ name: nginx }, { name: fleet-reload, image: mine }]',
     says: 'the pod has a container fleet-reload that is not ours, and ours is known by that name: give it another one',
   },
   {
-    title: 'our container with words that are none of ours',
+    title: 'a sidecar whose volume list is not JSON',
     spec: 'initContainers: [{ name: fleet-reload, env: [{ name: FLEETRELOAD_VOLUMES, value: conf }] }]',
     says: 'the pod has a container fleet-reload that is not ours, and ours is known by that name: give it another one',
   },
   {
-    title: 'our container with items that are none of ours',
+    title: 'a sidecar whose volume list has invalid items',
     spec: `
 initContainers: [{ name: fleet-reload, env: [{ name: FLEETRELOAD_VOLUMES, value: '[{"name":"conf","sources":[{"items":[{"path":7}]}]}]' }] }]
 containers: [{ name: nginx, volumeMounts: [{ name: conf, mountPath: /c }, { name: tls, mountPath: /c/tls }] }]
@@ -169,7 +169,7 @@ containers: [{ name: nginx, volumeMounts: [{ name: conf, mountPath: /c }, { name
     says: 'the pod has a container fleet-reload that is not ours, and ours is known by that name: give it another one',
   },
   {
-    title: 'our container where it would start with the others',
+    title: 'a sidecar that is not an init container',
     spec: 'containers: [{ name: fleet-reload, env: [{ name: FLEETRELOAD_VOLUMES, value: "[]" }] }]',
     says: 'the pod has a container fleet-reload that is not ours, and ours is known by that name: give it another one',
   },
@@ -184,33 +184,33 @@ containers: [{ name: nginx, volumeMounts: [{ name: conf, mountPath: /c }, { name
     says: "the pod asks its node's DNS (dnsPolicy: Default), which does not know fleet-reload.fleet-reload-system.svc:8443: set dnsPolicy to ClusterFirst",
   },
   {
-    title: 'a container to signal that is not there',
+    title: 'a signal for a nonexistent container',
     policy: 'handle: { signal: { container: web, process: nginx } }',
     says: 'the policy signals container web, and the pod has none of that name: let handle.signal.container be one of nginx',
   },
   {
-    title: 'a user whom the image alone knows',
+    title: 'a user that is set only in the image',
     spec: 'securityContext: { runAsNonRoot: true }',
     says: 'container nginx has no runAsUser, and the sidecar must run as the same user to send it a signal: set securityContext.runAsUser, or the annotation fleetreload.dev/run-as-user',
   },
   {
-    title: 'two users, and a signal for either of them',
+    title: 'two users, and a signal that names no container',
     policy: 'handle: { signal: { process: nginx } }',
     spec: 'containers: [{ name: nginx }, { name: log, securityContext: { runAsUser: 1000 } }]',
     says: "containers nginx and log run as different users, and a signal reaches its own user's processes only: say which one it is for in handle.signal.container",
   },
   {
-    title: 'an annotated user by name',
+    title: 'a run-as-user annotation that is not numeric',
     user: 'nginx',
     says: 'the annotation fleetreload.dev/run-as-user is "nginx": write a user such as "101", or "101:101" with its group',
   },
   {
-    title: 'an annotated user that no kernel has',
+    title: 'a run-as-user annotation that is out of range',
     user: '4294967296',
     says: 'the annotation fleetreload.dev/run-as-user is "4294967296": write a user such as "101", or "101:101" with its group',
   },
   {
-    title: 'root by annotation, where the pod says that it is none',
+    title: 'a run-as-user annotation for root in a pod with runAsNonRoot',
     spec: 'securityContext: { runAsNonRoot: true }',
     user: '0',
     says: 'the pod says runAsNonRoot: true, and the sidecar would have to run as root: take the one or the other out',
@@ -240,7 +240,7 @@ function injected(spec: PodManifest['spec'] = parse(SPEC)): PodManifest {
   return injection.pod;
 }
 
-test('not refused: a file of a filled volume that somebody mounts alone, after the pod was injected', () => {
+test('not refused: a subPath mount of a filled volume that is added after injection', () => {
   const pod = injected();
   const late = {
     name: 'late',
@@ -260,7 +260,7 @@ test('not refused: a file of a filled volume that somebody mounts alone, after t
   assert.equal(again.pod.spec.containers.at(-1)?.volumeMounts?.[0]?.subPath, 'alone/a.conf');
 });
 
-test('refused: a folder that somebody mounts where a filled volume shows an item, after the pod was injected', () => {
+test('refused: a mount that is added after injection and hides an item of a filled volume', () => {
   const items = [{ key: 'a', path: 'a/b' }];
   const spec = {
     ...parse(SPEC),
@@ -286,7 +286,7 @@ test('refused: a folder that somebody mounts where a filled volume shows an item
   );
 });
 
-test('not refused: a folder mounted where the keys that a volume shows are not known, or another one’s item is', () => {
+test('not refused: a mount inside a volume without items, even if another volume has an item of that name', () => {
   const volumeMounts = [
     { name: 'conf', mountPath: '/c' },
     { name: 'tls', mountPath: '/c/tls.crt' },
@@ -301,7 +301,7 @@ test('not refused: a folder mounted where the keys that a volume shows are not k
   injected({ ...parse(SPEC), containers: [{ name: 'nginx', volumeMounts }], volumes });
 });
 
-test("not refused: the node's DNS, where the operator is told by its address", () => {
+test("not refused: the node's DNS, if the operator is addressed by IP", () => {
   const pod = {
     metadata: { labels: { app: 'web' } },
     spec: { ...parse(SPEC), dnsPolicy: 'Default' },

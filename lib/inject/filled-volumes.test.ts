@@ -12,17 +12,17 @@ const mountPoints = (...mounts: readonly (readonly [name: string, mountPath: str
 };
 
 for (const [mounts, expected, why] of [
-  [[['tls', '/etc/tls']], undefined, 'beside it is not inside'],
-  [[['tls', '/etc/app-tls']], undefined, 'nor is a folder whose name begins alike'],
-  [[['tls', '/etc/app/tls/']], ['tls'], 'a slash at the end is none'],
-  [[['cache', '/etc/app/var/cache']], ['var/cache'], 'the folders between are made, too'],
+  [[['tls', '/etc/tls']], undefined, 'a sibling folder needs no mount point'],
+  [[['tls', '/etc/app-tls']], undefined, 'a folder with the same prefix needs no mount point'],
+  [[['tls', '/etc/app/tls/']], ['tls'], 'a trailing slash is ignored'],
+  [[['cache', '/etc/app/var/cache']], ['var/cache'], 'intermediate folders are included'],
   [
     [
       ['tls', '/etc/app/tls'],
       ['keys', '/etc/app/tls/keys'],
     ],
     ['tls'],
-    'what is mounted inside another one is for that one',
+    'a nested mount belongs to its closest parent',
   ],
   [
     [
@@ -31,15 +31,15 @@ for (const [mounts, expected, why] of [
       ['a', '/etc/app/a'],
     ],
     ['a', 'b'],
-    'it may be mounted twice',
+    'a volume that is mounted twice gets the mount points of both',
   ],
-  [[['all', '/etc']], undefined, 'what it is inside of itself is no matter'],
+  [[['all', '/etc']], undefined, 'a parent mount is ignored'],
 ] as const) {
   test(`${mounts.map(([name, at]) => `${name} at ${at}`).join(', ')} beside conf at /etc/app/: ${why}`, () =>
     assert.deepEqual(mountPoints(['conf', '/etc/app/'], ...mounts), expected));
 }
 
-test('whoever mounts it counts, be it an init container', () => {
+test('mounts of init containers also need mount points', () => {
   const volumeMounts = [
     { name: 'conf', mountPath: '/etc/app' },
     { name: 'tls', mountPath: '/etc/app/tls' },
@@ -50,7 +50,7 @@ test('whoever mounts it counts, be it an init container', () => {
   assert.deepEqual(withMountPoints([{ name: 'conf', sources: [] }], pod)[0]?.mountPoints, ['tls']);
 });
 
-test('what others mount inside since is made room for, too, and nothing else of the sidecar changes', () => {
+test('a mount added after injection gets a mount point, and the sidecar is otherwise unchanged', () => {
   const policy = aPolicy({
     sources: [{ configMap: { name: 'web' } }],
     handle: { http: { port: 8080, path: '/' } },
@@ -130,9 +130,9 @@ for (const [defaultMode, pod, expected, why] of [
     0o640,
     { users: [undefined] },
     0o600,
-    'the sidecar has the user of the only container, also where its image alone says it',
+    'the sidecar runs as the user of the only container, even if only the image sets it',
   ],
-  [0o644, { fsGroup: 999, users: [999] }, 0o644, 'a file for everybody stays one'],
+  [0o644, { fsGroup: 999, users: [999] }, 0o644, 'a world-readable file stays world-readable'],
   [0o400, { fsGroup: 999, users: [999, 101] }, 0o440, 'another user reads it by the group'],
   [
     0o400,

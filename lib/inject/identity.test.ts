@@ -18,7 +18,7 @@ const SPEC = {
   volumes: [{ name: 'conf', configMap: { name: 'web' } }],
 };
 
-/** As a Deployment makes it. */
+/** A pod of this Deployment. */
 const podOf = (deployment: string, status?: object) => ({
   metadata: {
     name: `${deployment}-abc-1`,
@@ -46,7 +46,7 @@ for (const [what, running, user] of [
   ],
   ['a pod of another owner runs as 101', podOf('other', runningAs(101)), null],
 ] as const)
-  test(`a user whom the image alone knows is ${user ? 'that of the pods that run' : 'asked for'}, where ${what}`, () => {
+  test(`a user that is set only in the image ${user ? 'is learned from running pods' : 'must be declared'} if ${what}`, () => {
     const users = usersOf(POLICY, [stripPod(running as unknown as RawPod)]);
     const injection = inject(podOf('web'), [{ ...POLICY, status: { memory: { users } } }], OPTIONS);
     if (user === null) return assert.equal(injection.kind, 'refused');
@@ -86,73 +86,73 @@ const SIGNAL = 'signal: { process: nginx }';
 for (const [title, pod, handle, mayShare] of [
   ['one container', 'spec: { containers: [{ name: nginx }] }', SIGNAL, true],
   [
-    'two of users that nobody knows',
+    'two containers with a Secret and unknown users',
     'spec: { containers: [{ name: nginx, envFrom: [{ secretRef: { name: login } }] }, { name: log }] }',
     SIGNAL,
     false,
   ],
   [
-    'two that have no Secret',
+    'two containers without a Secret',
     'spec: { containers: [{ name: nginx }, { name: log }] }',
     SIGNAL,
     true,
   ],
   [
-    'two, one of which mounts a Secret',
+    'two containers and a mounted Secret',
     'spec: { volumes: [{ name: tls, secret: { secretName: tls } }], containers: [{ name: nginx, volumeMounts: [{ name: tls, mountPath: /tls }] }, { name: log }] }',
     SIGNAL,
     false,
   ],
   [
-    'two of one user',
+    'two containers with a Secret and the same user',
     'spec: { securityContext: { runAsUser: 101 }, containers: [{ name: nginx, envFrom: [{ secretRef: { name: login } }] }, { name: log }] }',
     SIGNAL,
     false,
   ],
   [
-    'two, each of a user of its own',
+    'two containers with different users',
     'spec: { securityContext: { runAsUser: 101 }, containers: [{ name: nginx }, { name: log, securityContext: { runAsUser: 102 } }] }',
     SIGNAL,
     true,
   ],
   [
-    'an app beside a mesh, which says its user',
+    'an app and a mesh proxy that declares its user',
     'spec: { containers: [{ name: app }, { name: mesh, securityContext: { runAsUser: 1337 } }] }',
     SIGNAL,
     true,
   ],
   [
-    'one, beside a native sidecar',
+    'a Secret and a native sidecar',
     'spec: { containers: [{ name: nginx, envFrom: [{ secretRef: { name: login } }] }], initContainers: [{ name: mesh, restartPolicy: Always }] }',
     SIGNAL,
     false,
   ],
   [
-    'one, after an init container',
+    'one container and an init container',
     'spec: { containers: [{ name: nginx }], initContainers: [{ name: init }] }',
     SIGNAL,
     true,
   ],
   [
-    'two that share already',
+    'two containers that already share processes',
     'spec: { shareProcessNamespace: true, containers: [{ name: nginx, envFrom: [{ secretRef: { name: login } }] }, { name: log }] }',
     SIGNAL,
     true,
   ],
   [
-    'two that agree',
+    'two containers and the share-processes annotation',
     'metadata: { annotations: { fleetreload.dev/share-processes: "true" } }\nspec: { containers: [{ name: nginx, envFrom: [{ secretRef: { name: login } }] }, { name: log }] }',
     SIGNAL,
     true,
   ],
   [
-    'two, reloaded by http',
+    'two containers and an HTTP handle',
     'spec: { containers: [{ name: nginx, envFrom: [{ secretRef: { name: login } }] }, { name: log }] }',
     'http: { port: 80, path: / }',
     true,
   ],
 ] as const)
-  test(`a pod of ${title} ${mayShare ? 'gets' : 'is asked before it gets'} the sidecar`, () => {
+  test(`a pod with ${title} ${mayShare ? 'gets' : 'must opt in to get'} the sidecar`, () => {
     const message = checkProcessSharing(
       parse(pod) as PodManifest,
       parse(handle) as ReloadPolicy['spec']['handle'],

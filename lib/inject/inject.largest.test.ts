@@ -10,14 +10,14 @@ import { pinPod } from './pin.ts';
 import { patchOf } from '../../operator/webhook/admission-review.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
-/** The API server reads no request that is longer. */
+/** The request size limit of the API server: 3 MiB. */
 const LARGEST = 3 << 20;
 const policy = aPolicy({
   sources: [{ configMap: { name: 'web' } }],
   handle: { http: { port: 8080, path: '/' } },
 });
 
-/** As many as fit into the largest pod. */
+/** Returns as many items as fit into the largest pod. */
 function fill<T>(each: (i: number) => T): T[] {
   return Array.from(
     { length: Math.floor(LARGEST / (JSON.stringify(each(99_999)).length + 1)) },
@@ -136,9 +136,9 @@ const pods: Readonly<Record<string, PodManifest['spec']>> = {
   },
 };
 
-// Nothing is measured: an algorithm that is quadratic in any of these takes minutes.
+// No time is measured: a quadratic algorithm would take minutes on any of these pods.
 for (const [many, spec] of Object.entries(pods)) {
-  test(`the largest pod that the API server lets through keeps nobody waiting, whatever it has many of: ${many}`, () => {
+  test(`injection is fast for a 3 MiB pod filled with ${many}`, () => {
     const pod = { metadata: { labels: { app: 'web' } }, spec };
     const injection = inject(pod, [policy], OPTIONS);
     if (injection.kind === 'injected') patchOf(pod, injection.pod);
@@ -150,7 +150,7 @@ for (const [many, spec] of Object.entries(pods)) {
   });
 }
 
-test('a pod with as many sidecars as fit into it, which two policies select, keeps nobody waiting', () => {
+test('finding contested volumes is fast for a 3 MiB pod filled with sidecars', () => {
   const initContainers = fill((i) => ({ name: `fleet-reload-for-x${i}` }));
   const pod = {
     metadata: { labels: { app: 'web' } },
@@ -160,7 +160,7 @@ test('a pod with as many sidecars as fit into it, which two policies select, kee
   assert.equal(contestedIn(pod, [policy, other])(other).size, 1);
 });
 
-test('where a pod mounts something is found in one look at its mounts, however many they are', () => {
+test('mount points are found in one pass over the mounts', () => {
   const inside = fill((i) => ({ name: `${i}`, mountPath: `/a/${i}` }));
   const pod = { spec: { containers: [{ name: 'app', volumeMounts: [at, ...inside] }] } };
   assert.equal(
@@ -169,7 +169,7 @@ test('where a pod mounts something is found in one look at its mounts, however m
   );
 });
 
-test('a thousand policies with the longest selectors are asked about the pod one after the other', () => {
+test('a pod is injected despite a thousand other policies with the largest selectors', () => {
   const values = Array.from({ length: 64 }, (_, i) => `w${i}`);
   const matchExpressions = Array.from({ length: 16 }, () => ({
     key: 'app',
@@ -197,7 +197,7 @@ test('a thousand policies with the longest selectors are asked about the pod one
   });
 });
 
-test('what does not fit into a variable is said, and the sidecar is not left unable to start', () => {
+test('a pod is refused if its volume list does not fit into an environment variable', () => {
   const items = Array.from({ length: 2000 }, (_, i) => ({
     key: `${i}.conf`,
     path: `${'long/'.repeat(8)}${i}.conf`,
@@ -218,18 +218,18 @@ test('what does not fit into a variable is said, and the sidecar is not left una
   );
 });
 
-test('a variable that is longer than ours is not parsed: it may hold a million values', (t) => {
+test('an oversized volume list is not parsed', (t) => {
   const parse = t.mock.method(JSON, 'parse');
   assert.equal(filledVolumesIn(JSON.stringify(fill(() => ({})))), null);
   assert.equal(parse.mock.callCount(), 0);
 });
 
-test('the readers of a thousand volumes are found in one look at the containers', () => {
-  let looks = 0;
+test('the readers of a thousand volumes are found in one pass over the containers', () => {
+  let reads = 0;
   const containers = Array.from({ length: 100 }, (_, i) => ({
     name: `${i}`,
     get volumeMounts() {
-      looks += 1;
+      reads += 1;
       return [at];
     },
   }));
@@ -238,23 +238,23 @@ test('the readers of a thousand volumes are found in one look at the containers'
     filledBy(sourcesOf(policy.spec.sources), { spec: { containers, volumes } }, 1).length,
     1_000,
   );
-  assert.equal(looks, 100);
+  assert.equal(reads, 100);
 });
 
-test('the sources of older policies are looked at once, however many sources the policy has', () => {
-  let looks = 0;
+test('the sources of older policies are read once, however many sources the policy has', () => {
+  let reads = 0;
   const older = {
     ...policy,
     metadata: { ...policy.metadata, name: 'a', uid: 'a' },
     get spec() {
-      looks += 1;
+      reads += 1;
       return policy.spec;
     },
   };
   const nameOf = startsOn({ ...policy, status: { stableRevision: 'r1' } }, [older]);
-  const once = looks;
+  const once = reads;
   for (const name of ['web', 'other']) nameOf({ kind: 'ConfigMap', name });
-  assert.deepEqual([once > 0, looks], [true, once]);
+  assert.deepEqual([once > 0, reads], [true, once]);
 });
 
 test('a pod with 50,000 references is pinned to 64 sources with long names of dashes', () => {

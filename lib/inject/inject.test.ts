@@ -13,16 +13,16 @@ for (const { name, why, policy, pod, answer } of shapes()) {
   test(`${name}: ${why}`, () => {
     const before = structuredClone(pod);
     const injection = inject(pod, [policy], OPTIONS);
-    assert.deepEqual(pod, before, 'the pod that was given stays as it is');
+    assert.deepEqual(pod, before, 'the input pod is not modified');
     assert.deepEqual(injection, answer);
     if (injection.kind !== 'injected') return;
     const again = inject(injection.pod, [policy], { ...OPTIONS, image: 'localhost/another:1' });
-    assert.deepEqual(again, injection, 'injected again, nothing changes');
+    assert.deepEqual(again, injection, 'injection is idempotent');
   });
 }
 
-test('of many small files each takes a page of memory: a pod gets room for as many as its policy has', () => {
-  const roomAt = (status: ReloadPolicyStatus) => {
+test('volume and memory limits grow with the number of files, because each file takes a page', () => {
+  const limitsFor = (status: ReloadPolicyStatus) => {
     const { policy, pod } = nginxShape();
     const injection = inject(pod, [{ ...policy, status }], OPTIONS);
     assert.equal(injection.kind, 'injected');
@@ -32,24 +32,24 @@ test('of many small files each takes a page of memory: a pod gets room for as ma
     );
     return [...limits, initContainers[0]?.resources?.limits?.memory];
   };
-  const roomWith = (files: number) =>
-    roomAt({ observedGeneration: 1, stableRevision: '0123456789abcdef', memory: { files } });
-  assert.deepEqual(roomWith(350), ['24Mi', '8Mi', '104Mi']);
-  assert.deepEqual(roomWith(5_000), ['122Mi', '29Mi', '202Mi']);
+  const limitsWithFiles = (files: number) =>
+    limitsFor({ observedGeneration: 1, stableRevision: '0123456789abcdef', memory: { files } });
+  assert.deepEqual(limitsWithFiles(350), ['24Mi', '8Mi', '104Mi']);
+  assert.deepEqual(limitsWithFiles(5_000), ['122Mi', '29Mi', '202Mi']);
   assert.deepEqual(
-    roomAt({ observedGeneration: 0 }),
-    roomWith(5_000),
-    'nobody has looked at the policy yet',
+    limitsFor({ observedGeneration: 0 }),
+    limitsWithFiles(5_000),
+    'the policy has not been reconciled yet',
   );
   const reasons = [{ reason: 'SourceMissing', text: 'ConfigMap web-config is not there' }];
   assert.deepEqual(
-    roomAt({ observedGeneration: 1, reasons }),
-    roomWith(5_000),
+    limitsFor({ observedGeneration: 1, reasons }),
+    limitsWithFiles(5_000),
     'the operator saw the policy before its source',
   );
 });
 
-test('a pod whose sources are no revision starts on the live objects; with a stable one it starts on that', () => {
+test('a pod whose sources are too large starts on the live objects, unless there is a stable revision', () => {
   const { policy, pod } = nginxShape();
   const reasons = [
     {
@@ -72,7 +72,7 @@ test('a pod whose sources are no revision starts on the live objects; with a sta
   );
 });
 
-test('the pod of examples/nginx comes out as it stands there with a sidecar by hand, but for what injection says itself', () => {
+test('injection matches the hand-written sidecar in examples/nginx, apart from generated settings', () => {
   const [deployment] = parseAllDocuments(readFileSync('examples/nginx/4-web.yaml', 'utf8'), {
     merge: true,
   });
@@ -87,11 +87,11 @@ test('the pod of examples/nginx comes out as it stands there with a sidecar by h
   sidecar.env.push(ours.env?.find(({ name }) => name === 'FLEETRELOAD_VOLUMES'));
   sidecar.volumeMounts[0].mountPath = '/fleet/volumes/web-config';
   sidecar.securityContext = { ...byHand.securityContext, ...sidecar.securityContext };
-  delete sidecar.securityContext.fsGroup; // the pod's alone
+  delete sidecar.securityContext.fsGroup; // Only a pod has an fsGroup.
   assert.deepEqual(ours, sidecar);
 
   const room = byHand.volumes.find(({ name }: { name: string }) => name === 'web-config').emptyDir;
-  room.sizeLimit = '24Mi'; // by hand, for what one knows of the config; here for the largest revision there may be
+  room.sizeLimit = '24Mi'; // Injection sizes the volume for the largest possible revision.
   assert.deepEqual(byName(volumes ?? []), byName(byHand.volumes));
   assert.deepEqual(containers[0]?.volumeMounts, byHand.containers[0].volumeMounts);
   assert.deepEqual(spec, {
@@ -111,7 +111,9 @@ function byName<T extends { readonly name: string }>(all: readonly T[]): readonl
   return all.toSorted((a, b) => a.name.localeCompare(b.name));
 }
 
-/** A pod whose sidecar fills its files, and whose variables are pinned: both are of the revision that its slot allows. */
+/**
+ * A pod with files from the sidecar and pinned variables. Both come from the revision of its slot.
+ */
 
 const POD = `
 metadata: { labels: { app: web } }
@@ -132,7 +134,7 @@ const refsIn = ({ spec }: PodManifest) =>
   referencesIn(spec as Referring).filter((ref) => ref !== 'ConfigMap/fleetreload-ca');
 const PINNED = 'ConfigMap/web-aaaaaaaaaaaaaaaa';
 
-async function made(pod: PodManifest, restartOn: object): Promise<PodManifest> {
+async function admit(pod: PodManifest, restartOn: object): Promise<PodManifest> {
   const policy = policyOf(restartOn);
   const injection = inject(pod, [policy], OPTIONS);
   assert.equal(injection.kind, 'injected', JSON.stringify(injection));
@@ -157,8 +159,8 @@ async function made(pod: PodManifest, restartOn: object): Promise<PodManifest> {
   return pinning.kind === 'pinned' ? pinning.pod : pod;
 }
 
-test('its variables, and what its sidecar starts on, are of one revision', async () => {
-  const pod = await made(parse(POD), { variables: true });
+test('the variables and the initial files of a pod come from the same revision', async () => {
+  const pod = await admit(parse(POD), { variables: true });
   assert.deepEqual(refsIn(pod), [PINNED]);
   assert.equal(
     pod.spec.containers[0]?.env?.[0]?.valueFrom?.configMapKeyRef?.name,
@@ -166,9 +168,9 @@ test('its variables, and what its sidecar starts on, are of one revision', async
   );
 });
 
-test('the webhook may be asked again', async () => {
-  const pod = await made(parse(POD), { variables: true });
-  assert.deepEqual(await made(pod, { variables: true }), pod);
+test('injecting and pinning a pod again changes nothing', async () => {
+  const pod = await admit(parse(POD), { variables: true });
+  assert.deepEqual(await admit(pod, { variables: true }), pod);
 });
 
 test('a variable of a source is refused, unless the policy restarts pods for it', () => {
@@ -211,7 +213,7 @@ test('a variable of a key that the policy does not take stays as it is', async (
   assert.deepEqual(pinning.kind === 'pinned' && refsIn(pinning.pod), ['ConfigMap/web', PINNED]);
 });
 
-test('pods of a template whose first one did not start with the sidecar come without it, and say why', () => {
+test('pods get no sidecar, with a reason, if an earlier pod of their template failed to start with it', () => {
   const policy = aPolicy({
     sources: [{ configMap: { name: 'web' } }],
     handle: { http: { port: 8080, path: '/' } },

@@ -41,7 +41,7 @@ const PINNED = POD.replaceAll('name: web, key', 'name: web-aaaaaaaaaaaaaaaa, key
   .replaceAll('secretName: login', 'secretName: login-bbbbbbbbbbbbbbbb')
   .replaceAll('{ name: extra, optional', '{ name: extra-0000000000000000, optional');
 
-test('volumes, items, projected volumes, subPath, env and envFrom of all containers refer to the kept objects, and all else stays', () => {
+test('every kind of reference to a source is rewritten to its copy, and nothing else changes', () => {
   const { spec, metadata } = pinPod(parse(POD), revision) ?? {};
   assert.deepEqual(spec, parse(PINNED).spec);
   assert.deepEqual(metadata, {
@@ -57,7 +57,7 @@ test('a copy of a pinned pod is pinned anew', () => {
   assert.deepEqual(pinPod(copy, next), pinPod(parse(POD), next));
 });
 
-test('a pod that cannot start without a source that is not there yet reads it live', () => {
+test('a required source that does not exist yet is not pinned', () => {
   const pod = parse(POD.replace('{ name: extra, optional: true }', '{ name: extra }'));
   assert.match(JSON.stringify(pinPod(pod, revision)), /"configMap":{"name":"extra"}/);
 });

@@ -9,13 +9,13 @@ const aPod = (resources: Resources = {}): PodManifest => ({
 const fixed = { cpu: '1', memory: '64Mi' };
 
 for (const [bounds, pod, requests, limits, why] of [
-  [{}, aPod(), '5m 24Mi', '- 104Mi', 'without a LimitRange it asks for little'],
+  [{}, aPod(), '5m 24Mi', '- 104Mi', 'the defaults apply without a LimitRange'],
   [
     { cpu: { min: 50 }, memory: { min: 64 } },
     aPod(),
     '50m 64Mi',
     '- 104Mi',
-    'it asks for the minimum',
+    'requests are raised to the minimum',
   ],
   [
     { memory: { min: 256 } },
@@ -29,28 +29,28 @@ for (const [bounds, pod, requests, limits, why] of [
     aPod(),
     '5m 24Mi',
     '100m 64Mi',
-    'a maximum wants a limit',
+    'a maximum requires a limit',
   ],
   [
     { cpu: { ratio: 10 }, memory: { ratio: 2 } },
     aPod(),
     '20m 52Mi',
     '200m 104Mi',
-    'the limit is at most so many times the request',
+    'requests are raised to meet the ratio',
   ],
   [
     { cpu: { max: 100 } },
     aPod({ limits: fixed }),
     '100m 104Mi',
     '100m 104Mi',
-    'a pod that is Guaranteed stays so',
+    'a Guaranteed pod stays Guaranteed',
   ],
   [
     { cpu: { min: 500 } },
     aPod({ limits: fixed }),
     '500m 104Mi',
     '500m 104Mi',
-    'with a minimum as well',
+    'a Guaranteed pod also meets the minimum',
   ],
 ] as const)
   test(`resources of the sidecar in ${JSON.stringify(bounds)}: ${why}`, () => {
@@ -60,12 +60,12 @@ for (const [bounds, pod, requests, limits, why] of [
       1,
       bounds,
     );
-    const said = ({ cpu = '-', memory = '-' }: Resources['requests'] & {} = {}) =>
+    const format = ({ cpu = '-', memory = '-' }: Resources['requests'] & {} = {}) =>
       `${cpu} ${memory}`;
-    assert.deepEqual([said(answer.requests), said(answer.limits)], [requests, limits]);
+    assert.deepEqual([format(answer.requests), format(answer.limits)], [requests, limits]);
   });
 
-test('in a pod that says its resources as a whole the sidecar asks for nothing', () => {
+test('the sidecar sets no resources in a pod with pod-level resources', () => {
   const { spec } = aPod();
   assert.deepEqual(
     resourcesFor({ spec: { ...spec, resources: { limits: fixed } } }, [], 1, { cpu: { min: 50 } }),

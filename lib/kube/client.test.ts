@@ -29,7 +29,7 @@ for (const [resource, at, path, message] of [
     PODS,
     { namespace: 'shop', name: 'a/../b?x' },
     '/api/v1/namespaces/shop/pods/a%2F..%2Fb%3Fx',
-    'a name cannot leave its place',
+    'a name is URL-encoded',
   ],
 ] as const) {
   test(`a path is ${path}, since ${message}`, () => assert.equal(pathOf(resource, at), path));
@@ -41,11 +41,11 @@ for (const at of [
   { name: '..' },
   { subresource: 'status' },
 ] satisfies At[]) {
-  test(`no path is made of ${JSON.stringify(at)}, which would mean other objects`, () =>
+  test(`pathOf rejects ${JSON.stringify(at)}, which would address other objects`, () =>
     assert.throws(() => pathOf(PODS, at)));
 }
 
-test('a collection is that of one namespace, or of all', () => {
+test('a collection path covers one namespace or all', () => {
   assert.deepEqual(
     [pathIn(PODS, 'shop'), pathIn(PODS, null)],
     ['/api/v1/namespaces/shop/pods', '/api/v1/pods'],

@@ -11,13 +11,7 @@ const status = (code: number, reason: string, rest: Partial<ApiStatus> = {}): Ap
 
 for (const [http, body, kind, reason, message] of [
   [409, status(409, 'Conflict'), 'refusal', 'Conflict', 'another write was faster'],
-  [
-    422,
-    status(422, 'Invalid', { details: {} }),
-    'refusal',
-    'Conflict',
-    'the object is not what a JSON patch tests',
-  ],
+  [422, status(422, 'Invalid', { details: {} }), 'refusal', 'Conflict', 'a JSON patch test failed'],
   [
     422,
     status(422, 'Invalid', { details: { name: 'a', causes: [] } }),
@@ -32,13 +26,19 @@ for (const [http, body, kind, reason, message] of [
     'Forbidden',
     'a quota or a missing right does not heal by itself',
   ],
-  [429, status(429, 'TooManyRequests'), 'outage', 'TooManyRequests', 'it is not now'],
+  [
+    429,
+    status(429, 'TooManyRequests'),
+    'outage',
+    'TooManyRequests',
+    'the request can be retried later',
+  ],
   [
     500,
     status(500, 'InternalError'),
     'outage',
     'InternalError',
-    'a webhook that is away is told so',
+    'an unreachable webhook causes this status',
   ],
   [503, null, 'outage', 'HTTP503', 'a load balancer answers without a Status'],
   [
@@ -56,7 +56,7 @@ for (const [http, body, kind, reason, message] of [
   });
 }
 
-test('a network that gives no answer is an outage with the code of the network', () => {
+test('a network failure is an outage with the network error code', () => {
   const error = outageOf(
     'GET /x',
     Object.assign(new Error('connect ECONNREFUSED 10.0.0.1:6443'), { code: 'ECONNREFUSED' }),
@@ -65,7 +65,7 @@ test('a network that gives no answer is an outage with the code of the network',
   assert.equal(error.message, 'GET /x: no answer: connect ECONNREFUSED 10.0.0.1:6443');
 });
 
-test('that a namespace is being deleted is told apart from a right that is missing', () => {
+test('a terminating namespace is distinguished from a missing permission', () => {
   const causes = [
     {
       reason: 'NamespaceTerminating',
@@ -82,7 +82,7 @@ test('that a namespace is being deleted is told apart from a right that is missi
   assert.deepEqual([error.kind, error.reason], ['refusal', 'NamespaceTerminating']);
 });
 
-test('how long to stay away is taken from the Status, else from the header', () => {
+test('the retry delay comes from the Status, or else from the Retry-After header', () => {
   const told = status(429, 'TooManyRequests', { details: { retryAfterSeconds: 3 } });
   assert.equal(refusalOf('x', 429, told, '9').retryAfterMs, 3_000);
   assert.equal(refusalOf('x', 429, null, '9').retryAfterMs, 9_000);
@@ -90,7 +90,7 @@ test('how long to stay away is taken from the Status, else from the header', () 
   assert.equal(refusalOf('x', 429, null, 'Wed, 21 Oct 2026 07:28:00 GMT').retryAfterMs, null);
 });
 
-test('a version that is too old or beyond the present is expired', () => {
+test('a resource version that is too old or too new counts as expired', () => {
   const beyond = status(504, 'Timeout', {
     details: { causes: [{ reason: 'ResourceVersionTooLarge' }] },
   });
@@ -99,7 +99,7 @@ test('a version that is too old or beyond the present is expired', () => {
   assert.equal(isExpired(refusalOf('x', 504, status(504, 'Timeout'))), false);
 });
 
-test("the server's words about a malformed Secret are not repeated, since they may quote it", () => {
+test('the server message about a malformed Secret is dropped, because it may quote the Secret', () => {
   const words = {
     message: 'cannot unmarshal "hunter2"',
     details: { causes: [{ field: 'data.password', message: 'hunter2' }] },
@@ -135,7 +135,7 @@ for (const [message, kept] of [
     "ValidatingAdmissionPolicy 'p' with binding 'b' denied request",
   ],
 ] as const)
-  test(`who denied a Secret is told, and not what was said about it: ${kept}`, () => {
+  test(`the error for a denied Secret names the admission check and drops its message: ${kept}`, () => {
     for (const code of [400, 403, 422, 500]) {
       const error = refusalOf(
         'PUT /api/v1/namespaces/shop/secrets/a',
@@ -146,7 +146,7 @@ for (const [message, kept] of [
     }
   });
 
-test('other words for a denial of a Secret are cut there as well, and those of a webhook that fails', () => {
+test('details of other denials and webhook failures are also dropped for a Secret', () => {
   const told = (message: string) =>
     refusalOf('PUT /api/v1/secrets/a', 500, status(500, 'InternalError', { message })).message;
   assert.match(told('plugin x denied the request: hunter2'), /: plugin x denied the request$/);
@@ -162,7 +162,7 @@ const waits = (random: number) =>
     backoffMs(failures, { baseMs: 100, maxMs: 1_000, random: () => random }),
   );
 
-test('each wait is twice the one before, up to the longest', () =>
+test('the backoff doubles up to its maximum', () =>
   assert.deepEqual(waits(1), [100, 200, 400, 800, 1_000]));
-test('a wait is at least half of what it could be', () =>
+test('jitter shortens the backoff by half at most', () =>
   assert.deepEqual(waits(0), [50, 100, 200, 400, 500]));

@@ -9,14 +9,14 @@ const rows: readonly [string, string, string | null][] = [
     'two | three | four',
   ],
   [
-    'the first of them go where they do not fit',
+    'earlier lines are dropped if they do not fit',
     `${'a'.repeat(150)}\nfetching\nexpected 200, got 500`,
     'fetching | expected 200, got 500',
   ],
   ['a line that is too long is cut', 'x'.repeat(200), `${'x'.repeat(159)}…`],
-  ['what a terminal would obey is escaped', '\u001b[31mred\u0007', '\\u{1b}[31mred\\u{7}'],
-  ['nothing was said', ' \n', null],
+  ['control characters are escaped', '\u001b[31mred\u0007', '\\u{1b}[31mred\\u{7}'],
+  ['blank output gives null', ' \n', null],
 ];
 for (const [title, text, expected] of rows) {
-  test(`last words: ${title}`, () => assert.equal(lastLines(text), expected));
+  test(`last lines: ${title}`, () => assert.equal(lastLines(text), expected));
 }

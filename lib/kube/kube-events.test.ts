@@ -61,7 +61,7 @@ test('a StatefulSet is stuck for the reason in its newest Event, unless it has m
   assert.deepEqual(
     asked,
     [['/api/v1/namespaces/shop/events', { query: { fieldSelector, limit: 50 }, maxSize: 1 << 20 }]],
-    'asked once in 10 s, and for little',
+    'Events are listed once in 10 s, with size limits',
   );
   now += 600_000;
   assert.equal(await stuck([]), null, 'the Event is old');

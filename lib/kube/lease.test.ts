@@ -15,17 +15,17 @@ import {
   renewed,
 } from './lease.ts';
 
-test('a leader whose renewal hangs has lost at its deadline, not when the call ends', {
+test('a leader whose renewal hangs steps down at its deadline, without waiting for the call', {
   timeout: 10_000,
 }, async (t) => {
-  const { leading, election } = stand(t, { hang: true, renewDeadlineMs: 50 });
+  const { leading, election } = startCandidate(t, { hang: true, renewDeadlineMs: 50 });
   const signal = await leading;
   if (!signal.aborted) await once(signal, 'abort');
   assert.match(String(signal.reason), /could not be renewed for 50 ms/);
   assert.equal(election.isLeading(), false);
 });
 
-test('a process that was frozen beyond its deadline does not lead, before any timer has told it', () => {
+test('a process that was suspended past its deadline stops leading before any timer fires', () => {
   const heldFor = (ms: number) =>
     createLeadership({ metadata: { name: 'l' } }, performance.now() + ms);
   assert.deepEqual([isHeld(heldFor(10_000)), isHeld(heldFor(-1))], [true, false]);
@@ -33,7 +33,7 @@ test('a process that was frozen beyond its deadline does not lead, before any ti
 
 test('the Lease is released when the work has ended, not before', async (t) => {
   const work = Promise.withResolvers<void>();
-  const { writes, leading, election, stop } = stand(t, { work: work.promise });
+  const { writes, leading, election, stop } = startCandidate(t, { work: work.promise });
   const signal = await leading;
   stop();
   assert.equal(signal.aborted, true);
@@ -50,24 +50,24 @@ test('the Lease is released when the work has ended, not before', async (t) => {
   );
 });
 
-test('the Lease of a process that has ended is taken at once, and no other', {
+test('a held Lease is taken immediately only if its holder is known to have ended', {
   timeout: 10_000,
 }, async (t) => {
   const ended = new Set<string>();
-  const { leading, election, writes } = stand(t, {
+  const { leading, election, writes } = startCandidate(t, {
     heldBy: 'other',
     hasEnded: (identity) => ended.has(identity),
   });
-  const look = async () => {
+  const pollOnce = async () => {
     election.poll();
     for (let i = 0; i < 20; i++) await turn();
   };
-  await look();
+  await pollOnce();
   ended.add('another');
-  await look();
+  await pollOnce();
   assert.deepEqual([election.holder(), writes], ['other', []]);
   ended.add('other');
-  await look();
+  await pollOnce();
   await leading;
   assert.deepEqual(
     [writes[0]?.spec?.holderIdentity, writes[0]?.spec?.leaseTransitions],
@@ -75,15 +75,18 @@ test('the Lease of a process that has ended is taken at once, and no other', {
   );
 });
 
-/** A candidate before a Lease that nobody holds; `hang`: no renewal is ever answered. */
-function stand(
+/**
+ * Starts a candidate for a Lease that is free unless `heldBy` is set. With `hang`, renewals never
+ * return.
+ */
+function startCandidate(
   t: TestContext,
   {
     hang = false,
     renewDeadlineMs = 60_000,
     work = Promise.resolve() as Promise<void>,
     ...given
-  }: Standing,
+  }: CandidateOptions,
 ) {
   const ours = new AbortController();
   t.after(() => ours.abort());
@@ -126,7 +129,7 @@ function stand(
   };
 }
 
-type Standing = {
+type CandidateOptions = {
   readonly hang?: boolean;
   readonly renewDeadlineMs?: number;
   readonly work?: Promise<void>;
@@ -146,7 +149,7 @@ const held = lease({
   leaseTransitions: 4,
 });
 
-test('a Lease whose times are long past is held as long as it was seen to change', () => {
+test('a Lease expires by the local time since its last change, not by its own timestamps', () => {
   const first = observe(null, held, 1_000);
   assert.equal(isFree(held, 'me', first, 15_999, 15_000), false);
   assert.equal(isFree(held, 'me', first, 16_000, 15_000), true);
@@ -154,12 +157,12 @@ test('a Lease whose times are long past is held as long as it was seen to change
   assert.equal(isFree(later, 'me', observe(first, later, 15_000), 16_000, 15_000), false);
 });
 
-test('looking again does not prolong what did not change', () => {
+test('observing an unchanged Lease does not extend it', () => {
   const first = observe(null, held, 1_000);
   assert.equal(observe(first, held, 9_000), first);
 });
 
-test('a holder that promised a shorter time is waited for no longer than that', () => {
+test('a shorter lease duration from the holder is honoured', () => {
   const short = lease({ ...held.spec, leaseDurationSeconds: 1 });
   assert.equal(isFree(short, 'me', observe(null, short, 0), 1_000, 15_000), true);
 });
@@ -174,7 +177,7 @@ for (const [what, spec] of [
     assert.equal(isFree(lease(spec), 'me', observe(null, lease(spec), 0), 0, 15_000), true));
 }
 
-test('each taking raises the transitions, also the same holder anew and after a release', () => {
+test('every acquisition increments the transitions, even by the same holder or after a release', () => {
   const first = taken(lease(undefined), 'me', 15_000, NOON);
   assert.equal(first.spec?.leaseTransitions, 1);
   assert.equal(taken(first, 'me', 15_000, NOON).spec?.leaseTransitions, 2);
@@ -186,7 +189,7 @@ test('a renewal never lowers the transitions, whoever wrote them', () => {
   assert.equal(renewed(held, 2, NOON).spec?.leaseTransitions, 4);
 });
 
-test('times have the six digits that the API server insists on, and other fields stay', () => {
+test('timestamps have six fractional digits, and unknown fields are preserved', () => {
   const strange = { ...held, spec: { ...held.spec, strategy: 'OldestEmulationVersion' } };
   const next = taken(strange, 'me', 2_500, NOON);
   assert.deepEqual(next.spec, {

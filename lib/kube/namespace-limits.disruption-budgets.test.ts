@@ -8,17 +8,17 @@ const budget = (changes: Partial<RawBudget>): RawBudget => ({
 });
 
 const cases: [status: RawBudget['status'], left: number, why: string][] = [
-  [{ disruptionsAllowed: 3, observedGeneration: 2 }, 3, 'as its controller counted'],
-  [{ disruptionsAllowed: 3, observedGeneration: 1 }, 0, 'counted for the spec before'],
-  [{ observedGeneration: 2 }, 0, 'counted, and none'],
-  [undefined, 0, 'not counted yet'],
+  [{ disruptionsAllowed: 3, observedGeneration: 2 }, 3, 'the status is current'],
+  [{ disruptionsAllowed: 3, observedGeneration: 1 }, 0, 'the status is for an older generation'],
+  [{ observedGeneration: 2 }, 0, 'no disruptions are allowed'],
+  [undefined, 0, 'there is no status yet'],
 ];
 for (const [status, left, why] of cases) {
   test(`a budget with status ${JSON.stringify(status)} leaves ${left}: ${why}`, () =>
     assert.equal(stripBudget(budget({ ...(status && { status }) })).left, left));
 }
 
-test('no selector covers no pod, an empty one covers all, and another one those that it matches', () => {
+test('a missing selector covers no pods, an empty one covers all, and any other covers its matches', () => {
   const of = (spec: RawBudget['spec']) =>
     covers(stripBudget(budget({ ...(spec && { spec }) })), { app: 'web' });
   assert.deepEqual(

@@ -25,13 +25,13 @@ for (const [item, expected, why] of [
     { cpu: { max: 2000 }, memory: { max: 953 } },
     'a maximum is rounded down',
   ],
-  [{ maxLimitRequestRatio: { cpu: '2500m' } }, { cpu: { ratio: 2 } }, 'so is a ratio'],
+  [{ maxLimitRequestRatio: { cpu: '2500m' } }, { cpu: { ratio: 2 } }, 'a ratio is rounded down'],
   [{ min: { 'ephemeral-storage': '1Gi' } }, {}, 'the sidecar asks for no storage'],
 ] as const)
   test(`a LimitRange with ${JSON.stringify(item)}: ${why}`, () =>
     assert.deepEqual(aRange({ type: 'Container', ...item }).bounds, expected));
 
-test('what a LimitRange says of whole pods and of claims is not about a container', () => {
+test('LimitRange entries for pods and claims are ignored', () => {
   assert.deepEqual(
     aRange(
       { type: 'Pod', max: { cpu: '1' } },
@@ -41,7 +41,7 @@ test('what a LimitRange says of whole pods and of claims is not about a containe
   );
 });
 
-test('of several LimitRanges the tightest bounds count', () => {
+test('the tightest bounds of several LimitRanges apply', () => {
   const [one, two] = [
     aRange({ type: 'Container', min: { cpu: '50m' }, max: { cpu: '1' } }),
     aRange({

@@ -11,10 +11,10 @@ import { stripWorkload } from './workloads.ts';
 const LONG = 'x'.repeat(20_000);
 
 test('ten thousand large pods that are made and deleted leave nothing behind', async () => {
-  const once = createInterner();
+  const intern = createInterner();
   const cache = createCache<RawPod, Pod>(
     (raw, before) =>
-      once(
+      intern(
         stripPod(raw, before),
         'labels',
         'owner',
@@ -48,7 +48,7 @@ const META = { name: 'web', namespace: 'shop', uid: '1', resourceVersion: '1' };
 for (const [what, keep] of [
   ['annotations', (i) => stripPod(aLargePod(i, aText(i), 1))],
   [
-    'why no node takes a pod',
+    'the PodScheduled message of a pod',
     (i) =>
       stripPod({
         metadata: META,
@@ -56,7 +56,7 @@ for (const [what, keep] of [
       }),
   ],
   [
-    'why a Deployment makes no pod',
+    'the ReplicaFailure message of a Deployment',
     (i) =>
       stripWorkload('Deployment', {
         metadata: META,
@@ -75,10 +75,10 @@ function aCondition(type: string, status: string, i: number) {
   return { type, status, message: aText(i) };
 }
 
-/** In MB. */
+/** The used heap in MB, after garbage collection. */
 async function heap(): Promise<number> {
   setFlagsFromString('--expose-gc');
-  // What a WeakRef gave out stays until the turn ends.
+  // The target of a WeakRef stays alive until the current turn of the event loop ends.
   await setImmediate();
   (runInNewContext('gc') as () => void)();
   return process.memoryUsage().heapUsed / 1e6;

@@ -4,11 +4,11 @@ import { boundLabels, boundReferences, boundVariables } from './pod-marks.ts';
 import { stripPod } from './pods.ts';
 import { aLargePod, many } from './testing/large-pod.ts';
 
-test('of the largest pod 30 KB are kept', () => {
+test('the largest pod is stripped to under 30 KB', () => {
   const pod = stripPod(aLargePod(1, 'x'.repeat(250_000), 300));
   const kept = JSON.stringify(pod).length;
   assert.ok(kept < 30_000, `${kept} characters`);
-  assert.equal(pod.labels['app'], 'web', 'selectors find it all the same');
+  assert.equal(pod.labels['app'], 'web', 'selectors still match the pod');
   assert.equal(pod.owner, null);
 });
 
@@ -20,17 +20,17 @@ test('an ordinary pod is kept as it is', () => {
   assert.equal(boundVariables(references), references);
 });
 
-test('a pod that is pinned to 64 sources with long names is known by all of them', () => {
+test('references to 64 pinned sources with long names are all kept', () => {
   const references = many(64, (i) => `ConfigMap/${'x'.repeat(95)}${i}-0123456789abcdef`);
   assert.equal(boundReferences(references), references);
 });
 
-test('a pod with more references than are kept still has a Secret, so that nobody quotes it', () => {
+test('a truncated list of references keeps a Secret, so that the pod is still never quoted', () => {
   const references = [...many(1_000, (i) => `ConfigMap/config-${i}`), 'Secret/login'];
   assert.ok(boundReferences(references).includes('Secret/login'));
 });
 
-test('a pod with more variables than are kept takes all keys of their objects', () => {
+test('too many variables collapse into a wildcard for their object', () => {
   assert.deepEqual(boundVariables(many(1_000, (i) => `ConfigMap/web/KEY_${i}`)), [
     'ConfigMap/web/*',
   ]);

@@ -36,15 +36,15 @@ const cases: [
     'web-app-5d9c7b',
     { 'pod-template-hash': '5d9c7b' },
     'Deployment web-app',
-    'its ReplicaSet is named for it',
+    'the ReplicaSet is named after its Deployment',
   ],
-  ['ReplicaSet', 'bare', {}, null, 'a ReplicaSet of nobody replaces no pods by others'],
+  ['ReplicaSet', 'bare', {}, null, 'a standalone ReplicaSet does not roll out'],
   [
     'ReplicaSet',
     'canary-1',
     { 'pod-template-hash': '5d9c7b' },
     null,
-    'named otherwise, it is of another kind',
+    'the name does not end in the template hash',
   ],
   [
     'StatefulSet',
@@ -81,13 +81,13 @@ test('a deleted pod has its whole grace period to shut down', () => {
   assert.equal(stripPod({ metadata }).graceEndsAt, undefined);
 });
 
-test('who merely owns a pod and does not control it is not asked', () =>
+test('an owner that is not the controller is ignored', () =>
   assert.equal(
     stripPod(aPod('StatefulSet', 'db', { 'controller-revision-hash': 'db-77' }, false)).owner,
     null,
   ));
 
-test('where a pod is comes from its spec, its address from its status, and a new one has neither', () => {
+test('the node comes from the spec and the IP from the status, and a new pod has neither', () => {
   const { node, ip } = stripPod(aPod('Job', 'j', {}));
   assert.deepEqual([node, ip], ['node-1', '10.0.0.7']);
   const { metadata } = aPod('Job', 'j', {});
@@ -99,10 +99,12 @@ const runs = (minute: number) => ({ running: { startedAt: at(minute) } });
 const ran = (minute: number) => ({ terminated: { startedAt: at(minute) } });
 const waits = { waiting: { reason: 'CrashLoopBackOff' } };
 
-/** What is kept of a pod that told of its app's container so, one after the other, and at which minutes it says that the app started. */
-function startsAfter(...told: readonly { state: object; lastState?: object }[]): readonly number[] {
+/** Applies these container statuses in order, and returns the recorded start times in minutes. */
+function startsAfter(
+  ...statuses: readonly { state: object; lastState?: object }[]
+): readonly number[] {
   let pod: ReturnType<typeof stripPod> | undefined;
-  for (const states of told)
+  for (const states of statuses)
     pod = stripPod(
       {
         ...aPod('Job', 'j', {}),
@@ -113,10 +115,10 @@ function startsAfter(...told: readonly { state: object; lastState?: object }[]):
   return (pod?.containers[0]?.starts ?? []).map((start) => (start - Date.parse(at(0))) / 60_000);
 }
 
-test('a container that started once says so once, however often it is told', () =>
+test('a start that appears in several statuses is recorded once', () =>
   assert.deepEqual(startsAfter({ state: runs(1), lastState: {} }, { state: runs(1) }), [1]));
 
-test('each start counts, also those that the status tells of no more', () =>
+test('starts are remembered after they disappear from the status', () =>
   assert.deepEqual(
     startsAfter(
       { state: runs(1) },
@@ -127,26 +129,26 @@ test('each start counts, also those that the status tells of no more', () =>
     [1, 2, 3, 4],
   ));
 
-test('a start that nobody looked at in time is told by the next status', () =>
+test('a missed start is recovered from lastState', () =>
   assert.deepEqual(
     startsAfter({ state: runs(1) }, { state: runs(3), lastState: ran(2) }),
     [1, 2, 3],
   ));
 
-test('a container that waits to be started again did start', () =>
+test('the last start of a container in back-off is recorded', () =>
   assert.deepEqual(startsAfter({ state: waits, lastState: ran(2) }), [2]));
 
-test('one that has just ended did start, too', () =>
+test('the start of a terminated container is recorded', () =>
   assert.deepEqual(startsAfter({ state: ran(2), lastState: ran(1) }), [1, 2]));
 
-test('a crash loop of days keeps no more starts than a policy can forgive', () => {
-  const told = Array.from({ length: 150 }, (_, minute) => ({
+test('a long crash loop keeps only 101 starts, enough to exceed any restart limit', () => {
+  const statuses = Array.from({ length: 150 }, (_, minute) => ({
     state: { running: { startedAt: new Date(minute * 60_000).toISOString() } },
   }));
-  assert.equal(startsAfter(...told).length, 101);
+  assert.equal(startsAfter(...statuses).length, 101);
 });
 
-test('of two containers each has its own starts', () => {
+test('starts are recorded per container', () => {
   const of = (name: string, minute: number) => ({ name, ready: true, state: runs(minute) });
   const first = stripPod({
     ...aPod('Job', 'j', {}),
@@ -183,7 +185,7 @@ for (const [states, minute, why] of endings)
     assert.equal(pod.containers[0]?.endedAt, minute === null ? null : Date.parse(at(minute)));
   });
 
-test('a pod says since when it is not Ready', () => {
+test('unreadySince is the time at which the Ready condition became False', () => {
   const of = (status: string) =>
     stripPod({
       ...aPod('Job', 'j', {}),
@@ -195,7 +197,7 @@ test('a pod says since when it is not Ready', () => {
 
 const native = (name: string) => ({ name, restartPolicy: 'Always' });
 
-test('a native sidecar of the user’s own is known by its container, too: ours, and init containers that end, are not', () => {
+test('native sidecars are tracked, except for ours, and ordinary init containers are not', () => {
   const of = (name: string) => ({
     name,
     ready: true,
@@ -224,9 +226,9 @@ test('a native sidecar of the user’s own is known by its container, too: ours,
   assert.equal('nativeSidecars' in stripPod(aPod('Job', 'j', {})), false);
 });
 
-test('a native sidecar that dies again and again is known by all its starts and its last end, as the app is', () => {
+test('a crashing native sidecar has all its starts and its last exit recorded', () => {
   const spec = { initContainers: [native('proxy')] };
-  const told: readonly { ready: boolean; state: object; lastState?: object }[] = [
+  const statuses: readonly { ready: boolean; state: object; lastState?: object }[] = [
     { ready: true, state: runs(1) },
     { ready: true, state: runs(2), lastState: ran(1) },
     {
@@ -235,7 +237,7 @@ test('a native sidecar that dies again and again is known by all its starts and 
       lastState: { terminated: { startedAt: at(3), finishedAt: at(4) } },
     },
   ];
-  const pod = told.reduce<ReturnType<typeof stripPod> | undefined>(
+  const pod = statuses.reduce<ReturnType<typeof stripPod> | undefined>(
     (before, states) =>
       stripPod(
         {

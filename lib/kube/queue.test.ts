@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { KubeError } from './errors.ts';
 import { createQueue, type Queue, type QueueOptions, type Time } from './queue.ts';
 
-test('a key that is added again while it waits is worked on once', async () => {
+test('a key that is added again while queued is processed once', async () => {
   const { queue, started, finish } = open({ workers: 1 });
   for (const key of ['a', 'b', 'b', 'b']) queue.add(key);
   await finish('a');
@@ -12,7 +12,7 @@ test('a key that is added again while it waits is worked on once', async () => {
   assert.deepEqual(started, ['a', 'b']);
 });
 
-test('a key that is added while it is worked on is worked on again after that, and never twice at the same time', async () => {
+test('a key that is added during its work is processed again afterwards, never concurrently', async () => {
   const { queue, started, finish } = open({ workers: 4 });
   queue.add('a');
   await turn();
@@ -24,7 +24,7 @@ test('a key that is added while it is worked on is worked on again after that, a
   assert.deepEqual(started, ['a', 'a']);
 });
 
-test('work that adds its own key before it first waits is not entered twice', async () => {
+test('work that synchronously adds its own key is not re-entered', async () => {
   let running = 0;
   let runs = 0;
   const queue: Queue = createQueue({
@@ -51,7 +51,7 @@ test('no more keys than workers are worked on at once', async () => {
   assert.deepEqual(started, ['a', 'b', 'c']);
 });
 
-test('a key does not wait for the keys in the background, and its turn counts for the background, too', async () => {
+test('a key that is added normally overtakes background keys and replaces its own background entry', async () => {
   const { queue, started, finish } = open({ workers: 1 });
   for (const key of ['a', 'b', 'c', 'd', 'b']) queue.addInBackground(key);
   await turn();
@@ -60,7 +60,7 @@ test('a key does not wait for the keys in the background, and its turn counts fo
   assert.deepEqual(started, ['a', 'c', 'b', 'd']);
 });
 
-test('one namespace never has all workers: a key of another one begins at once', async () => {
+test('one namespace cannot occupy all workers', async () => {
   const { queue, started } = open({ workers: 4, perNamespace: 3 });
   for (let i = 0; i < 1_000; i++) queue.add(`a/${i}`);
   await turn();
@@ -69,7 +69,7 @@ test('one namespace never has all workers: a key of another one begins at once',
   assert.deepEqual(started, ['a/0', 'a/1', 'a/2', 'b/0']);
 });
 
-test('of several times for a key the earliest wins', async () => {
+test('the earliest of several delays for a key wins', async () => {
   const { queue, started, pass } = open({});
   queue.addAfter('a', 500);
   queue.addAfter('a', 100);
@@ -82,7 +82,7 @@ test('of several times for a key the earliest wins', async () => {
   assert.deepEqual(started, ['a']);
 });
 
-test('news of a key cancels its timer', async () => {
+test('adding a key cancels its timer', async () => {
   const { queue, started, finish, pass } = open({});
   queue.addAfter('a', 100);
   queue.add('a');
@@ -91,7 +91,7 @@ test('news of a key cancels its timer', async () => {
   assert.deepEqual(started, ['a']);
 });
 
-test('a key rests after its work: news that came meanwhile, or a timer of it, begins when it has rested, and later news at once', async () => {
+test('a key waits out its rest period after work, and runs immediately if added later', async () => {
   const { queue, started, finish, pass } = open({ restMs: (key) => (key === 'large' ? 500 : 0) });
   queue.add('large');
   await turn();
@@ -111,7 +111,7 @@ test('a key rests after its work: news that came meanwhile, or a timer of it, be
   assert.deepEqual(started, ['large', 'small', 'large', 'large']);
 });
 
-test('a time that was set during the work holds after it', async () => {
+test('a delay that is set during the work still applies afterwards', async () => {
   const { queue, started, finish, pass } = open({});
   queue.add('a');
   await turn();
@@ -130,7 +130,7 @@ test('a delay is kept, also beyond the 24 days that a timer can count', async ()
   assert.deepEqual(started, ['a']);
 });
 
-test('a key that fails comes again after a wait of its own that doubles, until it succeeds once', async () => {
+test('a failing key is retried with a doubling backoff, which a success resets', async () => {
   const { queue, waits, fail, finish, pass } = open({});
   queue.add('a');
   for (const _ of [1, 2, 3]) {
@@ -144,7 +144,7 @@ test('a key that fails comes again after a wait of its own that doubles, until i
   assert.equal(waits.at(-1), 200);
 });
 
-test('a server that asks to stay away is obeyed, whatever happens to the key meanwhile', async () => {
+test('Retry-After is honoured even if the key is added again', async () => {
   const { queue, started, waits, fail, pass } = open({});
   queue.add('a');
   await fail(
@@ -159,7 +159,7 @@ test('a server that asks to stay away is obeyed, whatever happens to the key mea
   assert.deepEqual(started, ['a', 'a']);
 });
 
-test('news end a long backoff, since they may be the cure, but a flood of them does not end it at once', async () => {
+test('adding a key shortens a long backoff to one second, however often it is added', async () => {
   const { queue, started, waits, fail, pass } = open({});
   queue.add('a');
   for (const _ of [1, 2, 3, 4, 5]) {
@@ -174,7 +174,7 @@ test('news end a long backoff, since they may be the cure, but a flood of them d
   assert.equal(started.length, 6);
 });
 
-test('news during work that fails bring the key back after a second at most', async () => {
+test('a key that is added during failing work is retried within a second', async () => {
   const { queue, started, waits, fail, pass } = open({});
   queue.add('a');
   for (const _ of [1, 2, 3, 4]) {
@@ -207,8 +207,10 @@ test('stop waits for the work that runs, and starts none', async () => {
 
 const DAY = 86_400_000;
 
-/** A queue whose time passes when told, and whose work ends when told; random is always 1. */
-test('how many are due is told, and how long each of them waited for a worker', async () => {
+/**
+ * The queue of these tests has a manual clock, work that the test finishes, and no random jitter.
+ */
+test('the queue reports its depth and how long each key waited for a worker', async () => {
   const { queue, waited, pass, finish } = open({ workers: 1 });
   queue.addAfter('later', 60_000);
   for (const key of ['a', 'b', 'c']) queue.add(key);
@@ -268,7 +270,7 @@ function fakeTime() {
   const time: Time = {
     now: () => now,
     after: (ms, run) => {
-      assert.ok(ms <= 2 ** 31 - 1, 'no timer can count so far');
+      assert.ok(ms <= 2 ** 31 - 1, 'the delay exceeds the limit of a timer');
       const timer = { at: now + ms, run };
       timers.add(timer);
       return () => void timers.delete(timer);
@@ -290,7 +292,7 @@ function fakeTime() {
   return { time, pass };
 }
 
-test('work that waits for nothing lets timers and sockets have their turn between two keys', async () => {
+test('the queue yields to the event loop between two keys', async () => {
   const order: string[] = [];
   const done = Promise.withResolvers<void>();
   const queue = createQueue({

@@ -5,7 +5,7 @@ import type { CallOptions } from './client.ts';
 import { KubeError } from './errors.ts';
 import { createReflectors, type Scope } from './reflector-group.ts';
 
-test('of several namespaces each is watched by itself, and all are one copy', async (t) => {
+test('namespaces are watched separately and share one cache', async (t) => {
   const { asked, watch, known } = open(t, { 'pods in shop': ['a'], 'pods in blog': ['b'] });
   const pods = watch('pods', ['shop', 'blog']);
   await known();
@@ -16,7 +16,7 @@ test('of several namespaces each is watched by itself, and all are one copy', as
   );
 });
 
-test('what comes last is asked for in a namespace when all else of it is known', async (t) => {
+test('watchLast starts in a namespace only after its other watches have synced', async (t) => {
   const { asked, grant, watch, watchLast, known } = open(t, {}, ['pods in shop']);
   watch('pods', ['shop', 'blog']);
   const policies = watchLast('policies', ['shop', 'blog']);
@@ -28,8 +28,8 @@ test('what comes last is asked for in a namespace when all else of it is known',
   assert.deepEqual(asked.slice(-2), ['pods in shop', 'policies in shop']);
 });
 
-test('a namespace that does not let us in holds up no other, and is named once', async (t) => {
-  const { asked, said, watch, watchLast, known, seesSince } = open(t, {}, [
+test('a forbidden namespace is logged once and does not block others', async (t) => {
+  const { asked, errors, watch, watchLast, known, seesSince } = open(t, {}, [
     'pods in shop',
     'policies in shop',
   ]);
@@ -39,13 +39,13 @@ test('a namespace that does not let us in holds up no other, and is named once',
   assert.equal(seesSince('policies', 'shop'), null);
   assert.notEqual(seesSince('policies', 'blog'), null);
   await until(() => asked.filter((it) => it === 'pods in shop').length > 1);
-  assert.deepEqual(said, [
+  assert.deepEqual(errors, [
     'there is no right to list pods in shop: its policies are left alone, until a Role there grants it',
   ]);
 });
 
-test('without a right to its Secrets a namespace is known all the same', async (t) => {
-  const { said, watch, watchLast, known, seesSince } = open(t, {}, ['secrets in shop']);
+test('a namespace syncs even if its Secrets are forbidden', async (t) => {
+  const { errors, watch, watchLast, known, seesSince } = open(t, {}, ['secrets in shop']);
   const sees = (name: string, namespace: string) => seesSince(name, namespace) !== null;
   watch('secrets', ['shop', 'blog'], 'do without');
   watchLast('policies', [null]);
@@ -59,23 +59,23 @@ test('without a right to its Secrets a namespace is known all the same', async (
     ],
     [true, false, true, false],
   );
-  assert.deepEqual(said, [
+  assert.deepEqual(errors, [
     'there is no right to list secrets in shop: policies that name them are paused, until a Role there grants it',
   ]);
 });
 
 for (const [what, place, ifRefused] of [
   ['all namespaces at once', null, 'skip namespace'],
-  ['what tells of a freeze', 'shop', 'wait'],
+  ['a required resource', 'shop', 'wait'],
 ] as const)
-  test(`the right to see ${what} is waited for, and told at /readyz`, async (t) => {
+  test(`a missing right to watch ${what} blocks readiness until it is granted`, async (t) => {
     const label = place === null ? 'things' : `things in ${place}`;
-    const { grant, watch, known, missing, said } = open(t, {}, [label]);
+    const { grant, watch, known, missing, errors } = open(t, {}, [label]);
     const things = watch('things', [place], ifRefused);
     let isKnown = false;
     void known().then(() => (isKnown = true));
     await until(() => things.health().failing !== null);
-    assert.deepEqual([isKnown, missing(), said], [false, [label], []]);
+    assert.deepEqual([isKnown, missing(), errors], [false, [label], []]);
     grant(label);
     await known();
     assert.deepEqual(missing(), []);
@@ -89,7 +89,7 @@ function open(
 ) {
   const ending = new AbortController();
   t.after(() => ending.abort());
-  const [asked, said, refusing]: [string[], string[], Set<string>] = [[], [], new Set(refused)];
+  const [asked, errors, refusing]: [string[], string[], Set<string>] = [[], [], new Set(refused)];
   const nothing = () => {};
   const kube = {
     list: () => assert.fail('nothing is listed by pages'),
@@ -115,7 +115,7 @@ function open(
     debug: nothing,
     info: nothing,
     warn: nothing,
-    error: (_: object, message: string) => said.push(message),
+    error: (_: object, message: string) => errors.push(message),
   };
   const { watch, watchLast, ...reflectors } = createReflectors({
     kube: kube as never,
@@ -132,7 +132,7 @@ function open(
   return {
     ...reflectors,
     asked,
-    said,
+    errors,
     grant: (what: string) => void refusing.delete(what),
     watch: (
       name: string,

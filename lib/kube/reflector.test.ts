@@ -7,23 +7,23 @@ import { KubeError, refusalOf } from './errors.ts';
 import { type Health, reflect, type Tuning, MAX_LINE_BYTES } from './reflector.ts';
 import { type WatchCache, joinCaches } from './reflector-group.ts';
 
-test('a stream tells the list first; what it did not name is gone when it says that it is whole', async (t) => {
-  const { server, store, told } = start(t);
+test('a streaming list is synced only at its end bookmark', async (t) => {
+  const { server, store, expectChanges } = start(t);
   const first = await server.watched();
   assert.equal(first.query.sendInitialEvents, true);
   first.say(put('a', '1'), put('b', '2'));
-  await told('added shop/a', 'added shop/b');
+  await expectChanges('added shop/a', 'added shop/b');
   assert.equal(store.isSynced(), false);
-  first.say(wholeAt('5'));
+  first.say(endOfListAt('5'));
   await store.synced;
   assert.equal(store.resourceVersion(), '5');
 });
 
-test('a watch that ends goes on from the last version, events and bookmarks alike', async (t) => {
-  const { server, told } = start(t);
+test('a watch resumes from the version of the last event or bookmark', async (t) => {
+  const { server, expectChanges } = start(t);
   const first = await server.synced();
   first.say(put('a', '6'));
-  await told('added shop/a');
+  await expectChanges('added shop/a');
   first.cut();
   const second = await server.watched();
   assert.deepEqual(
@@ -39,21 +39,21 @@ test('a watch that ends goes on from the last version, events and bookmarks alik
   assert.equal((await server.watched()).query.resourceVersion, '9');
 });
 
-test('a garbled line is counted, and the watch goes on from before it', async (t) => {
-  const { server, store, told } = start(t);
+test('a garbled line is counted, and the watch resumes from the last good version', async (t) => {
+  const { server, store, expectChanges } = start(t);
   const first = await server.synced();
   first.say(put('a', '6'), '{"type":"ADDED","object":{"metada', put('b', '7'));
   const second = await server.watched();
   assert.equal(second.query.resourceVersion, '6');
   second.say(put('b', '7'));
-  await told('added shop/a', 'added shop/b');
+  await expectChanges('added shop/a', 'added shop/b');
   assert.equal(store.health().garbled, 1);
 });
 
 test('an object that is too large to read is counted, and the same watch goes on', async (t) => {
-  const { server, store, told } = start(t);
+  const { server, store, expectChanges } = start(t);
   await server.synced({ ...put('a', '1'), padding: 'x'.repeat(MAX_LINE_BYTES) }, put('b', '2'));
-  await told('added shop/b');
+  await expectChanges('added shop/b');
   await store.synced;
   assert.deepEqual([store.health().garbled, store.health().reconnects], [1, 0]);
 });
@@ -71,18 +71,23 @@ for (const [how, act] of [
     ),
   ],
 ] as const) {
-  test(`a version that is too old (410 ${how}) makes a new list, which tells only what differs`, async (t) => {
-    const { server, store, told } = start(t);
+  test(`an expired version (410 ${how}) causes a relist that reports only the differences`, async (t) => {
+    const { server, store, expectChanges } = start(t);
     const first = await server.synced(
       put('same', '1'),
       put('old', '2'),
       put('gone', '3'),
       put('replaced', '4'),
     );
-    await told('added shop/same', 'added shop/old', 'added shop/gone', 'added shop/replaced');
+    await expectChanges(
+      'added shop/same',
+      'added shop/old',
+      'added shop/gone',
+      'added shop/replaced',
+    );
     act(first, server);
     await server.synced(put('same', '1'), put('old', '8'), put('replaced', '9', 'another'));
-    await told(
+    await expectChanges(
       'changed shop/old',
       'removed shop/replaced',
       'added shop/replaced',
@@ -93,13 +98,13 @@ for (const [how, act] of [
 }
 
 test('a server without WatchList is listed in pages, of one consistent version', async (t) => {
-  const { server, store, told } = start(t, { streaming: false });
+  const { server, store, expectChanges } = start(t, { streaming: false });
   server.pages = [
     { metadata: { resourceVersion: '5', continue: 'more' }, items: [object('a', '1')] },
     { metadata: { resourceVersion: '5' }, items: [object('b', '2')] },
   ];
   await store.synced;
-  await told('added shop/a', 'added shop/b');
+  await expectChanges('added shop/a', 'added shop/b');
   assert.deepEqual(server.listed, [
     { limit: 500, continue: undefined },
     { limit: 500, continue: 'more' },
@@ -115,10 +120,10 @@ for (const [how, error] of [
   ['410', { code: 410 }],
 ] as const)
   test(`a server that ends a streaming list with ${how} is listed in pages, without a warning`, async (t) => {
-    const { server, store, told, waits } = start(t);
+    const { server, store, expectChanges, waits } = start(t);
     server.pages = [{ metadata: { resourceVersion: '5' }, items: [object('a', '1')] }];
     (await server.watched()).say({ type: 'ERROR', object: { kind: 'Status', ...error } });
-    await told('added shop/a');
+    await expectChanges('added shop/a');
     assert.equal((await server.watched()).query.resourceVersion, '5');
     assert.deepEqual([store.isSynced(), waits], [true, []]);
   });
@@ -134,7 +139,7 @@ test('a page that is too large is asked for again with fewer objects', async (t)
   );
 });
 
-test('a server that never says that the list is whole is asked in pages', async (t) => {
+test('a streaming list that stalls falls back to a paged list', async (t) => {
   const { server, store } = start(t, {}, { stallMs: 50 });
   server.pages = [{ metadata: { resourceVersion: '5' }, items: [] }];
   (await server.watched()).say(put('a', '1'));
@@ -143,9 +148,9 @@ test('a server that never says that the list is whole is asked in pages', async 
 });
 
 test('a list that breaks off removes nothing', async (t) => {
-  const { server, store, told } = start(t);
+  const { server, store, expectChanges } = start(t);
   const first = await server.synced(put('a', '1'), put('b', '2'));
-  await told('added shop/a', 'added shop/b');
+  await expectChanges('added shop/a', 'added shop/b');
   first.say({ type: 'ERROR', object: { kind: 'Status', code: 410 } });
   const second = await server.watched();
   second.say(put('a', '1'));
@@ -154,7 +159,7 @@ test('a list that breaks off removes nothing', async (t) => {
   assert.equal(store.list().length, 2);
 });
 
-test('a streaming list that ends in order before it is whole is not taken for whole: an ordinary list follows', async (t) => {
+test('a streaming list that closes before its end bookmark falls back to a paged list', async (t) => {
   const { server, store } = start(t);
   server.pages = [
     { metadata: { resourceVersion: '5' }, items: [object('a', '1'), object('b', '2')] },
@@ -166,7 +171,7 @@ test('a streaming list that ends in order before it is whole is not taken for wh
   assert.equal(store.list().length, 2);
 });
 
-test('a watch that is silent is renewed, and its connection is given up', async (t) => {
+test('a stalled watch is aborted and reopened', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const { server, store } = start(t, {}, { stallMs: 60_000 });
   const first = await server.synced();
@@ -178,7 +183,7 @@ test('a watch that is silent is renewed, and its connection is given up', async 
   assert.equal(store.health().stalls, 1);
 });
 
-test('a watch is asked to end before its silence would look like a stall', async (t) => {
+test('the watch timeout is shorter than the stall timeout', async (t) => {
   for (const random of [() => 0, () => 0.999]) {
     const { server } = start(t, {}, { stallMs: 60_000, random });
     const { timeoutSeconds } = (await server.watched()).query;
@@ -186,22 +191,22 @@ test('a watch is asked to end before its silence would look like a stall', async
   }
 });
 
-test('failures in a row wait longer and longer, up to the longest, and an event ends that', async (t) => {
+test('consecutive failures back off up to the maximum, and an event resets the backoff', async (t) => {
   const refusals = [1, 2, 3, 4].map(() => refusalOf('WATCH', 503, null));
-  const { server, waits, told } = start(
+  const { server, waits, expectChanges } = start(
     t,
     { refusals },
     { baseBackoffMs: 1, maxBackoffMs: 4, random: () => 1 },
   );
   const watch = await server.synced();
   watch.say(put('a', '6'));
-  await told('added shop/a');
+  await expectChanges('added shop/a');
   watch.cut();
   await server.watched();
   assert.deepEqual(waits, [1, 2, 4, 4, 1]);
 });
 
-test('a server that asks to stay away is obeyed', async (t) => {
+test('Retry-After is honoured', async (t) => {
   const { waits } = start(
     t,
     { refusals: [refusalOf('WATCH', 429, null, '7')] },
@@ -211,7 +216,7 @@ test('a server that asks to stay away is obeyed', async (t) => {
   assert.deepEqual(waits, [7_000]);
 });
 
-test('a watch that is closed at once, again and again, is no success', async (t) => {
+test('a watch that closes immediately counts as a failure', async (t) => {
   const { server, store, waits } = start(t, {}, { paceMs: 60_000, maxBackoffMs: 1 });
   const first = await server.synced();
   first.end();
@@ -219,23 +224,23 @@ test('a watch that is closed at once, again and again, is no success', async (t)
   assert.match(store.health().failing ?? '', /closed at once/);
 });
 
-test('a handler that throws is counted, and the next change is told', async (t) => {
-  const { server, store, told, breakOn } = start(t);
+test('a handler that throws does not block the next change', async (t) => {
+  const { server, store, expectChanges, breakOn } = start(t);
   breakOn('shop/a');
   await server.synced(put('a', '1'), put('b', '2'));
-  await told('added shop/b');
+  await expectChanges('added shop/b');
   assert.equal(store.list().length, 2);
 });
 
 test('an object that cannot be stripped keeps its last state', async (t) => {
-  const { server, store, told } = start(t);
+  const { server, store, expectChanges } = start(t);
   const watch = await server.synced(put('a', '1'));
   watch.say({ type: 'MODIFIED', object: { ...object('a', '6'), poison: true } }, put('b', '7'));
-  await told('added shop/a', 'added shop/b');
+  await expectChanges('added shop/a', 'added shop/b');
   assert.equal(store.get('shop/a'), '1');
 });
 
-test('after the signal nothing is asked or told, and a waiter for the first list is let go', async (t) => {
+test('aborting stops the watch and rejects the pending sync', async (t) => {
   const { server, store, stop } = start(t);
   const watch = await server.watched();
   stop();
@@ -255,7 +260,7 @@ const bookmark = (version: string, annotations = {}) => ({
   type: 'BOOKMARK',
   object: { metadata: { resourceVersion: version, annotations } },
 });
-const wholeAt = (version: string) => bookmark(version, { 'k8s.io/initial-events-end': 'true' });
+const endOfListAt = (version: string) => bookmark(version, { 'k8s.io/initial-events-end': 'true' });
 
 type Raw = ReturnType<typeof object> & { readonly poison?: boolean };
 type Server = ReturnType<typeof scriptedServer>;
@@ -274,7 +279,7 @@ function start(
 ) {
   const server = scriptedServer(given.streaming ?? true, given.refusals ?? []);
   const ours = new AbortController();
-  const heard: string[] = [];
+  const received: string[] = [];
   const waits: number[] = [];
   let broken = '';
   const silent = () => {};
@@ -287,7 +292,7 @@ function start(
     },
     onChange: ({ kind, key }) => {
       if (key === broken) throw new Error('broken');
-      heard.push(`${kind} ${key}`);
+      received.push(`${kind} ${key}`);
     },
     signal: ours.signal,
     log: {
@@ -300,17 +305,17 @@ function start(
   });
   // Its timers are gone before the next test mocks the clock.
   t.after(() => (ours.abort(), store.ended));
-  const told = async (...changes: string[]) => {
+  const expectChanges = async (...changes: string[]) => {
     await until(
       `the changes are told: ${changes.join(', ')}`,
-      () => heard.length >= changes.length,
+      () => received.length >= changes.length,
     );
-    assert.deepEqual(heard.splice(0), changes);
+    assert.deepEqual(received.splice(0), changes);
   };
   return {
     server,
     store,
-    told,
+    expectChanges,
     waits,
     stop: () => ours.abort(),
     breakOn: (key: string) => void (broken = key),
@@ -354,7 +359,7 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
     watched,
     synced: async (...lines: object[]) => {
       const next = await watched();
-      next.say(...lines, wholeAt('5'));
+      next.say(...lines, endOfListAt('5'));
       return next;
     },
     waiting: () => watches.length,
@@ -381,7 +386,7 @@ const FINE: Health = {
   garbled: 0,
 };
 
-test('of no collection there is nothing, and nothing to wait for', () => {
+test('joining no caches gives an empty, synced cache', () => {
   const none = joinCaches([]);
   assert.deepEqual(
     [none.isSynced(), none.list(), none.get('shop/a'), none.health().lastHeardAt],
@@ -389,16 +394,16 @@ test('of no collection there is nothing, and nothing to wait for', () => {
   );
 });
 
-test('several are whole when each is', () => {
+test('a joined cache is synced when all its parts are', () => {
   assert.equal(joinCaches([aStore({}), aStore({}, FINE, false)]).isSynced(), false);
   assert.equal(joinCaches([aStore({}), aStore({})]).isSynced(), true);
 });
 
-test('an object that is null is found, too: a Namespace that is not frozen', () => {
+test('a joined cache returns null values, such as that of an unfrozen Namespace', () => {
   assert.equal(joinCaches<string | null>([aStore({}), aStore({ shop: null })]).get('shop'), null);
 });
 
-test('together they have the oldest word, the first complaint, and the sum of what went wrong', () => {
+test('joined health has the oldest contact time, the first failure, and the sum of the counters', () => {
   const away = { ...FINE, lastHeardAt: 5, failing: 'no answer', stalls: 2 };
   const never = { ...FINE, lastHeardAt: null, reconnects: 1, stalls: 1 };
   assert.deepEqual(joinCaches([aStore({}, FINE), aStore({}, away), aStore({}, never)]).health(), {

@@ -25,7 +25,7 @@ for (const [type, kind] of [
   });
 }
 
-test('a bookmark says up to where nothing of ours happened, and whether the list is whole', async () => {
+test('a bookmark has a version and may mark the end of the initial list', async () => {
   const whole = { 'k8s.io/initial-events-end': 'true' };
   assert.deepEqual(
     await read({ type: 'BOOKMARK', object: { metadata: { resourceVersion: '9' } } }),
@@ -40,7 +40,7 @@ test('a bookmark says up to where nothing of ours happened, and whether the list
   );
 });
 
-test('an ERROR line is what its Status says', async () => {
+test('an ERROR event throws its Status', async () => {
   const object = {
     kind: 'Status',
     code: 410,
@@ -71,7 +71,7 @@ const TEXT = '{"a":"ü"}\n{"b":"日本語 🚀"}\n\n{"c":1}\n';
 const readLines = (chunks: readonly Uint8Array[]) =>
   Readable.from(linesOf(Readable.from(chunks))).toArray();
 
-test('lines are the same wherever the network cuts them, also within a character', async () => {
+test('lines are reassembled from any chunk boundaries, even inside a character', async () => {
   const bytes = Buffer.from(TEXT);
   await fc.assert(
     fc.asyncProperty(fc.array(fc.nat(bytes.length)), async (cuts) => {
@@ -82,7 +82,7 @@ test('lines are the same wherever the network cuts them, also within a character
   );
 });
 
-test('a long list that is there already leaves others their turn', async () => {
+test('reading a long buffered list yields to the event loop', async () => {
   let turns = 0;
   const count = setInterval(() => (turns += 1), 0);
   const chunk = Buffer.from(`${'x'.repeat(1_000)}\n`.repeat(100));
@@ -100,7 +100,7 @@ for (const [what, chunks] of [
   ['in pieces', ['123456', '78901\n12345', '67890\n']],
   ['in many pieces', ['123456', '78901', '2', '\n1234567890\n']],
 ] as const) {
-  test(`a line beyond the bound is left out, and the next one is read (${what})`, async () => {
+  test(`an oversized line is skipped, and the next one is read (${what})`, async () => {
     const lines = [];
     for await (const line of linesOf(Readable.from(chunks.map((chunk) => Buffer.from(chunk))), 10))
       lines.push(line);
@@ -108,7 +108,7 @@ for (const [what, chunks] of [
   });
 }
 
-test('bytes that are no UTF-8 do not end the stream', async () => {
+test('invalid UTF-8 does not end the stream', async () => {
   assert.deepEqual(await readLines([Buffer.from([0x22, 0xff, 0x22, 10, 0x31, 10])]), [
     '"\ufffd"',
     '1',

@@ -6,12 +6,12 @@ import { createScales, selects } from './scales.ts';
 const labels = { app: 'web', tier: 'front' };
 
 for (const [selector, expected, why] of [
-  ['app=web', true, 'it is equal'],
-  ['app==web,tier=front', true, 'both are equal'],
+  ['app=web', true, 'the label matches'],
+  ['app==web,tier=front', true, 'both labels match'],
   ['app=api', false, 'it is another app'],
   ['app!=api', true, 'it is not that app'],
-  ['app in (api, web),tier', true, 'it is one of them, and has the other label'],
-  ['app notin (api,web)', false, 'it is one of them'],
+  ['app in (api, web),tier', true, 'the app is in the set, and the other label exists'],
+  ['app notin (api,web)', false, 'the app is in the excluded set'],
   ['!canary', true, 'it lacks the label'],
   ['canary', false, 'it lacks the label'],
   ['', false, 'an empty selector names no pod'],
@@ -43,7 +43,7 @@ function anApi(selector = 'app=web') {
   return { asked, kube: { get } as Parameters<typeof createScales>[0] };
 }
 
-test('a controller with a scale that selects the pod makes it again, and is asked for once in 30 s', async () => {
+test('a controller whose scale selects the pod counts as its workload, and is cached for 30 s', async () => {
   const { asked, kube } = anApi();
   let time = 0;
   const scales = createScales(kube, () => time);
@@ -61,20 +61,20 @@ test('a controller with a scale that selects the pod makes it again, and is aske
   assert.equal(asked.length, 3);
 });
 
-test('a controller without a scale would not make the pod again', async () => {
+test('a controller without a scale subresource does not count as a workload', async () => {
   const { kube } = anApi();
   const server = { apiVersion: 'agones.dev/v1', kind: 'GameServer', name: 'match-1' };
   assert.equal(await createScales(kube).workloadFor({ namespace: 'shop', labels }, server), null);
 });
 
-test('a selector with a hundred thousand values is compared with no pod', async () => {
+test('a selector with a hundred thousand values matches no pod', async () => {
   const { kube } = anApi(`app notin (${'a,'.repeat(100_000)}b)`);
   const rollout = { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', name: 'web' };
   assert.equal(await createScales(kube).workloadFor({ namespace: 'shop', labels }, rollout), null);
 });
 
 for (const apiVersion of ['v1%2Fconfigmaps', 'apps/v1?watch=true', '../api', 'apps/v1/deployments'])
-  test(`the maker of a pod does not choose what the operator asks for: ${apiVersion}`, async () => {
+  test(`a crafted owner apiVersion causes no API request: ${apiVersion}`, async () => {
     const { asked, kube } = anApi();
     assert.equal(
       await createScales(kube).workloadFor(

@@ -10,7 +10,7 @@ const cases: [selector: Selector, holds: boolean, why: string][] = [
   [
     { matchExpressions: [{ key: 'tier', operator: 'In', values: ['front', 'back'] }] },
     true,
-    'In: one of them',
+    'In: the value is listed',
   ],
   [
     { matchExpressions: [{ key: 'zone', operator: 'In', values: ['a'] }] },
@@ -20,18 +20,22 @@ const cases: [selector: Selector, holds: boolean, why: string][] = [
   [
     { matchExpressions: [{ key: 'tier', operator: 'NotIn', values: ['front'] }] },
     false,
-    'NotIn: it is',
+    'NotIn: the value is listed',
   ],
   [
     { matchExpressions: [{ key: 'zone', operator: 'NotIn', values: ['a'] }] },
     true,
     'NotIn: a missing label is not in the list',
   ],
-  [{ matchExpressions: [{ key: 'tier', operator: 'Exists' }] }, true, 'Exists: it does'],
+  [
+    { matchExpressions: [{ key: 'tier', operator: 'Exists' }] },
+    true,
+    'Exists: the label is present',
+  ],
   [
     { matchExpressions: [{ key: 'tier', operator: 'DoesNotExist' }] },
     false,
-    'DoesNotExist: it does',
+    'DoesNotExist: the label is present',
   ],
   [
     { matchLabels: { app: 'web' }, matchExpressions: [{ key: 'zone', operator: 'Exists' }] },
@@ -41,7 +45,7 @@ const cases: [selector: Selector, holds: boolean, why: string][] = [
 ];
 
 for (const [selector, holds, why] of cases) {
-  test(`${JSON.stringify(selector)} ${holds ? 'selects' : 'leaves'} the pod: ${why}`, () =>
+  test(`${JSON.stringify(selector)} ${holds ? 'selects' : 'does not select'} the pod: ${why}`, () =>
     assert.equal(matches(selector, pod), holds));
 }
 

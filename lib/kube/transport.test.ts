@@ -5,7 +5,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { type Credential, createTransport } from './transport.ts';
 
-test('a token that was refused is read again, and the new one rides on the old connections', async (t) => {
+test('a rejected token is reread, and the new token reuses the connections', async (t) => {
   const { ask, seen } = await start(t, [token('old'), token('new')]);
   assert.equal(await ask(), 401);
   const { connections } = seen();
@@ -15,7 +15,7 @@ test('a token that was refused is read again, and the new one rides on the old c
   assert.ok(seen().connections <= connections + 1, `${seen().connections} connections`);
 });
 
-test('other certificates make other connections, and the old ones are closed', {
+test('changed certificates open new connections and close the old ones', {
   timeout: 10_000,
 }, async (t) => {
   const { ask, seen } = await start(t, [token('old'), { ...token('new'), tls: { ca: 'another' } }]);
@@ -32,13 +32,13 @@ test('a credential that cannot be read fails that request only', async (t) => {
   assert.equal(await ask(), 200);
 });
 
-test('requests at once read the credential once', async (t) => {
+test('concurrent requests read the credential once', async (t) => {
   const { ask, reads } = await start(t, [token('new'), token('new')]);
   await Promise.all([ask(), ask(), ask()]);
   assert.equal(reads(), 1);
 });
 
-test('after the close nothing is sent', async (t) => {
+test('a closed transport sends nothing', async (t) => {
   const { ask, transport, seen } = await start(t, [token('new')]);
   await ask();
   await transport.close();
@@ -48,7 +48,10 @@ test('after the close nothing is sent', async (t) => {
 
 const token = (name: string): Credential => ({ headers: { authorization: name }, tls: {} });
 
-/** A server that takes the token `new` only, and the credentials that are read one after another. */
+/**
+ * Starts a server that accepts only the token `new`, and a transport that reads `credentials` in
+ * order.
+ */
 async function start(t: TestContext, credentials: (Credential | Error)[]) {
   const tokens: string[] = [];
   let connections = 0;

@@ -11,7 +11,7 @@ type Part = {
   readonly annotation?: string;
 };
 
-/** A ReplicaSet of Deployment web, the second one. */
+/** The ReplicaSet for revision 2 of Deployment web. */
 function replicaSet(
   { image = 'app:1', env = 'blue', config = 'web', annotation = 'a' }: Part = {},
   more: object = {},
@@ -40,7 +40,7 @@ for (const [a, b, isSame, why] of [
     { annotation: 'a' },
     { annotation: 'b' },
     true,
-    'an annotation is another one, such as checksum/config',
+    'only an annotation differs, such as checksum/config',
   ],
   [
     { config: 'web-9mb24f7hkt' },
@@ -48,16 +48,16 @@ for (const [a, b, isSame, why] of [
     true,
     'kustomize has given the ConfigMap another hash',
   ],
-  [{ env: DIGEST }, { env: DIGEST.replace('b', 'c') }, true, 'a variable is a digest'],
-  [{ image: 'app:1' }, { image: 'app:2' }, false, 'the image is another one'],
-  [{ env: 'blue' }, { env: 'green' }, false, 'a variable is another one'],
+  [{ env: DIGEST }, { env: DIGEST.replace('b', 'c') }, true, 'only a digest in a variable differs'],
+  [{ image: 'app:1' }, { image: 'app:2' }, false, 'the image differs'],
+  [{ env: 'blue' }, { env: 'green' }, false, 'a variable differs'],
   [{ config: 'web-config' }, { config: 'web-settings' }, false, 'it mounts another ConfigMap'],
 ] as const)
-  test(`the spec is ${isSame ? 'the same' : 'another one'}: ${why}`, () => {
+  test(`the spec is ${isSame ? 'the same' : 'different'}: ${why}`, () => {
     assert.equal(strip(replicaSet(a)).spec === strip(replicaSet(b)).spec, isSame);
   });
 
-test('a template says whose it is, and since when', () => {
+test('a template records its owner, revision, creation time and labels', () => {
   const { owner, number, isBack, since, labels } = strip(replicaSet());
   assert.deepEqual(
     [owner, number, isBack, since, labels],
@@ -65,14 +65,14 @@ test('a template says whose it is, and since when', () => {
   );
 });
 
-test('a ReplicaSet to which its Deployment went back remembers that', () => {
+test('a ReplicaSet with a revision history is marked as a rollback', () => {
   assert.equal(
     strip(replicaSet({}, { 'deployment.kubernetes.io/revision-history': '1' })).isBack,
     true,
   );
 });
 
-test('a ControllerRevision to which its StatefulSet goes back gets a new number', () => {
+test('a ControllerRevision that gets a new number is marked as a rollback', () => {
   const revision = (number: number): RawTemplate => ({
     metadata: {
       ...replicaSet().metadata,
@@ -93,7 +93,7 @@ test('a ControllerRevision to which its StatefulSet goes back gets a new number'
   assert.equal(stripTemplate(revision(3), back).isBack, true);
 });
 
-test('the name of the template is read off the pod, also of one that is being made', () => {
+test('the template name is derived from the pod, even during admission', () => {
   assert.equal(templateName(workloadId('Deployment', 'web'), '77aa'), 'web-77aa');
   assert.equal(templateName(workloadId('StatefulSet', 'db'), 'db-5c9d'), 'db-5c9d');
   assert.equal(templateName(workloadId('DaemonSet', 'log'), '5c9d'), 'log-5c9d');

@@ -16,7 +16,7 @@ const pod = (n: number, namespace = 'shop'): LinkPod => ({
   name: `web-${n}`,
 });
 
-test('a pod that talks and talks is over its own bounds, and nobody else is', () => {
+test('a pod that floods frames exceeds only its own limit', () => {
   const { countFrame } = createAllowance(turnedClock());
   const answers = Array.from({ length: 1_000_000 }, () => countFrame(pod(1), 100));
   assert.equal(answers.filter((answer) => answer === null).length, 100);
@@ -25,7 +25,7 @@ test('a pod that talks and talks is over its own bounds, and nobody else is', ()
   assert.equal(countFrame(pod(3, 'bank'), 100), null);
 });
 
-test('few large frames are too many bytes', () => {
+test('a few large frames exceed the byte limit', () => {
   const clock = turnedClock();
   const { countFrame } = createAllowance(clock);
   const large = Array.from({ length: 9 }, () => countFrame(pod(1), 64 * 1024));
@@ -34,12 +34,12 @@ test('few large frames are too many bytes', () => {
   assert.equal(countFrame(pod(1), 64 * 1024), null);
 });
 
-test('a namespace whose pods all shout leaves the others what they need', () => {
+test('a flood from all pods of a namespace does not affect other namespaces', () => {
   const { countFrame, mayDial } = createAllowance(turnedClock());
-  let heard = 0;
+  let accepted = 0;
   for (let n = 0; n < 2_000; n++)
-    for (let i = 0; i < 100; i++) if (countFrame(pod(n), 100) === null) heard += 1;
-  assert.equal(heard, ALLOWED.namespace.frames.burst);
+    for (let i = 0; i < 100; i++) if (countFrame(pod(n), 100) === null) accepted += 1;
+  assert.equal(accepted, ALLOWED.namespace.frames.burst);
   let dialled = 0;
   for (let n = 0; n < 2_000; n++) if (mayDial(pod(n))) dialled += 1;
   assert.equal(dialled, ALLOWED.namespace.dials.burst);
@@ -64,7 +64,7 @@ test('a bucket gives its burst at once, then its rate, and never more than the b
   assert.equal(taken(), 3);
 });
 
-test('each has its own bucket, which is full again when it was left alone for so long', () => {
+test('each key has its own bucket, which refills over time', () => {
   const clock = turnedClock();
   const take = createBuckets({ perSecond: 1, burst: 3 }, clock);
   const taken = (whose: string) =>
@@ -76,7 +76,7 @@ test('each has its own bucket, which is full again when it was left alone for so
   assert.equal(taken('a'), 3);
 });
 
-test('what is extended lives on, and keeps nobody behind it', () => {
+test('an extended entry survives and does not delay the expiry of later entries', () => {
   const clock = turnedClock();
   const kept = createExpiring<string>(3, clock.now);
   for (const key of ['a', 'b', 'c']) kept.set(key, key, clock.now() + 1_000);
@@ -88,7 +88,7 @@ test('what is extended lives on, and keeps nobody behind it', () => {
     [kept.get('a'), kept.get('b'), kept.get('c'), kept.get('d'), kept.size],
     ['a', undefined, undefined, 'd', 2],
   );
-  // Over the bound somebody has to go, extended or not.
+  // The size limit also applies to extended entries.
   for (const key of ['e', 'f', 'g', 'h']) {
     kept.set(key, key, clock.now() + 1_000);
     kept.extend(key, clock.now() + 2_000);
@@ -97,7 +97,7 @@ test('what is extended lives on, and keeps nobody behind it', () => {
   assert.equal(kept.get('h'), 'h');
 });
 
-test('a clock that is set back empties no bucket and fills none', () => {
+test('setting the clock back neither drains nor fills a bucket', () => {
   const clock = turnedClock();
   const take = createBucket({ perSecond: 1, burst: 1 }, clock);
   take();
@@ -107,7 +107,7 @@ test('a clock that is set back empties no bucket and fills none', () => {
   assert.equal(take(), true);
 });
 
-test('what expires is not found, and over the bound the oldest goes', () => {
+test('expired entries are not returned, and the oldest is evicted over the size limit', () => {
   const clock = turnedClock();
   const kept = createExpiring<number>(2, clock.now);
   kept.set('a', 1, clock.now() + 1_000);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { createLimiter, sizeOfJson } from './limiters.ts';
 
-test('work that never ends holds the share of its own namespace, and of no other', async () => {
+test('hanging work occupies only the share of its own namespace', async () => {
   const limiter = createLimiter({ perNamespace: 2, total: 3 });
   const started: string[] = [];
   for (const namespace of [...Array<string>(1_000).fill('silent'), 'shop', 'blog'])
@@ -38,6 +38,7 @@ test('a reservation is refused over the limit of its namespace, or over the tota
 
 test('JSON of very many small values counts as large, and JSON inside of a string counts by its length', () => {
   const dense = JSON.stringify(Array.from({ length: 1_000 }, () => ({ '"': '\\' })));
+  // Each of the 1,000 objects counts as three values of 64 bytes.
   assert.equal(sizeOfJson(Buffer.from(dense)), 3_000 * 64);
   assert.equal(sizeOfJson(Buffer.from(JSON.stringify(dense))), JSON.stringify(dense).length);
 });

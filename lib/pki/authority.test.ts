@@ -18,7 +18,7 @@ const SECRET = '/api/v1/namespaces/fleet-reload-system/secrets/fleet-reload-ca';
 const metadata = { name: 'fleet-reload-ca', namespace: 'fleet-reload-system' };
 const CONFIG_MAP = '/api/v1/namespaces/shop/configmaps/fleetreload-ca';
 
-test('a CA is made where there is none, and the same one is found ever after', async () => {
+test('a missing CA is created once and then reused', async () => {
   const { kube, writes } = someObjects();
   const first = await keepAuthority(kube, 'fleet-reload-system', NOW);
   assert.deepEqual(await keepAuthority(kube, 'fleet-reload-system', NOW), first);
@@ -26,14 +26,14 @@ test('a CA is made where there is none, and the same one is found ever after', a
   assert.deepEqual(writes, [`create ${SECRET}`]);
 });
 
-test('of two replicas that make a CA, both take the first', async () => {
+test('two replicas that race to create a CA both use the first one', async () => {
   const { kube } = someObjects();
   const late: CaClient = { ...kube, get: missingOnce(kube) };
   const first = await keepAuthority(kube, 'fleet-reload-system', NOW);
   assert.deepEqual(await keepAuthority(late, 'fleet-reload-system', NOW), first);
 });
 
-test('while a CA is changed, pods trust the old and the next', async () => {
+test('during a rotation, the bundle has both the old and the next CA', async () => {
   const [old, next] = [await makeAuthority(NOW), await makeAuthority(NOW)];
   const { kube } = someObjects({
     [SECRET]: {
@@ -46,7 +46,7 @@ test('while a CA is changed, pods trust the old and the next', async () => {
   assert.equal(bundle, old.cert + next.cert);
 });
 
-test('a Secret that cannot sign is named, with what is wrong and what to do; its key is not quoted', async () => {
+test('the error for an unusable CA Secret gives the cause and the remedy, but not the key', async () => {
   const [one, two] = [await makeAuthority(NOW), await makeAuthority(NOW)];
   const { kube } = someObjects({
     [SECRET]: { metadata, data: base64({ 'tls.crt': one.cert, 'tls.key': two.key }) },
@@ -57,42 +57,38 @@ test('a Secret that cannot sign is named, with what is wrong and what to do; its
   });
 });
 
-test('the CA is changed in time: told first, used when the overlap is over, and trusted until it has expired', async () => {
-  const { now, look, bundle, signer } = aSuccession();
-  await look(null);
+test('the next CA is published first and signs after the overlap, and the old CA is trusted until it expires', async () => {
+  const { now, sync, bundle, signer } = aRotation();
+  await sync(null);
   const old = await signer();
   now.ms += 40 * MINUTE;
-  await look(now.ms);
+  await sync(now.ms);
   const [, next] = await bundle();
   assert.equal(await signer(), old, 'pods do not know the next one yet');
   assert.ok(next);
   now.ms += OVERLAP_MS - 1;
-  await look(now.ms - OVERLAP_MS + 1);
+  await sync(now.ms - OVERLAP_MS + 1);
   assert.equal(await signer(), old);
   now.ms += 1;
-  await look(now.ms - OVERLAP_MS);
+  await sync(now.ms - OVERLAP_MS);
   assert.equal(await signer(), next);
-  assert.deepEqual(
-    await bundle(),
-    [next, old],
-    'who was told nothing yet is connected by the old one',
-  );
+  assert.deepEqual(await bundle(), [next, old], 'the old CA stays in the bundle');
   now.ms += 10 * MINUTE;
-  assert.deepEqual(await bundle(), [next], 'nobody needs what has expired');
-  await look(now.ms);
+  assert.deepEqual(await bundle(), [next], 'the expired CA is dropped');
+  await sync(now.ms);
   assert.deepEqual(await bundle(), [next]);
 });
 
-test('who does not lead changes no CA, and somebody else’s is never changed', async () => {
-  const { now, look, bundle, objects, writes } = aSuccession();
-  await look(null);
+test('only the leader rotates the CA, and an externally managed CA is never rotated', async () => {
+  const { now, sync, bundle, objects, writes } = aRotation();
+  await sync(null);
   now.ms += 50 * MINUTE;
-  await look(null);
+  await sync(null);
   objects[SECRET] = {
     ...objects[SECRET],
     metadata: { ...metadata, labels: { 'app.kubernetes.io/managed-by': 'cert-manager' } },
   };
-  await look(0);
+  await sync(0);
   assert.equal((await bundle()).length, 1);
   assert.deepEqual(writes, [`create ${SECRET}`]);
 });
@@ -100,24 +96,24 @@ test('who does not lead changes no CA, and somebody else’s is never changed', 
 test('a leader that dies before or after any write of the change leaves a CA that every pod trusts', async () => {
   for (const dies of ['before', 'after'] as const)
     for (let write = 1; write <= 3; write++) {
-      const { now, look, bundle, signer, kill } = aSuccession();
-      await look(null);
-      /** By certificate: since when each leader in a row has told pods of it. */
-      let told = { bundle: await bundle(), since: now.ms };
+      const { now, sync, bundle, signer, kill } = aRotation();
+      await sync(null);
+      /** The bundle that pods have, and the time at which the current leader published it. */
+      let published = { bundle: await bundle(), since: now.ms };
       kill(write, dies);
       for (const end = now.ms + 65 * MINUTE; now.ms < end; now.ms += MINUTE) {
-        const alive = await look(told.since).then(
+        const alive = await sync(published.since).then(
           () => true,
           () => false,
         );
-        const said = await bundle();
-        // The next leader tells it all again.
-        if (!alive || said.join('') !== told.bundle.join('')) {
-          const known = told.bundle;
-          told = { bundle: said, since: now.ms };
+        const current = await bundle();
+        // A new leader publishes the bundle again.
+        if (!alive || current.join('') !== published.bundle.join('')) {
+          const known = published.bundle;
+          published = { bundle: current, since: now.ms };
           assert.ok(
             known.includes(await signer()),
-            `killed ${dies} write ${write}: pods did not know what signs`,
+            `killed ${dies} write ${write}: pods did not trust the signer`,
           );
         }
       }
@@ -125,16 +121,16 @@ test('a leader that dies before or after any write of the change leaves a CA tha
     }
 });
 
-test('a next CA that somebody spoilt is made anew, and told again', async () => {
-  const { now, look, bundle, objects, signer } = aSuccession();
-  await look(null);
+test('a corrupted next CA is regenerated instead of being used', async () => {
+  const { now, sync, bundle, objects, signer } = aRotation();
+  await sync(null);
   const old = await signer();
   now.ms += 40 * MINUTE;
-  await look(now.ms);
+  await sync(now.ms);
   const secret = objects[SECRET];
   objects[SECRET] = { ...secret, data: { ...secret?.data, ...base64({ 'next.key': 'no key' }) } };
   now.ms += OVERLAP_MS;
-  await look(now.ms - OVERLAP_MS);
+  await sync(now.ms - OVERLAP_MS);
   assert.equal(await signer(), old);
   assert.equal((await bundle()).length, 2);
 });
@@ -148,7 +144,7 @@ test('the bundle is published once, and again only where it differs', async () =
   assert.deepEqual(objects[CONFIG_MAP]?.data, { 'ca.crt': 'two' });
 });
 
-test('what others keep on the ConfigMap’s metadata stays, and what was written in between is not overwritten', async () => {
+test('publishing preserves the labels, annotations and resourceVersion of the ConfigMap', async () => {
   const metadata = {
     name: 'fleetreload-ca',
     namespace: 'shop',
@@ -164,7 +160,7 @@ test('what others keep on the ConfigMap’s metadata stays, and what was written
   });
 });
 
-test('of two that publish at once, the second looks again', async () => {
+test('the loser of a race to publish rereads the ConfigMap', async () => {
   const { kube, writes } = someObjects();
   await publishCa(kube, 'shop', 'one');
   await publishCa({ ...kube, get: missingOnce(kube) }, 'shop', 'one');
@@ -176,7 +172,7 @@ for (const [verb, status, reason] of [
   ['replace', 422, 'Invalid'],
   ['get', 403, 'Forbidden'],
 ] as const) {
-  test(`where the API server refuses to ${verb} the ConfigMap, that is said with its words`, async () => {
+  test(`a refusal to ${verb} the ConfigMap is returned with the message from the API server`, async () => {
     const { kube } = someObjects();
     if (verb === 'replace') await publishCa(kube, 'shop', 'old');
     const refusing = { ...kube, [verb]: throws(status, reason) };
@@ -187,7 +183,7 @@ for (const [verb, status, reason] of [
   });
 }
 
-test('an outage, and what was written in between, is tried again', async () => {
+test('an outage or a conflict throws, so that publishing is retried', async () => {
   const { kube } = someObjects();
   await assert.rejects(
     publishCa({ ...kube, create: throws(null, 'ECONNREFUSED') }, 'shop', 'one'),
@@ -202,12 +198,12 @@ test('an outage, and what was written in between, is tried again', async () => {
 const MINUTE = 60_000;
 
 /** CAs that live for an hour, so that the next one is made after forty minutes. */
-function aSuccession() {
+function aRotation() {
   const now = { ms: NOW };
   const { kube, objects, writes } = someObjects();
   const dying = { at: 0, when: 'before' as 'before' | 'after' };
   let replaced = 0;
-  const mortal: CaClient = {
+  const crashing: CaClient = {
     ...kube,
     replace: async <T>(path: string, body: object) => {
       replaced += 1;
@@ -222,8 +218,8 @@ function aSuccession() {
     now,
     objects,
     writes,
-    look: (toldSince: number | null) =>
-      keepAuthority(mortal, 'fleet-reload-system', now.ms, {
+    sync: (toldSince: number | null) =>
+      keepAuthority(crashing, 'fleet-reload-system', now.ms, {
         publishedSince: toldSince,
         lifeMs: 60 * MINUTE,
       }),
@@ -235,7 +231,7 @@ function aSuccession() {
 
 type Stored = { metadata?: object; data?: Record<string, string> };
 
-/** The API server's part, for objects by their path. */
+/** A fake API server that stores objects by path. */
 function someObjects(objects: Record<string, Stored> = {}) {
   const writes: string[] = [];
   const kube: CaClient = {
@@ -260,7 +256,7 @@ function someObjects(objects: Record<string, Stored> = {}) {
   return { kube, writes, objects };
 }
 
-/** A read that came just before the other's write. */
+/** Makes the first read miss, as if it came just before the write of another replica. */
 function missingOnce(kube: CaClient): CaClient['get'] {
   let reads = 0;
   return async (path) => (reads++ === 0 ? null : kube.get(path));
@@ -280,15 +276,15 @@ const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
 
 test('a serving certificate is renewed after twenty days, and not before', async () => {
-  const { clock, served, looks } = await aRenewal();
+  const { clock, served, checks } = await aRenewal();
   clock.turn(20 * DAY - HOUR);
-  await until(() => looks() === 20 * 24 - 1);
+  await until(() => checks() === 20 * 24 - 1);
   assert.equal(served.length, 0);
   clock.turn(HOUR);
   await until(() => served.length === 1);
 });
 
-test('a changed CA is taken up: pods are told first what to trust, then are served by it', async () => {
+test('a new CA is added to the bundle before it signs the serving certificate', async () => {
   const { clock, served, bundles, bundle, trusted, first } = await aRenewal();
   const next = await makeAuthority(clock.now());
   trusted.now = { authority: trusted.now.authority, bundle: trusted.now.bundle + next.cert };
@@ -303,7 +299,7 @@ test('a changed CA is taken up: pods are told first what to trust, then are serv
   assert.notEqual(served[0]?.cert, first.cert);
 });
 
-test('an API server that is away is asked again in an hour', async () => {
+test('a renewal that fails during an outage is retried after an hour', async () => {
   const { clock, served, trusted, logged } = await aRenewal();
   const { now } = trusted;
   trusted.now = null as never;
@@ -344,6 +340,6 @@ async function aRenewal() {
     logged,
     first: renewal.serving,
     bundle: () => renewal.trusted.bundle,
-    looks: () => reads - 1,
+    checks: () => reads - 1,
   };
 }

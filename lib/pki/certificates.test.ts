@@ -44,7 +44,7 @@ test('two certificates of one CA have different serial numbers and keys', async 
   assert.notEqual(one.key, two.key);
 });
 
-test('a text of several PEMs is read as several, each once, whatever stands between', async () => {
+test('a PEM bundle is split and deduplicated, ignoring other text', async () => {
   const [one, two] = [(await makeAuthority(NOW)).cert, (await makeAuthority(NOW)).cert];
   const found = certificatesIn(`# old\n${one}${two.replaceAll('\n', '\r\n')}\n${one}`);
   assert.equal(found.length, 2);
@@ -55,7 +55,7 @@ test('a text of several PEMs is read as several, each once, whatever stands betw
   );
 });
 
-test('what cannot sign is told apart', async () => {
+test('each kind of unusable CA has its own error', async () => {
   const [one, two] = [await makeAuthority(NOW), await makeAuthority(NOW)];
   assert.equal(
     faultOf({ cert: one.cert, key: two.key }, NOW),
@@ -73,7 +73,7 @@ test('what cannot sign is told apart', async () => {
   assert.equal(faultOf(one, NOW + 3650 * DAY), 'tls.crt expired at 2036-11-21T12:00:00.000Z');
 });
 
-test('a CA signs, too, where its key is written as cert-manager and openssl write it', async () => {
+test('a CA key in SEC1 format, as from cert-manager or openssl, can sign', async () => {
   const { cert, key } = await makeAuthority(NOW);
   const serving = await issue(
     { cert, key: createPrivateKey(key).export({ type: 'sec1', format: 'pem' }).toString() },

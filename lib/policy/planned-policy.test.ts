@@ -11,7 +11,7 @@ const aSpec = (changes: object = {}) =>
     ...changes,
   });
 
-test('a policy that says nothing else: no approval, no quiet, only the gate errors, and an hour for each step', () => {
+test('the defaults are no approval, no quiet period, only the errors gate, and a one-hour deadline', () => {
   const { waves, trigger, deadlineMs, onFailure, onNewRevision, gates } = toPlannerPolicy(aSpec());
   const bakes = [
     [1, 120_000],
@@ -34,7 +34,7 @@ test('a policy that says nothing else: no approval, no quiet, only the gate erro
   );
 });
 
-test('several sources are edited one after another, and so wait 2 s for the others', () => {
+test('a policy with several sources has a default quiet period of 2 s', () => {
   const sources = [{ configMap: { name: 'web' } }, { secret: { name: 'tls' } }];
   assert.equal(toPlannerPolicy(aSpec({ sources })).trigger.quietMs, 2_000);
   assert.equal(
@@ -44,7 +44,7 @@ test('several sources are edited one after another, and so wait 2 s for the othe
   );
 });
 
-test('what the policy says is what the planner sees', () => {
+test('explicit policy fields reach the planner', () => {
   const { waves, trigger, deadlineMs, onFailure, onNewRevision } = toPlannerPolicy(
     aSpec({
       waves: [
@@ -72,7 +72,7 @@ test('what the policy says is what the planner sees', () => {
   assert.deepEqual([deadlineMs, onFailure, onNewRevision], [600_000, 'Pause', 'Finish']);
 });
 
-test('gates keep their names and bounds; how they are measured is not for the planner', () => {
+test('the planner gets the names and bounds of gates, but not how they are measured', () => {
   const prometheus = (query: string) => ({ address: 'http://prometheus:9090', query });
   const gates = {
     metrics: [

@@ -24,64 +24,74 @@ const cases: [
   answer: string,
   why: string,
 ][] = [
-  ['2026-01-15T12:00:00Z', [], 'open for ever', 'no windows bind nothing'],
+  ['2026-01-15T12:00:00Z', [], 'open for ever', 'a policy without windows is always open'],
   [
     '2026-01-15T12:00:00Z',
     [night],
     'closed until 2026-01-16T01:00',
-    'in winter, 2 in Berlin is 1 UTC',
+    '02:00 in Berlin is 01:00 UTC in winter',
   ],
-  ['2026-07-15T12:00:00Z', [night], 'closed until 2026-07-16T00:00', 'in summer it is 0 UTC'],
+  [
+    '2026-07-15T12:00:00Z',
+    [night],
+    'closed until 2026-07-16T00:00',
+    '02:00 in Berlin is 00:00 UTC in summer',
+  ],
   [
     '2026-01-15T00:59:59.999Z',
     [night],
     'closed until 2026-01-15T01:00',
     'a millisecond before it opens',
   ],
+  ['2026-01-15T01:00:00Z', [night], 'open until 2026-01-15T04:00', 'the start time is inclusive'],
   [
-    '2026-01-15T01:00:00Z',
+    '2026-01-15T03:59:59.999Z',
     [night],
     'open until 2026-01-15T04:00',
-    'the moment it opens it is open',
+    'a millisecond before it closes',
   ],
-  ['2026-01-15T03:59:59.999Z', [night], 'open until 2026-01-15T04:00', 'to its last millisecond'],
-  [
-    '2026-01-15T04:00:00Z',
-    [night],
-    'closed until 2026-01-16T01:00',
-    'the moment it closes it is closed',
-  ],
+  ['2026-01-15T04:00:00Z', [night], 'closed until 2026-01-16T01:00', 'the end time is exclusive'],
   [
     '2026-03-28T12:00:00Z',
     [night],
     'closed until 2026-03-29T01:00',
-    'the clocks skip 2 to 3: it opens at 3, which is 1 UTC',
+    'when the clocks skip 02:00, it opens at 03:00 local time',
   ],
-  ['2026-03-29T02:00:00Z', [night], 'open until 2026-03-29T04:00', 'and stays for its three hours'],
-  ['2026-03-29T12:00:00Z', [night], 'closed until 2026-03-30T00:00', 'the day after, it is summer'],
+  [
+    '2026-03-29T02:00:00Z',
+    [night],
+    'open until 2026-03-29T04:00',
+    'it still lasts three hours when the clocks go forward',
+  ],
+  [
+    '2026-03-29T12:00:00Z',
+    [night],
+    'closed until 2026-03-30T00:00',
+    'summer time applies on the next day',
+  ],
   [
     '2026-10-24T12:00:00Z',
     [night],
     'closed until 2026-10-25T00:00',
-    '2 comes twice: it opens at the first',
+    'when 02:00 occurs twice, it opens at the first',
   ],
   [
     '2026-10-25T01:00:00Z',
     [night],
     'open until 2026-10-25T03:00',
-    'the second 2 opens no other one',
+    'the second 02:00 opens no new window',
   ],
   [
     '2026-10-25T03:00:00Z',
     [night],
     'closed until 2026-10-26T01:00',
-    'three hours later it is 4 in winter, and it closes',
+    'it still lasts three hours when the clocks go back',
   ],
   [
     '2026-03-28T12:00:00Z',
     [{ ...night, cron: '30 2,4 * * *', duration: '1h' }],
     'closed until 2026-03-29T01:00',
-    'so does one of a list',
+    'a skipped time in a list of hours also moves to 03:00',
   ],
   [
     '2026-01-15T23:30:00Z',
@@ -99,37 +109,37 @@ const cases: [
     '2026-01-17T01:00:00Z',
     [utc('0 22 * * 5', '4h')],
     'open until 2026-01-17T02:00',
-    "Friday's one lasts into Saturday",
+    'a Friday window lasts into Saturday',
   ],
   [
     '2026-01-15T02:30:00Z',
     [utc('0 2 * * *', '2h'), utc('0 3 * * *', '3h')],
     'open until 2026-01-15T06:00',
-    'overlapping ones are one',
+    'overlapping windows merge',
   ],
   [
     '2026-01-15T02:30:00Z',
     [utc('0 4 * * *', '1h'), utc('0 2 * * *', '2h')],
     'open until 2026-01-15T05:00',
-    'ones that meet are one',
+    'adjacent windows merge',
   ],
   [
     '2026-01-15T02:30:00Z',
     [utc('0 2 * * *', '4h'), utc('0 3 * * *', '1h')],
     'open until 2026-01-15T06:00',
-    'one within another',
+    'a window inside another changes nothing',
   ],
   [
     '2026-01-15T12:00:00Z',
     [utc('0 2 * * *', '1h'), utc('0 18 * * *', '1h')],
     'closed until 2026-01-15T18:00',
-    'the next of them',
+    'the earliest upcoming window counts',
   ],
   [
     '2026-01-15T12:00:00Z',
     [utc('0 0 * * 1-5', '24h')],
     'open until 2026-01-17T00:00',
-    'working days meet, and end with the week',
+    'weekday windows merge until the weekend',
   ],
   [
     '2028-03-01T12:00:00Z',
@@ -144,11 +154,11 @@ for (const [now, windows, answer, why] of cases) {
     assert.equal(at(now, ...windows), answer));
 }
 
-test('one that never closes is open, and looked at again before long', () => {
+test('a window that never closes is open, and is evaluated again soon', () => {
   assert.equal(at('2026-01-15T12:00:00Z', utc('* * * * *', '1m')), 'open until 2026-01-15T12:21');
 });
 
-test('what is not understood is named by its field, and nothing throws', () => {
+test('an invalid window is reported with its field instead of throwing', () => {
   const now = '2026-01-15T12:00:00Z';
   assert.equal(
     at(now, utc('61 2 * * *', '1h')),
@@ -179,7 +189,9 @@ test('a cron that never opens is refused, with what to do about it', () => {
     );
 });
 
-/** Times that are turned into those of a zone, and days that are looked up: what a search is made of. A thousand of them take 5 to 10 ms. */
+/**
+ * Counts the time zone conversions and date lookups of a search. A thousand steps take 5 to 10 ms.
+ */
 function stepsOf(search: () => void): number {
   const zones = mock.method(Intl.DateTimeFormat.prototype, 'formatToParts');
   const days = mock.method(Date, 'UTC');
@@ -210,12 +222,12 @@ for (const [what, windows] of [
     Array.from({ length: 16 }, () => newYork('* * 29W,30W,31W 2 1#5')),
   ],
 ] as const)
-  test(`the most windows that a policy may have are looked through in few steps: ${what}`, () => {
+  test(`the maximum number of windows is searched in few steps: ${what}`, () => {
     const steps = stepsOf(() => windowOf(windows, Date.parse('2028-03-01T12:00:00Z')));
     assert.ok(steps < 3_000, `${steps} steps`);
   });
 
-test('an answer is kept until the window turns, or the policy has others', () => {
+test('the result is cached until a window opens or closes, or the windows change', () => {
   const windows = [night];
   const now = Date.parse('2026-01-15T12:00:00Z');
   const known = knownWindows(undefined, windows, now);
@@ -228,25 +240,25 @@ test('an answer is kept until the window turns, or the policy has others', () =>
   assert.notEqual(knownWindows(known, windows, now - 1), known, 'the clock was set back');
 });
 
-const freezes: [said: string | undefined, reason: string | null, why: string][] = [
-  [undefined, null, 'no annotation freezes nothing'],
+const freezes: [annotation: string | undefined, reason: string | null, why: string][] = [
+  [undefined, null, 'there is no freeze without the annotation'],
   ['black friday', 'black friday', 'the reason'],
-  ['', 'no reason given', 'an empty one freezes too'],
-  [' \n\t ', 'no reason given', 'so does one of white space'],
-  ['INC-1\nplease\u001b[31m wait', 'INC-1 please [31m wait', 'nothing in it steers a terminal'],
-  ['a\u202eb\u2028c', 'a b c', 'nor the direction of text'],
-  ['x'.repeat(300), `${'x'.repeat(179)}…`, 'it is cut'],
+  ['', 'no reason given', 'an empty value also freezes'],
+  [' \n\t ', 'no reason given', 'a blank value also freezes'],
+  ['INC-1\nplease\u001b[31m wait', 'INC-1 please [31m wait', 'control characters are removed'],
+  ['a\u202eb\u2028c', 'a b c', 'direction overrides and line separators are removed'],
+  ['x'.repeat(300), `${'x'.repeat(179)}…`, 'a long reason is truncated'],
 ];
 
-for (const [said, reason, why] of freezes) {
-  test(`${JSON.stringify(said)?.slice(0, 40)} on a Namespace: ${why}`, () =>
+for (const [annotation, reason, why] of freezes) {
+  test(`${JSON.stringify(annotation)?.slice(0, 40)} on a Namespace: ${why}`, () =>
     assert.equal(
-      freezeIn(said === undefined ? { other: 'x' } : { [FREEZE_ANNOTATION]: said }),
+      freezeIn(annotation === undefined ? { other: 'x' } : { [FREEZE_ANNOTATION]: annotation }),
       reason,
     ));
 }
 
-test("a freeze of the operator's own namespace is one of the cluster, and is said first", () => {
+test("a freeze of the operator's namespace applies to the whole cluster and takes precedence", () => {
   const of = (namespace: string, reasons: Record<string, string | null>) =>
     freezeOf(namespace, 'system', (it) => reasons[it]);
   assert.equal(of('shop', { shop: null, other: 'audit' }), null);

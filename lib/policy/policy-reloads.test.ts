@@ -18,36 +18,19 @@ const cases: readonly (readonly [
 ])[] = [
   ['there is none', 0, null],
   ['a request has no number', 0, null, 'web-undo-x'],
-  ['the highest one, not the last', 10, null, 'web-9', 'web-10', 'web-2'],
-  [
-    'a policy that is made again goes on from its last life',
-    54_321,
-    null,
-    'web-54320',
-    'web-54321',
-  ],
-  ['so does one that adopted', 54_321, 0, 'web-54321'],
-  [
-    'one that ran ahead of what the policy remembers, of a status from a backup, say',
-    1_007,
-    7,
-    'web-1007',
-  ],
-  ["a number far ahead is nobody's rollout", 7, 7, 'web-7', 'web-1008'],
-  [
-    'and of a policy that knows no rollout yet, one far beyond what could have been',
-    9,
-    null,
-    'web-9',
-    'web-1000001',
-  ],
+  ['the highest number counts, in any order', 10, null, 'web-9', 'web-10', 'web-2'],
+  ['a recreated policy continues the numbering', 54_321, null, 'web-54320', 'web-54321'],
+  ['a recreated policy continues the numbering after adoption', 54_321, 0, 'web-54321'],
+  ['a Reload may be ahead of the status, as after a restore', 1_007, 7, 'web-1007'],
+  ['a number over 1,000 ahead is ignored', 7, 7, 'web-7', 'web-1008'],
+  ['without a status, a number over a million is ignored', 9, null, 'web-9', 'web-1000001'],
 ];
 for (const [why, last, rollout, ...names] of cases) {
   test(`the last Reload of a policy at rollout ${rollout} with ${names.join(', ') || 'none'} is ${last}: ${why}`, () =>
     assert.equal(of(rollout, ...names), last));
 }
 
-test('a request for another policy that has the name of a record takes up its number', () => {
+test('a request for another policy uses up a rollout number if it has the name of that record', () => {
   const request = aReload('web-8', { policy: 'we' });
   assert.equal(lastReloadOf(aPolicy(), [aReload('web-7'), request], 7), 8);
   assert.equal(

@@ -17,7 +17,7 @@ test('the fullest status of two sources is under 16 KiB', () => {
   assert.ok(bytesOf(status) < 16 * 1024, `${bytesOf(status)} bytes`);
   const progress = progressOf(status);
   assert.ok(progress);
-  const rewritten = buildStatus({ ...nobody, progress }, undefined);
+  const rewritten = buildStatus({ ...EMPTY_FACTS, progress }, undefined);
   for (const [field, value] of Object.entries(rewritten))
     if (!MADE_OF_OTHER_FACTS.includes(field))
       assert.deepEqual(value, status[field as keyof ReloadPolicyStatus], field);
@@ -35,7 +35,7 @@ test('10,000 pods that all refuse and 17 gates that all fail make a status under
     message: 'x'.repeat(500),
   }));
   const facts = {
-    ...nobody,
+    ...EMPTY_FACTS,
     revisions: fullStatus().revisions ?? [],
     observed: fullStatus().observedSources ?? [],
     pods,
@@ -47,7 +47,7 @@ test('10,000 pods that all refuse and 17 gates that all fail make a status under
   assert.deepEqual(progressOf(fullest), progress);
 });
 
-test('a status of the version without `memory` gives stable, candidate, rollout, quarantine and what was undone', () => {
+test('a status from before `memory` existed keeps stable, candidate, rollout, quarantine and undo', () => {
   const { memory: _, ...old } = fullStatus();
   const read = progressOf(ReloadPolicyStatus.parse({ ...old, epoch: 3, forgiven: 1, heard: [] }));
   assert.deepEqual(read, { ...progressOf(fullStatus()), progressedAt: null, startedBy: null });
@@ -57,9 +57,9 @@ test('a status of the version without `memory` gives stable, candidate, rollout,
   );
 });
 
-test('the memory takes a field that it does not know, cuts long texts, and leaves out what has its initial value', () => {
+test('the memory accepts unknown fields, truncates long texts, and omits initial values', () => {
   const progress = { ...INITIAL_PROGRESS, added: [{ text: 'x'.repeat(1000), at: null }] };
-  const { memory } = ReloadPolicyStatus.parse(buildStatus({ ...nobody, progress }, undefined));
+  const { memory } = ReloadPolicyStatus.parse(buildStatus({ ...EMPTY_FACTS, progress }, undefined));
   assert.deepEqual(memory?.progress, {
     added: [{ text: `${'x'.repeat(MESSAGE_MAX - 1)}…`, at: null }],
   });
@@ -71,7 +71,7 @@ test('a finding changes the public phase, and the planner still reads its own', 
     phase: 'Paused',
     reasons: [{ reason: 'PolicyPaused' }],
   };
-  const status = buildStatus({ ...nobody, progress }, undefined, {
+  const status = buildStatus({ ...EMPTY_FACTS, progress }, undefined, {
     phase: 'Degraded',
     findings: [{ reason: 'PodsFailing', text: 'all' }],
   });
@@ -84,7 +84,7 @@ test('a finding changes the public phase, and the planner still reads its own', 
 
 test('a detached pod that still serves is counted', () => {
   const status = buildStatus(
-    { ...nobody, progress: INITIAL_PROGRESS, pods: [refusing('web-1', 'r2')], departing: 1 },
+    { ...EMPTY_FACTS, progress: INITIAL_PROGRESS, pods: [refusing('web-1', 'r2')], departing: 1 },
     undefined,
   );
   assert.deepEqual([status.pods?.total, status.pods?.ready, status.pods?.protected], [2, 2, 0]);
@@ -93,14 +93,14 @@ test('a detached pod that still serves is counted', () => {
 test('all that the planner remembers can be written to a status and read back without loss', () => {
   fc.assert(
     fc.property(progresses(), (progress) => {
-      const written = JSON.stringify(buildStatus({ ...nobody, progress }, undefined));
+      const written = JSON.stringify(buildStatus({ ...EMPTY_FACTS, progress }, undefined));
       assert.equal(readMemory(JSON.parse(written).memory).fault, null);
       assert.deepEqual(progressOf(ReloadPolicyStatus.parse(JSON.parse(written))), progress);
     }),
   );
 });
 
-/** Not of the planner's memory. */
+/** Status fields that are not derived from the progress of the planner. */
 const MADE_OF_OTHER_FACTS = [
   'observedGeneration',
   'revisions',
@@ -125,7 +125,7 @@ function buildStatus(
   );
 }
 
-const nobody = {
+const EMPTY_FACTS = {
   departing: 0,
   generation: 1,
   memory: { epoch: 42, digestKey: '01234567' },

@@ -56,7 +56,7 @@ const CASES: readonly (readonly [
   [
     { policies: [], workloads: [aWorkload({}, 'kube-root-ca.crt')] },
     [],
-    "the cluster's own ConfigMaps are no config",
+    'built-in ConfigMaps do not count as config',
   ],
   [{ policies: [], workloads: [optedOut] }, [], 'a workload may opt out'],
   [
@@ -69,7 +69,7 @@ const CASES: readonly (readonly [
   [
     { policies: [generated(), bySelector] },
     ['delete'],
-    "a person's policy takes the pinned pods as they are",
+    'a user policy takes over pinned pods without replacing them',
   ],
   [
     { policies: [generated(), aPolicy('copy', {}, MARKS)] },
@@ -81,18 +81,18 @@ const CASES: readonly (readonly [
     [LEAVE],
     'a policy that reloads cannot reach pinned pods, so they are replaced',
   ],
-  [{ className: null }, [LEAVE], 'pinned pods are replaced when the label goes'],
+  [{ className: null }, [LEAVE], 'pinned pods are replaced when the label is removed'],
   [{ workloads: [optedOut] }, [LEAVE], 'pinned pods are replaced when their workload opts out'],
   [{ className: null, policies: [generated(LEAVE)] }, [], 'the policy stays while it leaves'],
   [
     { className: null, policies: [generated(LEAVE, { reasons: [{ reason: 'Left' }] })] },
     ['delete'],
-    'the policy goes when it has left',
+    'the policy is deleted after it has left',
   ],
   [
     { policies: [generated(LEAVE)] },
     [{ className: 'default', leave: null, mode: null }],
-    'a label that comes back ends the leaving',
+    'restoring the label cancels leaving',
   ],
   [
     { workloads: [aWorkload({ annotations: { 'fleetreload.dev/class': 'slow' } })] },
@@ -102,7 +102,7 @@ const CASES: readonly (readonly [
   [
     { policies: [generated({ mode: 'Observe' })] },
     [LEAVE],
-    'a policy that only observes would give pinned pods no edit',
+    'a policy leaves before it observes, because pinned pods would get no edits',
   ],
   [
     { policies: [generated({ mode: 'Observe' })], hasPinnedPods: () => false },
@@ -112,18 +112,18 @@ const CASES: readonly (readonly [
   [
     { policies: [generated(LEAVE)], isObserving: () => true },
     [],
-    'the leaving goes on while the class observes',
+    'leaving continues while the class is in Observe mode',
   ],
   [
     { workloads: [aWorkload({ uid: 'web-2' })] },
     ['delete'],
     'a new workload of the same name starts afresh',
   ],
-  [{ workloads: [] }, [], 'a workload that the watch does not show is no reason to delete'],
+  [{ workloads: [] }, [], 'a workload that is missing from the cache causes no deletion'],
   [
     { policies: [aPolicy('deployment-web', {}, { labels: MARKS.labels })] },
     ['delete'],
-    'nothing else would delete an orphan',
+    'a generated policy without an owner is deleted',
   ],
 ];
 
@@ -142,7 +142,7 @@ for (const [state, writes, why] of CASES)
     assert.deepEqual(planned, writes);
   });
 
-test('long names that begin alike give different names, which the API server accepts', () => {
+test('long names with the same prefix give distinct, valid policy names', () => {
   const names = ['a', 'b'].map((end) =>
     generatedName({ kind: 'Deployment', name: `${'x'.repeat(41)}.${'y'.repeat(60)}${end}` }),
   );

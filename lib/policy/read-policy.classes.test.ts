@@ -36,7 +36,7 @@ test('a policy inherits from its class, and its own field wins even where that e
   assert.deepEqual([spec.maxFailures, spec.deadline, spec.mode], [0, '5h', 'Enforce']);
 });
 
-test('a gate of the policy drops no gate of another kind that the class has', () => {
+test('a policy with its own gate still inherits gates of other kinds', () => {
   const { gates } = read(
     { gates: { http: [health] } },
     aClass({ gates: { readiness: { restarts: 2 }, metrics: [metric('up')] } }),
@@ -72,7 +72,7 @@ test('a policy without className inherits nothing', () => {
   );
 });
 
-test('a field that is taken out of the class leaves its policies, also after a write of their status', () => {
+test('a field removed from the class is removed from its policies, even after a status write', () => {
   const entry = readPolicy(stored({}), read({}, aClass({ mode: 'Observe' })));
   assert.equal(entry.kind === 'policy' && entry.policy.spec.mode, 'Observe');
   assert.deepEqual(

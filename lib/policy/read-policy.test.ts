@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { aPolicy } from '../../operator/report/history/testing/a-shop.ts';
 import { stripPolicy } from './read-policy.ts';
 
-test('of a policy, all is kept that says what it is and wants, and nothing of who wrote it', () => {
+test('stripPolicy drops only managed fields and the last-applied annotation', () => {
   const policy = aPolicy({ rollout: 3 });
   const metadata = { ...policy.metadata, generation: 7, deletionTimestamp: '2026-02-01T00:00:00Z' };
   const written = {

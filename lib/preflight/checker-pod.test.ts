@@ -6,7 +6,7 @@ import { Problem } from '../text/problem.ts';
 
 const COMMAND = { command: ['nginx', '-t'], timeout: '2m' };
 
-/** All that a pod may have which a check must not. */
+/** A pod with every feature that a checker pod must not have. */
 const app = {
   spec: {
     serviceAccountName: 'web',
@@ -57,7 +57,7 @@ const app = {
 
 const template = app as unknown as PodManifest;
 
-test('a check has what the app reads, and nothing by which it would be a second app', () => {
+test('a checker pod keeps the config of the app, but not its ports, privileges, data or token', () => {
   assert.deepEqual(checkerPod(template, COMMAND), {
     serviceAccountName: 'web',
     automountServiceAccountToken: false,
@@ -82,7 +82,7 @@ test('a check has what the app reads, and nothing by which it would be a second 
   });
 });
 
-test('a trial start runs what the app runs', () => {
+test('a trial start runs the command of the app', () => {
   const spec = checkerPod(template, { staysUp: '10s', timeout: '2m' }) as {
     readonly containers: readonly object[];
   };
@@ -92,7 +92,7 @@ test('a trial start runs what the app runs', () => {
   });
 });
 
-test('a container that is not there is said, with those that are', () => {
+test('the error for an unknown container lists the existing ones', () => {
   const message =
     'preflight.command.container: the pod has no container nginx, but migrate, logs, web';
   assert.deepEqual(checkerPod(template, { ...COMMAND, container: 'nginx' }), new Problem(message));

@@ -10,12 +10,12 @@ import { withoutSidecars } from './checker-pod.ts';
 
 for (const { name, pod, answer } of shapes()) {
   if (answer.kind !== 'injected') continue;
-  test(`${name}: without its sidecars, each container sees what it saw before`, () => {
+  test(`${name}: removing the sidecars restores the original mounts`, () => {
     assert.deepEqual(seenIn(shownWithout(answer.pod)), seenIn(shownWithout(pod)));
   });
 }
 
-test('a sidecar that was written by hand goes, too, and what it fills shows the ConfigMap again', () => {
+test('a hand-written sidecar is removed too, and its volume mounts the ConfigMap again', () => {
   const [deployment] = parseAllDocuments(readFileSync('examples/nginx/4-web.yaml', 'utf8'), {
     merge: true,
   });
@@ -34,7 +34,7 @@ test('a sidecar that was written by hand goes, too, and what it fills shows the 
   );
 });
 
-test('a sidecar that does not say what it fills leaves nothing to show', () => {
+test('withoutSidecars returns null if a sidecar does not declare its volumes', () => {
   const sidecar = {
     name: 'fleet-reload',
     volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }],
@@ -45,7 +45,7 @@ test('a sidecar that does not say what it fills leaves nothing to show', () => {
   );
 });
 
-test('one that was written by hand says which sources are optional', () => {
+test('optional sources of a hand-written sidecar stay optional', () => {
   const sidecar = {
     name: 'fleet-reload',
     env: [{ name: 'FLEETRELOAD_OPTIONAL', value: 'secrets/extra' }],
@@ -68,7 +68,7 @@ function shownWithout(pod: PodManifest): PodManifest {
   return withoutSidecars(pod) ?? assert.fail('a sidecar does not say what it fills');
 }
 
-/** Of each container the files that it mounts, and by which keys of what. */
+/** The mounts of each container, with the objects and keys behind them. */
 function seenIn(pod: PodManifest): object {
   const volumes = new Map((pod.spec.volumes ?? []).map((volume) => [volume.name, volume]));
   return allContainers(pod).map(({ name, volumeMounts = [] }) => ({

@@ -45,7 +45,7 @@ for (const [before, after, limits, says, message] of [
     /^ConfigMap web-config, key a: the edit leaves it empty/,
     'a template that rendered nothing',
   ],
-  [{ a: 'v1' }, { a: '' }, { allow: ['Empty'] }, null, 'which the policy allows'],
+  [{ a: 'v1' }, { a: '' }, { allow: ['Empty'] }, null, 'an emptied key that the policy allows'],
   [{ a: '' }, { a: ' ' }, {}, null, 'it was empty before'],
   [
     { a: KIB.repeat(50) },
@@ -59,7 +59,7 @@ for (const [before, after, limits, says, message] of [
     { a: KIB.repeat(100) },
     { maxGrowth: '100%' },
     null,
-    'which the policy allows',
+    'a doubled file within maxGrowth',
   ],
   [{ a: 'x' }, { a: KIB.repeat(16) }, {}, null, 'a small file may have any size'],
   [
@@ -69,8 +69,14 @@ for (const [before, after, limits, says, message] of [
     /^ConfigMap web-config: the edit makes it shrink from 2048 to 1023 bytes, by more than preflight\.maxShrink, which is 50%$/,
     'a list that lost more than half of its lines',
   ],
-  [{ a: KIB.repeat(2) }, { a: KIB }, {}, null, 'it lost half'],
-  [{ a: KIB.repeat(2) }, { a: 'x' }, { maxShrink: '100%' }, null, 'which the policy allows'],
+  [{ a: KIB.repeat(2) }, { a: KIB }, {}, null, 'a file that lost exactly half'],
+  [
+    { a: KIB.repeat(2) },
+    { a: 'x' },
+    { maxShrink: '100%' },
+    null,
+    'a shrunken file within maxShrink',
+  ],
   [{ a: KIB }, { a: 'x' }, {}, null, 'a small source may shrink'],
   [{ a: KIB.repeat(2), b: 'x' }, { b: 'x' }, {}, null, 'one large key is removed'],
   [
@@ -81,13 +87,13 @@ for (const [before, after, limits, says, message] of [
     'a part of a file has moved to another key',
   ],
 ] as const)
-  test(`${message}: ${says === null ? 'nothing is said' : 'it is held'}`, () => {
-    const said = compareWithStable(sources(before), sources(after), Preflight.parse(limits));
-    if (says === null) assert.equal(said, null);
-    else assert.match(said ?? '', says);
+  test(`${message}: ${says === null ? 'the edit passes' : 'the edit is held'}`, () => {
+    const fault = compareWithStable(sources(before), sources(after), Preflight.parse(limits));
+    if (says === null) assert.equal(fault, null);
+    else assert.match(fault ?? '', says);
   });
 
-test('a source that the policy does not name any more has not lost its keys', () => {
+test('a source that was removed from the policy does not count as emptied', () => {
   assert.equal(
     compareWithStable(sources({ a: '1' }, 'old'), sources({ b: '1' }, 'new'), Preflight.parse({})),
     null,

@@ -12,7 +12,7 @@ const COMMAND = { command: { command: ['nginx', '-t'] } };
 const SCHEMA = { jsonSchema: [{ source: 'web', key: 'app.conf', schema: { type: 'number' } }] };
 const PODS = [{ owner: workloadId('Deployment', 'web') } as Pod];
 
-test('an edit that passed stays so, though nobody answers as the Job of its check is taken away', async () => {
+test('an edit stays passed even if deleting its check Job times out', async () => {
   const { checks, jobs, pass } = open();
   const verdict = () => checks.verdictOn(aPolicy(COMMAND), contentOf('one'), PODS).kind;
   assert.equal(verdict(), 'running');
@@ -25,7 +25,7 @@ test('an edit that passed stays so, though nobody answers as the Job of its chec
   assert.deepEqual([verdict(), jobs.made, jobs.isThere], ['passed', 1, false]);
 });
 
-test('a Job that cannot be taken away goes with its edit', async () => {
+test('a Job whose deletion failed is deleted when its edit is dropped', async () => {
   const { checks, jobs, pass } = open();
   checks.verdictOn(aPolicy(COMMAND), contentOf('one'), PODS);
   await pass(0);
@@ -38,7 +38,7 @@ test('a Job that cannot be taken away goes with its edit', async () => {
   assert.equal(jobs.isThere, false);
 });
 
-test('a check does not read what somebody else made under the name of its content', async () => {
+test('a check rejects a foreign ConfigMap that has the name of its input', async () => {
   const { checks, jobs, pass } = open();
   const verdict = () => checks.verdictOn(aPolicy(COMMAND), contentOf('bad'), PODS);
   jobs.reads = { metadata: { labels: {} } };
@@ -52,11 +52,11 @@ test('a check does not read what somebody else made under the name of its conten
 
   jobs.reads = { metadata: { labels: { 'fleetreload.dev/copy': 'check' } } };
   await pass(10_000);
-  assert.equal(verdict().kind, 'running', 'the leader before made it');
+  assert.equal(verdict().kind, 'running', 'a copy from the previous leader is accepted');
   assert.equal(jobs.made, 2);
 });
 
-test('what a schema says of an edit stays true: it is asked once', async () => {
+test('an edit is validated against its schema only once', async () => {
   const { checks, judged, pass } = open();
   const policy = aPolicy(SCHEMA);
   checks.verdictOn(policy, contentOf('one'), PODS);
@@ -65,7 +65,7 @@ test('what a schema says of an edit stays true: it is asked once', async () => {
   assert.equal(judged.times, 1);
 });
 
-test('a namespace with many checks keeps no other one waiting', async () => {
+test('a namespace with many checks does not delay other namespaces', async () => {
   const { checks, jobs, pass } = open();
   jobs.hangs = 'noisy';
   for (let i = 0; i < 20; i++)
@@ -88,7 +88,10 @@ function aPolicy(preflight: object, name = 'web', namespace = 'shop'): ReloadPol
   });
 }
 
-/** `hangs`: of that namespace, the API server never answers. `reads`: the object that is there already, of those that a Job reads. */
+/**
+ * `hangs`: a namespace whose API calls never return. `reads`: an existing object with the name of
+ * the Job's input.
+ */
 function open() {
   const { time, pass } = passingTime();
   const jobs = {

@@ -20,10 +20,10 @@ const rows: readonly (readonly [
   text: string,
   expected: string | null,
 ])[] = [
-  ['JSON that is as it should be', 'app.json', '{"limits":{"rate":10},"zones":["a"]}', null],
-  ['YAML that is as it should be', 'app.yaml', 'limits: { rate: 10 }\n', null],
+  ['valid JSON', 'app.json', '{"limits":{"rate":10},"zones":["a"]}', null],
+  ['valid YAML', 'app.yaml', 'limits: { rate: 10 }\n', null],
   [
-    'a wrong type, with the path to it, and not what encloses it',
+    'a wrong type is reported only at its own path',
     'app.json',
     '{"limits":{"rate":"10"}}',
     `${WHERE} app.json: /limits/rate: Instance type "string" is invalid. Expected "number"`,
@@ -41,13 +41,13 @@ const rows: readonly (readonly [
     `${WHERE} app.json: /zone: the schema allows no such field`,
   ],
   [
-    'what a definition says',
+    'a violation of a referenced definition',
     'app.yaml',
     'limits: {}\nzones: [a, c]',
     `${WHERE} app.yaml: /zones/1: Instance does not match any of ["a","b"]`,
   ],
   [
-    'half a file',
+    'truncated JSON',
     'app.json',
     '{"limits":',
     `${WHERE} app.json: it is no JSON: Unexpected end of JSON input`,
@@ -60,7 +60,7 @@ const rows: readonly (readonly [
   ],
 ];
 for (const [title, key, text, expected] of rows) {
-  test(`a JSON Schema tells ${title}`, () => {
+  test(`JSON Schema: ${title}`, () => {
     const sources = [
       {
         kind: 'ConfigMap' as const,
@@ -76,7 +76,7 @@ for (const [title, key, text, expected] of rows) {
   });
 }
 
-test('a JSON Schema repeats nothing of a Secret', () => {
+test('a schema error does not quote a Secret', () => {
   const sources = [
     {
       kind: 'Secret' as const,
@@ -90,7 +90,7 @@ test('a JSON Schema repeats nothing of a Secret', () => {
   assert.equal(message, 'Secret login, key users.json: it is not what its JSON Schema asks for');
 });
 
-test('a JSON Schema that refers to what it does not have is said to be wrong', () => {
+test('a schema with an unresolved reference is reported as unusable', () => {
   const sources = [
     { kind: 'ConfigMap' as const, name: 'c', files: [{ key: 'a.json', bytes: Buffer.from('1') }] },
   ];
@@ -119,7 +119,7 @@ const judge = (text: string, schema: Readonly<Record<string, unknown>>, maxMs?: 
     maxMs,
   );
 
-test('a process of its own says what a JSON Schema says', async () => {
+test('validation in a child process returns the verdict of the schema', async () => {
   assert.deepEqual(await judge('1', { type: 'number' }, 60_000), { kind: 'good' });
   assert.deepEqual(await judge('"one"', { type: 'number' }, 60_000), {
     kind: 'bad',
@@ -134,15 +134,15 @@ for (const [what, text, schema] of [
     JSON.stringify(`${'a'.repeat(60)}!`),
     { pattern: '^(a+)+$' },
   ],
-  // V8 does not hear of any deadline while it compiles a regular expression.
+  // V8 cannot be interrupted while it compiles a regular expression.
   [
     'a pattern that takes minutes to compile',
     '"é€"',
     { pattern: `(?:${ALTERNATIVES}x)(?:${ALTERNATIVES}x)` },
   ],
-  ['a schema that never ends', '[]', { anyOf: [{ $ref: '#' }, { $ref: '#' }] }],
+  ['an infinitely recursive schema', '[]', { anyOf: [{ $ref: '#' }, { $ref: '#' }] }],
 ] as const)
-  test(`${what} is given up`, async () => {
+  test(`validation is aborted for ${what}`, async () => {
     const judged = await judge(text, schema, 1_000);
     assert.match(
       judged.kind === 'good' ? '' : judged.message,
@@ -150,8 +150,8 @@ for (const [what, text, schema] of [
     );
   });
 
-test('a process is killed that takes too much memory outside of its heap', async () => {
-  // Compiled, it takes some 500 MB, and then it is good.
+test('the child process is killed if it uses too much memory outside its heap', async () => {
+  // This pattern is valid, but takes about 500 MB to compile.
   const judged = await judge(JSON.stringify('\\p{L}'.repeat(40_000)), { format: 'regex' }, 300_000);
   assert.equal(judged.kind, 'too slow');
 });

@@ -20,14 +20,14 @@ const source = (name: string, ...files: SourceFile[]): SourceContent => ({
   files,
 });
 
-test('equal content is an equal revision, in whatever order the sources are named', () => {
+test('the revision does not depend on the order of the sources', () => {
   const [a, b] = [source('a', file('x', '1')), source('b', file('y', '2'))];
   assert.equal(revisionOf([a, b]).name, revisionOf([b, a]).name);
   assert.equal(revisionOf([a, b]).content, revisionOf([b, a]).content);
   assert.notEqual(revisionOf([a, b]).name, revisionOf([a, source('b', file('y', '3'))]).name);
 });
 
-test('an optional source that is not there is another revision than one that is empty', () => {
+test('a missing optional source and an empty source give different revisions', () => {
   const absent: SourceContent = { kind: 'ConfigMap', name: 'a', digest: null, files: [] };
   assert.notEqual(revisionOf([absent]).name, revisionOf([source('a')]).name);
 });
@@ -39,14 +39,14 @@ test('bytes that move from one key to the next give another digest', () => {
   );
 });
 
-test('a digest is keyed: it says nothing to somebody who tries contents against it', () => {
+test('a digest is keyed, so its content cannot be found by guessing', () => {
   const other = Buffer.alloc(32, 8);
   const files = [file('password', 'hunter2')];
   assert.notEqual(digestOf(files, key), digestOf(files, other));
   assert.equal(digestOf(files, key), digestOf(files.toReversed(), key));
 });
 
-test('what is kept of a source gives the same bytes back: text, invalid UTF-8, NUL, BOM, CRLF, nothing', () => {
+test('a copy preserves the exact bytes: invalid UTF-8, NUL, BOM, CRLF and empty files', () => {
   const files = [
     file('text', 'a\r\nb'),
     file('bom', '\uFEFFx'),
@@ -64,7 +64,7 @@ test('what is kept of a source gives the same bytes back: text, invalid UTF-8, N
   }
 });
 
-test('the names of what is kept fit into 253 characters and end well', () => {
+test('the names of copies are valid and fit into 253 characters', () => {
   const long = `${'a'.repeat(199)}.${'b'.repeat(53)}`;
   assert.equal(keptName('web', '0123456789abcdef'), 'web-0123456789abcdef');
   assert.equal(keptName(long, '0123456789abcdef'), `${'a'.repeat(199)}-0123456789abcdef`);
@@ -82,14 +82,14 @@ const aRevision = (...files: readonly Buffer[]) =>
     },
   ]);
 
-test('a small revision goes out with its assignment, byte for byte', () => {
+test('a small revision is enclosed in its assignment, byte for byte', () => {
   const revision = aRevision(Buffer.from('one'), Buffer.from([0, 255, 10]), Buffer.alloc(0));
   const enclosed = enclosedOf(revision) ?? {};
   for (const file of revision.files)
     assert.deepEqual(Buffer.from(enclosed[file.sha256] ?? '-', 'base64'), revision.bytes(file));
 });
 
-test('a large one is asked for', () => {
+test('a revision over the size limit is not enclosed', () => {
   assert.notEqual(enclosedOf(aRevision(Buffer.alloc(ENCLOSED_BYTES))), null);
   assert.equal(enclosedOf(aRevision(Buffer.alloc(ENCLOSED_BYTES), Buffer.from('x'))), null);
 });

@@ -41,7 +41,7 @@ const having = (name: string, names: Names = {}) => ({
 const ON_OLD = having('web', { 'ConfigMap/web': refs(OLD) });
 
 for (const [policy, templates, source, objects, why] of [
-  [having('web'), history('a', 'web', 'web'), 'web', [], 'a name that stays needs no entry'],
+  [having('web'), history('a', 'web', 'web'), 'web', [], 'an unchanged name needs no entry'],
   [
     { spec: ON_OLD.spec },
     history('a', OLD),

@@ -7,7 +7,7 @@ for (const [count, what] of [
   [4, 'made a revision'],
   [10, 'were too large for a revision'],
 ] as const)
-  test(`sources that ${what} take no memory when the policy names them no more`, async () => {
+  test(`sources that ${what} are freed when they are removed from the policy`, async () => {
     const { edit, read } = start();
     const megabyte = 'x'.repeat(1_000_000);
     const large = Array.from({ length: count }, (_, i) => ({ ...web, name: `large-${i}` }));

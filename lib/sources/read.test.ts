@@ -11,7 +11,7 @@ const nameOf = (reading: Awaited<ReturnType<ReturnType<typeof start>['read']>>) 
 const revisionIn = (reading: Reading) =>
   reading.kind === 'present' ? reading.revision : assert.fail(reading.message);
 
-test('what did not change is neither read nor digested again', async () => {
+test('an unchanged source is neither read nor hashed again', async () => {
   const { edit, read, reads } = start();
   edit('web', { a: '1' });
   const first = await read(web, extra);
@@ -23,7 +23,7 @@ test('what did not change is neither read nor digested again', async () => {
   assert.equal(nameOf(await read(web, extra)), nameOf(first));
 });
 
-test('a fresh reading has the edit that the watch did not tell of yet', async () => {
+test('a fresh read sees an edit that the watch has not delivered yet', async () => {
   const { edit, kube, read, reader } = start();
   edit('web', { a: '1' });
   const first = await read(web);
@@ -63,14 +63,14 @@ test('another source, or other keys of the same one, make another revision', asy
   assert.equal(new Set(names).size, 4);
 });
 
-test('a required source that is not there holds, and its return is seen', async () => {
+test('a missing required source holds the policy until it exists', async () => {
   const { edit, read } = start();
   assert.equal(nameOf(await read(web)), 'ConfigMap web is not there: the pods keep their config');
   edit('web', { a: '1' });
   assert.equal((await read(web)).kind, 'present');
 });
 
-test('what cannot be read is unknown, and read again the next time', async () => {
+test('a failed read gives unknown and is not cached', async () => {
   const { edit, kube, read } = start();
   edit('web', { a: '1' });
   const { get } = kube;
@@ -80,14 +80,14 @@ test('what cannot be read is unknown, and read again the next time', async () =>
   assert.equal((await read(web)).kind, 'present');
 });
 
-test('what twenty policies name at once is read once, and is one in memory', async () => {
+test('a source of twenty policies is read once and shared in memory', async () => {
   const { edit, readBy, reads } = start();
   edit('web', { a: '1' });
   const readings = await Promise.all(Array.from({ length: 20 }, (_, i) => readBy(`web-${i}`, web)));
   assert.deepEqual([new Set(readings.map(revisionIn)).size, reads()], [1, 1]);
 });
 
-test('what no policy names any more is forgotten', async () => {
+test('a source that no policy uses is evicted', async () => {
   const { edit, reader, readBy, reads } = start();
   edit('web', { a: '1' });
   edit('extra', { b: '2' });
@@ -96,13 +96,13 @@ test('what no policy names any more is forgotten', async () => {
   await readBy('a', web);
   assert.equal(reads(), 2);
   await readBy('a', extra);
-  assert.equal(reads(), 3, 'nobody named extra meanwhile');
+  assert.equal(reads(), 3, 'extra was evicted while unused');
   reader.forget('shop/b');
   await readBy('a', extra, web);
-  assert.equal(reads(), 4, 'nobody named web meanwhile');
+  assert.equal(reads(), 4, 'web was evicted while unused');
 });
 
-test('the sources of a namespace have so much room together; who comes last is held, until another one goes', async () => {
+test('a source over the 64 MiB budget of its namespace is held until another is released', async () => {
   const { edit, reader, readBy } = start();
   const megabyte = 'x'.repeat(1024 * 1024);
   for (let i = 0; i <= 64; i++) {
@@ -118,7 +118,7 @@ test('the sources of a namespace have so much room together; who comes last is h
   assert.equal((await readBy('64', { ...web, name: 'web-64' })).kind, 'present');
 });
 
-test('keys take room too, however small their values are', async () => {
+test('keys count against the budget even if their values are empty', async () => {
   const { edit, readBy } = start();
   const keys = Object.fromEntries(Array.from({ length: 5_000 }, (_, i) => [`${i}`, '']));
   const kinds: string[] = [];
@@ -126,10 +126,11 @@ test('keys take room too, however small their values are', async () => {
     edit(`web-${i}`, keys);
     kinds.push((await readBy(`${i}`, { ...web, name: `web-${i}` })).kind);
   }
+  // A key counts as 512 bytes, so 26 sources of 5,000 keys fit into 64 MiB.
   assert.equal(kinds.indexOf('held'), 26);
 });
 
-test('what a machine renews is a part of the revision, and is listed', async () => {
+test('an automatically renewed source is part of the revision and is listed as renewed', async () => {
   const { edit, reader } = start();
   edit('web', { a: '1' });
   const readWith = async (text: string) => {

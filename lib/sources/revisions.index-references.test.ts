@@ -27,7 +27,7 @@ const OBJECTS = NAMES.flatMap((name) => [
   stableNameFor(name, 'for-proxy'),
 ]);
 
-test('the index says of each name what a comparison with each reference would say', () => {
+test('the index gives the same results as comparing each reference', () => {
   for (const object of OBJECTS) {
     const { isLive, pinsOf, hasStable } = indexReferences([`ConfigMap/${object}`]);
     for (const name of NAMES) {
@@ -44,7 +44,7 @@ test('the index says of each name what a comparison with each reference would sa
   }
 });
 
-test('among many references, the one that stands for a source is found', () => {
+test('the stable copy of a source is found among many references', () => {
   const { hasStable } = indexReferences(
     ['d', 'b', 'f', 'h'].map((name) => `ConfigMap/${stableNameFor(name, 'proxy')}`),
   );

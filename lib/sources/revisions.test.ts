@@ -5,7 +5,7 @@ import type { SourceData } from './source-kinds.ts';
 import { aStore, at, contentOf, key, sourceOf } from './testing/a-store.ts';
 import { Problem } from '../text/problem.ts';
 
-test('a revision is kept as an immutable object, and comes back with its bytes', async () => {
+test('a stored revision loads with the same content', async () => {
   const store = aStore();
   const revisions = createRevisions(store, key, () => false);
   const revision = contentOf('good');
@@ -16,7 +16,7 @@ test('a revision is kept as an immutable object, and comes back with its bytes',
   assert.equal(store.objects.size, 1);
 });
 
-test('an object with other bytes than its name says is refused, and said', async () => {
+test('a copy whose content does not match the digest in its name is rejected', async () => {
   const store = aStore();
   const revisions = createRevisions(store, key, () => false);
   const { sources } = contentOf('good');
@@ -38,7 +38,7 @@ test('an object with other bytes than its name says is refused, and said', async
   );
 });
 
-test('an object of somebody else is no revision, whatever is in it: they could change it under the pods that run on it', async () => {
+test('a foreign object is rejected as a revision even if its content matches', async () => {
   const store = aStore();
   const revisions = createRevisions(store, key, () => false);
   const { sources } = contentOf('good');
@@ -52,7 +52,7 @@ test('an object of somebody else is no revision, whatever is in it: they could c
   assert.deepEqual(await revisions.load('shop', sources), new Problem(message));
 });
 
-test('who replaces what is kept by other content, and says that another key named it, is not believed', async () => {
+test('a tampered copy is rejected even if it claims another digest key', async () => {
   const store = aStore();
   const revisions = createRevisions(store, key, () => false);
   const { sources } = contentOf('good');
@@ -75,7 +75,7 @@ test('who replaces what is kept by other content, and says that another key name
   );
 });
 
-test('what twenty policies have is read once, and is one in memory', async () => {
+test('a revision of twenty policies is loaded once and shared in memory', async () => {
   const store = aStore();
   let reads = 0;
   const counted = { ...store, get: <T>(path: string) => (reads++, store.get<T>(path)) };
@@ -89,7 +89,7 @@ test('what twenty policies have is read once, and is one in memory', async () =>
   assert.deepEqual([new Set(loaded).size, reads], [1, 1]);
 });
 
-test('ours is only what is immutable, and named by our own key after its bytes: whoever may edit an object can put our label on it', async () => {
+test('a copy is ours only if it is labelled, immutable, and named by our digest of its content', async () => {
   const store = aStore();
   const { isKept, store: keep } = createRevisions(store, key, () => false);
   await keep('shop', sourceOf('good'));

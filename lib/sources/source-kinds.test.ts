@@ -7,14 +7,14 @@ for (const [text, encoding, bytes] of [
   ['key: värde 語\r\n', 'utf8', 'key: värde 語\r\n'],
   ['/wABAg==', 'base64', Buffer.from([255, 0, 1, 2]).toString('latin1')],
 ] as const) {
-  test(`${JSON.stringify(text)} as ${encoding} is kept to the byte, in memory of its own`, () => {
+  test(`${JSON.stringify(text)} as ${encoding} is copied exactly into its own buffer`, () => {
     const own = ownBytes(text, encoding);
     assert.equal(own.toString(encoding === 'utf8' ? 'utf8' : 'latin1'), bytes);
     assert.equal(own.buffer.byteLength, own.length);
   });
 }
 
-test('a copy has the labels of people, and not those of tools, unless a rule says otherwise', () => {
+test('a copy keeps user labels and drops tool labels, unless a rule overrides that', () => {
   const ofPeople = {
     team: 'shop',
     owner: 'alice',

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { editorOf, isRenewed } from './source-kinds.ts';
 
-/** As default installations leave the Secrets that they write. */
+/** The metadata that each tool puts on its Secrets by default. */
 for (const [writer, metadata, renewed] of [
   ['a person', {}, false],
   [
-    'an ExternalConfig, of what a person wrote elsewhere',
+    'an ExternalConfig, which copies hand-written content,',
     {
       ownerReferences: [
         {
@@ -60,7 +60,7 @@ for (const [writer, metadata, renewed] of [
     true,
   ],
   [
-    'Vault Secrets Operator, which is no controller in ownerReferences',
+    'Vault Secrets Operator, with a non-controller owner reference,',
     {
       labels: { 'app.kubernetes.io/managed-by': 'hashicorp-vso' },
       ownerReferences: [
@@ -75,7 +75,7 @@ for (const [writer, metadata, renewed] of [
     true,
   ],
   [
-    'the Secrets Store CSI driver, which names the ReplicaSet as an owner that is no controller',
+    'the Secrets Store CSI driver, with the ReplicaSet as owner,',
     {
       labels: { 'secrets-store.csi.k8s.io/managed': 'true' },
       ownerReferences: [
@@ -85,7 +85,7 @@ for (const [writer, metadata, renewed] of [
     true,
   ],
   [
-    'Sealed Secrets, of what a person wrote',
+    'Sealed Secrets, which decrypts hand-written content,',
     {
       ownerReferences: [
         {
@@ -109,10 +109,10 @@ for (const [writer, metadata, renewed] of [
     true,
   ],
 ] as const)
-  test(`a Secret of ${writer} is ${renewed ? 'renewed by a machine' : 'written by people'}`, () =>
+  test(`a Secret from ${writer} is ${renewed ? 'renewed by a machine' : 'written by people'}`, () =>
     assert.equal(isRenewed(metadata), renewed));
 
-test('what was copied from elsewhere was changed by whom its annotations name, until somebody else writes it', () => {
+test('synced content is attributed to its annotations until another manager writes it', () => {
   const annotations = { 'fleetreload.dev/changed-by': 'alice', 'fleetreload.dev/version': '4f1c' };
   assert.equal(editorOf('fleet-reload-external', { annotations }), 'alice (4f1c)');
   assert.equal(

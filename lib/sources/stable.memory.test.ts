@@ -6,7 +6,7 @@ import { createStables } from './stable.ts';
 import { aStore, contentOf, key } from './testing/a-store.ts';
 import { owner, versionsOf, web } from './testing/stable-objects.ts';
 
-test("a tenant's large objects that are named like ours are not kept, and only the first one is read", async () => {
+test('large foreign objects with the names of stable copies are not cached, and each policy reads only one', async () => {
   let reads = 0;
   const get = async () =>
     (reads++,
@@ -25,7 +25,7 @@ test("a tenant's large objects that are named like ours are not kept, and only t
   assert.equal(reads, 20);
 });
 
-test('what forty policies have read of the objects that pods start on is not kept for each of them', async () => {
+test('a stable copy that forty policies read is not retained forty times', async () => {
   const store = aStore();
   const { loadStable, writeStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), contentOf('x'.repeat(1_000_000)));

@@ -9,14 +9,14 @@ import { owner, versionsOf, web } from './testing/stable-objects.ts';
 const tls = { kind: 'Secret' as const, name: 'tls', keys: null, optional: false };
 
 function bothOf(text: string, secret = text): RevisionContent {
-  const of = (kind: SourceKind, name: string, said: string) => {
-    const files = [{ key: 'k', bytes: Buffer.from(said) }];
+  const of = (kind: SourceKind, name: string, value: string) => {
+    const files = [{ key: 'k', bytes: Buffer.from(value) }];
     return { kind, name, digest: digestOf(files, key), files };
   };
   return revisionOf([of('ConfigMap', 'web', text), of('Secret', 'tls', secret)]);
 }
 
-test('of two policies with one source each has what its pods start on; when the older one is gone, the other one writes both', async () => {
+test('two policies with one source have separate stable copies, and the newer one writes both once the older is gone', async () => {
   const store = aStore();
   const { isStableWritten, loadStable, writeStable } = createStables(store, key, versionsOf(store));
   const dataOf = (name: string) => (store.objects.get(at(name)) as { data: unknown }).data;
@@ -38,7 +38,7 @@ test('of two policies with one source each has what its pods start on; when the 
   );
 });
 
-test('a source that another policy has too does not keep the others from being written', async () => {
+test('a shared source does not block the stable copies of other sources', async () => {
   const store = aStore();
   const { writeStable } = createStables(store, key, versionsOf(store));
   assert.equal(await writeStable(owner('a'), contentOf('good')), null);
@@ -46,7 +46,7 @@ test('a source that another policy has too does not keep the others from being w
   assert.ok(store.objects.has(at('tls-stable', 'secrets')));
 });
 
-test("a user's own object of that name is never rewritten", async () => {
+test('a user object with the name of a stable copy is never overwritten', async () => {
   const store = aStore();
   store.put(at('web-stable'), { metadata: { name: 'web-stable' }, data: {} });
   assert.match(
@@ -67,7 +67,7 @@ for (const [verb, status, reason] of [
   ['replace', 422, 'Invalid'],
   ['get', 403, 'Forbidden'],
 ] as const) {
-  test(`what the API server refuses to ${verb} is said, with its words`, async () => {
+  test(`a refusal to ${verb} a stable copy is returned with the message from the API server`, async () => {
     const store = aStore();
     if (verb === 'replace')
       await createStables(store, key, versionsOf(store)).writeStable(owner('a'), contentOf('good'));
@@ -85,10 +85,10 @@ for (const [verb, status, reason] of [
 
 for (const [status, reason, why] of [
   [null, 'ECONNREFUSED', 'nobody answered'],
-  [429, 'TooManyRequests', 'it was too much for now'],
-  [409, 'Conflict', 'somebody wrote in between, which is no answer to what we asked'],
+  [429, 'TooManyRequests', 'the API server is throttling'],
+  [409, 'Conflict', 'another write conflicts'],
 ] as const) {
-  test(`what pods start on is tried again where ${why}`, async () => {
+  test(`writing a stable copy throws for a retry if ${why}`, async () => {
     const store = aStore();
     const { writeStable } = createStables(
       { ...store, create: throws(status, reason) },
@@ -99,7 +99,7 @@ for (const [status, reason, why] of [
   });
 }
 
-test('what pods start on is read for a policy that knows no stable, once for each version', async () => {
+test('a stable copy is read once per resource version', async () => {
   const store = aStore();
   let reads = 0;
   const counted = { ...store, get: <T>(path: string) => (reads++, store.get<T>(path)) };
@@ -119,7 +119,7 @@ test('what pods start on is read for a policy that knows no stable, once for eac
   assert.equal((await loadStable(owner('a'), [web]))?.content.name, contentOf('next').name);
 });
 
-test('a policy that has another name now takes up what pods started on, if no policy has the old name', async () => {
+test('a renamed policy adopts its stable copies if no policy has the old name', async () => {
   const store = aStore();
   const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), contentOf('good'));
@@ -130,7 +130,7 @@ test('a policy that has another name now takes up what pods started on, if no po
   );
 });
 
-test('a required source that has none makes it none, an optional one is empty', async () => {
+test('loadStable returns null if a required source has no stable copy, and treats an optional one as empty', async () => {
   const store = aStore();
   const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), contentOf('good'));
@@ -140,11 +140,11 @@ test('a required source that has none makes it none, an optional one is empty', 
   assert.equal(
     await loadStable(owner('a'), [{ ...tls, optional: true }]),
     null,
-    'nothing at all is no stable',
+    'at least one copy must exist',
   );
 });
 
-test('of a policy that is gone, neither what it read nor what it wrote is remembered', async () => {
+test('forgetStable clears the read and write caches of a policy', async () => {
   const store = aStore();
   const { writeStable, loadStable, isStableWritten, forgetStable } = createStables(
     store,
@@ -159,7 +159,7 @@ test('of a policy that is gone, neither what it read nor what it wrote is rememb
   assert.equal(isStableWritten(owner('a'), contentOf('good')), false);
 });
 
-test("another policy's, or a user's, is not this one's stable", async () => {
+test('loadStable ignores objects of another policy or of a user', async () => {
   const store = aStore();
   const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('b'), contentOf('good'));
@@ -168,7 +168,7 @@ test("another policy's, or a user's, is not this one's stable", async () => {
   assert.equal(await loadStable(owner('a'), [web]), null);
 });
 
-test('objects of two revisions, half written or edited by hand, are no stable', async () => {
+test('loadStable rejects copies that are half written or edited by hand', async () => {
   const store = aStore();
   const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), bothOf('one'));
@@ -182,7 +182,7 @@ test('objects of two revisions, half written or edited by hand, are no stable', 
   assert.equal(await loadStable(owner('a'), [web, tls]), null, 'edited');
 });
 
-test('the edited object of an only source is not taken for a restore', async () => {
+test('a hand-edited copy of a single source is not mistaken for a restore', async () => {
   const store = aStore();
   const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), contentOf('good'));
@@ -191,7 +191,7 @@ test('the edited object of an only source is not taken for a restore', async () 
   assert.equal(await loadStable(owner('a'), [web]), null);
 });
 
-test('where one source alone became another, both say that they are together', async () => {
+test('stable copies stay consistent when only one of two sources changes', async () => {
   const store = aStore();
   const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('a'), bothOf('one'));
@@ -217,7 +217,7 @@ test('a restore with another digest key finds stable, and that the live content 
   assert.equal(found?.live.get('ConfigMap/web'), sources[0]?.digest);
 });
 
-test('what was written for another policy is no stable', async () => {
+test('a relabelled stable copy of another policy is rejected', async () => {
   const store = aStore();
   const { loadStable, writeStable } = createStables(store, key, versionsOf(store));
   await writeStable(owner('b'), contentOf('evil'));
@@ -231,7 +231,7 @@ test('what was written for another policy is no stable', async () => {
   assert.equal(await loadStable(owner('a'), [web]), null);
 });
 
-test('what pods start on is written again where somebody else wrote or deleted it, and looked at no more than that', async () => {
+test('a stable copy no longer counts as written after it is overwritten or deleted', async () => {
   const store = aStore();
   const { isStableWritten, writeStable } = createStables(store, key, versionsOf(store));
   const good = contentOf('good');
@@ -244,7 +244,7 @@ test('what pods start on is written again where somebody else wrote or deleted i
   assert.equal(isStableWritten(owner('a'), good), false);
 });
 
-test('what cannot be written for one source keeps no other from being written', async () => {
+test('a failed write for one source does not block the others', async () => {
   const store = aStore();
   store.put(at('web-stable'), { metadata: { name: 'web-stable' }, data: {} });
   const problem = await createStables(store, key, versionsOf(store)).writeStable(
@@ -258,7 +258,7 @@ test('what cannot be written for one source keeps no other from being written', 
   assert.ok(store.objects.has(at('tls-stable', 'secrets')));
 });
 
-test('in place of a source that is not there an empty object is kept, so that nobody else says what pods start on', async () => {
+test('a missing source gets an empty stable copy, which reserves its name', async () => {
   const store = aStore();
   const { isStableWritten, loadStable, writeStable } = createStables(store, key, versionsOf(store));
   const absent = { kind: 'Secret' as const, name: 'tls', digest: null, files: [] };
@@ -270,7 +270,7 @@ test('in place of a source that is not there an empty object is kept, so that no
     (await loadStable(owner('a'), [web, { ...tls, optional: true }]))?.content.name,
     revision.name,
   );
-  assert.equal(await loadStable(owner('a'), [web, tls]), null, 'it is required by now');
+  assert.equal(await loadStable(owner('a'), [web, tls]), null, 'the source is now required');
 
   const empty = revisionOf([
     ...contentOf('good').sources,

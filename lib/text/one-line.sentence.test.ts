@@ -20,10 +20,10 @@ for (const [text, line] of [
     assert.equal(summaryLine(text), line));
 }
 
-test('times are said in tenths of a second', () =>
+test('durations are rounded to tenths of a second', () =>
   assert.deepEqual([3000, 240, 2999, -5].map(seconds), ['3s', '0.2s', '3s', '0s']));
 
-test('a log line is one line of JSON that cannot speak to a terminal', () => {
+test('a log entry is one line of JSON without control characters', () => {
   const lines: string[] = [];
   createJsonLog((line) => void lines.push(line))('warn', 'a\nb\u001b[2J\u009b\u2028', {
     message: 'c\rd',
@@ -32,7 +32,7 @@ test('a log line is one line of JSON that cannot speak to a terminal', () => {
   assert.equal(JSON.parse(lines[0] ?? '').msg, 'a\nb\u001b[2J\u009b\u2028');
 });
 
-test('options have defaults, and a wrong one says which', () => {
+test('options have defaults, and an error names the invalid option', () => {
   const { operator, root, healthPort } = readOptions({});
   assert.deepEqual(
     [operator, root, healthPort],

@@ -11,7 +11,7 @@ for (const [why, of, expected] of [
   ['its sources are ConfigMaps', policy([web]), true],
   ['a Secret is among its sources', policy([web, { secret: { name: 'db' } }]), false],
   [
-    'a Secret was, and pods still have it',
+    'a revision in use still has a Secret',
     policy([web], [{ name: 'r1', sources: [{ kind: 'Secret', name: 'db' }] }]),
     false,
   ],
@@ -39,7 +39,7 @@ for (const [message, expected] of [
     'POST 127.0.0.1:80/reload did not answer within 5s',
   ],
 ] as const)
-  test(`of "${message}" remains "${expected}"`, () =>
+  test(`"${message}" is redacted to "${expected}"`, () =>
     assert.equal(withoutQuotes(message), expected));
 
 test('U+FFFE and U+FFFF are kept out: SQS refuses a message that has them', () => {

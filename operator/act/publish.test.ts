@@ -16,13 +16,13 @@ const policy = (container: string) =>
     handle: { signal: { signal: 'SIGHUP', process: 'nginx', container } },
   }) as unknown as ReloadPolicySpec;
 
-test('an app whose container does not run starts on its files; one that no container has is a mistake, and is told to be refused', () => {
+test('appRuns is false for a stopped container, and true for an unknown container so that the sidecar reports the mistake', () => {
   assert.deepEqual(appOf(pod('abc'), policy('nginx')), { containerId: 'abc', appRuns: true });
   assert.deepEqual(appOf(pod(null), policy('nginx')), { containerId: null, appRuns: false });
   assert.deepEqual(appOf(pod('abc'), policy('ngnix')), { containerId: null, appRuns: true });
 });
 
-test('the app may be a native sidecar of the user’s own', () => {
+test('the app may run as a native sidecar', () => {
   const proxied = {
     ...pod('abc'),
     nativeSidecars: [{ name: 'proxy', ready: true, id: 'def', starts: [], endedAt: null }],
@@ -30,18 +30,18 @@ test('the app may be a native sidecar of the user’s own', () => {
   assert.deepEqual(appOf(proxied, policy('proxy')), { containerId: 'def', appRuns: true });
 });
 
-test('the candidate’s bytes go out with it; who goes back has them, and who is gone or not ours any more is told nothing', async () => {
+test('only the candidate is sent with its files; deleted and replaced pods get no assignment', async () => {
   const [stable, candidate] = [contentOf('one'), contentOf('two')];
-  const seen = ['forward', 'back', 'gone', 'another', 'unclaimed'].map((uid) => named(uid));
+  const seen = ['forward', 'back', 'gone', 'another', 'unclaimed'].map((uid) => podWithUid(uid));
   const now = [
-    named('forward'),
-    named('back'),
-    { ...named('new'), name: 'web-another' },
-    named('unclaimed', 'api'),
+    podWithUid('forward'),
+    podWithUid('back'),
+    { ...podWithUid('new'), name: 'web-another' },
+    podWithUid('unclaimed', 'api'),
   ];
-  const { said, context } = aContext(now, () => true);
+  const { assigned, context } = aContext(now, () => true);
   await publish(
-    seenAs(seen, [stable, candidate]),
+    observedWith(seen, [stable, candidate]),
     {
       assignments: seen.map(({ uid, name }) => ({
         uid,
@@ -53,15 +53,15 @@ test('the candidate’s bytes go out with it; who goes back has them, and who is
     },
     context,
   );
-  assert.deepEqual(said, ['forward: 1 enclosed', 'back: 0 enclosed']);
+  assert.deepEqual(assigned, ['forward: 1 enclosed', 'back: 0 enclosed']);
 });
 
-test('a leader that loses its Lease between two portions tells nobody the second one', async () => {
+test('a leader that loses its Lease between two batches does not send the second batch', async () => {
   const large = contentOf('x'.repeat(16 * 1024));
-  const all = Array.from({ length: 2_000 }, (_, i) => named(`${i}`));
-  const { said, context } = aContext(all, () => false);
+  const all = Array.from({ length: 2_000 }, (_, i) => podWithUid(`${i}`));
+  const { assigned, context } = aContext(all, () => false);
   await publish(
-    seenAs(all, [large]),
+    observedWith(all, [large]),
     {
       assignments: all.map(({ uid, name }) => ({
         uid,
@@ -73,15 +73,18 @@ test('a leader that loses its Lease between two portions tells nobody the second
     },
     context,
   );
-  assert.ok(said.length > 0 && said.length < 1_000, `${said.length} were told`);
+  assert.ok(
+    assigned.length > 0 && assigned.length < 1_000,
+    `${assigned.length} pods got an assignment`,
+  );
 });
 
-function named(uid: string, app = 'web'): Pod {
+function podWithUid(uid: string, app = 'web'): Pod {
   return { ...pod('abc'), uid, namespace: 'shop', name: `web-${uid}`, labels: { app } };
 }
 
-/** As the reconcile saw them, all connected. */
-function seenAs(pods: readonly Pod[], contents: readonly RevisionContent[]): Observed {
+/** The pods as the reconcile observed them, all connected. */
+function observedWith(pods: readonly Pod[], contents: readonly RevisionContent[]): Observed {
   const spec = {
     sources: [{ configMap: { name: 'web' } }],
     handle: { timeout: '20s', signal: { signal: 'SIGHUP', process: 'nginx' } },
@@ -96,16 +99,16 @@ function seenAs(pods: readonly Pod[], contents: readonly RevisionContent[]): Obs
   } as unknown as Observed;
 }
 
-/** As it is by now. */
+/** The current state of the cache, which may be newer than the observation. */
 function aContext(pods: readonly Pod[], isLeading: () => boolean) {
-  const said: string[] = [];
+  const assigned: string[] = [];
   const byKey = new Map(pods.map((it) => [`shop/${it.name}`, it]));
   const assign = (uid: string, { enclosed = {} }: { enclosed?: object }) =>
-    said.push(`${uid}: ${Object.keys(enclosed).length} enclosed`);
+    assigned.push(`${uid}: ${Object.keys(enclosed).length} enclosed`);
   const context = {
     link: { assign, withdraw: () => {} },
     lead: { isLeading },
     pods: { get: (key: string) => byKey.get(key) },
   };
-  return { said, context: context as unknown as ActContext };
+  return { assigned, context: context as unknown as ActContext };
 }

@@ -19,34 +19,35 @@ for (const [error, refused, why] of [
   [
     { status: 403, reason: 'Forbidden' },
     'admission webhook "drain" denied the request',
-    'a webhook does not let it go',
+    'a webhook denies the eviction',
   ],
   [
     { status: 500, reason: 'InternalError' },
     'admission webhook "drain" denied the request',
-    'two PodDisruptionBudgets cover it, say',
+    'an internal error, as with two PodDisruptionBudgets',
   ],
   [
     { status: 429, reason: 'TooManyRequests' },
     undefined,
-    'its PodDisruptionBudget, or a busy API server, says not now',
+    'a PodDisruptionBudget or a busy API server answers 429',
   ],
   [{ status: 409, reason: 'Conflict' }, undefined, 'another pod took its name'],
 ] as const)
-  test(`a pod that cannot be evicted keeps no other from it, and is tried again soon: ${why}`, async () => {
+  test(`a failed eviction is retried soon and does not block other evictions: ${why}`, async () => {
     const { evict, evicted, cache } = aCluster({ 'web-1': new KubeError(DENIED, error) });
+    // The clock is at 1 s, and the retry is due 5 s later.
     assert.equal(await evict('web-1', 'web-2'), 1_000 + 5_000);
     assert.deepEqual(evicted, ['web-2']);
     assert.equal(cache.unreplaced.get('p')?.get('web-1'), refused);
   });
 
-test('where all are evicted, nothing is to be tried again', async () => {
+test('no retry is scheduled when all evictions succeed', async () => {
   const { evict, evicted } = aCluster({});
   assert.equal(await evict('web-1', 'web-2'), null);
   assert.deepEqual(evicted, ['web-1', 'web-2']);
 });
 
-test('where nobody answers, the pass ends', async () => {
+test('the reconcile fails if the API server is unreachable', async () => {
   const { evict, evicted } = aCluster({
     'web-1': new KubeError('no answer', { status: null, reason: 'ECONNREFUSED' }),
   });
@@ -105,7 +106,7 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
 }
 
 const POD = '/api/v1/namespaces/shop/pods/old';
-const GIVEN_BACK = `patch ${POD} {"metadata":{"uid":"old","labels":{"pod-template-hash":"5d9c7b"},"ownerReferences":null,"annotations":{"cluster-autoscaler.kubernetes.io/safe-to-evict":null}}}`;
+const REATTACHED = `patch ${POD} {"metadata":{"uid":"old","labels":{"pod-template-hash":"5d9c7b"},"ownerReferences":null,"annotations":{"cluster-autoscaler.kubernetes.io/safe-to-evict":null}}}`;
 const DELETED = `remove ${POD}`;
 
 const restarts = aPolicy({ handle: { restart: {} } });
@@ -113,7 +114,7 @@ const signals = aPolicy({
   sources: [{ configMap: { name: 'web' } }],
   handle: { signal: { process: 'nginx' } },
 });
-const ofOthers = aPolicy({
+const selectsOtherPods = aPolicy({
   handle: { restart: {} },
   targets: { selector: { matchLabels: { app: 'other' } } },
 });
@@ -122,39 +123,44 @@ const inConflict = {
   status: { reasons: [{ reason: 'PolicyConflict' }] },
 } as unknown as ReloadPolicy;
 
-const FATES: Record<string, string> = {
-  [GIVEN_BACK]: 'given back to its ReplicaSet',
+const OUTCOMES: Record<string, string> = {
+  [REATTACHED]: 'given back to its ReplicaSet',
   [DELETED]: 'deleted',
 };
 
 for (const [policies, ready, calls, why] of [
   [[restarts], true, [], 'its policy replaces it'],
-  [[], false, [GIVEN_BACK], 'its policy was deleted, and its successor is not Ready'],
-  [[signals], false, [GIVEN_BACK], 'its policy has another handle'],
-  [[ofOthers], false, [GIVEN_BACK], 'its policy selects other pods'],
-  [[inConflict], false, [GIVEN_BACK], 'its policy does nothing, because of an older one'],
+  [[], false, [REATTACHED], 'its policy was deleted, and its successor is not Ready'],
+  [[signals], false, [REATTACHED], 'its policy has another handle'],
+  [[selectsOtherPods], false, [REATTACHED], 'its policy selects other pods'],
+  [
+    [inConflict],
+    false,
+    [REATTACHED],
+    'its policy is inactive because it conflicts with an older one',
+  ],
   [[], true, [DELETED], 'its policy was deleted, and its successor is Ready'],
 ] as const)
-  test(`a released pod is ${FATES[calls[0] ?? ''] ?? 'left alone'}: ${why}`, async () => {
-    const { context, called, pass } = open();
+  test(`a detached pod is ${OUTCOMES[calls[0] ?? ''] ?? 'left alone'}: ${why}`, async () => {
+    const { context, called, pass } = setUp();
     context.entries = policies;
     if (ready) context.successor = { ...context.successor, readySince: 1 };
     await pass(10_000);
     assert.deepEqual(called, calls);
   });
 
-test('where its policy is deleted later, no event is needed', async () => {
-  const { context, called, pass } = open();
+test('a detached pod is reattached after its policy is deleted, without any pod event', async () => {
+  const { context, called, pass } = setUp();
   context.entries = [restarts];
   await pass(60_000);
   assert.deepEqual(called, []);
   context.entries = [];
   await pass(10_000);
-  assert.deepEqual(called, [GIVEN_BACK]);
+  assert.deepEqual(called, [REATTACHED]);
 });
 
-test('where the Deployment has a newer template by now, it stays until a pod of that is Ready: its own ReplicaSet may want none', async () => {
-  const { context, called, pass } = open();
+test('if the Deployment has a newer template, a detached pod stays until a pod of that template is Ready', async () => {
+  const { context, called, pass } = setUp();
   context.successor = { ...context.successor, templateHash: '77aa' };
   await pass(10_000);
   assert.deepEqual(called, []);
@@ -163,8 +169,8 @@ test('where the Deployment has a newer template by now, it stays until a pod of 
   assert.deepEqual(called, [DELETED]);
 });
 
-test('where the API server refuses the delete, it is tried again', async () => {
-  const { context, called, pass } = open();
+test('a failed delete of a detached pod is retried', async () => {
+  const { context, called, pass } = setUp();
   context.successor = { ...context.successor, readySince: 1 };
   context.fails = new KubeError('too many requests', { status: 429, reason: 'TooManyRequests' });
   await pass(10_000);
@@ -173,8 +179,8 @@ test('where the API server refuses the delete, it is tried again', async () => {
   assert.deepEqual(called, [DELETED, DELETED]);
 });
 
-test('without its Deployment it is deleted; where the operator may not see Deployments, it stays', async () => {
-  const { context, called, pass } = open();
+test('a detached pod is deleted if its Deployment is gone, and kept if the operator may not list Deployments', async () => {
+  const { context, called, pass } = setUp();
   context.workload = undefined;
   await pass(10_000);
   assert.deepEqual(called, []);
@@ -183,8 +189,8 @@ test('without its Deployment it is deleted; where the operator may not see Deplo
   assert.deepEqual(called, [DELETED]);
 });
 
-test('once its ReplicaSet has let go of it, and no sooner, its Deployment becomes its controller', async () => {
-  const { context, called, pass, touch } = open();
+test('the Deployment becomes the controller of a detached pod only after the ReplicaSet has orphaned it', async () => {
+  const { context, called, pass, touch } = setUp();
   context.entries = [restarts];
   await pass(10_000);
   assert.deepEqual(called, []);
@@ -207,7 +213,7 @@ test('once its ReplicaSet has let go of it, and no sooner, its Deployment become
 });
 
 /** The pod `old` of Deployment `web`, which wants one pod and has made `new`. */
-function open() {
+function setUp() {
   const old: Pod = {
     uid: 'old',
     name: 'old',

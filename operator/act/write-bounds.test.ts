@@ -30,7 +30,7 @@ for (const [phase, failingFor, bound, age, stays, why] of [
     'candidate.1',
     30,
     false,
-    'a release goes on alone when the reconciles have failed for ten minutes',
+    'a release is no longer held once reconciles have failed for ten minutes',
   ],
   [
     'Paused',

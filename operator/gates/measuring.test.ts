@@ -9,8 +9,8 @@ import { aBake, SINCE } from '../../lib/gates/testing/a-bake.ts';
 const HTTP = { http: [{ name: 'health', port: 80, path: '/health' }] };
 const BOTH = { http: [...HTTP.http, { name: 'more', port: 81, path: '/more' }] };
 
-test('a gate is measured at once, then at its interval, and each measurement is news', async () => {
-  const { clock, keep, measurements, answer, news } = gatesUnderTest();
+test('a gate is measured immediately and then at its interval, and each measurement triggers a reconcile', async () => {
+  const { clock, keep, measurements, answer, notified } = gatesUnderTest();
   keep();
   assert.deepEqual(measurements(), []);
   clock.turn(0);
@@ -22,7 +22,7 @@ test('a gate is measured at once, then at its interval, and each measurement is 
     { kind: 'values', values: [1], at: SINCE },
     { kind: 'values', values: [2], at: SINCE + 10_000 },
   ]);
-  assert.deepEqual(news, ['shop/web', 'shop/web']);
+  assert.deepEqual(notified, ['shop/web', 'shop/web']);
 });
 
 test('only 16 gates of a namespace measure at once, and other namespaces do not wait for them', async () => {
@@ -80,8 +80,8 @@ test('only 16 baselines of a namespace are read at once, and no wave waits over 
   assert.equal(reads, 16);
 });
 
-test('to say the same again changes nothing', async () => {
-  const { clock, keep, begun, answer, measurements } = gatesUnderTest();
+test('repeating the same measurement request changes nothing', async () => {
+  const { clock, keep, started, answer, measurements } = gatesUnderTest();
   keep();
   clock.turn(0);
   keep();
@@ -89,48 +89,48 @@ test('to say the same again changes nothing', async () => {
   keep();
   assert.equal(measurements()?.length, 1);
   clock.turn(9_999);
-  assert.equal(begun.length, 1);
+  assert.equal(started.length, 1);
 });
 
-test('a resting gate keeps its measurements, makes no new one, and can go on', async () => {
-  const { clock, keep, begun, answer, measurements } = gatesUnderTest();
+test('a resting gate keeps its measurements, takes no new ones, and can resume', async () => {
+  const { clock, keep, started, answer, measurements } = gatesUnderTest();
   keep();
   clock.turn(0);
   await answer({ kind: 'values', values: [1] });
   keep({ resting: ['health'] });
   clock.turn(60_000);
-  assert.deepEqual([begun.length, measurements()?.length], [1, 1]);
+  assert.deepEqual([started.length, measurements()?.length], [1, 1]);
   keep();
   clock.turn(10_000);
-  assert.equal(begun.length, 2);
+  assert.equal(started.length, 2);
 });
 
 test('a measurement that lasts longer than its interval is not overlapped, and the next one follows at once', async () => {
-  const { clock, keep, begun, answer } = gatesUnderTest();
+  const { clock, keep, started, answer } = gatesUnderTest();
   keep();
   clock.turn(0);
   clock.turn(60_000);
-  assert.equal(begun.length, 1);
+  assert.equal(started.length, 1);
   await answer({ kind: 'values', values: [] });
   clock.turn(0);
-  assert.equal(begun.length, 2);
+  assert.equal(started.length, 2);
 });
 
 test('a gate that needs data begins later, counted from the start of the bake', () => {
-  const { clock, keep, begun } = gatesUnderTest({ firstMs: 15_000 });
+  const { clock, keep, started } = gatesUnderTest({ firstMs: 15_000 });
   clock.turn(6_000);
   keep();
   clock.turn(8_999);
-  assert.equal(begun.length, 0);
+  assert.equal(started.length, 0);
   clock.turn(1);
-  assert.equal(begun.length, 1);
+  assert.equal(started.length, 1);
 });
 
-test('a clock that was set back delays nothing for longer than the interval', () => {
-  const { clock, keep, begun } = gatesUnderTest({ firstMs: 15_000 });
+test('setting the clock back delays a measurement by one interval at most', () => {
+  const { clock, keep, started } = gatesUnderTest({ firstMs: 15_000 });
   keep({ since: SINCE + 3_600_000 });
   clock.turn(15_000);
-  assert.equal(begun.length, 1);
+  assert.equal(started.length, 1);
 });
 
 test('the last ten measurements are kept', async () => {
@@ -146,8 +146,8 @@ test('the last ten measurements are kept', async () => {
   );
 });
 
-test('what throws is unknown, and is tried again in ten seconds', async () => {
-  const { clock, keep, begun, fail, measurements } = gatesUnderTest({ everyMs: 1_000 });
+test('a measurement that throws counts as unknown and is retried after ten seconds', async () => {
+  const { clock, keep, started, fail, measurements } = gatesUnderTest({ everyMs: 1_000 });
   keep();
   clock.turn(0);
   await fail(new TypeError('no such\nthing'));
@@ -155,26 +155,27 @@ test('what throws is unknown, and is tried again in ten seconds', async () => {
     { kind: 'unknown', message: 'could not be measured: no such', mistake: false, at: SINCE },
   ]);
   clock.turn(9_999);
-  assert.equal(begun.length, 1);
+  assert.equal(started.length, 1);
   clock.turn(1);
-  assert.equal(begun.length, 2);
+  assert.equal(started.length, 2);
 });
 
-test('another bake begins anew, and what was under way for the last one counts for nothing', async () => {
-  const { clock, keep, begun, answer, measurements, left, news, measured } = gatesUnderTest();
+test('a new bake starts from scratch and discards the pending measurement of the previous bake', async () => {
+  const { clock, keep, started, answer, measurements, cleanedUp, notified, measured } =
+    gatesUnderTest();
   keep();
   clock.turn(0);
   keep({ wave: 1, since: SINCE + 1 });
-  assert.deepEqual(left, [0]);
+  assert.deepEqual(cleanedUp, [0]);
   await answer({ kind: 'values', values: [1] });
-  assert.equal(begun[0]?.signal.aborted, true);
+  assert.equal(started[0]?.signal.aborted, true);
   assert.deepEqual(measurements(), []);
-  assert.deepEqual(news, []);
+  assert.deepEqual(notified, []);
   const { rollout, wave, since } = measured() ?? {};
   assert.deepEqual({ rollout, wave, since }, { rollout: 3, wave: 1, since: SINCE + 1 });
 });
 
-test('a bake is another one where its rollout, its wave, its start or its revision is', async () => {
+test('a different rollout, wave, start time or revision starts a new bake', async () => {
   for (const other of [{ rollout: 4 }, { wave: 1 }, { since: SINCE + 1 }, { candidate: 'd3' }]) {
     const { clock, keep, answer, measurements } = gatesUnderTest();
     keep();
@@ -185,53 +186,53 @@ test('a bake is another one where its rollout, its wave, its start or its revisi
   }
 });
 
-test('a gate that is yet to be measured when its bake ends is not measured', () => {
-  const { clock, keep, gates, begun } = gatesUnderTest();
+test('a scheduled measurement is cancelled when its bake ends', () => {
+  const { clock, keep, gates, started } = gatesUnderTest();
   keep();
   gates.forget('policy-1');
   clock.turn(60_000);
-  assert.equal(begun.length, 0);
+  assert.equal(started.length, 0);
 });
 
-test('nothing to measure, or no policy any more, ends it and leaves nothing behind', () => {
+test('gates stop and clean up when there is nothing to measure or the policy is deleted', () => {
   for (const end of ['keep', 'forget'] as const) {
-    const { clock, keep, gates, begun, left, measured } = gatesUnderTest();
+    const { clock, keep, gates, started, cleanedUp, measured } = gatesUnderTest();
     keep();
     clock.turn(0);
     if (end === 'keep') gates.keep(aBake().policy, null);
     else gates.forget('policy-1');
     assert.equal(measured(), null);
-    assert.deepEqual(left, [0]);
+    assert.deepEqual(cleanedUp, [0]);
     clock.turn(60_000);
-    assert.equal(begun.length, 1);
+    assert.equal(started.length, 1);
   }
 });
 
-test('a leader that is none any more measures nothing, and leaves what it made to the next', () => {
-  const { clock, keep, gates, begun, left, measured } = gatesUnderTest();
+test('a former leader stops measuring and leaves the cleanup to the next leader', () => {
+  const { clock, keep, gates, started, cleanedUp, measured } = gatesUnderTest();
   keep();
   clock.turn(0);
   gates.stop();
-  assert.equal(begun[0]?.signal.aborted, true);
+  assert.equal(started[0]?.signal.aborted, true);
   keep();
   assert.equal(measured(), null);
   clock.turn(60_000);
-  assert.equal(begun.length, 1);
-  assert.deepEqual(left, []);
+  assert.equal(started.length, 1);
+  assert.deepEqual(cleanedUp, []);
 });
 
-test('the next measurement is of the pods who are there then', async () => {
-  const { clock, keep, begun, answer } = gatesUnderTest();
+test('each measurement uses the current canary pods', async () => {
+  const { clock, keep, started, answer } = gatesUnderTest();
   keep();
   clock.turn(0);
   await answer({ kind: 'values', values: [] });
   keep({ canary: ['uid-1', 'uid-9'] });
   clock.turn(10_000);
-  assert.deepEqual(begun[1]?.bake.measure.canary, ['uid-1', 'uid-9']);
+  assert.deepEqual(started[1]?.bake.measure.canary, ['uid-1', 'uid-9']);
 });
 
-test('a gate that is edited begins anew, one that is added begins, and the others go on', async () => {
-  const { clock, keep, answer, left, measured } = gatesUnderTest();
+test('an edited gate restarts, an added gate starts, and unchanged gates continue', async () => {
+  const { clock, keep, answer, cleanedUp, measured } = gatesUnderTest();
   keep({}, BOTH);
   clock.turn(0);
   await answer({ kind: 'values', values: [1] });
@@ -255,12 +256,12 @@ test('a gate that is edited begins anew, one that is added begins, and the other
       ['third', 0],
     ],
   );
-  assert.deepEqual(left, [1]);
+  assert.deepEqual(cleanedUp, [1]);
   keep({}, HTTP);
   assert.deepEqual([...(measured()?.measurements.keys() ?? [])], ['health']);
 });
 
-test('what was measured for gates that the policy had before says nothing of those that it has', async () => {
+test('measurements are not returned for a policy whose gates have changed since', async () => {
   const { clock, keep, gates, answer, measured } = gatesUnderTest();
   keep();
   clock.turn(0);
@@ -269,8 +270,10 @@ test('what was measured for gates that the policy had before says nothing of tho
   assert.equal(gates.measured(aBake({ gates: BOTH }).policy), null);
 });
 
-test('a Job is looked at until it has ended; that it still runs is no news', async () => {
-  const { clock, keep, begun, answer, measurements, news } = gatesUnderTest({ everyMs: 2_000 });
+test('a Job is polled until it ends, and only a change of state triggers a reconcile', async () => {
+  const { clock, keep, started, answer, measurements, notified } = gatesUnderTest({
+    everyMs: 2_000,
+  });
   keep();
   clock.turn(0);
   for (const state of ['running', 'running', 'failed'] as const) {
@@ -281,14 +284,14 @@ test('a Job is looked at until it has ended; that it still runs is no news', asy
     measurements()?.map((it) => it.kind === 'job' && it.state),
     ['running', 'failed'],
   );
-  assert.equal(news.length, 2);
+  assert.equal(notified.length, 2);
   clock.turn(3_600_000);
-  assert.equal(begun.length, 3);
+  assert.equal(started.length, 3);
 });
 
-test('what cannot be taken away is said, and stops nobody', async () => {
+test('a failed cleanup is logged and does not throw', async () => {
   const { keep, gates, warned } = gatesUnderTest({
-    leaving: () => Promise.reject(new Error('503')),
+    cleanUp: () => Promise.reject(new Error('503')),
   });
   keep();
   gates.forget('policy-1');
@@ -296,24 +299,24 @@ test('what cannot be taken away is said, and stops nobody', async () => {
   assert.deepEqual(warned, ['what a gate left behind could not be taken away']);
 });
 
-/** Gates that are answered by hand, in the order in which their measurements began. */
+/** Fake gates. The test completes their measurements in the order in which they started. */
 function gatesUnderTest({
   firstMs = 0,
   everyMs = 10_000,
-  leaving = async () => {},
+  cleanUp = async () => {},
 }: {
   firstMs?: number;
   everyMs?: number;
-  leaving?: () => Promise<void>;
+  cleanUp?: () => Promise<void>;
 } = {}) {
   const clock = turnedClock(SINCE);
-  const begun: {
+  const started: {
     readonly bake: Bake;
     readonly signal: AbortSignal;
     readonly answer: PromiseWithResolvers<Outcome>;
   }[] = [];
-  const left: number[] = [];
-  const news: string[] = [];
+  const cleanedUp: number[] = [];
+  const notified: string[] = [];
   const warned: string[] = [];
   let next = 0;
   const gate = (spec: { readonly name: string }, index: number): Gate => ({
@@ -323,17 +326,17 @@ function gatesUnderTest({
     everyMs,
     measure: (bake, signal) => {
       const answer = Promise.withResolvers<Outcome>();
-      begun.push({ bake, signal, answer });
+      started.push({ bake, signal, answer });
       return answer.promise;
     },
     leave: () => {
-      left.push(index);
-      return leaving();
+      cleanedUp.push(index);
+      return cleanUp();
     },
   });
   const gates = keepMeasuring({
     gatesOf: ({ http = [] }) => http.map(gate),
-    onNews: (key) => news.push(key),
+    onNews: (key) => notified.push(key),
     clock,
     log: { warn: (_, message) => warned.push(message) },
   });
@@ -342,9 +345,9 @@ function gatesUnderTest({
   return {
     clock,
     gates,
-    begun,
-    left,
-    news,
+    started,
+    cleanedUp,
+    notified,
     warned,
     keep: (measure: Partial<Measure> = {}, spec: object = HTTP) => {
       const bake = aBake({ gates: spec, measure });
@@ -354,17 +357,17 @@ function gatesUnderTest({
     measured,
     measurements: (): readonly Measurement[] | undefined => measured()?.measurements.get('health'),
     answer: (outcome: Outcome) => {
-      begun[next++]?.answer.resolve(outcome);
+      started[next++]?.answer.resolve(outcome);
       return settled();
     },
     fail: (error: Error) => {
-      begun[next++]?.answer.reject(error);
+      started[next++]?.answer.reject(error);
       return settled();
     },
   };
 }
 
-/** Promises that are due have run. */
+/** Waits until pending promise callbacks have run. */
 function settled(): Promise<void> {
   return new Promise((resolve) => void setImmediate(resolve));
 }

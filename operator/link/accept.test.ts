@@ -36,28 +36,28 @@ for (const [what, authorization, given, says, counted] of [
     'refused invalid_token',
   ],
   [
-    'a token of no pod',
+    'a token that is not bound to a pod',
     `Bearer ${tokenOf('1')}`,
     { review: async () => ({ kind: 'refused', reason: 'not_a_pod' }) },
     '403 the token is not bound to a pod',
     'refused not_a_pod',
   ],
   [
-    'a pod that we do not see',
+    'the token of an unknown pod',
     `Bearer ${tokenOf('1')}`,
     { podOf: () => undefined },
     '503 the pod is not known here yet',
     'refused unknown_pod',
   ],
   [
-    'a pod of another name',
+    'a mismatched pod name',
     `Bearer ${tokenOf('1')}`,
     { podOf: () => managed(aPod('2')) },
     '403 the pod of this uid has another name or namespace',
     'refused other_pod',
   ],
   [
-    'an API server that is away',
+    'an unreachable API server',
     `Bearer ${tokenOf('1')}`,
     { review: () => Promise.reject(new Error('refused')) },
     '503 the token could not be reviewed',
@@ -70,19 +70,19 @@ for (const [what, authorization, given, says, counted] of [
   string,
   string,
 ])[])
-  test(`a dial with ${what} gets no stream: ${says}`, async () => {
-    const made = await leading(given);
+  test(`a connection with ${what} is rejected: ${says}`, async () => {
+    const harness = await leading(given);
     const headers = authorization === undefined ? {} : { authorization };
     assert.equal(
-      await refusal(new WebSocket(made.url, SUBPROTOCOL, { ...made.tls, headers })),
+      await refusal(new WebSocket(harness.url, SUBPROTOCOL, { ...harness.tls, headers })),
       says,
     );
-    assert.equal(made.counted.at(-1), counted);
-    assert.equal(made.streams(), 0);
-    await made.link.close();
+    assert.equal(harness.counted.at(-1), counted);
+    assert.equal(harness.streams(), 0);
+    await harness.link.close();
   });
 
-test('another path, another subprotocol or plain HTTP is no sidecar', async () => {
+test('a wrong path, a wrong subprotocol and plain HTTP are rejected with 400', async () => {
   const { link, url, tls, counted } = await leading();
   const headers = { authorization: `Bearer ${tokenOf('1')}` };
   assert.match(
@@ -103,7 +103,7 @@ test('another path, another subprotocol or plain HTTP is no sidecar', async () =
   await link.close();
 });
 
-test('of many requests in one write, only the first is read', async () => {
+test('only the first of many pipelined requests is read', async () => {
   const { link, tls, counted } = await leading();
   const client = connectTls({ ...tls, port: link.port, host: '127.0.0.1' }).on('error', () => {});
   client.write('GET / HTTP/1.1\r\nhost: a\r\n\r\n'.repeat(500));
@@ -111,21 +111,21 @@ test('of many requests in one write, only the first is read', async () => {
   assert.deepEqual(counted, ['refused bad_request']);
 });
 
-test('an operator that ends lets nobody in while it says goodbye', async () => {
+test('the operator accepts no connections while it is shutting down', async () => {
   const { link, clock, join } = await leading();
   const { stream } = await join('1');
   stream.pause();
-  const atTheDoor = connect(link.port, '127.0.0.1').on('error', () => {});
-  await once(atTheDoor, 'connect');
+  const pendingSocket = connect(link.port, '127.0.0.1').on('error', () => {});
+  await once(pendingSocket, 'connect');
   const ended = link.close();
-  await cut(atTheDoor);
+  await cut(pendingSocket);
   const [error] = await once(connect(link.port, '127.0.0.1'), 'error');
   assert.equal(error.code, 'ECONNREFUSED');
   clock.turn(GOODBYE_MS);
   await ended;
 });
 
-test('TLS 1.1 is not spoken', async () => {
+test('TLS 1.1 is rejected', async () => {
   const { link, tls } = await leading();
   const socket = connectTls({
     port: link.port,
@@ -140,7 +140,7 @@ test('TLS 1.1 is not spoken', async () => {
   await link.close();
 });
 
-test('a second stream of a pod takes the place of the first', async () => {
+test('a second stream from a pod replaces the first', async () => {
   const { link, join, logged } = await leading();
   const first = await join('1');
   link.assign('1', anAssignment('r1', {}), noBytes);
@@ -149,7 +149,7 @@ test('a second stream of a pod takes the place of the first', async () => {
   assert.deepEqual(
     await first.closed,
     { code: 1006, says: '' },
-    'nobody reads it any more, so it is cut',
+    'the first stream is dropped without a close frame',
   );
   assert.equal((await second.assigned()).revision, 'r1');
   assert.equal(link.report('1')?.link.kind, 'connected');
@@ -170,7 +170,7 @@ test('a pod gets its own assignment and nobody else’s', async () => {
   await link.close();
 });
 
-test('who follows ends its streams with the reason, forgets, and turns dials away before it looks at a token', async () => {
+test('a replica that stops leading closes its streams, drops its reports, and rejects connections without a token review', async () => {
   const { link, join, dial, counted } = await leading();
   const sidecar = await join('1');
   await until(() => link.report('1') !== undefined);
@@ -186,7 +186,7 @@ test('who follows ends its streams with the reason, forgets, and turns dials awa
   await link.close();
 });
 
-test('a Lease or a pod that is lost while a token is reviewed gives no stream', async () => {
+test('a stream is closed if the Lease is lost during the token review', async () => {
   const asked = Promise.withResolvers<void>();
   const answer = Promise.withResolvers<void>();
   const { link, dial } = await leading({
@@ -204,7 +204,7 @@ test('a Lease or a pod that is lost while a token is reviewed gives no stream', 
   await link.close();
 });
 
-test('a pod that goes takes its stream with it', async () => {
+test('the stream of a deleted pod is closed', async () => {
   const { link, join } = await leading();
   const sidecar = await join('1');
   await until(() => link.report('1') !== undefined);
@@ -214,7 +214,7 @@ test('a pod that goes takes its stream with it', async () => {
   await link.close();
 });
 
-test('a token that is used from another address while its pod has a stream is refused; the pod itself always gets in', async () => {
+test('while a pod is connected, its token is rejected from other addresses, but always accepted from the pod IP', async () => {
   const own = '127.0.0.3';
   const { link, dial, join, counted, logged } = await leading({
     podOf: (uid) => ({ ...aPod(uid), managed: true, ip: own }),
@@ -248,14 +248,14 @@ test('a token that is used from another address while its pod has a stream is re
   await link.close();
 });
 
-test('a refused dial is one line in the log, however often it comes; nothing of its token is in it', async () => {
+test('repeated rejections are logged once a minute, without the token', async () => {
   const { link, dial, logged, clock } = await leading({
     review: async () => ({ kind: 'refused', reason: 'invalid_token' }),
   });
-  const said = () =>
+  const refusalLogs = () =>
     logged.filter(({ message }) => message === 'stream refused').map(({ fields }) => fields);
   for (let i = 0; i < 5; i++) await refusal(dial(tokenOf('1')));
-  assert.deepEqual(said(), [
+  assert.deepEqual(refusalLogs(), [
     {
       from: '127.0.0.1',
       reason: 'invalid_token',
@@ -264,11 +264,11 @@ test('a refused dial is one line in the log, however often it comes; nothing of 
   ]);
   clock.turn(60_000);
   await refusal(dial(tokenOf('1')));
-  assert.equal(said().length, 2);
+  assert.equal(refusalLogs().length, 2);
   await link.close();
 });
 
-test('a pod that dials and dials is sent away after ten, keeps one stream, and is let in again a second later', async () => {
+test('a pod that keeps reconnecting is throttled after ten connections, keeps one stream, and is accepted a second later', async () => {
   const { link, clock, join, dial, counted, streams } = await leading();
   for (let i = 0; i < 10; i++) await join('1');
   assert.equal(await refusal(dial(tokenOf('1'))), '503 too many dial at once');
@@ -280,7 +280,7 @@ test('a pod that dials and dials is sent away after ten, keeps one stream, and i
   await link.close();
 });
 
-test('a pod without our sidecar outranks nobody, whatever it says', async () => {
+test('a higher epoch from an unmanaged pod is ignored', async () => {
   const { link, join } = await leading({
     podOf: (uid) => ({ ...aPod(uid), managed: uid === '2' }),
   });
@@ -293,7 +293,7 @@ test('a pod without our sidecar outranks nobody, whatever it says', async () => 
   await link.close();
 });
 
-test('a new certificate is shown to those who dial from now on, and open streams live on', async () => {
+test('new connections get the new certificate, and existing streams stay open', async () => {
   const { link, join, authority, clock, tls } = await leading();
   const serial = async () => {
     const socket: TLSSocket = connectTls({ port: link.port, host: '127.0.0.1', ...tls });
@@ -311,7 +311,7 @@ test('a new certificate is shown to those who dial from now on, and open streams
   await link.close();
 });
 
-test('a next CA is told to all, and to those who come later', async () => {
+test('a new CA is sent to connected pods and to pods that connect later', async () => {
   const { link, join } = await leading();
   const first = await join('1');
   await until(() => link.report('1') !== undefined);
@@ -321,7 +321,7 @@ test('a next CA is told to all, and to those who come later', async () => {
   await link.close();
 });
 
-test('who has the CA already is not told it again', async () => {
+test('the CA is not sent to a pod that already trusts it', async () => {
   const { link, join } = await leading();
   link.trust('PEM');
   link.assign('1', anAssignment('r1', {}), noBytes);
@@ -334,7 +334,7 @@ for (const [groups, agreed] of [
   [undefined, 'X25519'],
   ['X25519MLKEM768:X25519', 'X25519MLKEM768'],
 ] as const)
-  test(`with ${groups ?? 'no groups said'} a dial agrees on its key by ${agreed}, also when the certificate is another`, async () => {
+  test(`with ${groups ?? 'the default groups'}, the key exchange uses ${agreed}, also after the certificate changes`, async () => {
     const { link, authority, clock, tls } = await leading({ groups });
     for (let i = 0; i < 2; i++) {
       const stream = connectTls({ port: link.port, host: '127.0.0.1', ...tls });
@@ -346,28 +346,29 @@ for (const [groups, agreed] of [
     await link.close();
   });
 
-test('ten thousand strangers fill no log', () => {
-  const { complain, lines, clock } = aComplainer();
-  for (let i = 0; i < 10_000; i++) complain('no_token', `10.0.${i >> 8}.${i & 255}`);
+test('rejections of ten thousand addresses do not flood the log', () => {
+  const { logRefusal, lines, clock } = aRefusalLog();
+  for (let i = 0; i < 10_000; i++) logRefusal('no_token', `10.0.${i >> 8}.${i & 255}`);
+  // The log allows a burst of 50 lines, and then 5 a second.
   assert.equal(lines.length, 50);
   clock.turn(1_000);
-  for (let i = 0; i < 10_000; i++) complain('no_token', `10.1.${i >> 8}.${i & 255}`);
+  for (let i = 0; i < 10_000; i++) logRefusal('no_token', `10.1.${i >> 8}.${i & 255}`);
   assert.equal(lines.length, 55);
 });
 
-test('what is dialled again and goes well is no line', () => {
-  const { complain, lines } = aComplainer();
+test('temporary rejections are not logged', () => {
+  const { logRefusal, lines } = aRefusalLog();
   for (const reason of ['busy', 'not_leader', 'unknown_pod', 'review_failed'] as const)
-    complain(reason, '10.0.0.1');
+    logRefusal(reason, '10.0.0.1');
   assert.deepEqual(lines, []);
 });
 
-function aComplainer() {
+function aRefusalLog() {
   const clock = turnedClock();
   const lines: object[] = [];
   return {
     clock,
     lines,
-    complain: createRefusalLog({ warn: (fields) => void lines.push(fields) }, clock),
+    logRefusal: createRefusalLog({ warn: (fields) => void lines.push(fields) }, clock),
   };
 }

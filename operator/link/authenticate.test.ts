@@ -13,8 +13,8 @@ import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 
 const MINUTE = 60_000;
 
-test('a token is reviewed once, then known until shortly before it expires', async () => {
-  const { clock, check, reviews } = aGate();
+test('a token is reviewed once, then cached until shortly before it expires', async () => {
+  const { clock, check, reviews } = anAuthenticator();
   const token = aToken(clock.now() + 60 * MINUTE);
   for (const minutes of [0, 1, 57]) {
     clock.turn(minutes * MINUTE);
@@ -26,26 +26,22 @@ test('a token is reviewed once, then known until shortly before it expires', asy
   assert.equal(reviews.length, 2);
 });
 
-test('a token that comes twice at once is reviewed once', async () => {
-  const { clock, check, reviews } = aGate();
+test('concurrent uses of a token share one review', async () => {
+  const { clock, check, reviews } = anAuthenticator();
   const token = aToken(clock.now() + 60 * MINUTE);
   await Promise.all([check(token), check(token)]);
   assert.equal(reviews.length, 1);
 });
 
 for (const [what, token, reason] of [
-  ['is none of the API server', () => 'opaque', 'invalid_token'],
+  ['is not a JWT', () => 'opaque', 'invalid_token'],
   [
-    'is for somebody else',
+    'has another audience',
     (exp) => tokenOf('1', { exp, aud: ['https://kubernetes.default.svc'] }),
     'invalid_token',
   ],
-  ['does not say when it expires', () => tokenOf('1', { exp: undefined }), 'invalid_token'],
-  [
-    'has expired for more than a minute',
-    (exp) => tokenOf('1', { exp: exp - 3660 }),
-    'invalid_token',
-  ],
+  ['has no expiry', () => tokenOf('1', { exp: undefined }), 'invalid_token'],
+  ['expired more than a minute ago', (exp) => tokenOf('1', { exp: exp - 3660 }), 'invalid_token'],
   [
     'is bound to no pod',
     (exp) => tokenOf('1', { exp, 'kubernetes.io': { node: { name: 'n', uid: '1' } } }),
@@ -53,13 +49,13 @@ for (const [what, token, reason] of [
   ],
 ] as const satisfies readonly (readonly [string, (exp: number) => string, string])[])
   test(`the API server is not asked about a token that ${what}`, async () => {
-    const { clock, check, reviews } = aGate();
+    const { clock, check, reviews } = anAuthenticator();
     assert.deepEqual(await check(token(clock.now() / 1000 + 3600)), { kind: 'refused', reason });
     assert.equal(reviews.length, 0);
   });
 
-test('what a token says of itself is no proof: the pod is the one that the API server names', async () => {
-  const { clock, check, pods, answer } = aGate();
+test('the pod is identified by the token review, not by the claims in the token', async () => {
+  const { clock, check, pods, answer } = anAuthenticator();
   pods.set('2', aPod('2'));
   answer.review = async () => ({ kind: 'pod', pod: aPod('2') });
   assert.deepEqual(await check(aToken(clock.now() + 60 * MINUTE)), { kind: 'pod', pod: aPod('2') });
@@ -70,8 +66,8 @@ test('what a token says of itself is no proof: the pod is the one that the API s
   });
 });
 
-test('a token whose pod we do not see is asked about: a new pod is known in a moment, a deleted one is refused', async () => {
-  const { clock, check, pods, reviews, answer } = aGate();
+test('the token of an unknown pod is reviewed: a new pod is accepted once cached, and a deleted pod is rejected', async () => {
+  const { clock, check, pods, reviews, answer } = anAuthenticator();
   pods.clear();
   const token = aToken(clock.now() + 60 * MINUTE);
   assert.deepEqual(await check(token), { kind: 'refused', reason: 'unknown_pod', pod: aPod('1') });
@@ -86,8 +82,8 @@ test('a token whose pod we do not see is asked about: a new pod is known in a mo
   });
 });
 
-test('tokens of pods that nobody sees use up their own reviews only', async () => {
-  const { clock, check, pods, reviews, answer } = aGate();
+test('tokens of unknown pods have a separate review budget', async () => {
+  const { clock, check, pods, reviews, answer } = anAuthenticator();
   pods.clear();
   answer.review = async () => ({ kind: 'refused', reason: 'invalid_token' });
   for (let i = 0; i < 200; i++) await check(aToken(clock.now() + 60 * MINUTE + i * 1_000));
@@ -97,8 +93,8 @@ test('tokens of pods that nobody sees use up their own reviews only', async () =
   assert.equal((await check(aToken(clock.now() + 90 * MINUTE))).kind, 'pod');
 });
 
-test('a pod that has ended gets no stream, though its object is there and its token good', async () => {
-  const { clock, check, pods } = aGate();
+test('a terminated pod is rejected even though it exists and its token is valid', async () => {
+  const { clock, check, pods } = anAuthenticator();
   pods.set('1', { ...aPod('1'), phase: 'ended' });
   assert.deepEqual(await check(aToken(clock.now() + 60 * MINUTE)), {
     kind: 'refused',
@@ -107,8 +103,8 @@ test('a pod that has ended gets no stream, though its object is there and its to
   });
 });
 
-test('a refused token is not asked about again for ten seconds, then it is', async () => {
-  const { clock, check, reviews, answer } = aGate();
+test('a rejected token is cached for ten seconds', async () => {
+  const { clock, check, reviews, answer } = anAuthenticator();
   answer.review = async () => ({ kind: 'refused', reason: 'invalid_token' });
   const bad = aToken(clock.now() + 60 * MINUTE);
   await check(bad);
@@ -120,8 +116,8 @@ test('a refused token is not asked about again for ten seconds, then it is', asy
   assert.equal(reviews.length, 2);
 });
 
-test('an outage is no verdict: it throws, and the next use asks again', async () => {
-  const { clock, check, answer } = aGate();
+test('a failed review throws and is not cached', async () => {
+  const { clock, check, answer } = anAuthenticator();
   const token = aToken(clock.now() + 60 * MINUTE);
   answer.review = async () => Promise.reject(new Error('no answer'));
   await assert.rejects(check(token), /no answer/);
@@ -129,8 +125,8 @@ test('an outage is no verdict: it throws, and the next use asks again', async ()
   assert.equal((await check(token)).kind, 'pod');
 });
 
-test('each use looks for the pod: one that is gone, or has another name, gets no stream by a token that is known', async () => {
-  const { clock, check, pods } = aGate();
+test('a cached token is rejected if its pod is gone or has another name or namespace', async () => {
+  const { clock, check, pods } = anAuthenticator();
   const token = aToken(clock.now() + 60 * MINUTE);
   await check(token);
   pods.set('1', { ...aPod('1'), name: 'other' });
@@ -141,8 +137,8 @@ test('each use looks for the pod: one that is gone, or has another name, gets no
   assert.deepEqual(await check(token), { kind: 'refused', reason: 'unknown_pod', pod: aPod('1') });
 });
 
-test('more than 500 new tokens a second are sent away without a review', async () => {
-  const { clock, check, reviews } = aGate();
+test('new tokens beyond 500 a second are rejected without a review', async () => {
+  const { clock, check, reviews } = anAuthenticator();
   const verdicts = [];
   for (let i = 0; i < 510; i++)
     verdicts.push(await check(aToken(clock.now() + 60 * MINUTE + i * 1_000)));
@@ -162,13 +158,13 @@ for (const authorization of [
   `Bearer ${'x'.repeat(20_000)}`,
 ])
   test(`no review for: ${authorization?.slice(0, 20) ?? 'no header'}`, async () => {
-    const { authenticate, reviews } = aGate();
+    const { authenticate, reviews } = anAuthenticator();
     assert.deepEqual(await authenticate(authorization), { kind: 'refused', reason: 'no_token' });
     assert.equal(reviews.length, 0);
   });
 
 /** Answers every review with pod 1, unless told otherwise. */
-function aGate() {
+function anAuthenticator() {
   const clock = turnedClock();
   const pods = new Map<string, LinkPod & { readonly phase?: string }>([['1', aPod('1')]]);
   const reviews: string[] = [];
@@ -209,22 +205,22 @@ const status = {
 };
 
 const table: [why: string, status: TokenReview['status'], answer: string][] = [
-  ['a pod of its ServiceAccount', status, 'pod'],
-  ['refused by the API server', { ...status, authenticated: false }, 'invalid_token'],
+  ['the ServiceAccount token of a pod', status, 'pod'],
+  ['an unauthenticated token', { ...status, authenticated: false }, 'invalid_token'],
   ['no status', undefined, 'invalid_token'],
-  ['a server that knows no audiences', { ...status, audiences: [] }, 'invalid_token'],
+  ['a token on a server without audience support', { ...status, audiences: [] }, 'invalid_token'],
   [
-    'for another audience',
+    'a token for another audience',
     { ...status, audiences: ['https://kubernetes.default.svc'] },
     'invalid_token',
   ],
   [
-    'bound to no pod',
+    'a token that is not bound to a pod',
     { ...status, user: { username: status.user.username, extra: {} } },
     'not_a_pod',
   ],
   [
-    'a user with the words of a pod',
+    'a user who has the extra fields of a pod',
     { ...status, user: { ...status.user, username: 'mallory' } },
     'not_a_pod',
   ],
@@ -235,7 +231,7 @@ for (const [why, given, answer] of table)
     assert.equal(result.kind === 'pod' ? 'pod' : result.reason, answer);
   });
 
-test('the review asks for our audience, and names the pod by the API server alone', async () => {
+test('the review requests our audience and takes the identity of the pod from the response', async () => {
   const asked: object[] = [];
   const review = tokenReview({
     create: async <T>(path: string, body: object) => {

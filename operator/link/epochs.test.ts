@@ -6,7 +6,7 @@ import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 
 const settled = () => new Promise(setImmediate);
 
-test('a higher epoch that pods have seen is raised above at once, and said to the link', async () => {
+test('the Lease is immediately raised above a higher epoch that pods report', async () => {
   const { epoch, context, raised } = anEpoch();
   context.seen = [37, 4];
   for (let i = 0; i < 3; i++) epoch.checkPods();
@@ -15,7 +15,7 @@ test('a higher epoch that pods have seen is raised above at once, and said to th
   assert.equal(epoch.value(), 38);
 });
 
-test('a pod that makes up higher and higher epochs raises the Lease ten times at once, then once a minute', async () => {
+test('a pod that forges ever higher epochs raises the Lease ten times, then once a minute', async () => {
   const { epoch, context, raised, clock } = anEpoch();
   context.claim = (ours) => [ours + 100, 0];
   epoch.checkPods();
@@ -28,11 +28,12 @@ test('a pod that makes up higher and higher epochs raises the Lease ten times at
     clock.turn(60_000);
     await settled();
   }
+  // The burst of 10, plus one for each of the 60 minutes.
   assert.equal(raised.length, 70);
   assert.ok(epoch.value() < 10_000);
 });
 
-test('what a status has is followed at once, however often pods were heard', async () => {
+test('an epoch from a policy status is not subject to the rate limit for pods', async () => {
   const { epoch, context, raised } = anEpoch();
   context.claim = (ours) => [ours + 100, 0];
   for (let i = 0; i < 20; i++) {
@@ -48,7 +49,7 @@ test('what a status has is followed at once, however often pods were heard', asy
   );
 });
 
-test('who does not lead any more raises nothing, and says so', async () => {
+test('a former leader does not raise the Lease, and logs a warning', async () => {
   const { epoch, context, raised, warned } = anEpoch();
   context.leads = false;
   context.seen = [37, 4];
@@ -58,7 +59,7 @@ test('who does not lead any more raises nothing, and says so', async () => {
   assert.deepEqual(warned, ['the Lease could not be raised yet']);
 });
 
-test('what was put off is not done when the leadership is over: the next one has an epoch of its own', async () => {
+test('a postponed raise is cancelled when the leadership ends', async () => {
   const { epoch, context, raised, clock } = anEpoch();
   context.claim = (ours) => [ours + 100, 0];
   for (let i = 0; i < 11; i++) {

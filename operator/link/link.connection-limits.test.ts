@@ -6,8 +6,8 @@ import { WebSocket } from 'ws';
 import { LISTENER_LIMITS } from '../../lib/http/listener.ts';
 import { anAssignment, aSidecar, cut, leading, tokenOf, until } from './testing/a-link.ts';
 
-/** Nobody is slowed down by the rate. */
-const WIDE = {
+/** Limits high enough that no connection is throttled. */
+const HIGH_LIMITS = {
   ...LISTENER_LIMITS,
   perSecond: 100,
   burst: 100,
@@ -16,43 +16,43 @@ const WIDE = {
   timeoutMs: 5_000,
 };
 
-test('connections that become no stream are bounded in number and in time, and so are those that wait for their place', async () => {
+test('pending handshakes are limited in number and duration, and their queue is bounded', async () => {
   const { link, clock, counted, join } = await leading({
-    limits: { ...WIDE, maxHandshakes: 1, maxWaiting: 1 },
+    limits: { ...HIGH_LIMITS, maxHandshakes: 1, maxWaiting: 1 },
   });
-  const idle = await strangerOf(link.port);
-  const waits = join('1');
-  await strangerOf(link.port).then(cut);
+  const idle = await connectIdle(link.port);
+  const queued = join('1');
+  await connectIdle(link.port).then(cut);
   assert.deepEqual(counted, ['refused busy']);
   clock.turn(5_000);
   await cut(idle);
-  await waits;
+  await queued;
   await link.close();
 });
 
-test('one address cannot fill the entrance, and has its place back when a connection goes or becomes a stream', async () => {
+test('one address cannot take all handshake slots, and regains a slot when its connection closes', async () => {
   const { link, clock, join, dial, counted } = await leading({
-    limits: { ...WIDE, maxHandshakesPerAddress: 2 },
+    limits: { ...HIGH_LIMITS, maxHandshakesPerAddress: 2 },
   });
-  const idle = [await strangerOf(link.port), await strangerOf(link.port)];
-  const itsThird = join('1');
-  // It came later, and is in sooner.
+  const idle = [await connectIdle(link.port), await connectIdle(link.port)];
+  const thirdConnection = join('1');
+  // A later connection from another address is accepted first.
   await aSidecar(dial(tokenOf('2'), { localAddress: '127.0.0.2' })).opened;
   assert.equal(link.report('1'), undefined);
   clock.turn(5_000);
   for (const socket of idle) await cut(socket);
-  await itsThird;
+  await thirdConnection;
   assert.ok(!counted.includes('refused busy'));
   await link.close();
 });
 
-test('addresses take turns, however many of one wait, and so many of one may wait', async () => {
+test('addresses take turns, and each address has a bounded queue', async () => {
   const { link, clock, counted, join } = await leading({
-    limits: { ...WIDE, perSecond: 1, burst: 1, maxWaitingPerAddress: 5 },
+    limits: { ...HIGH_LIMITS, perSecond: 1, burst: 1, maxWaitingPerAddress: 5 },
   });
   const greedy = [];
-  for (let i = 0; i < 8; i++) greedy.push(await strangerOf(link.port, '127.0.0.2'));
-  // The first one is in, five wait.
+  for (let i = 0; i < 8; i++) greedy.push(await connectIdle(link.port, '127.0.0.2'));
+  // One connection is accepted, five wait, and two are rejected.
   await until(() => counted.length === 2);
   assert.deepEqual(counted, ['refused busy', 'refused busy']);
   const own = join('1');
@@ -63,10 +63,12 @@ test('addresses take turns, however many of one wait, and so many of one may wai
   await link.close();
 });
 
-test('where the entrance is full, the address that holds most of it makes room for another', async () => {
-  const { link, clock, counted, join } = await leading({ limits: { ...WIDE, maxHandshakes: 3 } });
+test('when all handshake slots are taken, the address that holds the most gives one up', async () => {
+  const { link, clock, counted, join } = await leading({
+    limits: { ...HIGH_LIMITS, maxHandshakes: 3 },
+  });
   const idle = [];
-  for (let i = 0; i < 3; i++) idle.push(await strangerOf(link.port, '127.0.0.2'));
+  for (let i = 0; i < 3; i++) idle.push(await connectIdle(link.port, '127.0.0.2'));
   clock.turn(1_000);
   await join('1');
   await cut(idle[0] ?? assert.fail());
@@ -76,9 +78,9 @@ test('where the entrance is full, the address that holds most of it makes room f
   await link.close();
 });
 
-test('a stream holds no place in the entrance, and is not timed by it', async () => {
+test('an established stream holds no handshake slot and has no handshake timeout', async () => {
   const { link, clock, join, counted } = await leading({
-    limits: { ...WIDE, maxHandshakes: 1, maxWaiting: 1 },
+    limits: { ...HIGH_LIMITS, maxHandshakes: 1, maxWaiting: 1 },
   });
   const first = await join('1');
   await until(() => link.report('1') !== undefined);
@@ -90,28 +92,28 @@ test('a stream holds no place in the entrance, and is not timed by it', async ()
   await link.close();
 });
 
-test('more connections than the rate wait for their turn, and no TLS is spoken with them before it', async () => {
+test('connections over the rate limit wait before their TLS handshake starts', async () => {
   const { link, clock, dial, join } = await leading({
-    limits: { ...WIDE, perSecond: 1, burst: 1 },
+    limits: { ...HIGH_LIMITS, perSecond: 1, burst: 1 },
   });
   await join('1');
   const second = dial(tokenOf('2'));
-  const spoken = once(second, 'upgrade');
-  await strangerOf(link.port);
+  const upgraded = once(second, 'upgrade');
+  await connectIdle(link.port);
   assert.equal(second.readyState, WebSocket.CONNECTING);
   clock.turn(980);
   assert.equal(second.readyState, WebSocket.CONNECTING);
   clock.turn(20);
-  await spoken;
+  await upgraded;
   await link.close();
 });
 
-test('who gives up while it waits holds up nobody', async () => {
+test('a client that disconnects while queued does not block others', async () => {
   const { link, clock, join } = await leading({
-    limits: { ...WIDE, perSecond: 1, burst: 1, maxWaiting: 2 },
+    limits: { ...HIGH_LIMITS, perSecond: 1, burst: 1, maxWaiting: 2 },
   });
   await join('1');
-  const gone = await strangerOf(link.port, '127.0.0.2');
+  const gone = await connectIdle(link.port, '127.0.0.2');
   const own = join('2');
   gone.destroy();
   await once(gone, 'close');
@@ -120,7 +122,7 @@ test('who gives up while it waits holds up nobody', async () => {
   await link.close();
 });
 
-test('a dial that was given up is closed at once, and not at the timeout of its handshake', {
+test('an abandoned connection is closed without waiting for the handshake timeout', {
   timeout: 10_000,
 }, async (t) => {
   const { link, url } = await leading();
@@ -128,8 +130,8 @@ test('a dial that was given up is closed at once, and not at the timeout of its 
   await cut(connect(Number(new URL(url).port), '127.0.0.1').end());
 });
 
-/** A connection that says nothing. */
-async function strangerOf(port: number, localAddress?: string): Promise<Socket> {
+/** Opens a connection that sends nothing. */
+async function connectIdle(port: number, localAddress?: string): Promise<Socket> {
   const socket = connect({
     port,
     host: '127.0.0.1',

@@ -6,14 +6,14 @@ import { keepaliveIn } from '../../test/support/keepalive.ts';
 import { KEEPALIVE_MS } from '../../lib/http/listener.ts';
 import { aHello, aLink, aSidecar, tokenOf, until } from './testing/a-link.ts';
 
-test('a sidecar that has not answered its ping after half the time to the next is dropped, and away', async () => {
+test('a sidecar that does not answer a ping within half the interval is disconnected and reported as away', async () => {
   const { link, clock, dial, counted } = await aLink();
   link.lead(1);
   const sidecar = aSidecar(dial(tokenOf('1'), { autoPong: false }));
   await sidecar.opened;
   sidecar.say(aHello());
   await until(() => link.report('1') !== undefined);
-  // The first stream's turn is the first of ten.
+  // Pings are spread over ten time slots, and the first stream has the first slot.
   clock.turn(PING_MS / 10 + PING_MS / 2 - 1);
   assert.equal(link.report('1')?.link.kind, 'connected');
   clock.turn(1);
@@ -23,7 +23,7 @@ test('a sidecar that has not answered its ping after half the time to the next i
   await link.close();
 });
 
-test('a sidecar that answers is pinged again and again, and stays', async () => {
+test('a sidecar that answers its pings stays connected', async () => {
   const { link, clock, join, counted } = await aLink();
   link.lead(1);
   const sidecar = await join('1');
@@ -32,14 +32,14 @@ test('a sidecar that answers is pinged again and again, and stays', async () => 
     const pinged = once(sidecar.stream, 'ping');
     clock.turn(PING_MS / 2);
     await pinged;
-    await isRead(sidecar, counted, i);
+    await waitUntilRead(sidecar, counted, i);
     clock.turn(PING_MS / 2);
   }
   assert.equal(link.report('1')?.link.kind, 'connected');
   await link.close();
 });
 
-test('the kernel asks for a machine that is gone', async (t) => {
+test('TCP keepalive is enabled to detect a lost node', async (t) => {
   const { link, join } = await aLink();
   t.after(() => link.close());
   link.lead(1);
@@ -65,8 +65,8 @@ test('streams are pinged in turn, and not all at once', async () => {
   await link.close();
 });
 
-/** The link has read what was sent before when it has read what is sent behind it. */
-async function isRead(
+/** Waits until the link has read all earlier frames, by sending a marker frame after them. */
+async function waitUntilRead(
   sidecar: ReturnType<typeof aSidecar>,
   counted: readonly string[],
   times: number,

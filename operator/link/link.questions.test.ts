@@ -6,7 +6,7 @@ import { PLAIN_HTTP } from '../../sidecar/handles/frame-fields.ts';
 
 const question = { port: 9090, path: '/health', access: PLAIN_HTTP, timeoutMs: 5_000 };
 
-test('a sidecar asks its app for us, and nobody answers for another pod', async () => {
+test('a sidecar probes its app on request, and cannot answer for another pod', async () => {
   const { link, join } = await leading();
   const [sidecar, other] = [await join('1'), await join('2')];
   await Promise.all([sidecar, other].map(({ next }) => next()));
@@ -14,7 +14,7 @@ test('a sidecar asks its app for us, and nobody answers for another pod', async 
   const { id, ...asked } = (await sidecar.next()) as GateQuestion;
   assert.deepEqual(asked, { type: 'question', ...question });
   other.say({ type: 'answer', id, wrong: null });
-  // The same stream answers in order: what the other one said was heard when this comes back.
+  // Frames on a stream are ordered, so the forged answer has been read when this one arrives.
   const second = link.ask('2', question);
   other.say({ type: 'answer', id: ((await other.next()) as GateQuestion).id, wrong: null });
   assert.equal(await second, null);
@@ -23,7 +23,7 @@ test('a sidecar asks its app for us, and nobody answers for another pod', async 
   await link.close();
 });
 
-test('a sidecar that is away or silent is told as such', async () => {
+test('a question fails with a reason if the sidecar is disconnected or does not answer', async () => {
   const { link, join, clock } = await leading();
   assert.equal(await link.ask('1', question), 'its sidecar is not connected');
   const sidecar = await join('1');
@@ -35,7 +35,7 @@ test('a sidecar that is away or silent is told as such', async () => {
   await link.close();
 });
 
-/** A pod hears the CA when its hello was heard. */
+/** A leading link with a CA. The CA frame shows a test that the hello was processed. */
 async function leading() {
   const it = await aLink();
   it.link.lead(7);

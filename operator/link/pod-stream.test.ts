@@ -18,7 +18,7 @@ const noBytes = () => {
   throw new Error('nobody wants this');
 };
 
-test('files come byte for byte, in the order wanted, in frames of at most 256 KiB', async () => {
+test('files arrive unchanged and in the requested order, in frames of at most 256 KiB', async () => {
   const { link, join } = await leading();
   const files: Record<string, Buffer> = {
     big: randomBytes(1024 * 1024),
@@ -46,7 +46,7 @@ for (const [what, files] of [
   ['5,000 files', manyFiles(5_000)],
   ['300 files with the longest names', manyFiles(300, 253)],
 ] as const)
-  test(`of ${what} a pod wants the list first, and then files by their places; small ones share a frame`, async () => {
+  test(`with ${what}, a pod requests the list and then files by index, and small files share a frame`, async () => {
     const { link, join, counted } = await leading();
     const sidecar = await join('1');
     const assignment = anAssignment('r1', files);
@@ -71,7 +71,7 @@ for (const [what, files] of [
     await link.close();
   });
 
-test('a place that the list does not have ends the stream; a list that there is not is not sent', async () => {
+test('an index outside the list closes the stream, and a request for a nonexistent list is ignored', async () => {
   const { link, join, counted } = await leading();
   const [short, long] = [await join('1'), await join('2')];
   link.assign('1', anAssignment('r1', { conf: 'one' }), noBytes);
@@ -86,7 +86,7 @@ test('a place that the list does not have ends the stream; a list that there is 
   await link.close();
 });
 
-test('a newer assignment cuts off the files of the one before: behind it comes no byte of them', async () => {
+test('a newer assignment cancels the file transfer of the previous one', async () => {
   const { link, join } = await leading();
   const sidecar = await join('1');
   const asked = Promise.withResolvers<void>();
@@ -106,7 +106,7 @@ test('a newer assignment cuts off the files of the one before: behind it comes n
   await link.close();
 });
 
-test('only files of the assignment in flight are given out', async () => {
+test('only files of the current assignment are served', async () => {
   const { link, join, counted } = await leading();
   const sidecar = await join('1');
   link.assign('1', anAssignment('r1', { conf: 'one' }), noBytes);
@@ -121,7 +121,7 @@ test('only files of the assignment in flight are given out', async () => {
   await link.close();
 });
 
-test('a sidecar that wants one file twice loses its stream', async () => {
+test('a sidecar that requests the same file twice is disconnected', async () => {
   const { link, join } = await leading();
   const sidecar = await join('1');
   link.assign('1', anAssignment('r1', { conf: 'one', other: 'two' }), noBytes);
@@ -142,7 +142,7 @@ for (const frame of ['ping', 'pong'] as const)
     await until(() => counted.includes('ended too_many_frames'));
   });
 
-test('a refusal of an epoch that comes when the same was stated anew is not its answer: the answer may still come', async () => {
+test('a late epoch refusal is ignored after the assignment was resent, and the later ack counts', async () => {
   const { link, join, counted } = await leading();
   const sidecar = await join('1');
   link.assign('1', anAssignment('r1', { conf: 'one' }), noBytes);
@@ -162,7 +162,7 @@ test('a refusal of an epoch that comes when the same was stated anew is not its 
   await link.close();
 });
 
-test('files are given once for an assignment, and none after its ack', async () => {
+test('files are sent once per assignment, and never after its ack', async () => {
   const { link, join, counted } = await leading();
   const sidecar = await join('1');
   link.assign('1', anAssignment('r1', { conf: 'one' }), () => Buffer.from('one'));
@@ -179,7 +179,7 @@ test('files are given once for an assignment, and none after its ack', async () 
   await link.close();
 });
 
-test('files that cannot be read, or have another length than announced, end the stream: it dials again for them', async () => {
+test('the stream is closed if a file cannot be read or has an unexpected length', async () => {
   const { link, join, logged } = await leading();
   for (const [bytes, error] of [
     [() => Promise.reject(new Error('no answer')), 'Error: no answer'],
@@ -200,7 +200,7 @@ test('files that cannot be read, or have another length than announced, end the 
   await link.close();
 });
 
-test('an ack of what is not in flight has no effect, and is counted', async () => {
+test('an ack that does not match the current assignment is ignored and counted', async () => {
   const { link, join, counted, changed } = await leading();
   const sidecar = await join('1');
   link.assign('1', anAssignment('r1', { conf: 'one' }), noBytes);
@@ -221,11 +221,11 @@ test('an ack of what is not in flight has no effect, and is counted', async () =
   sidecar.say(ackOf(assign));
   await until(() => counted.length === 6);
   assert.equal(link.report('1')?.asked, null);
-  assert.deepEqual(changed, ['1'], 'a second ack of the same');
+  assert.deepEqual(changed, ['1'], 'a duplicate ack changes nothing');
   await link.close();
 });
 
-test('a pod that was at a try when it dialled is heard, also where this stream states nothing', async () => {
+test('the ack of an attempt that began before the pod connected is accepted without a new assignment', async () => {
   const { link, join, counted } = await leading();
   const assign: Assign = { type: 'assign', epoch: [2, 7], ...anAssignment('r1', { conf: 'one' }) };
   const { revision, content, attempt } = assign;
@@ -242,7 +242,7 @@ test('a pod that was at a try when it dialled is heard, also where this stream s
 for (const [what, say, code, says] of [
   ['no JSON', (stream) => stream.send('hello'), 1008, 'unreadable frame'],
   [
-    'a field that is not what it should be',
+    'a field of the wrong type',
     (stream) => stream.send(JSON.stringify({ ...aHello(), booted: 'yes' })),
     1008,
     'unreadable frame: booted',
@@ -255,13 +255,13 @@ for (const [what, say, code, says] of [
   ],
   ['more than 64 KiB', (stream) => stream.send('x'.repeat(64 * 1024 + 1)), 1009, ''],
   [
-    'text that is no UTF-8',
+    'invalid UTF-8',
     (stream) => stream.send(Buffer.from([0xff, 0xfe]), { binary: false }),
     1007,
     '',
   ],
   [
-    'bytes that are no frame',
+    'a malformed WebSocket frame',
     (stream) => socketOf(stream).write(Buffer.from([0xff, 0xff, 0xff, 0xff])),
     1002,
     '',
@@ -287,7 +287,7 @@ for (const [what, say, code, says] of [
   number,
   string,
 ])[])
-  test(`${what} ends the stream, and nothing else`, async () => {
+  test(`${what} closes that stream and no other`, async () => {
     const { link, join } = await leading();
     const other = await join('2');
     const sidecar = await join('1', null);
@@ -299,7 +299,7 @@ for (const [what, say, code, says] of [
     await link.close();
   });
 
-test('who says no hello within 5 s is sent away', async () => {
+test('a sidecar that sends no hello within 5 s is disconnected', async () => {
   const { link, join, clock, streams } = await leading();
   const sidecar = await join('1', null);
   await until(() => streams() === 1);
@@ -326,7 +326,7 @@ test('a sixth hello ends the stream', async () => {
   await link.close();
 });
 
-test('a slow reader is dropped when more than 1 MiB waits for it; others are not kept waiting', async () => {
+test('a slow reader is dropped when over 1 MiB is buffered for it, and does not delay others', async () => {
   const { link, join, counted } = await leading();
   const other = await join('2');
   const sidecar = await join('1');
@@ -342,7 +342,7 @@ test('a slow reader is dropped when more than 1 MiB waits for it; others are not
   await link.close();
 });
 
-test('who does not read its files is dropped after 10 s, and its turn goes to another', async () => {
+test('a sidecar that does not read its files is dropped after 10 s', async () => {
   const { link, join, clock, counted } = await leading();
   const sidecar = await join('1');
   await stall(link, sidecar);
@@ -352,7 +352,7 @@ test('who does not read its files is dropped after 10 s, and its turn goes to an
   await link.close();
 });
 
-test('a stream that is ended, and does not say goodbye, is cut after 1 s', async () => {
+test('a stream that does not finish the close handshake is destroyed after 1 s', async () => {
   const { link, join, clock, streams } = await leading();
   const sidecar = await join('1');
   await stall(link, sidecar);
@@ -363,7 +363,7 @@ test('a stream that is ended, and does not say goodbye, is cut after 1 s', async
   await link.close();
 });
 
-test('an assignment that no frame can carry is refused where somebody can say why', async () => {
+test('assign throws a clear error if the assignment is too large to send', async () => {
   const { link } = await leading();
   assert.throws(
     () => link.assign('1', anAssignment('r1', manyFiles(5_001)), noBytes),
@@ -377,7 +377,7 @@ test('an assignment that no frame can carry is refused where somebody can say wh
   await link.close();
 });
 
-/** It wants more than any buffer on the way takes, and reads nothing of it. */
+/** Makes the sidecar request more than the socket buffers hold, and stop reading. */
 async function stall(link: Link, sidecar: ReturnType<typeof aSidecar>): Promise<void> {
   const big = Buffer.alloc(64 * 1024 * 1024);
   const asked = Promise.withResolvers<void>();
@@ -389,14 +389,14 @@ async function stall(link: Link, sidecar: ReturnType<typeof aSidecar>): Promise<
   sidecar.stream.pause();
   sidecar.say({ type: 'want', epoch, files: wanted('big') });
   await asked.promise;
-  // Frames leave until the buffers are full.
+  // Let the link send frames until the buffers are full.
   await new Promise(setImmediate);
 }
 
 async function leading() {
-  const made = await aLink();
-  made.link.lead(3);
-  return made;
+  const harness = await aLink();
+  harness.link.lead(3);
+  return harness;
 }
 
 function manyFiles(count: number, nameLength = 1): Record<string, string> {
@@ -424,7 +424,7 @@ function ackOf({ epoch, revision, content, attempt }: Assign): Ack {
   };
 }
 
-/** Below the frames. */
+/** The raw socket under a WebSocket. */
 function socketOf(stream: object): Duplex {
   return (stream as { _socket: Duplex })._socket;
 }

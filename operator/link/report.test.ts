@@ -47,7 +47,7 @@ const askedFor = ({ content, revision, attempt }: typeof r1, at = NOW) => ({
   at,
 });
 
-test('a hello says what runs, by how long ago it was: no two wall clocks are compared', () => {
+test('a hello reports the age of the running revision, so wall clocks are never compared', () => {
   const report = hello({ running: runs(r1, 5_000), booted: false });
   assert.deepEqual(report, {
     link: { kind: 'connected' },
@@ -58,59 +58,66 @@ test('a hello says what runs, by how long ago it was: no two wall clocks are com
   });
 });
 
-test('what was sent is asked until its ack, over the end of its stream', () => {
+test('an assignment stays pending until its ack, even across a reconnect', () => {
   const asked = afterAssign(hello({ running: runs(r1) }), assign(r2), NOW);
   const away = afterDisconnect(asked, NOW + 10);
   const back = afterHello(away, aHello({ running: runs(r1) }), NOW + 20);
   assert.deepEqual(away.asked, askedFor(r2));
   assert.deepEqual(back.asked, askedFor(r2), 'the hello does not show it done');
-  assert.equal(afterAssign(back, assign(r2), NOW + 30), back, 'sent again it keeps its time');
+  assert.equal(afterAssign(back, assign(r2), NOW + 30), back, 'resending keeps the original time');
   assert.equal(afterAck(back, applied(r2), NOW + 40).asked, null);
 });
 
-test('a hello that shows the try in flight done, or refused, answers it', () => {
+test('a hello that reports the pending attempt as applied or refused completes it', () => {
   const asked = afterAssign(hello({ running: runs(r1) }), assign(r2), NOW);
   assert.equal(hello({ running: runs(r2) }, asked).asked, null);
   assert.equal(hello({ running: runs(r1), refused: refuses(r2) }, asked).asked, null);
 });
 
-test('a new leader takes a pod that is in the middle of a try for one that was asked', () => {
+test('a new leader treats an attempt that a pod reports in progress as pending', () => {
   const trying = { content: r2.content, revision: r2.revision, attempt: r2.attempt };
   const report = hello({ running: runs(r1), trying });
   assert.deepEqual(report.asked, askedFor(r2));
-  assert.equal(afterAssign(report, assign(r2), NOW + 10), report, 'sent again it keeps its time');
+  assert.equal(
+    afterAssign(report, assign(r2), NOW + 10),
+    report,
+    'resending keeps the original time',
+  );
 });
 
-for (const [what, said, next, isAsked] of [
+for (const [what, initial, next, isAsked] of [
   ['other files', hello({ running: runs(r1) }), r2, true],
   ['no files yet', hello({}), r1, true],
   ['these files', hello({ running: runs(r1) }), r1, false],
   ['these files under another attempt', hello({ running: runs(r2) }), r2Again, false],
   ['a refusal at this attempt', hello({ running: runs(r1), refused: refuses(r2) }), r2, false],
   [
-    'a refusal at the attempt before',
+    'a refusal at the previous attempt',
     hello({ running: runs(r1), refused: refuses(r2) }),
     r2Again,
     true,
   ],
   [
-    'these files, refused by the app at the attempt before',
+    'these files, refused by the app at the previous attempt',
     hello({ running: runs(r2), refused: refuses(r2) }),
     r2Again,
     true,
   ],
   [
-    'these files, while another try is in flight',
+    'these files, while another attempt is in flight',
     afterAssign(hello({ running: runs(r1) }), assign(r2), NOW),
     r1,
     true,
   ],
 ] as const)
   test(`an assignment to a pod that shows ${what} is ${isAsked ? 'asked' : 'a repetition'}`, () => {
-    assert.deepEqual(afterAssign(said, assign(next), NOW).asked, isAsked ? askedFor(next) : null);
+    assert.deepEqual(
+      afterAssign(initial, assign(next), NOW).asked,
+      isAsked ? askedFor(next) : null,
+    );
   });
 
-test('an ack of success says what runs and since when, and ends an older refusal', () => {
+test('a successful ack records the revision and its time, and clears an older refusal', () => {
   const before = afterAssign(
     hello({ running: runs(r1), refused: refuses(r2) }),
     assign(r2Again),
@@ -126,7 +133,7 @@ test('an ack of success says what runs and since when, and ends an older refusal
   assert.equal(report.refused, null);
 });
 
-test('a pod that says again that it runs what it once refused is no refuser any more', () => {
+test('a refusal is cleared when the pod applies the same revision at a later attempt', () => {
   const before = afterAssign(
     hello({ running: runs(r2, 0), refused: refuses(r2) }),
     assign(r2Again),
@@ -135,7 +142,7 @@ test('a pod that says again that it runs what it once refused is no refuser any 
   assert.equal(afterAck(before, applied(r2Again), NOW).refused, null);
 });
 
-test('a refusal keeps what ran', () => {
+test('a refusal leaves the running revision unchanged', () => {
   const report = afterAck(
     afterAssign(hello({ running: runs(r1) }), assign(r2), NOW),
     refused(r2, r1.content),
@@ -155,7 +162,7 @@ test('a refusal keeps what ran', () => {
   assert.equal(report.asked, null);
 });
 
-test('a refusal says what the files are now, be it none or others', () => {
+test('a refusal updates the running content if the pod now has other files or none', () => {
   const asked = afterAssign(hello({ running: runs(r1) }), assign(r2), NOW);
   assert.equal(afterAck(asked, refused(r2, null), NOW).running, null);
   assert.deepEqual(afterAck(asked, refused(r2, r2.content), NOW).running, {
@@ -166,24 +173,28 @@ test('a refusal says what the files are now, be it none or others', () => {
   });
 });
 
-test('after its refusal, being told the stable revision that it runs anyway does not make it forget', () => {
+test('reassigning the stable revision that a pod already runs does not clear its refusal', () => {
   const after = afterAck(
     afterAssign(hello({ running: runs(r1) }), assign(r2), NOW),
     refused(r2, r1.content),
     NOW + 100,
   );
-  const told = afterAssign(after, assign(r1), NOW + 200);
-  assert.equal(told, after);
-  assert.equal(afterAck(told, applied(r1, 5_200, null), NOW + 200), told, 'its answer is no news');
+  const reassigned = afterAssign(after, assign(r1), NOW + 200);
+  assert.equal(reassigned, after);
+  assert.equal(
+    afterAck(reassigned, applied(r1, 5_200, null), NOW + 200),
+    reassigned,
+    'the ack changes nothing',
+  );
 });
 
-test('the answer to a repetition is news where the sidecar had to do something after all', () => {
+test('the ack of a repeated assignment updates the report if the sidecar had to reload', () => {
   const before = hello({ running: runs(r1, 60_000) });
   const report = afterAck(before, applied(r1, 0), NOW + 100);
   assert.equal(report.running?.at, NOW + 100);
 });
 
-test('a handle that was fired shows that the app has started', () => {
+test('an ack with a fired handle marks the app as booted', () => {
   assert.equal(
     afterAck(afterAssign(hello({ booted: false }), assign(r1), NOW), applied(r1), NOW).booted,
     true,

@@ -9,7 +9,7 @@ import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 const r1 = anAssignment('r1', { conf: 'one' }, { attempt: '1.1' });
 const r2 = anAssignment('r2', { conf: 'two' }, { attempt: '2.1' });
 
-test('an assignment is sent once, however often it is said', () => {
+test('a repeated assignment is sent only once', () => {
   const { pods, connect } = aRoster();
   const stream = connect('1');
   for (let i = 0; i < 3; i++) pods.assign('1', r1, bytes);
@@ -27,7 +27,7 @@ test('another revision, attempt or content is sent, with a higher epoch', () => 
   assert.deepEqual(stream.sent, ['r1 at 5.1', 'r2 at 5.2', 'r2 at 5.3', 'r2 at 5.4']);
 });
 
-test('the bytes of what it runs already are not sent with it again', () => {
+test('files are not enclosed for a pod that already runs them', () => {
   const { pods, connect } = aRoster();
   const enclosed = { abc: 'b25l' };
   const running = { content: r1.content, revision: 'r1', proof: 'Delivered', agoMs: 0 } as const;
@@ -36,7 +36,7 @@ test('the bytes of what it runs already are not sent with it again', () => {
   assert.deepEqual([has.assign?.enclosed, lacks.assign?.enclosed], [undefined, enclosed]);
 });
 
-test('a pod that connects later is told what it should run, after its hello', () => {
+test('a pod that connects later gets its assignment after its hello', () => {
   const { pods, connect } = aRoster();
   pods.assign('1', r1, bytes);
   const stream = connect('1', null);
@@ -46,7 +46,7 @@ test('a pod that connects later is told what it should run, after its hello', ()
   assert.equal(pods.report('1')?.asked?.revision, 'r1');
 });
 
-test('a second stream is told nothing before its own hello', () => {
+test('a second stream gets no assignment before its own hello', () => {
   const { pods, connect } = aRoster();
   connect('1');
   const second = connect('1', null);
@@ -54,7 +54,7 @@ test('a second stream is told nothing before its own hello', () => {
   assert.deepEqual(second.sent, []);
 });
 
-test('what was in flight is sent again on the next stream, and its ack counts from the first time on', () => {
+test('a pending assignment is resent after a reconnect and keeps its original time', () => {
   const { pods, connect, clock } = aRoster();
   const first = connect('1');
   pods.assign('1', r1, bytes);
@@ -68,7 +68,7 @@ test('what was in flight is sent again on the next stream, and its ack counts fr
   assert.equal(pods.report('1')?.asked?.at, at);
 });
 
-test('a pod that is told what it runs already is not waited for', () => {
+test('an assignment of the revision that a pod already runs is not pending', () => {
   const { pods, connect, acks, changed } = aRoster();
   const stream = connect('1', {
     running: { content: r1.content, revision: 'r1', proof: 'Confirmed', agoMs: 60_000 },
@@ -77,7 +77,7 @@ test('a pod that is told what it runs already is not waited for', () => {
   assert.deepEqual(
     stream.sent,
     ['r1 at 5.1'],
-    'from now on it refuses what the leader before says',
+    'the new epoch makes the pod refuse the previous leader',
   );
   const report = pods.report('1');
   assert.equal(report?.asked, null);
@@ -88,7 +88,7 @@ test('a pod that is told what it runs already is not waited for', () => {
   assert.deepEqual(changed, []);
 });
 
-test('an ack is told once, be it that the hello before it said the same', () => {
+test('an ack is reported exactly once, even if the hello already showed its result', () => {
   const { pods, connect, acks, logged } = aRoster();
   connect('1');
   pods.assign('1', r1, bytes);
@@ -113,7 +113,7 @@ test('an ack is told once, be it that the hello before it said the same', () => 
   });
 });
 
-test('a refusal is told with what the app answered', () => {
+test('a refusal is reported with the message from the app', () => {
   const { pods, connect, logged } = aRoster();
   const stream = connect('1');
   pods.assign('1', r1, bytes);
@@ -147,16 +147,16 @@ test('a pod that has seen a higher epoch is assigned nothing until the Lease is 
   assert.equal(pods.outrankedBy(), null);
 });
 
-test('an epoch far above ours is not believed: its pod is told nothing, others are, and the log says so', () => {
+test('an epoch far above ours is logged as untrusted, and only that pod gets no assignment', () => {
   const { pods, connect, logged } = aRoster();
   const stream = connect('1', { epoch: [106, 0] });
   pods.assign('1', r1, bytes);
   pods.assign('2', r1, bytes);
   assert.equal(pods.outrankedBy(), null);
   assert.deepEqual([stream.sent, connect('2').sent], [[], ['r1 at 5.1']]);
-  const said =
+  const warning =
     'pod has seen a higher epoch than ours: the epoch of this pod is not trusted, so the pod gets no edits. If the Lease was deleted, raise its leaseTransitions and restart the operator: see the steps in docs/operations/troubleshooting.md';
-  assert.deepEqual(logged.find(({ message }) => message === said)?.fields, {
+  assert.deepEqual(logged.find(({ message }) => message === warning)?.fields, {
     namespace: 'shop',
     pod: 'web-1',
     seen: [106, 0],
@@ -164,7 +164,7 @@ test('an epoch far above ours is not believed: its pod is told nothing, others a
   });
 });
 
-test('a Lease that was made anew with the same number of transitions is outranked as well', () => {
+test('a pod outranks a recreated Lease that has the same number of transitions', () => {
   const { pods, connect } = aRoster();
   const stream = connect('1', { epoch: [5, 7] });
   pods.assign('1', r1, bytes);
@@ -172,7 +172,7 @@ test('a Lease that was made anew with the same number of transitions is outranke
   assert.deepEqual(stream.sent, []);
 });
 
-test('a pod that refuses since it has seen a higher epoch has refused no revision: it is counted, and asked again when the Lease is raised', () => {
+test('an epoch refusal is counted, does not refuse the revision, and is retried after the Lease is raised', () => {
   const { pods, connect, counted, acks } = aRoster();
   const stream = connect('1');
   pods.assign('1', r1, bytes);
@@ -191,7 +191,7 @@ test('a pod that refuses since it has seen a higher epoch has refused no revisio
   assert.deepEqual(stream.sent, ['r1 at 5.1', 'r2 at 7.1']);
 });
 
-test('that an epoch was too low is no answer about the revision, also where ours is above it by now', () => {
+test('an epoch refusal does not refuse the revision, even after our epoch was raised', () => {
   const { pods, connect, acks } = aRoster();
   const stream = connect('1');
   pods.assign('1', r1, bytes);
@@ -206,7 +206,7 @@ test('that an epoch was too low is no answer about the revision, also where ours
   assert.deepEqual([refused, asked?.attempt, acks], [null, '1.1', []]);
 });
 
-test('a pod that comes back under the same leader outranks nobody', () => {
+test('a pod that reconnects to the same leader does not outrank it', () => {
   const { pods, connect } = aRoster();
   connect('1');
   pods.assign('1', r1, bytes);
@@ -214,7 +214,7 @@ test('a pod that comes back under the same leader outranks nobody', () => {
   assert.equal(pods.outrankedBy(), null);
 });
 
-test('another attempt at what a pod was told and runs is no news to it; after a refusal it is', () => {
+test('a new attempt at the running revision is sent only after a refusal', () => {
   const running = { content: r1.content, revision: 'r1', proof: 'Confirmed', agoMs: 0 } as const;
   const { pods, connect } = aRoster();
   const stream = connect('1', { running });
@@ -224,13 +224,13 @@ test('another attempt at what a pod was told and runs is no news to it; after a 
 
   const other = connect('2');
   pods.assign('2', r1, bytes);
-  // The first files it ever had: there was nothing to go back to.
+  // These are the first files of the pod, so it had nothing to roll back to.
   other.ack(r1, { kind: 'refused', because: 'no', agoMs: 0 }, r1.content);
   pods.assign('2', { ...r1, attempt: '1.2' }, bytes);
   assert.deepEqual(other.sent, ['r1 at 5.2', 'r1 at 5.3']);
 });
 
-test('a Lease that was raised states again what every pod was told', () => {
+test('all assignments are resent after the Lease is raised', () => {
   const { pods, connect } = aRoster();
   const stream = connect('1');
   pods.assign('1', r1, bytes);
@@ -239,7 +239,7 @@ test('a Lease that was raised states again what every pod was told', () => {
   assert.deepEqual(stream.since, [5, 1]);
 });
 
-test('the next leader knows nothing: neither reports nor assignments outlive the Lease', () => {
+test('reports and assignments are dropped when the Lease is lost', () => {
   const { pods, connect } = aRoster();
   const stream = connect('1');
   pods.assign('1', r1, bytes);
@@ -250,14 +250,14 @@ test('the next leader knows nothing: neither reports nor assignments outlive the
   assert.deepEqual(connect('1').sent, []);
 });
 
-test('what is forgotten is not sent to a pod that comes under this uid', () => {
+test('the assignment of a forgotten pod is not sent when that uid connects', () => {
   const { pods, connect } = aRoster();
   pods.assign('1', r1, bytes);
   pods.forget('1');
   assert.deepEqual(connect('1').sent, []);
 });
 
-test('each change of a report is told, and a repetition is none', () => {
+test('onChange is called for each change of a report, but not for a repetition', () => {
   const { pods, connect, changed } = aRoster();
   const stream = connect('1');
   pods.assign('1', r1, bytes);
@@ -270,24 +270,24 @@ test('each change of a report is told, and a repetition is none', () => {
   );
 });
 
-test('a hello that says what the one before said is told to nobody', () => {
+test('an unchanged hello is neither reported nor logged', () => {
   const { pods, connect, changed, logged, clock } = aRoster();
   const running = { content: r1.content, revision: 'r1', proof: 'Confirmed' } as const;
   const stream = connect('1', { running: { ...running, agoMs: 2 } });
   clock.turn(10_000);
   stream.events.hello(aHello({ running: { ...running, agoMs: 10_000 } }));
   assert.deepEqual([changed.length, logged.length], [1, 1]);
-  for (const news of [
+  for (const change of [
     { running: { ...running, agoMs: 5 } },
     { running: { ...running, agoMs: 5 }, booted: false },
     {},
   ])
-    stream.events.hello(aHello(news));
+    stream.events.hello(aHello(change));
   assert.deepEqual([changed.length, logged.length], [4, 4]);
   assert.equal(pods.report('1')?.running, null);
 });
 
-test('a stream that has just ended takes no assignment with it', () => {
+test('an assignment that could not be sent on a closing stream is not pending', () => {
   const { pods, connect } = aRoster();
   const stream = connect('1');
   stream.refuse();
@@ -297,7 +297,7 @@ test('a stream that has just ended takes no assignment with it', () => {
 
 const bytes = () => Buffer.alloc(0);
 
-/** Leads with transitions 5. */
+/** A roster that leads with 5 Lease transitions, so its epochs are 5.1, 5.2 and so on. */
 function aRoster() {
   const clock = turnedClock();
   const changed: string[] = [];
@@ -329,7 +329,7 @@ function aRoster() {
   };
 }
 
-/** Takes the session's part: remembers what it should have sent. */
+/** A fake session that records the assignments sent on it. */
 function aStream() {
   const sent: string[] = [];
   const ended: string[] = [];

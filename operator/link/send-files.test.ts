@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { createTransferTurns } from './send-files.ts';
 import { aPod } from './testing/a-link.ts';
 
-test('turns are given in order, and no more than there are', async () => {
+test('transfer turns are granted in order, up to the limit', async () => {
   const turn = createTransferTurns({ total: 1, perNamespace: 1 });
   const order: string[] = [];
   const first = await turn(aPod('a'));
@@ -26,10 +26,10 @@ test('turns are given in order, and no more than there are', async () => {
     extra = true;
   });
   await new Promise(setImmediate);
-  assert.equal(extra, false, 'a turn that was handed on is not free as well');
+  assert.equal(extra, false, 'handing a turn over does not free an extra one');
 });
 
-test('who has a turn waits for its own end before it has another, and others do not wait for it', async () => {
+test('a pod has one turn at a time, and its second request does not block other pods', async () => {
   const turn = createTransferTurns({ total: 2, perNamespace: 2 });
   const order: string[] = [];
   const stalled = await turn(aPod('a'));
@@ -44,7 +44,7 @@ test('who has a turn waits for its own end before it has another, and others do 
   assert.deepEqual(order, ['b', 'a']);
 });
 
-test('pods that stall hold the turns of their own namespace, and of no other', async () => {
+test('stalled pods block transfers only in their own namespace', async () => {
   const turn = createTransferTurns({ total: 3, perNamespace: 2 });
   const begun: string[] = [];
   const pods = [...['a', 'b', 'c'].map((uid) => ({ uid, namespace: 'stalling' })), aPod('d')];

@@ -28,15 +28,15 @@ const hello = aHello({
 });
 
 for (const frame of [hello, want, ack] satisfies FromSidecar[])
-  test(`reads a ${frame.type} as it was said`, () => {
+  test(`parses a valid ${frame.type} frame unchanged`, () => {
     assert.deepEqual(parseFrame(bytesOf(frame)), { kind: 'frame', frame });
   });
 
-test('fields of a newer sidecar are passed over', () => {
+test('unknown fields from a newer sidecar are ignored', () => {
   assert.deepEqual(parseFrame(bytesOf({ ...want, mood: 'good' })), { kind: 'frame', frame: want });
 });
 
-test('another version is told apart before anything else of its hello is read', () => {
+test('another protocol version is detected before the rest of the hello is validated', () => {
   assert.deepEqual(parseFrame(bytesOf({ type: 'hello', protocol: 2, news: [] })), {
     kind: 'other version',
     theirs: 2,
@@ -46,15 +46,15 @@ test('another version is told apart before anything else of its hello is read', 
 for (const [what, frame, because] of [
   ['no JSON', 'hello', 'unreadable frame'],
   ['a JSON null', 'null', 'unreadable frame'],
-  ['bytes that are no text', Buffer.from([0xff, 0xfe, 0x00]), 'unreadable frame'],
+  ['invalid UTF-8', Buffer.from([0xff, 0xfe, 0x00]), 'unreadable frame'],
   ['an unknown type', { type: 'shout' }, 'unreadable frame: type'],
-  ['what only the operator says', { type: 'ca', pem: '' }, 'unreadable frame: type'],
-  ['an epoch of three', { ...want, epoch: [1, 2, 3] }, 'unreadable frame: epoch'],
-  ['an epoch below zero', { ...ack, epoch: [-1, 0] }, 'unreadable frame: epoch.0'],
-  ['an epoch of words', { ...hello, epoch: 'high' }, 'unreadable frame: epoch'],
-  ['a content that is no digest', { ...ack, content: '../../etc' }, 'unreadable frame: content'],
+  ['a frame type that only the operator sends', { type: 'ca', pem: '' }, 'unreadable frame: type'],
+  ['an epoch with three numbers', { ...want, epoch: [1, 2, 3] }, 'unreadable frame: epoch'],
+  ['a negative epoch', { ...ack, epoch: [-1, 0] }, 'unreadable frame: epoch.0'],
+  ['an epoch that is a string', { ...hello, epoch: 'high' }, 'unreadable frame: epoch'],
+  ['content that is not a digest', { ...ack, content: '../../etc' }, 'unreadable frame: content'],
   [
-    'a path that climbs',
+    'a path traversal',
     { ...want, files: [{ source: 'secrets/../x', key: 'k' }] },
     'unreadable frame: files.0.source',
   ],
@@ -74,7 +74,7 @@ for (const [what, frame, because] of [
     'unreadable frame: outcome.proof',
   ],
   [
-    'an outcome of tomorrow',
+    'an outcome with a negative age',
     { ...ack, outcome: { kind: 'refused', because: 'no', agoMs: -1 } },
     'unreadable frame: outcome.agoMs',
   ],
@@ -84,7 +84,7 @@ for (const [what, frame, because] of [
     assert.deepEqual(parseFrame(bytesOf(frame)), { kind: 'unreadable', because });
   });
 
-test("an app's words cannot break a log line, colour a terminal or fill the memory", () => {
+test('a message from an app is escaped and truncated', () => {
   assert.equal(
     escaped('a\n\u001b[31mred\u202e \u{1f600}'),
     'a\\u{a}\\u{1b}[31mred\\u{202e} \u{1f600}',

@@ -19,13 +19,13 @@ const history = [
   aReload('web-2', { revision: r2, sources: madeOf('2') }),
 ];
 const at = '2026-01-02T00:00:00Z';
-const asked = (...reloads: readonly Reload[]) =>
+const requestsFor = (...reloads: readonly Reload[]) =>
   openRequests(policy, [...history, ...reloads], ({ status }) => status ?? {});
 
-test('a Reload that a person made is a request for its revision, with who and why', () => {
+test('a Reload created by a user requests its revision, with author and reason', () => {
   const request = aReload('web-undo-x', { revision: r1, by: 'alice' });
   const reload = 'web-undo-x (uid-web-)';
-  assert.deepEqual(asked(request), [
+  assert.deepEqual(requestsFor(request), [
     {
       reload,
       kind: 'goTo',
@@ -38,7 +38,7 @@ test('a Reload that a person made is a request for its revision, with who and wh
   ]);
 });
 
-test('a request without a name is of whoever made it, by what they made it with', () => {
+test('a request that names no author is attributed to its field manager', () => {
   const fields = (...names: readonly string[]) => ({
     'f:spec': Object.fromEntries(names.map((name) => [`f:${name}`, {}])),
   });
@@ -51,42 +51,43 @@ test('a request without a name is of whoever made it, by what they made it with'
     { manager: 'fleet-reload', time: '2026-01-03T00:00:00Z', fieldsV1: { 'f:status': {} } },
   ];
   assert.equal(
-    asked(aReload('web-x', {}, undefined, { managedFields }))[0]?.by,
+    requestsFor(aReload('web-x', {}, undefined, { managedFields }))[0]?.by,
     'field manager kubectl-create',
   );
 });
 
-test('kept is what is alive, what the history names, and what the oldest one came from', () => {
+test('kept revisions include the live ones, those in the history, and the predecessor of the oldest', () => {
   for (const revision of [r0, r1, r2, 'r3'])
-    assert.equal(asked(aReload('web-x', { revision }))[0]?.missing, null, revision);
+    assert.equal(requestsFor(aReload('web-x', { revision }))[0]?.missing, null, revision);
 });
 
-test('a revision that is not kept is said so, with those that are', () =>
+test('a request for a revision that is not kept gets a list of the kept ones', () =>
   assert.equal(
-    asked(aReload('web-x', { revision: 'r9' }))[0]?.missing,
+    requestsFor(aReload('web-x', { revision: 'r9' }))[0]?.missing,
     `revision r9 is not kept: kept are r3, ${r2}, ${r1}, ${r0}`,
   ));
 
-test('what a request itself says of its sources is not taken: they could be those of another Secret', () =>
+test('the sources listed in a request are ignored, because they could name another Secret', () =>
   assert.match(
-    String(asked(aReload('web-x', { revision: 'r9', sources: madeOf('9') }))[0]?.missing),
+    String(requestsFor(aReload('web-x', { revision: 'r9', sources: madeOf('9') }))[0]?.missing),
     /is not kept/,
   ));
 
-test('nor is a history that somebody made up of what is no source of the policy', () => {
+test('a forged history entry that names a source outside the policy is ignored', () => {
   const sources = [{ kind: 'Secret' as const, name: 'bank', digest: '9' }];
   const revision = revisionName(sources);
   assert.match(
     String(
-      asked(aReload('web-9', { revision, sources }), aReload('web-x', { revision }))[0]?.missing,
+      requestsFor(aReload('web-9', { revision, sources }), aReload('web-x', { revision }))[0]
+        ?.missing,
     ),
     /is not kept/,
   );
 });
 
-test('nor is one that says of a revision what that is not made of: so it can neither be passed off as another, nor another be hidden by it', () => {
+test('a history entry whose sources do not match its revision can neither fake nor hide a revision', () => {
   const missing = (forged: Reload, revision: string) =>
-    asked(forged, aReload('web-x', { revision }))[0]?.missing;
+    requestsFor(forged, aReload('web-x', { revision }))[0]?.missing;
   assert.match(
     String(
       missing(aReload('web-9', { revision: 'f'.repeat(16), sources: madeOf('1') }), 'f'.repeat(16)),
@@ -106,13 +107,13 @@ test('nor is one that says of a revision what that is not made of: so it can nei
   assert.deepEqual(keptRevisions(policy, hiding).get(r2), madeOf('2'));
 });
 
-test('a retry is said to the Reload of the rollout that failed', () => {
+test('a retry is requested on the Reload of the failed rollout', () => {
   const failed = aReload(
     'web-7',
     { revision: 'r9', retry: { by: 'bob', reason: 'the disk is larger now' } },
     { outcome: 'RolledBack' },
   );
-  assert.deepEqual(asked(failed), [
+  assert.deepEqual(requestsFor(failed), [
     {
       reload: 'web-7 (uid-web-): the disk is larger now',
       kind: 'retry',
@@ -125,29 +126,29 @@ test('a retry is said to the Reload of the rollout that failed', () => {
   ]);
 });
 
-test('what was answered is not asked again; a retry for another reason is another one', () => {
-  assert.deepEqual(asked(aReload('web-x', {}, { answer: { time: at, rollout: 3 } })), []);
+test('an answered request is closed, and a retry with a new reason is a new request', () => {
+  assert.deepEqual(requestsFor(aReload('web-x', {}, { answer: { time: at, rollout: 3 } })), []);
   const retried = (reason: string) =>
     aReload(
       'web-7',
       { retry: { reason } },
       { answer: { time: at, refused: 'not now', reason: 'first' } },
     );
-  assert.deepEqual(asked(retried('first')), []);
-  assert.equal(asked(retried('second'))[0]?.reason, 'second');
+  assert.deepEqual(requestsFor(retried('first')), []);
+  assert.equal(requestsFor(retried('second'))[0]?.reason, 'second');
 });
 
-test('the oldest comes first, and those of one second in the order of their names', () => {
+test('requests are sorted by creation time, then by name', () => {
   const made = (name: string, creationTimestamp: string) =>
     aReload(name, {}, undefined, { creationTimestamp });
   const reloads = [made('web-c', '2026-01-03T00:00:00Z'), made('web-b', at), made('web-a', at)];
   assert.deepEqual(
-    asked(...reloads).map(({ reload }) => reload),
+    requestsFor(...reloads).map(({ reload }) => reload),
     ['web-a', 'web-b', 'web-c'].map((name) => `${name} (uid-web-)`),
   );
 });
 
-test('a request is known by its Reload, and not by the name alone: one that is made again under the name of another is another request', () => {
+test('a Reload that is recreated under the same name is a different request', () => {
   const request = (uid: string) => requestName(aReload('undo', {}, undefined, { uid }));
   assert.equal(request('5c1b2c3d-0000-4000-8000-000000000000'), 'undo (5c1b2c3d)');
   assert.notEqual(
@@ -156,7 +157,7 @@ test('a request is known by its Reload, and not by the name alone: one that is m
   );
 });
 
-test('people are told of a request by its Reload, and of a retry by its reason', () => {
+test('messages name a request by its Reload, and add the reason of a retry', () => {
   const said = (reload: Parameters<typeof requestName>[0]) => sayRequest(requestName(reload));
   assert.equal(said(aReload('web-undo-x')), 'Reload web-undo-x');
   assert.equal(
@@ -166,7 +167,7 @@ test('people are told of a request by its Reload, and of a retry by its reason',
   assert.equal(said(aReload('web-7', { retry: {} } as never)), 'the retry on Reload web-7');
 });
 
-test('what knows a request by is short, and says a reason whole', () => {
+test('a request name fits in 253 characters and keeps the full reason', () => {
   const reason = 'x'.repeat(180);
   const retried = requestName(
     aReload(`${'p'.repeat(251)}-7`, { policy: 'p'.repeat(251), retry: { reason } }),
@@ -174,10 +175,10 @@ test('what knows a request by is short, and says a reason whole', () => {
   assert.ok(retried.length <= 253 && retried.endsWith(`: ${reason}`), retried);
 });
 
-test("another policy's requests, and one that is on its way out, are nothing to this one", () => {
-  assert.deepEqual(asked(aReload('api-x', { policy: 'api' })), []);
-  assert.deepEqual(asked(aReload('web-x', {}, undefined, { namespace: 'other' })), []);
-  assert.deepEqual(asked(aReload('web-x', {}, undefined, { deletionTimestamp: at })), []);
+test('requests for other policies and requests being deleted are ignored', () => {
+  assert.deepEqual(requestsFor(aReload('api-x', { policy: 'api' })), []);
+  assert.deepEqual(requestsFor(aReload('web-x', {}, undefined, { namespace: 'other' })), []);
+  assert.deepEqual(requestsFor(aReload('web-x', {}, undefined, { deletionTimestamp: at })), []);
 });
 
 type Write = NonNullable<Reload['metadata']['managedFields']>[number];
@@ -188,13 +189,13 @@ const wrote = (manager: string, time: string, ...fields: readonly string[]): Wri
 });
 const ours = wrote('fleet-reload', '2026-01-01T00:00:00Z', 'policy', 'revision', 'rollout');
 
-test('without a Reload nobody says anything, and nothing is taken back', () =>
+test('readActions returns null without a Reload', () =>
   assert.equal(readActions(undefined, 'web'), null));
 
-test("a request of another policy that has the name of this one's rollout says nothing to it", () =>
+test('a Reload of another policy is ignored even if its name matches this rollout', () =>
   assert.equal(readActions(aReload('web-1-2', { policy: 'web', pause: {} }), 'web-1'), null));
 
-test('a Reload on which nothing is said says so', () =>
+test('a Reload without actions has null for each action', () =>
   assert.deepEqual(readActions(aReload('web-3'), 'web'), {
     abort: null,
     pause: null,
@@ -202,7 +203,7 @@ test('a Reload on which nothing is said says so', () =>
     approve: null,
   }));
 
-test('who is named in the write said it: admission has compared the name with who wrote it', () => {
+test('an action is attributed to its by field, which admission has verified', () => {
   const managedFields = [ours, wrote('kubectl-patch', '2026-01-01T00:01:00Z', 'approve')];
   const reload = aReload(
     'web-3',
@@ -217,7 +218,7 @@ test('who is named in the write said it: admission has compared the name with wh
   });
 });
 
-test('who is not named is known by the field manager of that very action, the last one to write it', () => {
+test('an action without a by field is attributed to the last field manager that wrote it', () => {
   const managedFields = [
     wrote('argocd', '2026-01-01T00:03:00Z', 'pause'),
     ours,
@@ -239,10 +240,10 @@ test('who is not named is known by the field manager of that very action, the la
   assert.deepEqual(actions?.pause, { by: 'field manager argocd', reason: 'lunch' });
 });
 
-test('nobody is made up', () =>
+test('the author is unknown if there is no by field and no field manager', () =>
   assert.equal(readActions(aReload('web-3', { pause: {} }), 'web')?.pause?.by, 'unknown'));
 
-test('what a person wrote is one line: it reaches terminals', () => {
+test('control characters and line breaks are removed from the author and the reason', () => {
   const said = readActions(
     aReload('web-3', { pause: { by: 'eve\u001b[2J', reason: 'first\nsecond\u2028third ' } }),
     'web',
@@ -250,7 +251,7 @@ test('what a person wrote is one line: it reaches terminals', () => {
   assert.deepEqual(said, { by: 'eve [2J', reason: 'first second third' });
 });
 
-test('of a Reload is kept who said what, and neither how its waves went nor whose other fields are', () => {
+test('stripReload keeps actions and their authors, and drops pod details and other managed fields', () => {
   const managedFields = [
     ours,
     wrote('kubectl-patch', '2026-01-01T00:01:00Z', 'approve'),
@@ -279,7 +280,7 @@ test('of a Reload is kept who said what, and neither how its waves went nor whos
   assert.deepEqual(
     [running?.change, running?.awaitsApproval],
     ['c2', 2],
-    'the history compares these with what is due',
+    'the history needs these fields to detect changes',
   );
   assert.equal(
     stripReload(aReload('web-4', { revision }, undefined, { managedFields })).metadata

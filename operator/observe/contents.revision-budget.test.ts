@@ -10,7 +10,7 @@ const FOUR_MB = Buffer.alloc(4_000_000);
 const SMALL = Buffer.from('small');
 const STABLE = aRevision('stable', SMALL);
 
-/** Each `subarray` counts as other bytes. */
+/** Each `subarray` is a separate Buffer, so it counts against the budget separately. */
 function aRevision(name: string, bytes: Buffer = FOUR_MB.subarray()): RevisionContent {
   return {
     name,
@@ -19,11 +19,14 @@ function aRevision(name: string, bytes: Buffer = FOUR_MB.subarray()): RevisionCo
   } as unknown as RevisionContent;
 }
 
-function saying(revision: RevisionContent): Reading {
+function readingOf(revision: RevisionContent): Reading {
   return { kind: 'present', revision, observed: [], changedBy: null, editedAt: new Map() };
 }
 
-/** A policy on STABLE, beside so many policies with one revision each. `stored`: what the API server has of its other revisions. */
+/**
+ * A policy on STABLE, and `others` policies with one revision each. Loading any revision returns
+ * `stored`.
+ */
 function aNamespace(others: number, bytes?: Buffer, stored = aRevision('earlier')) {
   const cache = createLeaderCache(Date.now);
   const base = aPolicy({ stableRevision: STABLE.name });
@@ -60,13 +63,13 @@ for (const [others, bytes, edit, kind, message] of [
   [49, undefined, aRevision('new'), 'present', 'the fiftieth large revision of a namespace fits'],
   [50, undefined, aRevision('new'), 'held', 'the next large one does not fit'],
   [50, undefined, aRevision('new', SMALL), 'present', 'a small one still fits'],
-  [70, undefined, STABLE, 'present', 'stable always has room'],
+  [70, undefined, STABLE, 'present', 'stable always fits'],
   [
     70,
     undefined,
     { ...STABLE, name: 'renamed' },
     'present',
-    'the content of stable has room under any name',
+    'the content of stable fits under any name',
   ],
   [
     500,
@@ -78,41 +81,46 @@ for (const [others, bytes, edit, kind, message] of [
 ] as const)
   test(`an edit beside ${others} revisions of 4 MB is ${kind}: ${message}`, async () => {
     const { policy, context, kept } = aNamespace(others, bytes);
-    const { reading, isOverBudget } = await loadContents(policy, saying(edit), new Map(), context);
+    const { reading, isOverBudget } = await loadContents(
+      policy,
+      readingOf(edit),
+      new Map(),
+      context,
+    );
     assert.equal(isOverBudget(reading) ? 'held' : 'present', kind);
     assert.equal(kept().includes('new'), kind === 'present' && edit.name === 'new');
   });
 
-test('an edit takes the room of the edit before it', async () => {
+test('an edit reuses the budget of the edit that it replaces', async () => {
   const { policy, context, kept } = aNamespace(49);
   for (const name of ['first', 'second'])
-    await loadContents(policy, saying(aRevision(name)), new Map(), context);
+    await loadContents(policy, readingOf(aRevision(name)), new Map(), context);
   assert.deepEqual(kept(), ['stable', 'second']);
 });
 
-test('a small renewal has room while a large edit waits', async () => {
+test('a small renewal fits while a large edit waits', async () => {
   const { policy, context } = aNamespace(50);
   const { reading, isOverBudget } = await loadContents(
     policy,
-    saying(aRevision('new')),
+    readingOf(aRevision('new')),
     new Map(),
     context,
   );
   assert.deepEqual(
-    [isOverBudget(reading), isOverBudget(saying(aRevision('renewal', SMALL)))],
+    [isOverBudget(reading), isOverBudget(readingOf(aRevision('renewal', SMALL)))],
     [true, false],
   );
 });
 
 for (const [others, isHeld, what] of [
-  [50, false, 'has room in a namespace whose edits wait'],
-  [67, true, 'holds the policy where the reserve is used up, and is not taken for lost'],
+  [50, false, 'fits in the reserve when edits no longer fit'],
+  [67, true, 'holds the policy if the reserve is used up, and is not treated as lost'],
 ] as const) {
-  test(`a revision to go back to ${what}`, async () => {
+  test(`a rollback target ${what}`, async () => {
     const { policy, context } = aNamespace(others);
     const { reading, isOverBudget, missing } = await loadContents(
       policy,
-      saying(STABLE),
+      readingOf(STABLE),
       new Map([['earlier', []]]),
       context,
     );
@@ -126,7 +134,7 @@ for (const [others, isHeld, what] of [
     const { policy, context, kept } = aNamespace(others);
     const { reading, isOverBudget } = await loadContents(
       { ...policy, status: {} },
-      saying(STABLE),
+      readingOf(STABLE),
       new Map(),
       context,
     );
@@ -134,14 +142,15 @@ for (const [others, isHeld, what] of [
   });
 }
 
-test('earlier revisions that are wanted at once share the room, and none is loaded after it is full', async () => {
+test('earlier revisions requested together share the budget, and loading stops when it is used up', async () => {
   const { policy, context, kept } = aNamespace(60);
   let loads = 0;
   const revisions = { load: async () => aRevision(`earlier-${kept().length - 1 + loads++}`) };
   const wanted = new Map(Array.from({ length: 200 }, (_, i) => [`earlier-${i}`, []]));
+  // Seven of the 200 fit beside stable. Each round stops at the first load that does not fit.
   for (const expected of [8, 1]) {
     loads = 0;
-    const { missing } = await loadContents(policy, saying(STABLE), wanted, {
+    const { missing } = await loadContents(policy, readingOf(STABLE), wanted, {
       ...context,
       revisions,
     } as unknown as Context);

@@ -26,7 +26,7 @@ const aPolicy = (status: object): ReloadPolicy =>
   });
 const stableIs = (revision: RevisionContent, name = revision.name) =>
   aPolicy({ stableRevision: name, revisions: [{ name, sources: refs(revision) }] });
-const saying = (revision: RevisionContent): Reading => ({
+const readingOf = (revision: RevisionContent): Reading => ({
   kind: 'present',
   revision,
   observed: [],
@@ -41,7 +41,7 @@ type Kept = {
   pods?: readonly object[];
 };
 
-/** What is kept is found by its digest. */
+/** A fake revision store that looks up `kept` by digest. */
 function start({ kept = [], boots = null, live = r2, pods = [] }: Kept = {}) {
   const asked: string[] = [];
   const revisions: Pick<Context['revisions'], 'load' | 'loadPin' | 'loadStable'> = {
@@ -73,78 +73,86 @@ function start({ kept = [], boots = null, live = r2, pods = [] }: Kept = {}) {
     policies: { list: () => [] },
     pods: { list: () => pods },
   } as unknown as Context;
-  const look = async (policy: ReloadPolicy, reading: Reading, wanted: Wanted = new Map()) => {
+  const loadFor = async (policy: ReloadPolicy, reading: Reading, wanted: Wanted = new Map()) => {
     const { contents, ...rest } = await loadContents(policy, reading, wanted, context);
-    const said = rest.reading.kind === 'present' ? rest.reading.revision.name : null;
-    return { ...rest, said, names: contents.map(({ name }) => name), asked: asked.splice(0) };
+    const sourceRevision = rest.reading.kind === 'present' ? rest.reading.revision.name : null;
+    return {
+      ...rest,
+      sourceRevision,
+      names: contents.map(({ name }) => name),
+      asked: asked.splice(0),
+    };
   };
-  return { look };
+  return { loadFor };
 }
 
-test('stable is loaded once, and then recalled', async () => {
-  const { look } = start({ kept: [r1] });
-  const first = await look(stableIs(r1), saying(r2));
+test('the stable revision is loaded once and then cached', async () => {
+  const { loadFor } = start({ kept: [r1] });
+  const first = await loadFor(stableIs(r1), readingOf(r2));
   assert.deepEqual([first.names, first.gone, first.asked.length], [[r1.name, r2.name], null, 1]);
-  assert.deepEqual((await look(stableIs(r1), saying(r2))).asked, []);
+  assert.deepEqual((await loadFor(stableIs(r1), readingOf(r2))).asked, []);
 });
 
-test('a stable that is gone is said, and the sources are still seen', async () => {
-  const { gone, names } = await start().look(stableIs(r1), saying(r2));
+test('a missing stable revision is reported, and the sources are still read', async () => {
+  const { gone, names } = await start().loadFor(stableIs(r1), readingOf(r2));
   assert.deepEqual([gone, names], ['it is gone', [r2.name]]);
 });
 
-test('equal bytes keep the name that they have', async () => {
-  const { said, names } = await start({ kept: [r1] }).look(
+test('content that equals a known revision keeps the name of that revision', async () => {
+  const { sourceRevision, names } = await start({ kept: [r1] }).loadFor(
     stableIs(r1, 'f'.repeat(16)),
-    saying(r1),
+    readingOf(r1),
   );
-  assert.deepEqual([said, names], ['f'.repeat(16), ['f'.repeat(16)]]);
+  assert.deepEqual([sourceRevision, names], ['f'.repeat(16), ['f'.repeat(16)]]);
 });
 
-test('what pods start on is looked for only where no stable is known', async () => {
-  const { look } = start({ boots: r1, kept: [r1] });
-  const unknown = await look(aPolicy({}), saying(r2));
+test('the stable copy is loaded only if the status has no stable revision', async () => {
+  const { loadFor } = start({ boots: r1, kept: [r1] });
+  const unknown = await loadFor(aPolicy({}), readingOf(r2));
   assert.deepEqual(
     [unknown.bootable, unknown.names, unknown.asked],
     [r1.name, [r2.name, r1.name], ['stable']],
   );
-  const known = await look(stableIs(r1), saying(r2));
+  const known = await loadFor(stableIs(r1), readingOf(r2));
   assert.deepEqual([known.bootable, known.asked.includes('stable')], [null, false]);
 });
 
-test('what pods start on is the revision of the sources where its bytes are the same', async () => {
+test('a stable copy that equals the sources gets their revision name', async () => {
   const { bootable, names } = await start({
     boots: { ...r1, name: 'e'.repeat(16) },
     live: r1,
-  }).look(aPolicy({}), saying(r1));
+  }).loadFor(aPolicy({}), readingOf(r1));
   assert.deepEqual([bootable, names], [r1.name, [r1.name]]);
 });
 
-test('without pods, what they started on counts only while the sources have not changed since', async () => {
-  const restored = await start({ boots: r1, live: r2 }).look(aPolicy({}), saying(r2));
+test('without pods, the stable copy is used only if the sources have not changed since', async () => {
+  const restored = await start({ boots: r1, live: r2 }).loadFor(aPolicy({}), readingOf(r2));
   assert.deepEqual([restored.bootable, restored.earlier?.hold?.kind], [r1.name, 'refused']);
-  assert.equal((await start({ boots: r1, live: r2 }).look(aPolicy({}), saying(r3))).earlier, null);
+  assert.equal(
+    (await start({ boots: r1, live: r2 }).loadFor(aPolicy({}), readingOf(r3))).earlier,
+    null,
+  );
   const pods = [{ labels: { app: 'web' }, phase: 'Running', managed: true }];
-  const inUse = await start({ boots: r1, live: r2, pods }).look(aPolicy({}), saying(r3));
+  const inUse = await start({ boots: r1, live: r2, pods }).loadFor(aPolicy({}), readingOf(r3));
   assert.deepEqual([inUse.bootable, inUse.earlier?.hold], [r1.name, null]);
 });
 
-test('a kept revision that is wanted comes along, and one that is gone is missing without holding anything', async () => {
-  const { look } = start({ kept: [r1, r3] });
-  const there = await look(stableIs(r1), saying(r2), new Map([[r3.name, refs(r3)]]));
-  assert.deepEqual([there.names, there.missing.size], [[r1.name, r3.name, r2.name], 0]);
-  const { gone, missing } = await start({ kept: [r1] }).look(
+test('a requested revision is loaded if it is kept, and otherwise reported missing without holding the policy', async () => {
+  const { loadFor } = start({ kept: [r1, r3] });
+  const found = await loadFor(stableIs(r1), readingOf(r2), new Map([[r3.name, refs(r3)]]));
+  assert.deepEqual([found.names, found.missing.size], [[r1.name, r3.name, r2.name], 0]);
+  const { gone, missing } = await start({ kept: [r1] }).loadFor(
     stableIs(r1),
-    saying(r2),
+    readingOf(r2),
     new Map([[r3.name, refs(r3)]]),
   );
   assert.deepEqual([gone, missing.get(r3.name)], [null, 'it is gone']);
 });
 
-test('a kept revision that is wanted is missing where its objects make another one', async () => {
-  const { missing, names } = await start({ kept: [r1, r3] }).look(
+test('a requested revision is reported missing if its content does not match its name', async () => {
+  const { missing, names } = await start({ kept: [r1, r3] }).loadFor(
     stableIs(r1),
-    saying(r2),
+    readingOf(r2),
     new Map([['f'.repeat(16), refs(r3)]]),
   );
   assert.equal(
@@ -154,7 +162,7 @@ test('a kept revision that is wanted is missing where its objects make another o
   assert.deepEqual(names, [r1.name, r2.name]);
 });
 
-test('a policy that knows no stable takes what an earlier policy pinned most of its pods to', async () => {
+test('a policy without a stable revision adopts the revision that most pods are pinned to', async () => {
   const policy = ReloadPolicy.parse({
     ...aPolicy({}),
     spec: { ...aPolicy({}).spec, handle: { restart: {} } },
@@ -179,22 +187,22 @@ test('a policy that knows no stable takes what an earlier policy pinned most of 
     ],
   ] as const)
     assert.equal(
-      (await start({ kept: [r1, r3], pods }).look(policy, saying(r2))).bootable,
+      (await start({ kept: [r1, r3], pods }).loadFor(policy, readingOf(r2))).bootable,
       r1.name,
       why,
     );
   assert.equal(
-    (await start({ kept: [r1, r3] }).look(policy, saying(r2))).bootable,
+    (await start({ kept: [r1, r3] }).loadFor(policy, readingOf(r2))).bootable,
     null,
-    'no pod is there',
+    'there are no pods',
   );
   assert.match(
-    (await start({ pods: [pinned(r1)] }).look(policy, saying(r2))).gone ?? '',
+    (await start({ pods: [pinned(r1)] }).loadFor(policy, readingOf(r2))).gone ?? '',
     /^pods are pinned to ConfigMap web-\w+, which is gone/,
   );
   assert.equal(
-    (await start({ pods: [unhealthy] }).look(policy, saying(r2))).gone,
+    (await start({ pods: [unhealthy] }).loadFor(policy, readingOf(r2))).gone,
     null,
-    'a pod that cannot start holds nothing',
+    'a pod that cannot start does not hold the policy',
   );
 });

@@ -8,11 +8,11 @@ import type { Reading } from '../../lib/sources/read.ts';
 import { keptName } from '../../lib/sources/revisions.ts';
 import { regroup } from './derived-revisions.ts';
 
-/** Such as `{ web: '1', extra: null }`: the text of each source, or that it is not there. */
+/** The text of each source, or null if the source does not exist: `{ web: '1', extra: null }`. */
 type Texts = Readonly<Record<string, string | null>>;
 
 const digestIn = (text: string) => text.padStart(16, '0');
-const made = (texts: Texts): RevisionContent =>
+const aRevision = (texts: Texts): RevisionContent =>
   revisionOf(
     Object.entries(texts).map(([name, text]) => ({
       kind: 'ConfigMap',
@@ -21,9 +21,9 @@ const made = (texts: Texts): RevisionContent =>
       files: text === null ? [] : [{ key: 'text', bytes: Buffer.from(text) }],
     })),
   );
-const saying = (texts: Texts): Reading => ({
+const readingOf = (texts: Texts): Reading => ({
   kind: 'present',
-  revision: made(texts),
+  revision: aRevision(texts),
   observed: [],
   changedBy: null,
   editedAt: new Map(),
@@ -46,12 +46,12 @@ function aPolicy(
     },
     status: {
       rollout: 1,
-      stableRevision: made(stable).name,
-      ...(candidate && { candidateRevision: made(candidate).name }),
+      stableRevision: aRevision(stable).name,
+      ...(candidate && { candidateRevision: aRevision(candidate).name }),
       ...(failed && {
         quarantined: [
           {
-            revision: made(failed).name,
+            revision: aRevision(failed).name,
             failureTime: '2026-01-01T00:00:00Z',
             reason: 'PodRefused',
             message: 'it ended',
@@ -62,17 +62,17 @@ function aPolicy(
   });
 }
 
-test('a source that is new to a policy is no edit, and its next edit is one for pods that read it live', () => {
-  const named = regroup(aPolicy({ web: '1' }), saying({ web: '1', extra: '1' }), [
-    made({ web: '1' }),
+test('adding a source to a policy is not an edit, but a later change to it is one for pods that read it live', () => {
+  const regrouped = regroup(aPolicy({ web: '1' }), readingOf({ web: '1', extra: '1' }), [
+    aRevision({ web: '1' }),
   ]);
-  const stable = made({ web: '1', extra: '1' });
+  const stable = aRevision({ web: '1', extra: '1' });
   assert.deepEqual(
-    [named?.policy.status?.stableRevision, named?.contents.map(({ name }) => name)],
+    [regrouped?.policy.status?.stableRevision, regrouped?.contents.map(({ name }) => name)],
     [stable.name, [stable.name]],
   );
 
-  const edit = made({ web: '1', extra: '2' });
+  const edit = aRevision({ web: '1', extra: '2' });
   const pod = {
     labels: {},
     owner: null,
@@ -80,7 +80,7 @@ test('a source that is new to a policy is no edit, and its next edit is one for 
     place: 'p',
     refersTo: [`ConfigMap/${keptName('web', digestIn('1'))}`, 'ConfigMap/extra'],
   };
-  const looking = {
+  const input = {
     contents: [stable, edit],
     stable: stable.name,
     workloadOf: () => undefined,
@@ -89,52 +89,55 @@ test('a source that is new to a policy is no edit, and its next edit is one for 
   };
   const { pin } = restartingPod(
     pod as unknown as Pod,
-    looking as unknown as Parameters<typeof restartingPod>[1],
+    input as unknown as Parameters<typeof restartingPod>[1],
   );
   assert.deepEqual(pin?.on, [stable.name]);
 });
 
-test('an optional source that is not there is remembered as that', () => {
+test('a missing optional source is recorded without a digest', () => {
   const texts = { web: '1', extra: null };
-  const known = regroup(aPolicy({ web: '1' }), saying(texts), [made({ web: '1' })]);
+  const known = regroup(aPolicy({ web: '1' }), readingOf(texts), [aRevision({ web: '1' })]);
   assert.ok(known);
   assert.deepEqual(known.policy.status?.revisions?.[0]?.sources, [
     { kind: 'ConfigMap', name: 'web', digest: digestIn('1') },
     { kind: 'ConfigMap', name: 'extra' },
   ]);
-  assert.equal(known.reading.kind === 'present' && known.reading.revision.name, made(texts).name);
   assert.equal(
-    regroup(aPolicy(texts), saying({ web: '1', extra: '1' }), [made(texts)]),
+    known.reading.kind === 'present' && known.reading.revision.name,
+    aRevision(texts).name,
+  );
+  assert.equal(
+    regroup(aPolicy(texts), readingOf({ web: '1', extra: '1' }), [aRevision(texts)]),
     null,
-    'when it is made, that is an edit',
+    'creating the source is an edit',
   );
 });
 
-test('a rollout goes on, and what failed stays in quarantine, when the sources are other ones', () => {
-  const [one, two] = [made({ web: '1', tls: '1' }), made({ web: '2', tls: '1' })];
+test('changing the list of sources preserves the rollout and the quarantine', () => {
+  const [one, two] = [aRevision({ web: '1', tls: '1' }), aRevision({ web: '2', tls: '1' })];
   const rolling = regroup(
     aPolicy({ web: '1', tls: '1' }, { web: '2', tls: '1' }),
-    saying({ web: '2' }),
+    readingOf({ web: '2' }),
     [one, two],
   );
   assert.deepEqual(
     [rolling?.policy.status?.stableRevision, rolling?.policy.status?.candidateRevision],
-    [made({ web: '1' }).name, made({ web: '2' }).name],
+    [aRevision({ web: '1' }).name, aRevision({ web: '2' }).name],
   );
   const failed = regroup(
     aPolicy({ web: '1', tls: '1' }, null, { web: '2', tls: '1' }),
-    saying({ web: '2' }),
+    readingOf({ web: '2' }),
     [one],
   );
-  assert.equal(failed?.policy.status?.quarantined?.[0]?.revision, made({ web: '2' }).name);
+  assert.equal(failed?.policy.status?.quarantined?.[0]?.revision, aRevision({ web: '2' }).name);
 });
 
-test('a sidecar brings the files of a new source: that is an edit', () =>
+test('adding a source is an edit if a sidecar delivers the files', () =>
   assert.equal(
     regroup(
       aPolicy({ web: '1' }, null, null, { fileWatch: {} }),
-      saying({ web: '1', extra: '1' }),
-      [made({ web: '1' })],
+      readingOf({ web: '1', extra: '1' }),
+      [aRevision({ web: '1' })],
     ),
     null,
   ));

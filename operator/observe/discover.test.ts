@@ -16,15 +16,15 @@ const CERTIFICATE = {
 
 for (const [ref, object, isSource, why] of [
   ['ConfigMap/web', {}, true, 'it is config'],
-  ['ConfigMap/kube-root-ca.crt', {}, false, 'it is the cluster’s'],
-  ['ConfigMap/web', ownedBy('prometheus'), false, 'its controller makes the pods, too'],
+  ['ConfigMap/kube-root-ca.crt', {}, false, 'it belongs to the cluster'],
+  ['ConfigMap/web', ownedBy('prometheus'), false, 'its controller also creates the pods'],
   ['Secret/db', ownedBy('external-secret'), true, 'a controller renews it for the pods'],
   ['Secret/tls', CERTIFICATE, true, 'cert-manager renews it'],
   [
     'ConfigMap/web',
     { metadata: { annotations: { 'control-plane.alpha.kubernetes.io/leader': '{}' } } },
     false,
-    'it is the lock of a leader',
+    'it is a leader election lock',
   ],
   [
     'ConfigMap/web',
@@ -47,7 +47,7 @@ for (const [ref, object, isSource, why] of [
     'the pod reads the certificate as it starts, and never again',
   ],
 ] as const)
-  test(`${ref} is ${isSource ? 'a' : 'no'} source of a policy that names none: ${why}`, async () => {
+  test(`${ref} is ${isSource ? 'discovered' : 'not discovered'} as a source: ${why}`, async () => {
     const { find } = aNamespace(object);
     const pod = { refersTo: [ref], ...('isOnce' in object && { startsOn: [ref] }) };
     assert.equal((await find(pod)).length, isSource ? 1 : 0);
@@ -72,7 +72,7 @@ test('with the label alone, the kubelet keeps delivering a renewed Secret that i
   );
 });
 
-test('an object is asked for once, and again after a while: it may have been made anew as another one', async () => {
+test('an object is cached and fetched again later, because it may have been recreated', async () => {
   const state = aNamespace({ type: 'kubernetes.io/dockercfg' });
   const find = () => state.find({ refersTo: ['Secret/db'] });
   await find();
@@ -82,7 +82,7 @@ test('an object is asked for once, and again after a while: it may have been mad
   assert.deepEqual([(await find()).length, state.asked], [1, 2]);
 });
 
-test('a ConfigMap that is not there is a source where all pods start without it, so that it is an edit when it is made', async () => {
+test('a missing ConfigMap is a source only if it is optional for all pods', async () => {
   const { find } = aNamespace(null);
   const optional = ['ConfigMap/web'];
   assert.deepEqual(await find({ refersTo: optional, optional }), [
@@ -91,7 +91,7 @@ test('a ConfigMap that is not there is a source where all pods start without it,
   assert.deepEqual(await find({ refersTo: optional }), []);
 });
 
-test('the source behind a pin of an earlier policy is known by the copy that the pod refers to', async () => {
+test('the source of a pod pinned by an earlier policy is found through the annotation on the copy', async () => {
   const copy = {
     labels: { 'fleetreload.dev/copy': 'revision' },
     annotations: { 'fleetreload.dev/source': 'web' },
@@ -105,12 +105,16 @@ test('the source behind a pin of an earlier policy is known by the copy that the
   assert.deepEqual(
     await found({ ...copy, annotations: { 'fleetreload.dev/source': 'other' } }),
     [],
-    'its name is not that of a copy of it',
+    'the name of the copy does not match the annotated source',
   );
-  assert.deepEqual(await found({}), ['web-0123456789abcdef'], 'a person gave it that name');
+  assert.deepEqual(
+    await found({}),
+    ['web-0123456789abcdef'],
+    'an ordinary object whose name looks like a copy',
+  );
 });
 
-/** `others`: objects besides, by the end of their paths. */
+/** `others`: additional objects, keyed by the end of their API paths. */
 function aNamespace(first: object | null, others: Readonly<Record<string, object>> = {}) {
   const state = { object: first, asked: 0, now: 0, find };
   const kube = {

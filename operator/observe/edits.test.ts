@@ -18,12 +18,12 @@ const bursts = (...revisions: readonly string[]) =>
     null,
   );
 
-test('a burst lasts from its first edit, and its last edit is that of the content', () => {
+test('a burst records the times of its first and last content change', () => {
   assert.deepEqual(bursts('r1', 'a'), { revision: 'a', first: 1, last: 1 });
   assert.deepEqual(bursts('r1', 'a', 'a', 'b', 'b'), { revision: 'b', first: 1, last: 3 });
 });
 
-test('a burst that goes back to where it was before is one of edits too', () =>
+test('an edit back to earlier content of a burst extends the burst', () =>
   assert.deepEqual(bursts('a', 'b', 'a'), { revision: 'a', first: 0, last: 2 }));
 
 for (const [revision, why] of [
@@ -32,41 +32,41 @@ for (const [revision, why] of [
   ['r3', 'in quarantine'],
   ['r4', 'undone by a person'],
 ] as const) {
-  test(`a burst ends where the sources are on what is ${why}`, () => {
+  test(`a burst ends when the sources match a revision that is ${why}`, () => {
     assert.equal(bursts('a', revision), null);
     assert.deepEqual(bursts('a', revision, 'b'), { revision: 'b', first: 2, last: 2 });
   });
 }
 
-test('a policy that was never planned has everything before it', () =>
+test('any content starts a burst for a policy that was never planned', () =>
   assert.deepEqual(burstOf(null, 'r1', null, 7), { revision: 'r1', first: 7, last: 7 }));
 
 const MINUTE = 60_000;
-const say = (name: string, digest: number | null) =>
+const aSource = (name: string, digest: number | null) =>
   ({ kind: 'ConfigMap', name, digest: digest === null ? null : `${digest}`, files: [] }) as const;
 
-/** The source `cache` says something else every so many minutes. */
+/** Edits the source `cache` repeatedly, and leaves `web` unchanged. */
 function edited(times: number, everyMs: number): Changes {
   let changes: Changes = new Map();
   for (let i = 0; i <= times; i++)
-    changes = changesOf(changes, [say('cache', i), say('web', 1)], i * everyMs);
+    changes = changesOf(changes, [aSource('cache', i), aSource('web', 1)], i * everyMs);
   return changes;
 }
 
 for (const [times, everyMs, restless, why] of [
-  [20, MINUTE, [], 'twenty changes in an hour are as many as may be'],
+  [20, MINUTE, [], 'twenty changes in an hour are within the limit'],
   [
     21,
     MINUTE,
     ['ConfigMap cache'],
-    'one more is too many, and the source that is quiet is not named',
+    'a source with 21 changes in an hour is reported, and an unchanged source is not',
   ],
-  [200, 4 * MINUTE, [], 'fifteen an hour are fine, however long that goes on'],
+  [200, 4 * MINUTE, [], 'fifteen changes an hour stay within the limit indefinitely'],
 ] as const)
   test(why, () => assert.deepEqual(restlessIn(edited(times, everyMs)), restless));
 
-test('an hour after it became quiet a source is not named any more, nor is one that the policy has no longer', () => {
+test('a source is no longer reported after a quiet hour, or once it is removed from the policy', () => {
   const changes = edited(21, MINUTE);
-  assert.deepEqual(restlessIn(changesOf(changes, [say('cache', 21)], 90 * MINUTE)), []);
-  assert.deepEqual(restlessIn(changesOf(changes, [say('web', 1)], 22 * MINUTE)), []);
+  assert.deepEqual(restlessIn(changesOf(changes, [aSource('cache', 21)], 90 * MINUTE)), []);
+  assert.deepEqual(restlessIn(changesOf(changes, [aSource('web', 1)], 22 * MINUTE)), []);
 });

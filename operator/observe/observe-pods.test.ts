@@ -9,11 +9,11 @@ type Data = Readonly<Record<string, string>>;
 const contentOf = (data: Data, secret: Data = {}) =>
   revisionOf(
     [['ConfigMap', 'web', data] as const, ['Secret', 'login', secret] as const].map(
-      ([kind, name, its]) => ({
+      ([kind, name, entries]) => ({
         kind,
         name,
-        digest: JSON.stringify(its),
-        files: Object.entries(its).map(([key, text]) => ({ key, bytes: Buffer.from(text) })),
+        digest: JSON.stringify(entries),
+        files: Object.entries(entries).map(([key, text]) => ({ key, bytes: Buffer.from(text) })),
       }),
     ),
   );
@@ -22,7 +22,7 @@ const env = (name: string, key: string) => ({
   env: [{ valueFrom: { configMapKeyRef: { name, key } } }],
 });
 const all = { envFrom: [{ secretRef: { name: 'login' } }] };
-/** As the API server has a pod with our sidecar. */
+/** A pod with our sidecar, as it is read from the API server. */
 const aPod = (app: object) =>
   stripPod({
     metadata: { name: 'web-1', uid: 'web-1', resourceVersion: '1' },
@@ -38,16 +38,9 @@ const cases: readonly (readonly [
   secret: Data,
   is: boolean,
 ])[] = [
+  ['a listed key', { keys: ['listen.conf'] }, {}, { ...BEFORE, 'listen.conf': '81' }, {}, true],
   [
-    'a key that is named',
-    { keys: ['listen.conf'] },
-    {},
-    { ...BEFORE, 'listen.conf': '81' },
-    {},
-    true,
-  ],
-  [
-    'a key that a pattern names',
+    'a key that matches a pattern',
     { keys: ['listen.*'] },
     {},
     { ...BEFORE, 'listen.conf': '81' },
@@ -55,7 +48,7 @@ const cases: readonly (readonly [
     true,
   ],
   [
-    'a new key that a pattern names',
+    'a new key that matches a pattern',
     { keys: ['listen.*'] },
     {},
     { ...BEFORE, 'listen.yaml': '81' },
@@ -72,7 +65,7 @@ const cases: readonly (readonly [
     false,
   ],
   [
-    'a key of a variable',
+    'a key used as a variable',
     { variables: true },
     env('web', 'LEVEL'),
     { ...BEFORE, LEVEL: 'debug' },
@@ -80,7 +73,7 @@ const cases: readonly (readonly [
     true,
   ],
   [
-    'a key of a variable of a pinned pod',
+    'a key used as a variable by a pinned pod',
     { variables: true },
     env('web-0123456789abcdef', 'LEVEL'),
     { ...BEFORE, LEVEL: 'debug' },
@@ -88,7 +81,7 @@ const cases: readonly (readonly [
     true,
   ],
   [
-    'a key beside that of a variable',
+    'a key that no variable uses',
     { variables: true },
     env('web', 'LEVEL'),
     { ...BEFORE, 'app.conf': 'b' },
@@ -105,7 +98,7 @@ const cases: readonly (readonly [
   ],
   ['a Secret whose keys are all variables', { variables: true }, all, BEFORE, { TOKEN: 'x' }, true],
   [
-    'a variable, where keys alone are meant',
+    'a variable, when restartOn lists only keys,',
     { keys: ['listen.*'] },
     env('web', 'LEVEL'),
     { ...BEFORE, LEVEL: 'debug' },
@@ -114,7 +107,7 @@ const cases: readonly (readonly [
   ],
 ];
 for (const [what, { keys, variables = false }, app, edit, secret, isStart] of cases)
-  test(`an edit of ${what} ${isStart ? 'needs a restart' : 'needs none'}`, () => {
+  test(`an edit of ${what} ${isStart ? 'needs a restart' : 'needs no restart'}`, () => {
     const startOf = startReader({ ...(keys && { keys }), variables, timeout: '5m' }, [aPod(app)]);
     assert.equal(startOf(contentOf(BEFORE)) !== startOf(contentOf(edit, secret)), isStart);
   });
@@ -133,13 +126,13 @@ test('a hundred thousand variables are not compared with each of ten thousand ke
   assert.equal(starts.split('\n').length, 5_000);
 });
 
-test('the keys of a revision are looked at once, however many pods run it', () => {
-  let looks = 0;
+test('the keys of a revision are read once, however many pods run it', () => {
+  let reads = 0;
   replacesNow({
-    startOf: () => `${++looks}`,
+    startOf: () => `${++reads}`,
     progress: null,
     running: Array(300).fill('r1'),
     hasDetached: false,
   });
-  assert.equal(looks, 1);
+  assert.equal(reads, 1);
 });

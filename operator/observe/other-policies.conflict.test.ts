@@ -5,10 +5,10 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
 import { findConflict, reloadedIn, sourcesOfYounger } from './other-policies.ts';
 
-type Look = {
+type PolicyOptions = {
   source?: string;
   handle?: object;
-  born?: string;
+  createdAt?: string;
   labels?: Record<string, string>;
   deleted?: boolean;
 };
@@ -20,10 +20,10 @@ const aPolicy = (
   {
     source = 'web',
     handle = HOT,
-    born = '2026-01-01T00:00:00Z',
+    createdAt = '2026-01-01T00:00:00Z',
     labels = { app: 'web' },
     deleted = false,
-  }: Look = {},
+  }: PolicyOptions = {},
 ): ReloadPolicy =>
   ReloadPolicy.parse({
     apiVersion: 'fleetreload.dev/v1alpha1',
@@ -33,7 +33,7 @@ const aPolicy = (
       namespace: 'shop',
       uid: name,
       resourceVersion: '1',
-      creationTimestamp: born,
+      creationTimestamp: createdAt,
       ...(deleted && { deletionTimestamp: '2026-01-02T00:00:00Z' }),
     },
     spec: {
@@ -43,7 +43,7 @@ const aPolicy = (
     },
   });
 
-const mine = aPolicy('mine', { born: '2026-01-01T12:00:00Z' });
+const mine = aPolicy('mine', { createdAt: '2026-01-01T12:00:00Z' });
 const pods = [
   {
     name: 'web-1',
@@ -51,37 +51,37 @@ const pods = [
     refersTo: ['ConfigMap/web'],
   } as unknown as Pod,
 ];
-const against = (other: PolicyEntry) =>
+const conflictWith = (other: PolicyEntry) =>
   findConflict(mine, pods, {
     policies: { get: () => undefined, list: () => [{ kind: 'policy', policy: mine }, other] },
   });
-const policy = (...look: Parameters<typeof aPolicy>): PolicyEntry => ({
+const policy = (...args: Parameters<typeof aPolicy>): PolicyEntry => ({
   kind: 'policy',
-  policy: aPolicy(...look),
+  policy: aPolicy(...args),
 });
 
-test('a policy yields to an older one that claims one of its pods, and says so', async () =>
+test('a policy reports a conflict with an older policy that claims one of its pods', async () =>
   assert.equal(
-    await against(policy('other', { labels: { tier: 'front' } })),
+    await conflictWith(policy('other', { labels: { tier: 'front' } })),
     'conflict: pod web-1 has ConfigMap web in a volume that belongs to the older policy other. This policy rolls out nothing',
   ));
 
 const cases: [other: PolicyEntry, why: string][] = [
-  [policy('other', { born: '2026-01-01T13:00:00Z' }), 'a younger one yields itself'],
-  [policy('other', { labels: { app: 'db' } }), 'an older one has other pods'],
-  [policy('other', { deleted: true }), 'an older one is on its way out'],
-  [{ kind: 'unreadable', message: 'x' }, 'what is not understood claims nothing'],
+  [policy('other', { createdAt: '2026-01-01T13:00:00Z' }), 'the other policy is newer'],
+  [policy('other', { labels: { app: 'db' } }), 'the older policy selects other pods'],
+  [policy('other', { deleted: true }), 'the older policy is being deleted'],
+  [{ kind: 'unreadable', message: 'x' }, 'the other policy is unreadable'],
 ];
 for (const [other, why] of cases)
-  test(`no conflict: ${why}`, async () => assert.equal(await against(other), null));
+  test(`no conflict: ${why}`, async () => assert.equal(await conflictWith(other), null));
 
-test('of two that were born in the same second, the first by name has the pods', async () => {
-  const born = '2026-01-01T12:00:00Z';
-  assert.equal(await against(policy('zebra', { born })), null);
-  assert.match((await against(policy('ant', { born }))) ?? '', /older policy ant/);
+test('if two policies were created in the same second, the first by name gets the pods', async () => {
+  const createdAt = '2026-01-01T12:00:00Z';
+  assert.equal(await conflictWith(policy('zebra', { createdAt })), null);
+  assert.match((await conflictWith(policy('ant', { createdAt }))) ?? '', /older policy ant/);
 });
 
-test('a policy that names no sources takes those of a policy that leaves: nobody reloads them any more', async () => {
+test('the sources of a policy that has left no longer count as reloaded', async () => {
   const reloaded = (other: ReloadPolicy) =>
     reloadedIn(pods, 'shop', {
       policies: { get: () => undefined, list: () => [{ kind: 'policy', policy: other }] },
@@ -95,18 +95,18 @@ test('a policy that names no sources takes those of a policy that leaves: nobody
   assert.deepEqual([...(await reloaded(left))], []);
 });
 
-test('of two policies that replace the same pods, the older one rolls out the sources of both', async () => {
+test('if two policies replace the same pods, the older one rolls out the sources of both', async () => {
   const restarts = { handle: { restart: {} } };
   const all = [
     aPolicy('first', restarts),
-    aPolicy('second', { ...restarts, source: 'tls', born: '2026-01-02T00:00:00Z' }),
+    aPolicy('second', { ...restarts, source: 'tls', createdAt: '2026-01-02T00:00:00Z' }),
     aPolicy('elsewhere', {
       ...restarts,
       source: 'api',
-      born: '2026-01-02T00:00:00Z',
+      createdAt: '2026-01-02T00:00:00Z',
       labels: { app: 'api' },
     }),
-    aPolicy('hot', { source: 'flags', born: '2026-01-02T00:00:00Z' }),
+    aPolicy('hot', { source: 'flags', createdAt: '2026-01-02T00:00:00Z' }),
   ];
   const context = {
     policies: {

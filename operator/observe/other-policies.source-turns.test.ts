@@ -22,13 +22,13 @@ const ROLLING: ReloadPolicyStatus = {
   waves: [{ upTo: '1' } as never],
 };
 
-/** Policy web sees the edit, and policy api, which reads the same ConfigMap, has that status. */
+/** Policies web and api share an edited ConfigMap. `status` is the status of api. */
 function ask(
   status: ReloadPolicyStatus,
-  { now = 0, turns = createExpiring<string>(10, () => now), who = 'web' } = {},
+  { now = 0, turns = createExpiring<string>(10, () => now), policyName = 'web' } = {},
 ) {
   const policies = [aPolicy('web', AT_REST), aPolicy('api', status)];
-  const asking = policies.find(({ metadata }) => metadata.name === who);
+  const asking = policies.find(({ metadata }) => metadata.name === policyName);
   const context = {
     policies: { list: () => policies.map((policy) => ({ kind: 'policy', policy })) },
     reloads: { list: () => [] },
@@ -60,7 +60,7 @@ const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typ
     null,
   ],
   [
-    'is held for long: it gives up its turn',
+    'has been paused for ten minutes: it gives up its turn',
     {
       ...ROLLING,
       phase: 'Paused',
@@ -93,7 +93,7 @@ const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typ
     { kind: 'refused', policy: 'api' },
   ],
   [
-    'tries it once more: this one waits',
+    'will retry it: this one waits',
     {
       ...AT_REST,
       revisions: [OLD, NEW],
@@ -104,7 +104,7 @@ const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typ
     { kind: 'begun', policy: 'api' },
   ],
   [
-    'was told by a person to go back: that says nothing of the edit',
+    'was rolled back by a user: the edit does not count as refused',
     {
       ...AT_REST,
       revisions: [OLD, NEW],
@@ -115,15 +115,15 @@ const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typ
 ];
 
 for (const [what, status, expected] of cases)
-  test(`of two policies that read the edited source, the other one ${what}`, () =>
+  test(`when two policies share an edited source, and the other one ${what}`, () =>
     assert.deepEqual(ask(status), expected));
 
-test('of two passes at the same time one takes the turn, and loses it if it does not begin', () => {
+test('one of two concurrent reconciles gets the turn, and loses it if its rollout does not start', () => {
   let now = 0;
   const turns = createExpiring<string>(10, () => now);
   assert.equal(ask(AT_REST, { turns }), null);
-  assert.deepEqual(ask(AT_REST, { turns, who: 'api' }), { kind: 'begun', policy: 'web' });
+  assert.deepEqual(ask(AT_REST, { turns, policyName: 'api' }), { kind: 'begun', policy: 'web' });
   assert.equal(ask(AT_REST, { turns }), null, 'it keeps its turn');
   now = 5_000;
-  assert.equal(ask(AT_REST, { turns, who: 'api', now }), null);
+  assert.equal(ask(AT_REST, { turns, policyName: 'api', now }), null);
 });

@@ -5,8 +5,8 @@ import { renewalFirst } from './renewal-first.ts';
 import type { Failure } from '../../lib/model/reasons.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 
-/** What a person wrote into ConfigMap web, and the certificate that a machine renews. */
-function made(config: string, certificate: string): RevisionContent {
+/** A revision with a hand-written ConfigMap and an automatically renewed certificate. */
+function aRevision(config: string, certificate: string): RevisionContent {
   const files = (text: string) => [{ key: 'text', bytes: Buffer.from(text) }];
   return revisionOf([
     { kind: 'ConfigMap', name: 'web', digest: config, files: files(config) },
@@ -20,7 +20,7 @@ function made(config: string, certificate: string): RevisionContent {
   ]);
 }
 
-const stable = made('good', 'may');
+const stable = aRevision('good', 'may');
 
 function nextOf(
   live: RevisionContent,
@@ -50,25 +50,27 @@ function nextOf(
   return { revision: revision.name, content: revision.content, isRenewal, isSpent };
 }
 
-test('a renewed certificate goes out beside the last good config, while a bad edit is in quarantine', () => {
-  const failed = [{ content: made('bad', 'may'), reason: 'PodRefused' }] as const;
-  const { revision, isRenewal, content } = nextOf(made('bad', 'august'), failed);
-  assert.deepEqual([revision, isRenewal], [made('good', 'august').name, true]);
-  assert.deepEqual(content, made('good', 'august').content);
+test('a renewed certificate rolls out with the last good config while a bad edit is in quarantine', () => {
+  const failed = [{ content: aRevision('bad', 'may'), reason: 'PodRefused' }] as const;
+  const { revision, isRenewal, content } = nextOf(aRevision('bad', 'august'), failed);
+  assert.deepEqual([revision, isRenewal], [aRevision('good', 'august').name, true]);
+  assert.deepEqual(content, aRevision('good', 'august').content);
 });
 
-test('an edit alone is an edit', () => {
-  const { revision, isRenewal } = nextOf(made('next', 'may'));
-  assert.deepEqual([revision, isRenewal], [made('next', 'may').name, false]);
+test('a config edit without a new certificate is not a renewal', () => {
+  const { revision, isRenewal } = nextOf(aRevision('next', 'may'));
+  assert.deepEqual([revision, isRenewal], [aRevision('next', 'may').name, false]);
 });
 
 for (const [reason, why] of [
-  ['Undone', 'a person took back'],
-  ['PodRefused', 'failed beside two certificates'],
+  ['Undone', 'a user rolled back'],
+  ['PodRefused', 'failed with two different certificates'],
 ] as const)
-  test(`an edit that ${why} stays in quarantine beside the next certificate`, () => {
-    const tries = [made('bad', 'march'), made('bad', 'april')].slice(reason === 'Undone' ? 1 : 0);
+  test(`an edit that ${why} stays in quarantine after the next renewal`, () => {
+    const tries = [aRevision('bad', 'march'), aRevision('bad', 'april')].slice(
+      reason === 'Undone' ? 1 : 0,
+    );
     const failed = tries.map((content) => ({ content, reason }));
-    const { revision, isSpent } = nextOf(made('bad', 'may'), failed);
-    assert.deepEqual([revision, isSpent], [made('bad', 'april').name, true]);
+    const { revision, isSpent } = nextOf(aRevision('bad', 'may'), failed);
+    assert.deepEqual([revision, isSpent], [aRevision('bad', 'april').name, true]);
   });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { type PodInput, restartingPod } from './restarting-pods.ts';
 
-const LOOKING: PodInput = {
+const INPUT: PodInput = {
   contents: [],
   stable: null,
   editedAt: new Map(),
@@ -19,8 +19,8 @@ const COPY = 'ConfigMap/web-0123456789abcdef';
 
 for (const [begunAt, reads, mayBeOlder, message] of [
   [2_000, 'ConfigMap/web', undefined, 'it started after the last edit'],
-  [1_000, 'ConfigMap/web', true, 'it started before it'],
-  [1_000, COPY, undefined, 'its pin says on what it started'],
+  [1_000, 'ConfigMap/web', true, 'it started before the last edit'],
+  [1_000, COPY, undefined, 'its pin identifies the content'],
 ] as const)
   test(`whether a pod runs the last edit is ${mayBeOlder ? 'not ' : ''}known: ${message}`, () => {
     const slot = reads === COPY ? { slot: 'shop/web' } : {};
@@ -34,12 +34,12 @@ for (const [begunAt, reads, mayBeOlder, message] of [
     };
     const editedAt = new Map([['ConfigMap/web', 2_000]]);
     assert.equal(
-      restartingPod(pod as unknown as Pod, { ...LOOKING, editedAt }).pin?.mayBeOlder,
+      restartingPod(pod as unknown as Pod, { ...INPUT, editedAt }).pin?.mayBeOlder,
       mayBeOlder,
     );
   });
 
-test('a pinned pod may run older content of what its policy named later', () => {
+test('a pinned pod may run older content of a source that was added to its policy later', () => {
   const refersTo = [COPY, 'ConfigMap/named-later'];
   const pod = {
     labels: {},
@@ -49,21 +49,21 @@ test('a pinned pod may run older content of what its policy named later', () => 
     begunAt: 1_000,
     slot: 'shop/web',
   } as unknown as Pod;
-  const looking = { ...LOOKING, editedAt: new Map([['ConfigMap/named-later', 2_000]]) };
-  assert.equal(restartingPod(pod, looking).pin?.mayBeOlder, true);
+  const input = { ...INPUT, editedAt: new Map([['ConfigMap/named-later', 2_000]]) };
+  assert.equal(restartingPod(pod, input).pin?.mayBeOlder, true);
 });
 
 for (const [cause, refersTo, message, why] of [
-  ['config', [], 'it ended: bad key', 'it has no Secret'],
-  ['config', ['Secret/db'], 'it ended', 'it has a Secret, though no policy may name it'],
+  ['config', [], 'it ended: bad key', 'the pod uses no Secret'],
+  ['config', ['Secret/db'], 'it ended', 'the pod uses a Secret, even one that is not a source'],
   [
     'outside',
     ['Secret/db'],
     'it ended: bad key',
-    'these are words of the scheduler or the kubelet',
+    'the text comes from the scheduler or the kubelet',
   ],
 ] as const)
-  test(`of why a pod does not run, ${message === 'it ended' ? 'no word' : 'the words'} are repeated: ${why}`, () => {
+  test(`the failure details of a pod are ${message === 'it ended' ? 'omitted' : 'shown'}: ${why}`, () => {
     const pod = {
       labels: {},
       owner: null,
@@ -71,5 +71,5 @@ for (const [cause, refersTo, message, why] of [
       refersTo,
       trouble: { cause, message: 'it ended', words: 'bad key' },
     };
-    assert.equal(restartingPod(pod as unknown as Pod, LOOKING).pin?.trouble?.message, message);
+    assert.equal(restartingPod(pod as unknown as Pod, INPUT).pin?.trouble?.message, message);
   });

@@ -14,16 +14,21 @@ const noSecrets = { ...SEES_ALL, secrets: (namespace: string) => namespace === '
 const noNodes = { ...SEES_ALL, nodes: false };
 const over = (spread: string) => ({ waves: [{ upTo: 1 }, { upTo: '100%', spread }] });
 
-const cases: readonly (readonly [why: string, spec: object, sees: Sees, says: RegExp | null])[] = [
+const cases: readonly (readonly [
+  why: string,
+  spec: object,
+  sees: Sees,
+  expected: RegExp | null,
+])[] = [
   [
-    'who sees all lacks nothing',
+    'no right is missing with full access',
     { ...BY_SECRET, ...over('topology.kubernetes.io/zone') },
     SEES_ALL,
     null,
   ],
-  ['a policy of ConfigMaps needs no Secrets', {}, noSecrets, null],
+  ['a policy with only ConfigMaps needs no access to Secrets', {}, noSecrets, null],
   [
-    'a Secret that is optional is none to pass over either',
+    'an optional Secret still needs access to Secrets',
     BY_SECRET,
     noSecrets,
     /no right to Secrets in shop, such as the source tls: .*value secrets$/,
@@ -34,11 +39,16 @@ const cases: readonly (readonly [why: string, spec: object, sees: Sees, says: Re
     noNodes,
     /no right to Nodes.*topology\.kubernetes\.io\/zone.*kubernetes\.io\/hostname$/,
   ],
-  ['on which node a pod is, the pod says', over('kubernetes.io/hostname'), noNodes, null],
+  [
+    'a wave spread over hosts needs no Nodes, because a pod names its node',
+    over('kubernetes.io/hostname'),
+    noNodes,
+    null,
+  ],
   ['a wave that is not spread needs no Nodes', {}, noNodes, null],
 ];
 
-for (const [why, spec, sees, says] of cases)
+for (const [why, spec, sees, expected] of cases)
   test(why, () => {
     const { metadata, spec: plain } = aPolicy({});
     const message = missingRight(
@@ -48,6 +58,6 @@ for (const [why, spec, sees, says] of cases)
       },
       sees,
     );
-    if (says === null) assert.equal(message, null);
-    else assert.match(message ?? '', says);
+    if (expected === null) assert.equal(message, null);
+    else assert.match(message ?? '', expected);
   });

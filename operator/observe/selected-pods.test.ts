@@ -23,7 +23,7 @@ const runs = (name: string, ...starts: number[]): Container => ({
 const app = runs('app', 10);
 const dying: Container = { name: 'proxy', ready: false, id: null, starts: [5, 20], endedAt: 30 };
 
-/** How a pod stands whose policy signals that container. */
+/** The state of a pod whose policy signals the container `signalled`. */
 const targetPodIn = (nativeSidecars: readonly Container[], signalled?: string) => {
   const pod = {
     uid: 'u',
@@ -49,15 +49,15 @@ for (const [nativeSidecars, signalled, expected, why] of [
     [dying],
     'proxy',
     { ready: false, startedAt: [10, 5, 20], endedAt: [30] },
-    'a native sidecar that is signalled is of the app',
+    'a signalled native sidecar counts as part of the app',
   ],
-  [[dying], 'app', appAlone, 'one that is not signalled is none of the policy’s'],
-  [[dying], undefined, appAlone, 'nor is one where no container is named'],
+  [[dying], 'app', appAlone, 'other native sidecars are ignored'],
+  [[dying], undefined, appAlone, 'all native sidecars are ignored'],
   [
     [runs('proxy', 5)],
     'proxy',
     { ready: true, startedAt: [10, 5], endedAt: [] },
-    'one that runs is well',
+    'a running native sidecar leaves the pod Ready',
   ],
 ] as const)
   test(`${signalled ?? 'no container'} is signalled: ${why}`, () =>
@@ -70,23 +70,27 @@ const aPod = (spec: RawPod['spec'], annotations: Record<string, string> = {}): P
     status: { phase: 'Running' },
   });
 
-for (const [restartPolicy, isOfFleet, why] of [
-  ['Always', true, 'it stays, and can reload'],
-  ['OnFailure', false, 'it runs to its end'],
-  ['Never', false, 'it runs to its end'],
+for (const [restartPolicy, isTarget, why] of [
+  ['Always', true, 'it keeps running and can reload'],
+  ['OnFailure', false, 'it runs to completion'],
+  ['Never', false, 'it runs to completion'],
 ] as const)
-  test(`a pod with restartPolicy ${restartPolicy} is ${isOfFleet ? 'a pod' : 'none'}: ${why}`, () => {
+  test(`a pod with restartPolicy ${restartPolicy} is ${isTarget ? 'a target' : 'not a target'}: ${why}`, () => {
     const pod = aPod({ restartPolicy });
-    assert.equal(isTargetPod(pod), isOfFleet);
-    assert.equal(countJobPods([pod]), isOfFleet ? 0 : 1);
+    assert.equal(isTargetPod(pod), isTarget);
+    assert.equal(countJobPods([pod]), isTarget ? 0 : 1);
   });
 
 for (const [annotation, expected, why] of [
-  ['web: it has hostPID', 'it has hostPID', 'as the webhook wrote it'],
-  ['old: it has hostPID', null, 'it says it of another policy'],
-  ['web: \u001b[31mred', '\\u{1b}[31mred', 'whoever makes pods can write it, too'],
+  ['web: it has hostPID', 'it has hostPID', 'the reason from the webhook is returned'],
+  ['old: it has hostPID', null, 'a reason for another policy is ignored'],
+  [
+    'web: \u001b[31mred',
+    '\\u{1b}[31mred',
+    'the text is escaped, because any pod author can set it',
+  ],
 ] as const)
-  test(`a pod says ${JSON.stringify(annotation)}: ${why}`, () => {
+  test(`left-out annotation ${JSON.stringify(annotation)}: ${why}`, () => {
     const pods = new Map([['u', aPod({}, { 'fleetreload.dev/left-out': annotation })]]);
     const policy = { metadata: { name: 'web' } } as ReloadPolicy;
     assert.equal(whyLeftOut({ uid: 'u' } as TargetPod, { policy, pods }), expected);
@@ -100,21 +104,21 @@ const cases: [node: string | null, topology: Record<string, string>, why: string
   [
     'node-1',
     { [ZONE]: 'eu-1', [HOST]: 'node-1' },
-    'a host is the node itself, whatever its label says',
+    'the host is the node name, regardless of the label',
   ],
   [
     'node-2',
     { [ZONE]: '', [HOST]: 'node-2' },
-    'a node without the label, or that is not known, has an empty value',
+    'an unknown node or a missing label gives an empty value',
   ],
-  [null, { [ZONE]: '', [HOST]: '' }, 'so has a pod that waits for its node'],
+  [null, { [ZONE]: '', [HOST]: '' }, 'an unscheduled pod has empty values'],
 ];
 for (const [node, topology, why] of cases) {
   test(`topology of a pod on ${node}: ${why}`, () =>
     assert.deepEqual(topologyOf({ node } as Pod, [ZONE, HOST], labelsOf), topology));
 }
 
-test('what no wave is spread over is not asked', () =>
+test('the topology is empty if no wave is spread', () =>
   assert.deepEqual(topologyOf({ node: 'node-1' } as Pod, [], labelsOf), {}));
 
 const pod = (uid: string, app: string) => ({ uid, labels: { app } }) as unknown as Pod;
@@ -125,7 +129,7 @@ const budget = (name: string, app: string, left: number) => ({
   left,
 });
 
-test('a budget counts with the pods that it covers, and one that covers none does not count', () => {
+test('a budget lists the pods that it covers, and is dropped if it covers none', () => {
   const fleet = [pod('a', 'web'), pod('b', 'web'), pod('c', 'db')];
   assert.deepEqual(budgetsOver(fleet, [budget('web', 'web', 1), budget('other', 'api', 0)]), [
     { name: 'web', left: 1, uids: new Set(['a', 'b']) },

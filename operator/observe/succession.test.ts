@@ -47,7 +47,7 @@ test('a workload that has lost all its pods is not new', () => {
   assert.deepEqual([newWorkload, controllers], [undefined, new Set(['set-2'])]);
 });
 
-test('the generated policy of a deleted workload does not answer for the new one', () => {
+test('the generated policy of a deleted workload does not apply to its replacement', () => {
   const metadata = { labels: { [GENERATED_LABEL]: 'web' }, ownerReferences: [{ uid: 'old' }] };
   const { newWorkload, controllers } = observe([], [newSet], aPolicy('old', metadata));
   assert.deepEqual([newWorkload, controllers], [undefined, new Set()]);

@@ -18,7 +18,7 @@ const aPod = (changes: Partial<StartingPod> = {}): StartingPod => ({
   noImage: null,
   ...changes,
 });
-/** It is Ready, and was started so often. */
+/** The fields of a pod that is Ready after `starts` starts. */
 const ready = (starts = 1, readySince = AT - 40_000) => ({
   readySince,
   unreadySince: null,
@@ -33,7 +33,7 @@ const exemption: Exemption = {
   cause: 'NotStarted',
   message: 'the pod did not start',
 };
-const without = (changes: Partial<StartingPod>) =>
+const unmanagedPod = (changes: Partial<StartingPod>) =>
   aPod({ uid: 'web-2', name: 'web-2', isManaged: false, bornAt: AT + 3_000, ...changes });
 
 type Given = {
@@ -45,10 +45,10 @@ type Given = {
   readonly handle?: string;
   readonly isPinning?: boolean;
   readonly progress?: Partial<Progress>;
-  /** What the live objects say. */
+  /** The revision of the live objects. */
   readonly live?: string;
 };
-const setsOutsideWaves: Progress = { ...INITIAL_PROGRESS, stable: 'r1', outcome: 'Succeeded' };
+const AT_REST: Progress = { ...INITIAL_PROGRESS, stable: 'r1', outcome: 'Succeeded' };
 const decide = ({
   pods = [],
   refused,
@@ -66,7 +66,7 @@ const decide = ({
       refused: refused === undefined ? null : { since: AT - 10_000, message: refused },
     },
   ];
-  const progress = { ...setsOutsideWaves, ...given.progress };
+  const progress = { ...AT_REST, ...given.progress };
   const source = { kind: 'present', revision: given.live ?? 'r1' } as const;
   const { exemptions, remove } = decideExemptions({
     before,
@@ -81,15 +81,11 @@ const decide = ({
 };
 
 for (const [given, expected, why] of [
-  [
-    { pods: [aPod()] },
-    ['Trying', []],
-    'three starts in vain are a reason to try without the sidecar',
-  ],
+  [{ pods: [aPod()] }, ['Trying', []], 'three failed starts trigger a trial without the sidecar'],
   [
     { pods: [aPod({ starts: [AT - 60_000, AT - 59_000] })] },
     [null, []],
-    'two are not: its database may come late',
+    'two failed starts are not enough, because a database may be late',
   ],
   [
     { pods: [aPod(), aPod(ready())] },
@@ -104,16 +100,20 @@ for (const [given, expected, why] of [
   ],
   [{ pods: [aPod({ trouble: null })] }, [null, []], 'a pod that runs is not suspected'],
   [{ refused: 'forbidden' }, ['Trying', []], 'the API server refused the first pod'],
-  [{ refused: 'forbidden', now: AT - 1 }, [null, []], 'the API server may take the next one'],
+  [
+    { refused: 'forbidden', now: AT - 1 },
+    [null, []],
+    'the refusal is too recent, and the next pod may be accepted',
+  ],
   [
     { refused: 'exceeded quota', pods: [aPod(ready())] },
     [null, []],
-    'it let others in, so it refuses for another reason',
+    'other pods were accepted, so the refusal has another cause',
   ],
 ] as const)
   test(`is the sidecar suspected? ${why}`, () => assert.deepEqual(decide(given), expected));
 
-test('while a revision rolls out, a pod that does not start speaks against that revision, not against the sidecar', () => {
+test('during a rollout, a failed start is blamed on the revision, not on the sidecar', () => {
   assert.deepEqual(decide({ pods: [aPod()], progress: { candidate: 'r2' } }), [null, []]);
 });
 
@@ -125,28 +125,32 @@ for (const [given, expected, why] of [
     'one pod is replaced to find out',
   ],
   [
-    { pods: [without({ starts: [AT], trouble: null })], now: AT + 4_000 },
+    { pods: [unmanagedPod({ starts: [AT], trouble: null })], now: AT + 4_000 },
     ['Trying', []],
     'its successor is starting',
   ],
   [
-    { pods: [aPod(), without(ready())] },
+    { pods: [aPod(), unmanagedPod(ready())] },
     ['Proved', ['web-1']],
-    'without the sidecar it starts at once: the others follow',
+    'a pod starts immediately without the sidecar, so the others are replaced',
   ],
   [
-    { pods: [without(ready(1, AT - 1_000))] },
+    { pods: [unmanagedPod(ready(1, AT - 1_000))] },
     ['Trying', []],
     'without a readiness probe a pod is Ready for a moment before it fails',
   ],
-  [{ pods: [without(ready(2))] }, ['Cleared', []], 'it needed two starts without the sidecar, too'],
   [
-    { pods: [without({})] },
+    { pods: [unmanagedPod(ready(2))] },
+    ['Cleared', []],
+    'it needed two starts without the sidecar, too',
+  ],
+  [
+    { pods: [unmanagedPod({})] },
     ['Cleared', ['web-2']],
     'it does not start without the sidecar either, so the next pod has it again',
   ],
   [
-    { pods: [aPod(ready()), without({})] },
+    { pods: [aPod(ready()), unmanagedPod({})] },
     ['Cleared', []],
     'it started with the sidecar after all',
   ],
@@ -154,7 +158,7 @@ for (const [given, expected, why] of [
   test(`was the sidecar the cause? ${why}`, () =>
     assert.deepEqual(decide({ before: [exemption], ...given }), expected));
 
-test('a cause that was cleared is not suspected again, and another template or handle begins anew', () => {
+test('a cleared sidecar is suspected again only for another template or handle', () => {
   const before = [{ ...exemption, verdict: 'Cleared' } as const];
   const given = { pods: [aPod()], before };
   assert.deepEqual(decide(given), ['Cleared', []]);
@@ -180,29 +184,29 @@ for (const [given, expected, why] of [
     'the unmanaged pod is refused, too',
   ],
   [
-    { pods: [without({})], now: AT + 4_000 },
+    { pods: [unmanagedPod({})], now: AT + 4_000 },
     ['Proved', []],
-    'the unmanaged pod was made, whatever becomes of it',
+    'the unmanaged pod was created, whether or not it starts',
   ],
   [
     { pods: [aPod({ bornAt: AT })], now: AT + 4_000 },
     ['Cleared', []],
-    'a managed pod was made after all',
+    'a managed pod was created after all',
   ],
 ] as const)
-  test(`was the sidecar or the pin why pods were refused? ${why}`, () =>
+  test(`did the sidecar or the pin cause the refusal? ${why}`, () =>
     assert.deepEqual(decide({ before: [refusal], ...given }), expected));
 
 for (const [given, expected, why] of [
   [
     { pods: [aPod(ready())], refused: 'forbidden' },
     ['Trying', []],
-    'the API server may refuse pins since a while',
+    'the API server may have started refusing pinned pods',
   ],
   [
     { refused: 'forbidden', progress: { candidate: 'r2' }, live: 'r2' },
     ['Trying', []],
-    'no content makes the API server refuse a pod',
+    'the content of a rollout cannot cause an admission refusal',
   ],
   [
     {
@@ -224,7 +228,7 @@ for (const [given, expected, why] of [
   test(`is the pin suspected? ${why}`, () =>
     assert.deepEqual(decide({ isPinning: true, ...given }), expected));
 
-test('a workload does without the sidecar while its image is not there, though other pods have it', () => {
+test('a workload is exempted while the sidecar image cannot be pulled, even if other pods have it', () => {
   const noImage = aPod({
     starts: [],
     begunAt: null,
@@ -232,11 +236,7 @@ test('a workload does without the sidecar while its image is not there, though o
     noImage: 'the image is not there',
   });
   const pods = [aPod({ ...ready(), uid: 'web-3' }), noImage];
-  assert.deepEqual(
-    decide({ pods, now: AT - 1 }),
-    [null, []],
-    'the registry may be away for a moment',
-  );
+  assert.deepEqual(decide({ pods, now: AT - 1 }), [null, []], 'the registry may be down briefly');
   assert.deepEqual(decide({ pods }), ['Proved', []]);
   const before = [{ ...exemption, verdict: 'Proved', cause: 'NoImage' } as const];
   assert.deepEqual(

@@ -25,9 +25,9 @@ const rolling = { candidate: 'r2', outcome: null };
 const paused = { ...rolling, failed: { reason: 'GateFailed', message: '' } } as const;
 
 for (const [specs, before, formerSpecs, stable, why] of [
-  ['a', {}, 'a', 'r2', 'nobody has tried the content'],
+  ['a', {}, 'a', 'r2', 'the content was never tried'],
   ['a', held('ReleaseUndone', 'a'), 'a', 'r2', 'its release was only undone'],
-  ['a', held('Undecided', 'a'), 'a', 'r2', 'nothing was proved'],
+  ['a', held('Undecided', 'a'), 'a', 'r2', 'the last rollout was undecided'],
   ['b', held('GateFailed', 'a'), 'a', 'r2', 'the content failed in another pod spec'],
   ['a', held('GateFailed', 'a'), 'b', 'r1', 'this target failed'],
   ['b', held('GateFailed', 'a'), 'b', 'r1', 'the content was kept from this pod spec'],
@@ -39,7 +39,7 @@ for (const [specs, before, formerSpecs, stable, why] of [
     assert.equal(planForNew(specs, before, formerSpecs).stable, stable);
   });
 
-test('a new workload ends the rollout of the deleted one, and the count goes on', () => {
+test('a new workload aborts the rollout of the deleted one and keeps the rollout number', () => {
   const { stable, candidate, outcome, rollout } = planForNew('a', rolling, 'a');
   assert.deepEqual([stable, candidate, outcome, rollout], ['r2', null, 'Aborted', 1]);
 });

@@ -8,7 +8,7 @@ import type { PlanInput } from './snapshot.ts';
 
 const MINUTE = 60_000;
 const EDITED = 10 * MINUTE;
-/** 1 for 2 minutes, 50% and 100% for 1 minute. */
+/** Three waves: one pod bakes for 2 minutes, then 50% and 100% bake for 1 minute each. */
 const POLICY = aPolicy({
   waves: ([1, '50%', '100%'] as const).map((upTo, i) => ({
     upTo,
@@ -18,7 +18,7 @@ const POLICY = aPolicy({
   })),
 });
 
-/** Started at that minute, and well; or what else is the matter. */
+/** A pod that started at `minute`. It is healthy unless the options say otherwise. */
 function pod(
   name: string,
   minute: number,
@@ -67,7 +67,7 @@ function pod(
   };
 }
 
-function look(
+function observeAt(
   before: Progress,
   revision: string,
   minute: number,
@@ -101,30 +101,30 @@ function look(
   assert.deepEqual(
     [plan.assignments, plan.restarts, plan.measure],
     [[], null, null],
-    'nobody is told or replaced',
+    'no pod is assigned or replaced',
   );
   return plan.progress;
 }
 
-/** What became of an edit at minute 10. */
+/** The record of an edit made at minute 10, as [pods, ready, wave, message]. */
 function editSeenBy(fleet: readonly TargetPod[], minute: number) {
-  const edited = look(look(INITIAL_PROGRESS, 'r1', 0), 'r2', EDITED / MINUTE);
-  const edit = look(edited, 'r2', minute, fleet).edits.at(-1);
+  const edited = observeAt(observeAt(INITIAL_PROGRESS, 'r1', 0), 'r2', EDITED / MINUTE);
+  const edit = observeAt(edited, 'r2', minute, fleet).edits.at(-1);
   return [edit?.pods, edit?.ready, edit?.wave, edit?.message];
 }
 
 const old = [pod('old-1', 1), pod('old-2', 1), pod('old-3', 1)];
 const config = { cause: 'config', message: 'no such key' } as const;
 
-test('where no pod started on the edit, nothing is known of it', () => {
+test('an edit has no verdict until a pod starts on it', () => {
   assert.deepEqual(editSeenBy(old, 20), [0, 0, null, null]);
 });
 
-test('pods that started on it and are Ready speak for it', () => {
+test('Ready pods that started on an edit are counted for it', () => {
   assert.deepEqual(editSeenBy([...old, pod('new', 11)], 20), [1, 1, null, null]);
 });
 
-test('the first pod fails on it, and others are healthy: the canary would have stopped it', () => {
+test('if the first pod on an edit fails while others are healthy, wave 1 would have stopped the edit', () => {
   const message = 'new failed on r2: no such key; 3 of 3 pods on stable are healthy';
   assert.deepEqual(editSeenBy([...old, pod('new', 11, { ready: false, trouble: config })], 12), [
     1,
@@ -134,12 +134,12 @@ test('the first pod fails on it, and others are healthy: the canary would have s
   ]);
 });
 
-test('a pod that was well for longer than the first bake would have failed in the second wave', () => {
+test('a pod that stayed healthy beyond the first bake would have failed in wave 2', () => {
   const [, , wave] = editSeenBy([...old, pod('new', 11, { ready: false, lostAt: 13.5 })], 20);
   assert.equal(wave, 2);
 });
 
-test('what fails after all bakes no wave would have stopped', () => {
+test('no wave would have caught a failure that comes after all bakes', () => {
   const [, , wave, message] = editSeenBy(
     [...old, pod('new', 11, { ready: false, lostAt: 30 })],
     40,
@@ -148,7 +148,7 @@ test('what fails after all bakes no wave would have stopped', () => {
   assert.match(String(message), /it failed after 19m, when all waves had passed$/);
 });
 
-test('where pods on the content before are unhealthy, too, the edit is not blamed', () => {
+test('an edit is not blamed if pods on the previous content are also unhealthy', () => {
   const unhealthy = [1, 2, 3].map((n) => pod(`old-${n}`, 1, { ready: false, lostAt: 11 }));
   assert.deepEqual(editSeenBy([...unhealthy, pod('new', 11, { ready: false, lostAt: 12 })], 20), [
     1,
@@ -158,15 +158,15 @@ test('where pods on the content before are unhealthy, too, the edit is not blame
   ]);
 });
 
-test('records last for 30 days, and the present content for longer', () => {
+test('records expire after 30 days, except for the current content', () => {
   const days = (n: number) => n * 24 * 60;
-  const two = look(look(INITIAL_PROGRESS, 'r1', 0), 'r2', days(1));
+  const two = observeAt(observeAt(INITIAL_PROGRESS, 'r1', 0), 'r2', days(1));
   assert.deepEqual(
-    look(two, 'r3', days(30.5)).edits.map(({ revision }) => revision),
+    observeAt(two, 'r3', days(30.5)).edits.map(({ revision }) => revision),
     ['r2', 'r3'],
   );
   assert.deepEqual(
-    look(two, 'r2', days(40)).edits.map(({ revision }) => revision),
+    observeAt(two, 'r2', days(40)).edits.map(({ revision }) => revision),
     ['r2'],
   );
 });

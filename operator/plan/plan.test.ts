@@ -42,8 +42,8 @@ const policy: fc.Arbitrary<Policy> = fc
     }),
   );
 
-/** What happens to a pod, or to all: each is harmless in any order. */
-const happening = fc.record({
+/** An event for one pod or for the whole fleet. Events are valid in any order. */
+const event = fc.record({
   verb: fc.constantFrom(
     'pass',
     'apply',
@@ -60,23 +60,23 @@ const happening = fc.record({
   ),
   n: fc.integer({ min: 1, max: 8 }),
 });
-type Happening = typeof happening extends fc.Arbitrary<infer T> ? T : never;
+type FleetEvent = typeof event extends fc.Arbitrary<infer T> ? T : never;
 
-/** A fleet in the middle of whatever these happenings make of it. */
+/** The situation of a fleet after a random sequence of events. */
 const situation: fc.Arbitrary<Situation> = fc
-  .tuple(policy, fc.integer({ min: 0, max: 8 }), fc.array(happening, { maxLength: 40 }))
-  .map(([given, size, happenings]) => {
+  .tuple(policy, fc.integer({ min: 0, max: 8 }), fc.array(event, { maxLength: 40 }))
+  .map(([given, size, events]) => {
     const fleet = aFleet(size, given);
     fleet.reconcile();
-    for (const each of happenings) happen(fleet, each);
+    for (const each of events) applyEvent(fleet, each);
     return fleet.situation();
   });
 
 test('the same situation gives the same plan, in whatever order its pods are listed', () => {
   fc.assert(
-    fc.property(situation, fc.infiniteStream(fc.nat()), (given, luck) => {
+    fc.property(situation, fc.infiniteStream(fc.nat()), (given, ranks) => {
       const shuffled = given.pods
-        .map((pod) => ({ pod, rank: luck.next().value ?? 0 }))
+        .map((pod) => ({ pod, rank: ranks.next().value ?? 0 }))
         .toSorted((a, b) => a.rank - b.rank)
         .map(({ pod }) => pod);
       assert.deepEqual(plan({ ...given, pods: shuffled }), plan(given));
@@ -88,7 +88,7 @@ test('the same situation gives the same plan, in whatever order its pods are lis
   );
 });
 
-test('a policy that is paused, or whose source is held, asks nobody new', () => {
+test('no further pod gets the candidate while the policy is paused or its source is held', () => {
   fc.assert(
     fc.property(situation, fc.boolean(), (given, isPaused) => {
       const held: Situation = isPaused
@@ -98,14 +98,14 @@ test('a policy that is paused, or whose source is held, asks nobody new', () => 
       assert.deepEqual(newlyAsked(held), []);
       assert.ok(
         progress.candidate === null || progress.candidate === given.progress?.candidate,
-        'and starts nothing',
+        'no rollout starts',
       );
     }),
     { numRuns: 5_000 },
   );
 });
 
-test('nobody is newly asked beyond the open wave, nor while more than maxUnavailable would be mid-reload or have stopped being Ready', () => {
+test('new assignments never exceed the open wave or maxUnavailable', () => {
   fc.assert(
     fc.property(situation, (given) => {
       const { progress, assignments } = plan(given);
@@ -115,7 +115,7 @@ test('nobody is newly asked beyond the open wave, nor while more than maxUnavail
       const upTo = given.policy.waves[progress.wave]?.upTo ?? 0;
       const holders = assignments.filter(({ revision }) => revision === progress.candidate).length;
       assert.ok(holders <= countReached(upTo, live), `${holders} of ${live} in a wave of ${upTo}`);
-      // Where nobody is Ready, to ask makes nobody unavailable (docs/design/decisions/0010).
+      // If no pod is Ready, an assignment cannot reduce availability (docs/design/decisions/0010).
       const areAllPodsDown = given.pods.every(({ ready }) => !ready);
       const since = progress.startedAt ?? 0;
       const lost = given.pods.filter(
@@ -162,7 +162,7 @@ test('a revision that every pod refuses reaches only the canary', () => {
   );
 });
 
-/** Pods to which the candidate is news, by uid. */
+/** The uids of the pods that get the candidate for the first time. */
 function newlyAsked(given: Situation): readonly string[] {
   const { progress, assignments } = plan(given);
   const pods = new Map(given.pods.map((pod) => [pod.uid, pod]));
@@ -180,7 +180,7 @@ function newlyAsked(given: Situation): readonly string[] {
   });
 }
 
-/** Passes and answers until nothing moves any more. Answers who was ever asked for r2. */
+/** Reconciles and answers until the rollout has settled. Returns the pods that were assigned r2. */
 function answer(fleet: Fleet, takes: (revision: string) => boolean): ReadonlySet<string> {
   const touched = new Set<string>();
   for (let i = 0; i < 80; i++) {
@@ -194,7 +194,7 @@ function answer(fleet: Fleet, takes: (revision: string) => boolean): ReadonlySet
   return touched;
 }
 
-function happen(fleet: Fleet, { verb, n }: Happening): void {
+function applyEvent(fleet: Fleet, { verb, n }: FleetEvent): void {
   const name = `pod-${n}`;
   const pod = askedPods(fleet).find((it) => it.name === name);
   switch (verb) {

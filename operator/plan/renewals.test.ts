@@ -23,7 +23,7 @@ testRenewals('what pods get next', async (fits) => {
         seen.add(content);
         got.push(`${content} ${pod.readySince === undefined ? 'fails' : 'runs'}`);
       }
-      assert.ok(fleet.serving.length >= 4, 'all that are wanted serve');
+      assert.ok(fleet.serving.length >= 4, 'the desired number of pods is serving');
     };
     fleet.text = written;
     fleet.secret = renewed;
@@ -51,7 +51,7 @@ const isReplaced = (fleet: Fleet) => () =>
   countWith(fleet, fleet.secret ?? '') === fleet.workload.wanted &&
   fleet.pods.length === fleet.workload.wanted;
 
-test('after a renewal to rubbish the next one rolls out at once', async () => {
+test('the renewal after a failed one rolls out immediately', async () => {
   const fleet = await aRenewedFleet(3);
   fleet.app.fits = (_, secret) => secret !== 'rubbish';
   fleet.secret = 'rubbish';
@@ -69,7 +69,7 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
       steps.add(countWith(fleet, 'p2'));
       assert.ok(
         fleet.serving.length >= (kind === 'Deployment' ? 6 : 5),
-        'all that are wanted serve, or all but one',
+        'a Deployment keeps all pods serving, and a StatefulSet all but one',
       );
     };
     fleet.secret = 'p2';
@@ -84,7 +84,7 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
     );
   });
 
-test('pods are replaced for a renewal once in ten minutes', async () => {
+test('renewals replace pods at most once in ten minutes', async () => {
   const fleet = await aRenewedFleet(2);
   fleet.secret = 'p2';
   assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'Succeeded'));
@@ -106,12 +106,13 @@ test('a change just after a renewal has begun joins it', async () => {
   assert.ok(await fleet.runs(100, isReplaced(fleet)), fleet.message);
 });
 
-test('a renewal lets an edit that is moving finish first', async () => {
+test('a renewal waits for a progressing rollout to finish', async () => {
   const fleet = await aRenewedFleet(4);
   fleet.text = 'good 2';
   await fleet.runs(4);
   fleet.secret = 'p2';
   assert.ok(await fleet.runs(100, isReplaced(fleet)), fleet.message);
+  // 12 pods were created: 4 at the start, 4 for the edit and 4 for the renewal.
   assert.deepEqual([fleet.with('good 2'), fleet.controller.made], [4, 12]);
 });
 
@@ -124,7 +125,7 @@ test('a release gets its edit and its new Secret at once', async () => {
   assert.deepEqual([fleet.with('good 2'), fleet.controller.made], [4, 8]);
 });
 
-test('a restart asks for a refused password again, which may be valid by now', async () => {
+test('a workload restart retries a refused password, which may have become valid', async () => {
   const fleet = await aRenewedFleet(3);
   fleet.app.fits = (_, secret) => secret === 'p1';
   fleet.secret = 'p2';
@@ -134,7 +135,7 @@ test('a restart asks for a refused password again, which may be valid by now', a
   assert.ok(await fleet.runs(100, isReplaced(fleet)), fleet.message);
 });
 
-test('a renewal waits for no window and no approval; a freeze holds it', async () => {
+test('a renewal ignores windows and approvals, but waits during a freeze', async () => {
   const fleet = await aRenewedFleet(3);
   fleet.policy = { ...fleet.policy, waves: waves.map((wave) => ({ ...wave, approval: true })) };
   fleet.window = { open: false, changesAt: fleet.now + 86_400_000 };
@@ -148,7 +149,7 @@ test('a renewal waits for no window and no approval; a freeze holds it', async (
   assert.ok(await fleet.runs(60, isReplaced(fleet)), fleet.message);
 });
 
-test('a renewal has to pass the gates, as an edit has', async () => {
+test('a renewal must pass the same gates as an edit', async () => {
   const fleet = await aRenewedFleet(4);
   fleet.policy = { ...fleet.policy, gates: [{ kind: 'answers', name: 'health', failures: 1 }] };
   fleet.secret = 'p2';
@@ -171,7 +172,7 @@ test('a rollout that waits for approval does not hold a renewal', async () => {
 });
 
 for (const replicas of [1, 4])
-  test(`a renewal that does not work costs one pod of ${replicas}, and is rolled back`, async () => {
+  test(`a broken renewal reaches one pod of ${replicas} and is rolled back`, async () => {
     const fleet = await aRenewedFleet(replicas);
     fleet.app.fits = (_, secret) => secret !== 'p2';
     fleet.check = () => assert.ok(countWith(fleet, 'p2') <= 1 && fleet.serving.length >= replicas);
@@ -181,7 +182,7 @@ for (const replicas of [1, 4])
     assert.equal(fleet.progress?.phase, 'Degraded');
   });
 
-test('a policy that is made for a running fleet replaces no pod; the next renewal reaches these pods as well', async () => {
+test('a new policy replaces no existing pod until the next renewal', async () => {
   const fleet = await aRenewedFleet(3);
   fleet.pods = fleet.pods.map((pod) => {
     const { slot, ...older } = pod;
@@ -199,7 +200,7 @@ test('a policy that is made for a running fleet replaces no pod; the next renewa
   assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told));
 });
 
-test('a renewal that stops at a pod that no node takes holds no edit', async () => {
+test('a renewal that is stuck on an unschedulable pod does not block an edit', async () => {
   const fleet = createRestartingFleet(6, 'good 1', 'StatefulSet', { waves });
   fleet.cluster.unschedulable.add('web-5');
   fleet.secret = 'p1';
@@ -223,7 +224,7 @@ test('a pod of a Deployment that was unhealthy before a renewal is replaced firs
   assert.equal(replaced[0], 'delete web-3');
 });
 
-test('a pod that comes between two renewals starts on the Secret that has passed', async () => {
+test('a pod created between two renewals starts on the last Secret that passed', async () => {
   const fleet = await aRenewedFleet(3);
   fleet.secret = 'p2';
   await fleet.runs(100);
@@ -234,7 +235,7 @@ test('a pod that comes between two renewals starts on the Secret that has passed
   assert.ok(await fleet.runs(600, isReplaced(fleet)));
 });
 
-test('when the stable certificate expires, the refused one is tried again, and there is no way back', async () => {
+test('when the stable certificate expires, the refused one is retried without automatic rollback', async () => {
   const fleet = await aRenewedFleet(3);
   fleet.app.fits = (_, secret) => secret === 'p1';
   fleet.secret = 'p2';
@@ -270,7 +271,7 @@ test('a renewal does not give the new image of a StatefulSet the old config', as
   assert.deepEqual([fleet.serving.length, fleet.with('good 2')], [3, 1], fleet.message);
 });
 
-test('the undo of a release does not bring back the password from before it', async () => {
+test('undoing a release does not restore the previous password', async () => {
   const fleet = await aRenewedFleet(3);
   fleet.text = 'good 2';
   fleet.secret = 'p2';

@@ -179,7 +179,7 @@ for (const [kinds, given, summary, why] of [
     ['plain', 'pinned'],
     {},
     'Paused Ready=Unknown Unmanaged, Protected=False 1',
-    'a pod takes no part',
+    'a pod is unmanaged',
   ],
   [
     ['pinned'],
@@ -203,7 +203,7 @@ for (const [kinds, given, summary, why] of [
     ['older'],
     { progress: { reasons: [{ reason: 'Observing' }] } },
     'Healthy Ready=True Observing, Protected=False 0',
-    'it only observes',
+    'the policy is in Observe mode',
   ],
   [
     ['pinned'],
@@ -214,7 +214,7 @@ for (const [kinds, given, summary, why] of [
 ] as const satisfies readonly (readonly [readonly Kind[], Given, string, string])[])
   test(`${summary}: ${why}`, () => assert.equal(judge(kinds, given).summary, summary));
 
-test('it is not Healthy while a sidecar has yet to answer for stable', () => {
+test('a policy is not Healthy until every sidecar reports the stable revision', () => {
   const pods = [
     { uid: 'web-1', name: 'web-1', managed: true, phase: 'running', running: { revision: 'r1' } },
   ] as never;
@@ -226,7 +226,7 @@ const waves = [
   { upTo: '100%', bakeMs: 5_000, approval: false, spread: null },
 ] as const;
 
-test('it is not RolledBack while a detached pod serves the withdrawn edit', async () => {
+test('a rollout is not RolledBack while a detached pod serves the withdrawn edit', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.app.startsInMs = 5_000;
   fleet.text = 'good 2';
@@ -277,7 +277,7 @@ test('pods that fail after a success are counted, and the message names the revi
   assert.doesNotMatch(judge(['crashing'], { progress: { outcome: 'RolledBack' } }).message, /undo/);
 });
 
-test('Protected names all that is missing, each with its remedy', () => {
+test('the Protected condition lists every gap with its remedy', () => {
   const { protection } = judge(['plain', 'older', 'unpinned', 'pinned'], {
     input: { unseen: ['db'], restless: ['ConfigMap leader'] },
   });
@@ -303,18 +303,18 @@ test('while pods return from a failed edit, the policy is Degraded only if the s
     reasons: [{ ...failure, text: '500' }],
     quarantined,
   } as const;
-  const say = (revision: string, outcome: Progress['outcome'] = null) => {
+  const summaryFor = (revision: string, outcome: Progress['outcome'] = null) => {
     const situation = { source: { kind: 'present', revision } } as Partial<Situation>;
     return judge(['pinned'], { progress: { ...progress, outcome }, situation }).summary.split(
       ',',
     )[0];
   };
   assert.deepEqual(
-    [say('r3'), say('r2', 'RollbackFailed')],
+    [summaryFor('r3'), summaryFor('r2', 'RollbackFailed')],
     Array(2).fill('Degraded Ready=False GateFailed'),
   );
   assert.deepEqual(
-    [say('r2'), say('r4'), say('r2', 'RolledBack')],
+    [summaryFor('r2'), summaryFor('r4'), summaryFor('r2', 'RolledBack')],
     Array(3).fill('Progressing Ready=False GoingBack'),
   );
 });
@@ -346,7 +346,7 @@ for (const [reason, revision, phase, why] of [
   ],
   ['GateFailed', 'r2', 'Degraded', 'a template failed with the content of stable'],
 ] as const)
-  test(`it is ${phase} while pods return: ${why}`, () => {
+  test(`a policy is ${phase} during a rollback: ${why}`, () => {
     const quarantined = [{ reason, revision, rollout: 1, at: NOW, message: '' }];
     const progress = {
       outcome: null,
@@ -360,7 +360,7 @@ for (const [reason, revision, phase, why] of [
     );
   });
 
-test('it is not Healthy between a renewal and the edit that waited behind it', () => {
+test('a policy is not Healthy between a renewal and the edit queued behind it', () => {
   const source = { kind: 'present', revision: 'r2', isRenewal: true } as const;
   assert.equal(judge(['pinned'], { situation: { source } }).phase, 'Healthy');
   const withEdit = { ...source, hidesEdit: 'untried' } as const;

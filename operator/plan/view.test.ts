@@ -7,7 +7,7 @@ import { MAX_MISSING } from './pods/missing.ts';
 import { loadState } from './stored-state.ts';
 import { viewOf } from './plan.ts';
 
-test('a Deployment may want millions of pods that its quota forbids: a bounded number stands for them', async () => {
+test('placeholders for missing pods are capped, even if a Deployment wants millions', async () => {
   const fleet = await aRestartingFleet(2);
   fleet.workload = { ...fleet.workload, wanted: 2_000_000 };
   const situation = fleet.situation();
@@ -20,7 +20,7 @@ test('a Deployment may want millions of pods that its quota forbids: a bounded n
   );
 });
 
-test('the fleet is ordered once in a pass, and again for another candidate', () => {
+test('the pod order is reused until the candidate or the pods change', () => {
   const fleet = aFleet(20);
   fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
@@ -31,7 +31,7 @@ test('the fleet is ordered once in a pass, and again for another candidate', () 
   assert.equal(
     createView(first.situation, loadState({ ...progress, bakeStartedAt: 1 }), first).order,
     first.order,
-    'it is not made again',
+    'the order is not recomputed',
   );
   const other = { ...progress, candidate: 'r3' };
   const next = createView(first.situation, loadState(other), first);

@@ -4,14 +4,14 @@ import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import { aRestartingFleet } from '../../test/fleet/index.ts';
 import { startWithoutLeader } from './without-leader.ts';
 
-const setsOutsideWaves = { progress: INITIAL_PROGRESS, isLiveRefused: false, podSpecs: ['a'] };
+const AT_REST = { progress: INITIAL_PROGRESS, isLiveRefused: false, podSpecs: ['a'] };
 
 for (const [known, spec, start, why] of [
-  [setsOutsideWaves, 'a', 'stable', 'the leader knew its spec'],
-  [setsOutsideWaves, 'b', 'live', 'its spec is new'],
-  [setsOutsideWaves, null, 'stable', 'its spec cannot be read'],
-  [{ ...setsOutsideWaves, podSpecs: undefined }, 'b', 'stable', 'the status lists no specs'],
-  [{ ...setsOutsideWaves, isLiveRefused: true }, 'b', 'stable', 'the live content was refused'],
+  [AT_REST, 'a', 'stable', 'the leader knew its spec'],
+  [AT_REST, 'b', 'live', 'its spec is new'],
+  [AT_REST, null, 'stable', 'its spec cannot be read'],
+  [{ ...AT_REST, podSpecs: undefined }, 'b', 'stable', 'the status lists no specs'],
+  [{ ...AT_REST, isLiveRefused: true }, 'b', 'stable', 'the live content was refused'],
 ] as const)
   test(`without a leader, a pod starts on ${start} content if ${why}`, () => {
     assert.equal(startWithoutLeader(known, { template: 'web-1', spec }), start);
@@ -26,7 +26,7 @@ for (const [next, start, what] of [
     fleet.text = 'good 2';
     fleet.release(next);
     await fleet.runs(2);
-    const known = { ...setsOutsideWaves, progress: fleet.progress ?? INITIAL_PROGRESS };
+    const known = { ...AT_REST, progress: fleet.progress ?? INITIAL_PROGRESS };
     const starts = fleet.templates.map(({ name }) =>
       startWithoutLeader(known, { template: name, spec: 'a' }),
     );

@@ -22,7 +22,7 @@ const acknowledged = (verb: Acknowledged['verb'], refused: string | null = null)
   at: 9,
   refused,
 });
-const saying = (
+const withAction = (
   progress: Progress,
   action: Acknowledged['verb'],
   refused: string | null = null,
@@ -49,7 +49,7 @@ const held: Progress = {
 
 const cases: [before: Progress | null, after: Progress, reason: string | null, why: string][] = [
   [null, { ...INITIAL_PROGRESS, stable: 'r1' }, 'Adopted', 'the first content is stable at once'],
-  [{ ...INITIAL_PROGRESS, stable: 'r1' }, rolling, 'RolloutStarted', 'a candidate came'],
+  [{ ...INITIAL_PROGRESS, stable: 'r1' }, rolling, 'RolloutStarted', 'there is a new candidate'],
   [opened(1), opened(2), 'WaveOpened', 'the next wave opened'],
   [held, opened(1), 'WaveOpened', 'the first wave was waited for, and opened'],
   [
@@ -75,8 +75,8 @@ const cases: [before: Progress | null, after: Progress, reason: string | null, w
     'ComparingPods',
     'pods fail, and the rollout goes on',
   ],
-  [failed, { ...failed, outcome: 'RolledBack' }, 'RolledBack', 'its pods are back'],
-  [rolling, { ...rolling, candidate: null }, 'CalledBack', 'the sources went back'],
+  [failed, { ...failed, outcome: 'RolledBack' }, 'RolledBack', 'all pods have rolled back'],
+  [rolling, { ...rolling, candidate: null }, 'CalledBack', 'the sources were reverted'],
   [
     rolling,
     { ...rolling, candidate: null, stable: 'r2', outcome: 'Succeeded' },
@@ -85,32 +85,47 @@ const cases: [before: Progress | null, after: Progress, reason: string | null, w
   ],
   [
     rolling,
-    saying(failed, 'abort'),
+    withAction(failed, 'abort'),
     'Aborted',
-    'a person ended it, and that it goes to nobody any more needs no second word',
+    'a user aborted the rollout, and the quarantine gets no separate event',
   ],
-  [rolling, saying(rolling, 'approve'), 'Approved', 'a person approved a wave'],
-  [rolling, saying(rolling, 'promote'), 'Promoted', 'a person promoted it'],
-  [rolling, saying(rolling, 'pause'), null, 'a pause is told of when it holds'],
-  [saying(rolling, 'pause'), saying(held, 'pause'), 'RolloutPaused', 'and then it is'],
-  [held, saying(held, 'pause'), 'Paused', 'or at once, where something else held it already'],
-  [saying(held, 'pause'), rolling, 'Resumed', 'a pause was taken back'],
-  [saying(rolling, 'approve'), rolling, 'TakenBack', 'an approval was taken back in time'],
+  [rolling, withAction(rolling, 'approve'), 'Approved', 'a person approved a wave'],
+  [rolling, withAction(rolling, 'promote'), 'Promoted', 'a person promoted it'],
+  [rolling, withAction(rolling, 'pause'), null, 'a pause has not taken effect yet'],
+  [
+    withAction(rolling, 'pause'),
+    withAction(held, 'pause'),
+    'RolloutPaused',
+    'a pause takes effect',
+  ],
+  [held, withAction(held, 'pause'), 'Paused', 'a user pauses a rollout that is already held'],
+  [withAction(held, 'pause'), rolling, 'Resumed', 'a pause was taken back'],
+  [withAction(rolling, 'approve'), rolling, 'TakenBack', 'an approval was taken back in time'],
   [
     held,
     { ...held, reasons: [{ reason: 'Frozen', text: 'the cluster is frozen' }] },
     null,
-    'it is held by something else by now',
+    'only the reason for the hold changed',
   ],
   [
     rolling,
-    saying(rolling, 'approve', 'wave 2 is open already'),
+    withAction(rolling, 'approve', 'wave 2 is open already'),
     'VerbRefused',
-    'an action makes no sense',
+    'an action is invalid',
   ],
-  [saying(rolling, 'approve'), saying(rolling, 'approve'), null, 'what was heard is heard once'],
-  [rolling, { ...rolling, bakeStartedAt: 7 }, null, 'a bake is in status, and no event'],
-  [rolling, rolling, null, 'nothing became different'],
+  [
+    withAction(rolling, 'approve'),
+    withAction(rolling, 'approve'),
+    null,
+    'an action was already acknowledged',
+  ],
+  [
+    rolling,
+    { ...rolling, bakeStartedAt: 7 },
+    null,
+    'the start of a bake appears only in the status',
+  ],
+  [rolling, rolling, null, 'nothing changed'],
 ];
 
 for (const [before, after, reason, why] of cases) {
@@ -118,7 +133,7 @@ for (const [before, after, reason, why] of cases) {
     assert.deepEqual(reasons(transitionsOf(before, after)), reason === null ? [] : [reason]));
 }
 
-test('a request is told of when it is answered: why it is refused, or what came of it', () => {
+test('an answered request emits an Event with its result or the reason for refusal', () => {
   const refused = { reload: 'web-undo-x', refused: 'r9 is not kept' };
   const [event] = transitionsOf(rolling, rolling, refused);
   assert.deepEqual(event, {
@@ -146,14 +161,17 @@ test('a request is told of when it is answered: why it is refused, or what came 
   assert.deepEqual(
     transitionsOf(lifted, lifted, { reload: 'web-1', refused: null }),
     [],
-    'its answer was written late: that is no news',
+    'an answer that is written late emits no second Event',
   );
 });
 
-test('who said it, and why, is in the words', () => {
-  const [event] = transitionsOf(rolling, saying(rolling, 'approve'));
+test('the Event for an action includes its author and reason', () => {
+  const [event] = transitionsOf(rolling, withAction(rolling, 'approve'));
   assert.equal(event?.message, 'rollout 1: wave 2 approved by alice: late');
-  const [refused] = transitionsOf(rolling, saying(rolling, 'approve', 'wave 2 is open already'));
+  const [refused] = transitionsOf(
+    rolling,
+    withAction(rolling, 'approve', 'wave 2 is open already'),
+  );
   assert.equal(
     refused?.message,
     'rollout 1: approve wave 2 by alice: late is refused: wave 2 is open already',
@@ -180,8 +198,8 @@ const policy = aPolicy({
 });
 const HOUR = 3_600_000;
 
-/** As the webhook let it in. */
-const odd = (name: string, message: string) =>
+/** A pod that the webhook admitted without the sidecar. */
+const leftOutPod = (name: string, message: string) =>
   stripPod({
     metadata: {
       uid: name,
@@ -194,12 +212,12 @@ const odd = (name: string, message: string) =>
 
 function aLeader() {
   const clock = { now: 0 };
-  const told: string[] = [];
-  let isAway = false;
+  const emitted: string[] = [];
+  let isUnreachable = false;
   const kube = {
     create: async (_path: string, { reason, message }: { reason: string; message: string }) => {
-      if (isAway) throw new Error('no answer');
-      told.push(`${reason}: ${message}`);
+      if (isUnreachable) throw new Error('no answer');
+      emitted.push(`${reason}: ${message}`);
     },
   };
   const context = {
@@ -208,37 +226,37 @@ function aLeader() {
     cache: { leftOutEvents: new Map() },
     lead: { transitions: () => 1 },
   };
-  const pass = (...pods: readonly ReturnType<typeof odd>[]) =>
+  const reconcile = (...pods: readonly ReturnType<typeof leftOutPod>[]) =>
     emitLeftOut(policy, pods, context as unknown as Parameters<typeof emitLeftOut>[2]);
-  return { clock, told, pass, away: (yes: boolean) => (isAway = yes) };
+  return { clock, emitted, reconcile, setUnreachable: (yes: boolean) => (isUnreachable = yes) };
 }
 
-test('a ReplicaSet that makes its pods again and again causes one Event, and another one an hour later', async () => {
-  const { clock, told, pass } = aLeader();
-  for (let i = 0; i < 50; i++) await pass(odd(`web-${i}`, 'no volume'));
-  assert.deepEqual(told, ['InjectionRefused: pod web-0 runs without the sidecar: no volume']);
+test('pods that are left out for the same reason cause one Event an hour', async () => {
+  const { clock, emitted, reconcile } = aLeader();
+  for (let i = 0; i < 50; i++) await reconcile(leftOutPod(`web-${i}`, 'no volume'));
+  assert.deepEqual(emitted, ['InjectionRefused: pod web-0 runs without the sidecar: no volume']);
   clock.now = HOUR;
-  await pass(odd('web-1', 'no volume'));
-  assert.equal(told.length, 2);
+  await reconcile(leftOutPod('web-1', 'no volume'));
+  assert.equal(emitted.length, 2);
 });
 
-test('who makes a pod for each reason gets ten Events an hour told', async () => {
-  const { clock, told, pass } = aLeader();
-  const pods = Array.from({ length: 50 }, (_, i) => odd(`web-${i}`, `reason ${i}`));
-  await pass(...pods);
-  assert.equal(told.length, 10);
+test('pods that are left out for different reasons cause at most ten Events an hour', async () => {
+  const { clock, emitted, reconcile } = aLeader();
+  const pods = Array.from({ length: 50 }, (_, i) => leftOutPod(`web-${i}`, `reason ${i}`));
+  await reconcile(...pods);
+  assert.equal(emitted.length, 10);
   clock.now = HOUR;
-  await pass(...pods);
-  assert.equal(told.length, 20);
+  await reconcile(...pods);
+  assert.equal(emitted.length, 20);
 });
 
 test('an Event that could not be written is tried again', async () => {
-  const { told, pass, away } = aLeader();
-  away(true);
-  await assert.rejects(pass(odd('web-1', 'no volume')));
-  away(false);
-  await pass(odd('web-1', 'no volume'));
-  assert.equal(told.length, 1);
+  const { emitted, reconcile, setUnreachable } = aLeader();
+  setUnreachable(true);
+  await assert.rejects(reconcile(leftOutPod('web-1', 'no volume')));
+  setUnreachable(false);
+  await reconcile(leftOutPod('web-1', 'no volume'));
+  assert.equal(emitted.length, 1);
 });
 
 test('a rollout that keeps the revision names no editor, and does not say that stable failed', () => {

@@ -24,7 +24,7 @@ const QUOTED =
   'nginx kept its workers; its log says: [emerg] 23#23: unknown directive "worker_conections" in /etc/nginx/nginx.conf:3';
 const COLOURED =
   '\u001b[90m2026-12-21T05:13:59Z\u001b[0m \u001b[31mERR\u001b[0m \u001b[1mfield not found, node: ruoters\u001b[0m';
-const NAMED = 'nginx kept its workers; kubectl logs -n shop web-1 -c nginx may say why';
+const LOGS_HINT = 'nginx kept its workers; kubectl logs -n shop web-1 -c nginx may say why';
 
 const WEB = { selector: { matchLabels: { app: 'web' } } };
 const signal = { signal: { signal: 'SIGHUP', process: 'nginx', container: 'nginx' } };
@@ -39,57 +39,63 @@ for (const [spec, log, message, why] of [
     { handle: signal, sources: configMap },
     allows,
     QUOTED,
-    'the first line of trouble, without its time',
+    'the first error line is quoted without its timestamp',
   ],
   [
     { handle: { fileWatch: {} }, sources: configMap },
     allows,
     QUOTED,
-    'who watches its files answers nothing either',
+    'the log is also quoted for a fileWatch handle',
   ],
   [
     { handle: signal, sources: configMap },
     () => COLOURED,
     'nginx kept its workers; its log says: ERR field not found, node: ruoters',
-    'a log may be coloured',
+    'colour codes are removed',
   ],
-  [{ handle: signal, sources: configMap }, forbids, NAMED, 'the operator has no right to logs'],
+  [
+    { handle: signal, sources: configMap },
+    forbids,
+    LOGS_HINT,
+    'kubectl logs is suggested if the operator may not read logs',
+  ],
   [
     { handle: signal, sources: configMap },
     () => 'GET / 200',
-    NAMED,
-    'nothing there tells of trouble',
+    LOGS_HINT,
+    'kubectl logs is suggested if the log has no error',
   ],
   [
     { handle: signal, sources: [{ secret: { name: 'cert' } }] },
     allows,
-    NAMED,
-    'an app may repeat its Secret',
+    LOGS_HINT,
+    'the log is not quoted if a source is a Secret',
   ],
   [
     { handle: { http: { port: 80, path: '/' } }, sources: configMap },
     allows,
     REFUSED.message,
-    'the app has answered for itself',
+    'nothing is added to the answer from an HTTP handle',
   ],
 ] as const)
-  test(`what a refusal says of the app's log: ${why}`, async () => {
-    const { looks, becauses } = aCluster(spec, log);
-    await looks();
-    assert.deepEqual(becauses(), [message]);
+  test(`the app log in a refusal: ${why}`, async () => {
+    const { readLogs, refusalMessages } = aCluster(spec, log);
+    await readLogs();
+    assert.deepEqual(refusalMessages(), [message]);
   });
 
-test('an app that ended on its edit wrote why before its container started again', async () => {
-  const { looks, becauses } = aCluster({ handle: signal, sources: configMap }, ({ previous }) =>
-    previous ? LOG : 'started',
+test('the previous container log is quoted if the app crashed on the edit', async () => {
+  const { readLogs, refusalMessages } = aCluster(
+    { handle: signal, sources: configMap },
+    ({ previous }) => (previous ? LOG : 'started'),
   );
-  await looks();
-  assert.deepEqual(becauses(), [QUOTED]);
+  await readLogs();
+  assert.deepEqual(refusalMessages(), [QUOTED]);
 });
 
 test('the last lines of a failed canary are kept, unless its pod or its policy has a Secret', async () => {
   const kept = (sources: readonly object[], refersTo: readonly string[] = []) =>
-    aCluster({ handle: signal, sources }, allows, { refersTo }).fails();
+    aCluster({ handle: signal, sources }, allows, { refersTo }).failedLog();
   assert.deepEqual(await kept(configMap), {
     pod: 'web-1',
     container: 'nginx',
@@ -99,29 +105,29 @@ test('the last lines of a failed canary are kept, unless its pod or its policy h
   assert.equal(await kept(configMap, ['Secret/db']), undefined);
 });
 
-test('a log is read once for each try, from when the app was asked', async () => {
-  const { looks, asked } = aCluster({ handle: signal, sources: configMap }, allows);
-  await looks();
-  await looks();
-  assert.deepEqual(asked, [
+test('a log is read once per attempt, starting at the time of the assignment', async () => {
+  const { readLogs, logQueries } = aCluster({ handle: signal, sources: configMap }, allows);
+  await readLogs();
+  await readLogs();
+  assert.deepEqual(logQueries, [
     { container: 'nginx', sinceSeconds: 5, limitBytes: 65_536, previous: false },
   ]);
 });
 
-test('of a thousand pods that refuse, few are asked for their logs, or compared with all policies', async () => {
-  const { looks, asked, compared, becauses } = aCluster(
+test('if a thousand pods refuse, only three logs are read and checked against the policies', async () => {
+  const { readLogs, logQueries, compared, refusalMessages } = aCluster(
     { handle: signal, sources: configMap },
     allows,
     { count: 1_000 },
   );
-  await looks();
-  assert.deepEqual([asked.length, compared()], [3, 3]);
-  assert.match(becauses().at(-1) ?? '', /kubectl logs -n shop web-1000 -c nginx/);
+  await readLogs();
+  assert.deepEqual([logQueries.length, compared()], [3, 3]);
+  assert.match(refusalMessages().at(-1) ?? '', /kubectl logs -n shop web-1000 -c nginx/);
 });
 
-test('a log is not read where another policy of the same pod gives it a Secret, and is where that one selects other pods', async () => {
+test('a log is not quoted if another policy gives the same pod a Secret', async () => {
   for (const [app, message] of [
-    ['web', NAMED],
+    ['web', LOGS_HINT],
     ['db', QUOTED],
   ]) {
     const certificate = {
@@ -131,28 +137,36 @@ test('a log is not read where another policy of the same pod gives it a Secret, 
         handle: signal,
       },
     };
-    const { looks, becauses } = aCluster({ handle: signal, sources: configMap }, allows, {
+    const { readLogs, refusalMessages } = aCluster({ handle: signal, sources: configMap }, allows, {
       others: [certificate],
     });
-    await looks();
-    assert.deepEqual(becauses(), [message]);
+    await readLogs();
+    assert.deepEqual(refusalMessages(), [message]);
   }
 });
 
-test('a log is not read where the pod has a Secret that no policy knows of', async () => {
-  const { looks, asked, becauses } = aCluster({ handle: signal, sources: configMap }, allows, {
-    refersTo: ['Secret/db'],
-  });
-  await looks();
-  assert.deepEqual([asked, becauses()], [[], [NAMED]]);
+test('a log is not read if the pod uses a Secret that is in no policy', async () => {
+  const { readLogs, logQueries, refusalMessages } = aCluster(
+    { handle: signal, sources: configMap },
+    allows,
+    {
+      refersTo: ['Secret/db'],
+    },
+  );
+  await readLogs();
+  assert.deepEqual([logQueries, refusalMessages()], [[], [LOGS_HINT]]);
 });
 
-test('a log of which another leader knows since when is not read', async () => {
-  const { looks, asked, becauses } = aCluster({ handle: signal, sources: configMap }, allows, {
-    askedAt: null,
-  });
-  await looks();
-  assert.deepEqual([asked, becauses()], [[], [NAMED]]);
+test('a log is not read if the time of the assignment is unknown, as after a leader change', async () => {
+  const { readLogs, logQueries, refusalMessages } = aCluster(
+    { handle: signal, sources: configMap },
+    allows,
+    {
+      askedAt: null,
+    },
+  );
+  await readLogs();
+  assert.deepEqual([logQueries, refusalMessages()], [[], [LOGS_HINT]]);
 });
 
 type Given = {
@@ -193,7 +207,7 @@ function aCluster(
     spec: { targets: WEB, ...spec },
   };
   const rolling = { ...INITIAL_PROGRESS, rollout: 2, candidate: 'r2' };
-  const asked: Query[] = [];
+  const logQueries: Query[] = [];
   let comparisons = 0;
   let seen = { policy, pods, situation: { pods: fleet, progress: rolling } } as unknown as Observed;
   const observed = seen;
@@ -203,7 +217,7 @@ function aCluster(
         _: string,
         { query: { watch: _watch, ...query } }: { readonly query: Query },
       ) => {
-        asked.push(query);
+        logQueries.push(query);
         return Readable.from([log(query)]);
       },
     },
@@ -217,25 +231,25 @@ function aCluster(
     now: () => NOW,
   } as unknown as Context;
   return {
-    looks: async () => void (seen = await withAppLogs(observed, context)),
-    fails: async () => {
+    readLogs: async () => void (seen = await withAppLogs(observed, context)),
+    failedLog: async () => {
       const quarantined = [
         { revision: 'r2', at: NOW, reason: 'PodRefused', message: '', rollout: 2 },
       ] as const;
       await keepFailedLog(observed, { ...rolling, candidate: null, quarantined }, context);
       return context.cache.failedLogs.get('p')?.log;
     },
-    becauses: () => seen.situation.pods.map(({ refused }) => refused?.message),
-    asked,
+    refusalMessages: () => seen.situation.pods.map(({ refused }) => refused?.message),
+    logQueries,
     compared: () => comparisons,
   };
 }
 
 const policy = (source: object) => ({ spec: { sources: [source] } }) as unknown as ReloadPolicy;
 
-test('a pod is quoted where every policy that selects it lets it, and not where none is known', () => {
-  const said = (...of: readonly ReloadPolicy[]) => saidBy({}, ...of);
-  const saidBy = (pod: object, ...of: readonly ReloadPolicy[]) => {
+test('an answer is quoted only if the pod has a known policy, and neither pod nor policies use a Secret', () => {
+  const redacted = (...of: readonly ReloadPolicy[]) => redactedFor({}, ...of);
+  const redactedFor = (pod: object, ...of: readonly ReloadPolicy[]) => {
     const policies = {
       get: (key: string) => ({ kind: 'policy', policy: of[Number(key)] }),
       list: () => of,
@@ -249,17 +263,17 @@ test('a pod is quoted where every policy that selects it lets it, and not where 
     policy({ configMap: { name: 'web' } }),
     policy({ secret: { name: 'db' } }),
   ];
-  assert.equal(said(plain), 'POST :80/ answered 500: hunter2');
+  assert.equal(redacted(plain), 'POST :80/ answered 500: hunter2');
   assert.equal(
-    saidBy({ refersTo: ['Secret/db'] }, plain),
+    redactedFor({ refersTo: ['Secret/db'] }, plain),
     'POST :80/ answered 500',
     'a Secret that no policy names',
   );
-  for (const its of [[secret], [plain, secret], []])
-    assert.equal(said(...its), 'POST :80/ answered 500');
+  for (const selecting of [[secret], [plain, secret], []])
+    assert.equal(redacted(...selecting), 'POST :80/ answered 500');
 });
 
-test('in a flood of refusals among a thousand policies, only the first hundred are compared with them and quoted', () => {
+test('with a thousand policies, only the first hundred refusals of a flood in one namespace are quoted', () => {
   const entry = { kind: 'policy', policy: policy({ configMap: { name: 'web' } }) };
   const policies = { get: () => entry, list: () => Array(1_000).fill(entry) };
   const watches = {

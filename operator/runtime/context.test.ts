@@ -6,7 +6,7 @@ import { createLeaderCache } from './context.ts';
 const policy = (resourceVersion: string) =>
   ({ metadata: { uid: 'u', resourceVersion } }) as ReloadPolicy;
 
-test('until the watch tells of it, a pass goes on from what was written', () => {
+test('the cache returns the last written policy until the watch catches up', () => {
   const cache = createLeaderCache(Date.now);
   cache.wrote(policy('1000'), 0);
   assert.equal(cache.newest(policy('999')).metadata.resourceVersion, '1000');
@@ -14,7 +14,7 @@ test('until the watch tells of it, a pass goes on from what was written', () => 
   assert.equal(cache.newest(policy('1001')).metadata.resourceVersion, '1001');
 });
 
-test('the sources that a pass found are not taken for some that the user names', () => {
+test('discovered sources are not cached as part of the spec', () => {
   const cache = createLeaderCache(Date.now);
   const withSources = (resourceVersion: string, sources: readonly object[]) =>
     ({ ...policy(resourceVersion), spec: { sources } }) as unknown as ReloadPolicy;

@@ -1,6 +1,6 @@
 /**
- * The largest of each that the API server lets a tenant write, 1.5 MB an object, and how many there may be: what is made of it is small, and takes few
- * steps. Steps are counted and never timed.
+ * The largest (1.5 MB) and most numerous objects that a tenant can create must take little memory
+ * and work. The tests count steps instead of measuring time.
  */
 
 import assert from 'node:assert/strict';
@@ -58,7 +58,7 @@ const LARGE_SELECTOR: Selector = {
   })),
 };
 
-test('a policy with the template of a Job as long as an object may be is kept without it, and says so', () => {
+test('a policy with a 1.4 MB Job template is refused and cached without the template', () => {
   const job = {
     template: { spec: { containers: [{ name: 'a', args: ['x'.repeat(1_400_000)] }] } },
   };
@@ -70,7 +70,7 @@ test('a policy with the template of a Job as long as an object may be is kept wi
   );
 });
 
-test('a policy with the largest selector that its definition allows selects nobody, and says so', () => {
+test('a policy with the largest selector that the CRD allows is refused', () => {
   const entry = readPolicy(raw({ ...SPEC, targets: { selector: LARGE_SELECTOR } }));
   assert.match(
     (entry.kind === 'policy' && entry.refused) || '',
@@ -78,7 +78,7 @@ test('a policy with the largest selector that its definition allows selects nobo
   );
 });
 
-test('to read a policy compiles none of its expressions', (t) => {
+test('reading a policy compiles none of its expressions', (t) => {
   const compile = t.mock.method(RE2JS, 'compile');
   assert.equal(
     readPolicy(
@@ -92,7 +92,7 @@ test('to read a policy compiles none of its expressions', (t) => {
   assert.equal(compile.mock.callCount(), 0);
 });
 
-test('the policies of a namespace share their memory: a thousand usual ones fit, and a hundred with thousands of values do not', () => {
+test('the memory budget of a namespace fits a thousand ordinary policies, but not a hundred huge ones', () => {
   const refusals = (count: number, spec: object) => {
     const kept: PolicyEntry[] = [];
     while (kept.length < count) kept.push(readPolicy(raw(spec), undefined, () => kept));
@@ -107,11 +107,12 @@ test('the policies of a namespace share their memory: a thousand usual ones fit,
       jsonSchema: [{ source: 'web', key: 'a.json', schema: { enum: many(21_000, () => ({})) } }],
     },
   });
+  // Only six of the hundred fit into the budget.
   assert.equal(refused.length, 94);
   assert.match(refused[0] ?? '', /^the policies of this namespace need more than 16 MiB/);
 });
 
-test('a Deployment whose owner has a uid of a megabyte is kept without it', () => {
+test('a 1 MB owner uid is dropped from a cached Deployment', () => {
   const ownerReferences = [
     { kind: 'Prometheus', name: 'web', controller: true, uid: 'x'.repeat(1_000_000) },
   ];
@@ -121,7 +122,7 @@ test('a Deployment whose owner has a uid of a megabyte is kept without it', () =
   );
 });
 
-test('a spec that was read is not read again for each status', () => {
+test('a status update does not parse the spec again', () => {
   const before = readPolicy(raw(SPEC));
   const after = readPolicy({ ...raw({}), metadata: { ...metadata, resourceVersion: '2' } }, before);
   assert.ok(before.kind === 'policy' && after.kind === 'policy');
@@ -129,7 +130,7 @@ test('a spec that was read is not read again for each status', () => {
   assert.equal(after.policy.metadata.resourceVersion, '2');
 });
 
-test('of the 20,000 containers that a pod may have, none is looked for among the others', () => {
+test('stripping a pod with 20,000 containers takes linear work', () => {
   let reads = 0;
   const container = (i: number) => ({
     get name() {
@@ -149,7 +150,7 @@ test('of the 20,000 containers that a pod may have, none is looked for among the
   assert.ok(reads < 30 * containers.length, `${reads} names were read`);
 });
 
-test('a pod that says why it takes no part in 256 KiB is kept with little of it', () => {
+test('a 256 KiB left-out annotation is truncated in the cache', () => {
   const annotations = {
     'fleetreload.dev/left-out': 'x'.repeat(262_000),
     'fleetreload.dev/unpinnable': 'x'.repeat(100),
@@ -157,7 +158,7 @@ test('a pod that says why it takes no part in 256 KiB is kept with little of it'
   assert.ok(JSON.stringify(stripPod({ metadata: { ...metadata, annotations } })).length < 4_000);
 });
 
-test('a PodDisruptionBudget with a selector of a megabyte is compared with no pod, and lets none be disrupted', () => {
+test('a PodDisruptionBudget with an oversized selector covers all pods and allows no disruption', () => {
   const budget = stripBudget({
     metadata,
     spec: { selector: LARGE_SELECTOR },
@@ -166,7 +167,7 @@ test('a PodDisruptionBudget with a selector of a megabyte is compared with no po
   assert.deepEqual(budget, { name: 'web', namespace: 'shop', selector: {}, left: 0 });
 });
 
-test('of 10,000 PodDisruptionBudgets none is compared with any of 1,000 pods, and nobody may be disrupted', () => {
+test('10,000 PodDisruptionBudgets over 1,000 pods collapse into one that allows no disruption', () => {
   const fleet = many(1_000, (i) => stripPod({ metadata: { ...metadata, uid: `${i}` } }));
   const budgets = many(10_000, (i) => ({
     name: `b${i}`,
@@ -178,7 +179,7 @@ test('of 10,000 PodDisruptionBudgets none is compared with any of 1,000 pods, an
   assert.deepEqual([only?.left, only?.uids.size, more.length], [0, 1_000, 0]);
 });
 
-test('a ConfigMap with 150,000 keys holds its policy, and few of them are read', async () => {
+test('a ConfigMap with 150,000 keys holds its policy, and reading stops at the key limit', async () => {
   const data = Object.fromEntries(many(150_000, (i) => [i.toString(36).padStart(4, 'a'), '']));
   const buffers = mock.method(Buffer, 'allocUnsafeSlow');
   const reader = sourceReader(
@@ -205,7 +206,7 @@ test('among 200,000 Reloads the highest number is found', () => {
   assert.equal(lastReloadOf(aPolicy({}), reloads, null), 200_000);
 });
 
-test('of 200,000 Reloads of a policy, a pass looks at the records of the last rollouts and at the oldest requests', () => {
+test('with 200,000 Reloads, a reconcile uses only the latest records and the oldest requests', () => {
   const reload = (name: string, minute: number) => {
     const creationTimestamp = new Date(minute * 60_000).toISOString();
     return {
@@ -213,7 +214,7 @@ test('of 200,000 Reloads of a policy, a pass looks at the records of the last ro
       spec: { policy: 'web' },
     } as Reload;
   };
-  // Half of the records are of rollouts that are not reached yet.
+  // Half of the records have numbers above the current rollout.
   const reloads = many(100_000, (i) => [
     reload(`web-${i + 1}`, i),
     reload(`web-undo-${i}`, -i),
@@ -227,11 +228,11 @@ test('of 200,000 Reloads of a policy, a pass looks at the records of the last ro
   assert.equal(seen[MAX_RELOADS]?.metadata.name, 'web-undo-99999');
 });
 
-test('of a megabyte that an app or Prometheus answers, only what is shown is looked at', () => {
-  const looks = mock.method(String.prototype, 'codePointAt');
+test('only the displayed part of a 1 MB response is scanned', () => {
+  const codePointAt = mock.method(String.prototype, 'codePointAt');
   assert.equal(firstLine('\u0001'.repeat(1024 * 1024), 160).length, 160);
-  assert.ok(looks.mock.callCount() <= 161);
-  looks.mock.restore();
+  assert.ok(codePointAt.mock.callCount() <= 161);
+  codePointAt.mock.restore();
 });
 
 for (const text of [
@@ -247,14 +248,14 @@ for (const text of [
   `(${'a?'.repeat(100)}[(-[:alpha:]){500}`,
   `[+-[:alpha:]${'a{0,1000}|'.repeat(20)}]`,
 ])
-  test(`an expression that takes long to read is not read: ${text.slice(0, 24)}`, () => {
+  test(`an expression that is slow to compile is rejected: ${text.slice(0, 24)}`, () => {
     assert.ok(text.length <= 256 && isSlowToCompile(text));
-    assert.ok(expression('matches').safeParse(text).success, 'the API server has let it in');
+    assert.ok(expression('matches').safeParse(text).success, 'the CRD schema accepts it');
     const read = expressionOf(text, pLimit(1));
     assert.match(read instanceof Problem ? read.message : '', /^matches takes too long to read/);
   });
 
-test('an expression that people write is read', () => {
+test('ordinary expressions are accepted', () => {
   for (const text of [
     '^(ok|warm)$',
     '(?i)^größe: \\d{1,6}$',
@@ -269,12 +270,12 @@ test('an expression that people write is read', () => {
     assert.equal(isSlowToCompile(text), false);
 });
 
-test('an expression with a class that has no end is weighed in one look', () => {
+test('an unterminated character class does not stall the cost estimate', () => {
   for (const text of [`[+-[:alpha:]\\Q][${'\\d'.repeat(100)}`, `[${'\\d'.repeat(100)}`])
     assert.equal(isSlowToCompile(text), false);
 });
 
-test('a policy is compared with a thousand others in turns: whoever else waits goes first when one is over', async () => {
+test('checking a thousand policies for conflicts yields to the event loop', async () => {
   const policies = many(1_000, (i) => ({
     kind: 'policy' as const,
     policy: { ...aPolicy({}), metadata: { ...metadata, uid: `${i}`, name: `a${i}` } },

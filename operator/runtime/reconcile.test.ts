@@ -21,7 +21,10 @@ const kept = (content: RevisionContent) => ({
   sources: content.sources.map(({ kind, name, digest }) => ({ kind, name, digest: digest ?? '' })),
 });
 
-/** Its sources say again what is stable, and it has no pods: its rollout goes back with the next reconcile, and ends with the one after. */
+/**
+ * A policy without pods whose sources were reverted. One reconcile starts the rollback, and a
+ * second ends it.
+ */
 const ENDING = ReloadPolicy.parse({
   apiVersion: 'fleetreload.dev/v1alpha1',
   kind: 'ReloadPolicy',
@@ -53,51 +56,51 @@ const RECORD = {
 };
 
 test('a rollout’s end is counted once, though its Reload cannot be written at first', async () => {
-  const { pass, counted, refuse } = open();
-  await pass();
+  const { reconcileOnce, counted, refuse } = setUp();
+  await reconcileOnce();
   refuse(true);
-  await assert.rejects(pass(), /no answer/);
+  await assert.rejects(reconcileOnce(), /no answer/);
   refuse(false);
-  await pass();
+  await reconcileOnce();
   assert.deepEqual(counted, ['web RolledBack']);
 });
 
-test('a rollout’s end is told by its Event, though somebody wrote its Reload in between', async () => {
-  const { pass, refuse, events } = open();
-  await pass();
+test('the end of a rollout emits its Event even if the first write to its Reload fails', async () => {
+  const { reconcileOnce, refuse, events } = setUp();
+  await reconcileOnce();
   refuse(true);
-  await assert.rejects(pass(), /no answer/);
+  await assert.rejects(reconcileOnce(), /no answer/);
   refuse(false);
-  await pass();
+  await reconcileOnce();
   assert.deepEqual(events, ['CalledBack', 'RolledBack']);
 });
 
 test('a recorded step has its Event, metric and span, though acting on it fails', async () => {
   const spans: unknown[] = [];
   let offer = () => {};
-  const { pass, counted, events } = open(ENDING, {
+  const { reconcileOnce, counted, events } = setUp(ENDING, {
     slots: { offer: () => offer(), hold() {} },
     traces: { add: (added: readonly unknown[]) => spans.push(...added) },
   });
-  await pass();
+  await reconcileOnce();
   const spansBefore = spans.length;
   offer = () => {
     throw new KubeError('no answer', { status: null, reason: 'Timeout' });
   };
-  await assert.rejects(pass(), /no answer/);
+  await assert.rejects(reconcileOnce(), /no answer/);
   assert.deepEqual(events, ['CalledBack', 'RolledBack']);
   assert.deepEqual(counted, ['web RolledBack']);
   assert.ok(spans.length > spansBefore);
 });
 
-test('of a policy that was deleted meanwhile nothing is counted: nobody would take it away again', async () => {
-  const { pass, counted, forget } = open();
-  await pass();
-  await pass({ recorded: forget });
+test('a policy deleted during a reconcile gets no metrics, which would never be removed', async () => {
+  const { reconcileOnce, counted, forget } = setUp();
+  await reconcileOnce();
+  await reconcileOnce({ recorded: forget });
   assert.deepEqual(counted, []);
 });
 
-test('what another operator’s key named is not looked for: the policy begins anew, above the epoch that pods have seen', async () => {
+test('a policy whose status has another digest key starts over, above the recorded epoch', async () => {
   const revisions = [
     {
       name: 'f'.repeat(16),
@@ -111,8 +114,8 @@ test('what another operator’s key named is not looked for: the policy begins a
     revisions,
     memory: { digestKey: 'deadbeef', epoch: 7 },
   };
-  const { pass, status: recorded, raised } = open({ ...ENDING, status });
-  await pass();
+  const { reconcileOnce, status: recorded, raised } = setUp({ ...ENDING, status });
+  await reconcileOnce();
   const { phase, stableRevision, message, memory: { digestKey } = {} } = recorded() ?? {};
   assert.deepEqual(
     [phase, stableRevision, digestKey, raised],
@@ -121,7 +124,7 @@ test('what another operator’s key named is not looked for: the policy begins a
   assert.match(String(message), /^the sources say /);
 });
 
-test('a policy that comes back after it has left begins anew: what was kept for it is deleted', async () => {
+test('a policy that returns after leaving starts over, because its copies were deleted', async () => {
   const revisions = [
     {
       name: 'f'.repeat(16),
@@ -136,13 +139,13 @@ test('a policy that comes back after it has left begins anew: what was kept for 
     reasons,
     memory: { digestKey: '01234567', epoch: 7 },
   };
-  const { pass, status: recorded, raised } = open({ ...ENDING, status });
-  await pass();
+  const { reconcileOnce, status: recorded, raised } = setUp({ ...ENDING, status });
+  await reconcileOnce();
   const { phase, stableRevision, message } = recorded() ?? {};
   assert.deepEqual([phase, stableRevision, raised], ['Healthy', r1.name, [7]], message);
 });
 
-test('pods that refer to more objects than a policy may have as sources hold it, in a status that the API server takes', async () => {
+test('a policy is held, with a valid status, if its pods refer to more than 64 sources', async () => {
   const spec = { targets: { selector: { matchLabels: { app: 'web' } } } };
   const found = Array.from({ length: 65 }, (_, i) => ({
     kind: 'ConfigMap',
@@ -150,12 +153,12 @@ test('pods that refer to more objects than a policy may have as sources hold it,
     keys: null,
     optional: false,
   }));
-  const { pass, status } = open(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
+  const { reconcileOnce, status } = setUp(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
     slots: { expected: () => new Set(), offer() {}, hold() {} },
     discovery: { sourcesFor: async () => found },
     isLabelled: () => true,
   });
-  await pass();
+  await reconcileOnce();
   const { phase, reasons, observedSources } = status() ?? {};
   assert.deepEqual(
     [phase, reasons?.[0]?.reason, observedSources],
@@ -167,19 +170,19 @@ test('pods that refer to more objects than a policy may have as sources hold it,
   );
 });
 
-test('among a quarter of a million references no sources are looked for, and the policy says so', async () => {
+test('discovery is skipped and reported if pods have a quarter of a million references', async () => {
   const spec = { targets: { selector: { matchLabels: { app: 'web' } } } };
   const pods = aFleet(1_000, 1).map((pod, i) => ({
     ...pod,
     refersTo: Array.from({ length: 256 }, (_, n) => `ConfigMap/a${i}-${n}`),
   }));
-  const { pass, status } = open(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
+  const { reconcileOnce, status } = setUp(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
     slots: { expected: () => new Set(), offer() {}, hold() {} },
     discovery: { sourcesFor: () => assert.fail('sources were looked for') },
     pods: { list: () => pods },
     workloadOf: () => undefined,
   });
-  await pass();
+  await reconcileOnce();
   assert.match(
     status()?.reasons?.[0]?.text ?? '',
     /refer to more than 20000 ConfigMaps and Secrets/,
@@ -217,18 +220,18 @@ for (const [what, more] of [
           since: NOW,
         })),
       );
-      const { pass } = open(policy, {
+      const { reconcileOnce } = setUp(policy, {
         slots: { offer() {}, hold() {} },
         pods: { list: () => pods },
         workloadOf: (_: string, owner: WorkloadId) => ({ ...workload, owner }),
         templatesOf: () => templates,
       });
-      for (let i = 0; i < 3; i++) await pass();
+      for (let i = 0; i < 3; i++) await reconcileOnce();
     });
     assert.ok(steps < 500 * pods.length, `${steps} steps`);
   });
 
-/** Ready pods of so many StatefulSets. Each has a slot, so that the policy counts it as its own. */
+/** Ready pods spread over `workloads` StatefulSets. Each has a slot, so the policy manages it. */
 function aFleet(pods: number, workloads: number): readonly Pod[] {
   return Array.from({ length: pods }, (_, i) => {
     const labels = { app: 'web' };
@@ -252,7 +255,7 @@ function aFleet(pods: number, workloads: number): readonly Pod[] {
   });
 }
 
-/** How many items the searches in lists look at while `run` runs. */
+/** Counts the items that filter, find and some visit during `run`. */
 async function countSteps(run: () => Promise<void>): Promise<number> {
   let steps = 0;
   const searches = (['filter', 'find', 'some'] as const).map(
@@ -279,22 +282,22 @@ test('preflight is told to forget its edit while the policy only observes', asyn
   const checks = {
     verdictOn: (_: unknown, edit: unknown) => (edits.push(edit), { kind: 'passed' }),
   };
-  await open(ReloadPolicy.parse({ ...ENDING, spec: { ...ENDING.spec, mode: 'Observe' } }), {
+  await setUp(ReloadPolicy.parse({ ...ENDING, spec: { ...ENDING.spec, mode: 'Observe' } }), {
     checks,
     slots: { offer() {}, hold() {} },
-  }).pass();
+  }).reconcileOnce();
   assert.deepEqual(edits, [null]);
 });
 
 test('a policy that is deleted before its status is written causes no error', async () => {
   const gone = new KubeError('not found', { status: 404, reason: 'NotFound' });
-  const { pass, events } = open(ENDING, { kube: { patch: () => Promise.reject(gone) } });
-  await pass();
+  const { reconcileOnce, events } = setUp(ENDING, { kube: { patch: () => Promise.reject(gone) } });
+  await reconcileOnce();
   assert.deepEqual(events, []);
 });
 
-test('a policy that is deleted during its pass is forgotten again when the pass ends', async () => {
-  const { context, forget } = open(ENDING, {
+test('a policy that is deleted during a reconcile is forgotten when that reconcile ends', async () => {
+  const { context, forget } = setUp(ENDING, {
     publishCa: async () => (forget(), null),
     metrics: { reconciled() {}, waited() {}, queue() {} },
   });
@@ -305,19 +308,19 @@ test('a policy that is deleted during its pass is forgotten again when the pass 
   await loop.stop();
 });
 
-test('where a policy has gained a source, nobody else says what pods start on in its place', async () => {
+test('a newly added source gets a stable copy before it has stable content', async () => {
   const sources = [{ configMap: { name: 'web' } }, { configMap: { name: 'new', optional: true } }];
   const written: (readonly [string, string | null])[] = [];
-  const writeStable = async (_: unknown, { sources: its }: RevisionContent) => {
-    written.push(...its.map(({ name, digest }) => [name, digest] as const));
+  const writeStable = async (_: unknown, { sources: contents }: RevisionContent) => {
+    written.push(...contents.map(({ name, digest }) => [name, digest] as const));
     return null;
   };
-  const { pass } = open(
+  const { reconcileOnce } = setUp(
     { ...ENDING, spec: { ...ENDING.spec, sources } } as ReloadPolicy,
     {},
     { writeStable, isStableWritten: () => false },
   );
-  await pass();
+  await reconcileOnce();
   assert.deepEqual(written, [
     ['web', r1.sources[0]?.digest],
     ['new', null],
@@ -342,7 +345,7 @@ test("in the operator's own namespace no pod takes part in restarts, and the sta
     targets: { selector: { matchLabels: labels } },
     sources: [{ configMap: { name: 'web' } }],
   };
-  const { pass, status } = open(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
+  const { reconcileOnce, status } = setUp(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
     namespace,
     pods: { list: () => [pod] },
     workloadOf: () => ({
@@ -357,7 +360,7 @@ test("in the operator's own namespace no pod takes part in restarts, and the sta
     slots: { expected: () => new Set(), offer() {}, hold() {} },
     isLabelled: () => true,
   });
-  await pass();
+  await reconcileOnce();
   assert.match(JSON.stringify(status()), /pods of namespace shop are never replaced/);
 });
 
@@ -380,7 +383,7 @@ test('a policy that only observes writes nothing but its status, and says what a
   };
   const ready = { readySince: NOW - 60_000, firstReadyAt: NOW - 60_000 };
   const pods = [pod('old', NOW - 60_000, ready)];
-  const said = { kind: 'present', observed: [], changedBy: null, editedAt: new Map() };
+  const baseReading = { kind: 'present', observed: [], changedBy: null, editedAt: new Map() };
   let content = r1;
   const forbidden = async () => assert.fail('it only observes');
   const spec = {
@@ -388,11 +391,11 @@ test('a policy that only observes writes nothing but its status, and says what a
     targets: { selector: { matchLabels: { app: 'web' } } },
     sources: [{ configMap: { name: 'web' } }],
   };
-  const { pass, status, events } = open(
+  const { reconcileOnce, status, events } = setUp(
     ReloadPolicy.parse({ ...ENDING, spec, status: {} }),
     {
       pods: { list: () => pods },
-      sources: { read: async () => ({ ...said, revision: content }) },
+      sources: { read: async () => ({ ...baseReading, revision: content }) },
       workloadOf: () => ({
         namespace: 'shop',
         owner: workloadId('Deployment', 'web'),
@@ -407,11 +410,11 @@ test('a policy that only observes writes nothing but its status, and says what a
     },
     { store: forbidden, writeStable: forbidden, isStableWritten: () => false },
   );
-  await pass();
+  await reconcileOnce();
   content = r2;
-  await pass();
+  await reconcileOnce();
   pods.push(pod('new', NOW, { trouble: { cause: 'config', message: 'no such key', words: null } }));
-  await pass();
+  await reconcileOnce();
   assert.deepEqual(
     [status()?.phase, status()?.reasons?.[0]?.reason, events],
     ['Healthy', 'Observing', []],
@@ -424,7 +427,7 @@ test('a policy that only observes writes nothing but its status, and says what a
   ]);
 });
 
-test('a new spec.change counts when the sources were read fresh, and none has another change', async () => {
+test('a new spec.change is observed only after a fresh read in which no source has another change', async () => {
   const [metadata, spec] = [
     { ...ENDING.metadata, generation: 2 },
     { ...ENDING.spec, change: 'new' },
@@ -449,7 +452,7 @@ test('a new spec.change counts when the sources were read fresh, and none has an
     _sources: unknown,
     { isFresh }: { readonly isFresh: boolean },
   ) => ((wasFresh = isFresh), reading);
-  const { pass, status } = open(policy, { sources: { read } });
+  const { reconcileOnce, status } = setUp(policy, { sources: { read } });
   for (const [given, expected] of [
     [{ kind: 'unknown', message: 'no answer' }, [true, 1, 'old']],
     [{ ...present, changes: ['new', 'old'] }, [true, 1, 'old']],
@@ -458,14 +461,14 @@ test('a new spec.change counts when the sources were read fresh, and none has an
     [{ ...present, changes: ['next'] }, [false, 2, 'new']],
   ] as const) {
     reading = given;
-    await pass();
+    await reconcileOnce();
     assert.deepEqual([wasFresh, status()?.observedGeneration, status()?.change], expected);
   }
 });
 
 type Operation = { readonly op: string; readonly path: string; readonly value: unknown };
 
-function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object = {}) {
+function setUp(given: ReloadPolicy = ENDING, more: object = {}, revisions: object = {}) {
   let policy: ReloadPolicy | undefined = given;
   const raised: number[] = [];
   let recorded = () => {};
@@ -565,7 +568,7 @@ function open(given: ReloadPolicy = ENDING, more: object = {}, revisions: object
     events,
     raised,
     status: () => policy?.status,
-    pass: (on: { readonly recorded?: () => void } = {}) => {
+    reconcileOnce: (on: { readonly recorded?: () => void } = {}) => {
       recorded = on.recorded ?? (() => {});
       return reconcile('shop/web', context as unknown as Context);
     },

@@ -51,7 +51,7 @@ test('the memory of a newer version is left alone, and the status says so once',
   assert.deepEqual(writes, [['phase', 'message', 'reasons', 'conditions']]);
   assert.match(policy.status.message ?? '', /a newer operator wrote it/);
   assert.deepEqual(progressOf(policy.status), { ...progressOf(NEWER), phase: 'Paused' });
-  assert.ok(staysHeld(policy), 'no sweep removes the bounds');
+  assert.ok(staysHeld(policy), 'the bounds are not swept');
 });
 
 test('an unreadable memory does not hide that a rollout has failed', async () => {

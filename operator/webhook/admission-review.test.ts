@@ -6,7 +6,7 @@ import { buildResponse, parseReview, patchOf } from './admission-review.ts';
 import { answerIn, aPod, aReview } from '../../lib/inject/testing/a-review.ts';
 import { Problem } from '../../lib/text/problem.ts';
 
-test('the namespace is that of the request: a pod that a controller makes does not say its own', () => {
+test('the namespace comes from the request, because a pod from a controller has none', () => {
   assert.deepEqual(parseReview(aReview()), {
     uid: 'review-1',
     namespace: 'shop',
@@ -15,9 +15,9 @@ test('the namespace is that of the request: a pod that a controller makes does n
   });
 });
 
-const malformed: [body: string, says: string, message: string][] = [
-  ['', 'the body', 'nothing was sent'],
-  ['{"apiVersion":', 'the body', 'it is cut off'],
+const malformed: [body: string, field: string, message: string][] = [
+  ['', 'the body', 'an empty body'],
+  ['{"apiVersion":', 'the body', 'a truncated body'],
   ['[]', 'the body', 'a list'],
   ['null', 'the body', 'null'],
   [
@@ -26,12 +26,8 @@ const malformed: [body: string, says: string, message: string][] = [
     'an older version',
   ],
   [aReview({ uid: '' }), 'request.uid', 'without a uid'],
-  [
-    aReview({ operation: 'UPDATE' }),
-    'request.operation',
-    'a pod that is there already cannot be injected',
-  ],
-  [aReview({ subResource: 'ephemeralcontainers' }), 'request.subResource', 'only a part of a pod'],
+  [aReview({ operation: 'UPDATE' }), 'request.operation', 'an update of an existing pod'],
+  [aReview({ subResource: 'ephemeralcontainers' }), 'request.subResource', 'a subresource'],
   [
     aReview({ resource: { group: 'apps', version: 'v1', resource: 'deployments' } }),
     'request.resource.group',
@@ -42,19 +38,19 @@ const malformed: [body: string, says: string, message: string][] = [
   [
     aReview({ object: { metadata: {}, spec: { containers: 'all' } } }),
     'request.object.spec.containers',
-    'a pod of another shape',
+    'a pod with an invalid field',
   ],
 ];
 
-for (const [body, says, message] of malformed) {
-  test(`a review is not understood: ${message}`, () => {
-    const asked = parseReview(body);
-    assert.ok(asked instanceof Problem, 'it was understood');
-    assert.ok(asked.message.startsWith(`no review of a new pod: ${says}`), asked.message);
+for (const [body, field, message] of malformed) {
+  test(`a malformed review is rejected: ${message}`, () => {
+    const parsed = parseReview(body);
+    assert.ok(parsed instanceof Problem, 'the review was accepted');
+    assert.ok(parsed.message.startsWith(`no review of a new pod: ${field}`), parsed.message);
   });
 }
 
-test('thousands of wrong containers are one fault', () => {
+test('thousands of invalid containers produce one error', () => {
   const object = { metadata: {}, spec: { containers: Array(5_000).fill(0) } };
   assert.deepEqual(
     parseReview(aReview({ object })),
@@ -62,7 +58,7 @@ test('thousands of wrong containers are one fault', () => {
   );
 });
 
-test('what is said of a malformed review quotes nothing of the pod', () => {
+test('the error for a malformed review contains no values from the pod', () => {
   const secret = {
     spec: { containers: [{ name: 'a', env: [{ name: 'PASSWORD', value: 'hunter2' }] }] },
   };
@@ -72,7 +68,7 @@ test('what is said of a malformed review quotes nothing of the pod', () => {
   );
 });
 
-test('without a change there is neither a patch nor its type, which the API server would refuse without the other', () => {
+test('a response without changes has neither patch nor patchType', () => {
   const answer = JSON.parse(buildResponse({ uid: '1' }, [], null));
   assert.deepEqual(answer, {
     apiVersion: 'admission.k8s.io/v1',
@@ -81,15 +77,15 @@ test('without a change there is neither a patch nor its type, which the API serv
   });
 });
 
-test('a long warning is cut, and the pod is let in', () => {
+test('a long warning is truncated, and the pod is admitted', () => {
   const { allowed, warnings } = answerIn(buildResponse({ uid: '1' }, [], 'x'.repeat(5000)));
   assert.equal(allowed, true);
   assert.equal(warnings?.[0]?.length, 1024);
 });
 
 const cases: [before: object, after: object, patch: readonly Operation[], message: string][] = [
-  [{ a: 1 }, { a: 1 }, [], 'nothing is said of what is equal'],
-  [{ a: 1 }, { a: 1, b: undefined }, [], 'a key without a value is not there'],
+  [{ a: 1 }, { a: 1 }, [], 'equal values need no patch'],
+  [{ a: 1 }, { a: 1, b: undefined }, [], 'an undefined value counts as absent'],
   [
     {},
     { 'a/b~c': 1 },
@@ -103,13 +99,13 @@ const cases: [before: object, after: object, patch: readonly Operation[], messag
       { op: 'replace', path: '/b', value: 3 },
       { op: 'remove', path: '/a' },
     ],
-    'keys come, go and change',
+    'keys are replaced and removed',
   ],
   [
     ['a', 'b'],
     ['a', 'b', 'c'],
     [{ op: 'add', path: '/2', value: 'c' }],
-    'what comes last is added there',
+    'a new last item is appended',
   ],
   [
     [{ n: 1, big: 2 }],
@@ -124,7 +120,7 @@ const cases: [before: object, after: object, patch: readonly Operation[], messag
       { op: 'remove', path: '/2' },
       { op: 'remove', path: '/1' },
     ],
-    'from the end',
+    'items are removed from the end',
   ],
   [
     { v: null },
@@ -132,7 +128,12 @@ const cases: [before: object, after: object, patch: readonly Operation[], messag
     [{ op: 'replace', path: '/v', value: { a: 1 } }],
     'null is a value',
   ],
-  [{ v: [] }, { v: {} }, [{ op: 'replace', path: '/v', value: {} }], 'a list is no object'],
+  [
+    { v: [] },
+    { v: {} },
+    [{ op: 'replace', path: '/v', value: {} }],
+    'an empty list differs from an empty object',
+  ],
 ];
 
 for (const [before, after, patch, message] of cases) {
@@ -140,7 +141,7 @@ for (const [before, after, patch, message] of cases) {
     assert.deepEqual(patchOf(before, after), patch));
 }
 
-test('the patch of any two values makes the one into the other', () => {
+test('applying the patch between any two values turns the first into the second', () => {
   fc.assert(
     fc.property(aValue, aValue, (before, after) => {
       assert.deepEqual(applied({ v: before }, patchOf({ v: before }, { v: after })), { v: after });
@@ -149,7 +150,7 @@ test('the patch of any two values makes the one into the other', () => {
   );
 });
 
-/** Small alphabets, so that two of them have much in common. */
+/** Uses few keys and values, so that two generated values often overlap. */
 const { value: aValue } = fc.letrec<{ value: unknown }>((tie) => ({
   value: fc.oneof(
     { depthSize: 'medium', withCrossShrink: true },

@@ -4,7 +4,7 @@ import { heldBytes } from '../../test/support/held-bytes.ts';
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 import { createBoundedWait } from './find-policies.ts';
 
-test('a wait in vain keeps nothing of a long name', async () => {
+test('an expired wait does not retain the large string that its name was sliced from', async () => {
   const wait = createBoundedWait(turnedClock());
   const before = heldBytes();
   for (let i = 0; i < 40; i++)

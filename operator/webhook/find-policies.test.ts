@@ -10,18 +10,18 @@ const policy = aPolicy({
   sources: [{ configMap: { name: 'web-config' } }],
   handle: { http: { port: 8080, path: '/-/reload' } },
 });
-const its: PodManifest = {
+const webPod: PodManifest = {
   metadata: { generateName: 'web-7d9c5b-', labels: { app: 'web', 'pod-template-hash': '7d9c5b' } },
   spec: {
     containers: [{ name: 'nginx' }],
     volumes: [{ name: 'config', configMap: { name: 'web-config' } }],
   },
 };
-/** It waits for no policy. */
-const itsJob: PodManifest = { ...its, spec: { ...its.spec, restartPolicy: 'Never' } };
+/** The pod of a Job, which never waits for a policy. */
+const jobPod: PodManifest = { ...webPod, spec: { ...webPod.spec, restartPolicy: 'Never' } };
 
-/** `lists`: how each list of the API server goes, in turn. */
-function made(
+/** `lists`: the results of successive list calls to the API server. */
+function aFinder(
   known: readonly ReloadPolicy[],
   ...lists: readonly (() => Promise<readonly ReloadPolicy[]>)[]
 ) {
@@ -31,44 +31,48 @@ function made(
   return { policiesFor, listed: () => listed };
 }
 
-test('a policy that is known costs no request', async () => {
-  assert.deepEqual(await made([policy]).policiesFor('shop', its), [policy]);
+test('a cached policy needs no API request', async () => {
+  assert.deepEqual(await aFinder([policy]).policiesFor('shop', webPod), [policy]);
 });
 
-test('a policy that was made a moment ago, and has not come to this replica, has its pods all the same', async () => {
-  assert.deepEqual(await made([], async () => [policy]).policiesFor('shop', its), [policy]);
+test('a new policy that is not cached yet is found by a list', async () => {
+  assert.deepEqual(await aFinder([], async () => [policy]).policiesFor('shop', webPod), [policy]);
 });
 
-test('where the API server cannot be asked there is no answer, so that failurePolicy decides; the next pod is asked about anew', async () => {
-  const { policiesFor } = made(
+test('a failed list throws so that failurePolicy applies, and the next pod lists again', async () => {
+  const { policiesFor } = aFinder(
     [],
     () => Promise.reject(new Error('refused')),
     async () => [policy],
   );
-  await assert.rejects(policiesFor('shop', its), /refused/);
-  assert.deepEqual(await policiesFor('shop', its), [policy]);
+  await assert.rejects(policiesFor('shop', webPod), /refused/);
+  assert.deepEqual(await policiesFor('shop', webPod), [policy]);
 });
 
-test('of many pods at once the first costs a list, and all others together another one, which begins after they came', async () => {
+test('pods that arrive during a list share one new list', async () => {
   const first = Promise.withResolvers<readonly ReloadPolicy[]>();
-  const { policiesFor, listed } = made(
+  const { policiesFor, listed } = aFinder(
     [],
     () => first.promise,
     async () => [policy],
     async () => [],
   );
-  const before = policiesFor('shop', itsJob);
+  const before = policiesFor('shop', jobPod);
   await new Promise(setImmediate);
-  const others = [policiesFor('shop', its), policiesFor('shop', its), policiesFor('shop', its)];
+  const others = [
+    policiesFor('shop', webPod),
+    policiesFor('shop', webPod),
+    policiesFor('shop', webPod),
+  ];
   assert.equal(listed(), 1);
   first.resolve([]);
   assert.deepEqual(await before, []);
   for (const other of others) assert.deepEqual(await other, [policy]);
   assert.equal(listed(), 2);
-  assert.deepEqual(await policiesFor('shop', itsJob), []);
+  assert.deepEqual(await policiesFor('shop', jobPod), []);
 });
 
-test('who asks for namespaces that nobody has costs ten lists a second; then the watch is given a moment, and what it brought is taken', async () => {
+test('lists for made-up namespaces are rate limited, and throttled pods wait briefly for the watch instead', async () => {
   const clock = turnedClock();
   const known: ReloadPolicy[] = [];
   let listed = 0;
@@ -77,8 +81,9 @@ test('who asks for namespaces that nobody has costs ten lists a second; then the
     return [];
   };
   const policiesFor = createPolicyFinder({ known: () => known, list, clock });
-  const asked = Array.from({ length: 1000 }, (_, i) => policiesFor(`made-up-${i}`, itsJob));
-  const late = policiesFor('shop', its);
+  const asked = Array.from({ length: 1000 }, (_, i) => policiesFor(`made-up-${i}`, jobPod));
+  const late = policiesFor('shop', webPod);
+  // The rate limit allows a burst of 50 lists.
   await Promise.all(asked.slice(0, 50));
   assert.equal(listed, 50);
   known.push(policy);
@@ -88,7 +93,7 @@ test('who asks for namespaces that nobody has costs ten lists a second; then the
   assert.equal(listed, 50);
 });
 
-/** Lets what waits look, each 50 ms. */
+/** Advances the clock in steps of 50 ms, so that waiting requests can poll. */
 async function pass(clock: ReturnType<typeof turnedClock>, ms: number): Promise<void> {
   for (let past = 0; past < ms; past += 50) {
     await new Promise(setImmediate);
@@ -97,26 +102,26 @@ async function pass(clock: ReturnType<typeof turnedClock>, ms: number): Promise<
   await new Promise(setImmediate);
 }
 
-test('a pod of a chart waits for the policy that Helm makes last, and for others that come with it', async () => {
+test('a pod from a chart waits for the policies that Helm creates after it', async () => {
   const clock = turnedClock();
   const known: ReloadPolicy[] = [];
   let answer: readonly ReloadPolicy[] | null = null;
   const policiesFor = createPolicyFinder({ known: () => known, list: async () => [], clock });
-  void policiesFor('shop', its).then((policies) => (answer = policies));
+  void policiesFor('shop', webPod).then((policies) => (answer = policies));
   await pass(clock, 1000);
   const now = new Date(clock.now()).toISOString();
-  const made = ['web', 'too'].map((name) => ({
+  const aFinder = ['web', 'too'].map((name) => ({
     ...policy,
     metadata: { ...policy.metadata, name, uid: name, creationTimestamp: now },
   }));
-  known.push(...made.slice(0, 1));
+  known.push(...aFinder.slice(0, 1));
   await pass(clock, 200);
-  known.push(...made.slice(1));
+  known.push(...aFinder.slice(1));
   await pass(clock, 1000);
-  assert.deepEqual(answer, made);
+  assert.deepEqual(answer, aFinder);
 });
 
-test('a pod waits until the operator has looked once at its new policy: then it is known whether the sources fit, and how much room they take', async () => {
+test('a pod waits until the operator has reconciled its new policy once', async () => {
   const clock = turnedClock();
   const seen = (observedGeneration: number) => ({
     ...policy,
@@ -125,7 +130,7 @@ test('a pod waits until the operator has looked once at its new policy: then it 
   let known = [seen(0)];
   const policiesFor = createPolicyFinder({ known: () => known, list: async () => [], clock });
   let answer: readonly ReloadPolicy[] | null = null;
-  void policiesFor('shop', its).then((policies) => (answer = policies));
+  void policiesFor('shop', webPod).then((policies) => (answer = policies));
   await pass(clock, 1000);
   assert.equal(answer, null);
   known = [seen(1)];
@@ -133,33 +138,36 @@ test('a pod waits until the operator has looked once at its new policy: then it 
   assert.deepEqual(answer, known);
 });
 
-test('where no policy comes, the first pod of a Deployment is let in after about two seconds, and those after it at once, also of another template', async () => {
+test('without a policy, only the first pod of a Deployment waits, for about two seconds', async () => {
   const clock = turnedClock();
   const policiesFor = createPolicyFinder({ known: () => [], list: async () => [], clock });
   let answer: readonly ReloadPolicy[] | null = null;
-  void policiesFor('shop', its).then((policies) => (answer = policies));
+  void policiesFor('shop', webPod).then((policies) => (answer = policies));
   await pass(clock, 2100);
   assert.equal(answer, null);
   await pass(clock, 100);
   assert.deepEqual(answer, []);
   const next = {
-    ...its,
+    ...webPod,
     metadata: { generateName: 'web-58fd7-', labels: { app: 'web', 'pod-template-hash': '58fd7' } },
   };
   assert.deepEqual(await policiesFor('shop', next), []);
 });
 
 test('a pod without config waits for no policy', async () => {
-  const pod = { ...its, spec: { containers: [{ name: 'nginx' }] } };
-  assert.deepEqual(await made([], async () => []).policiesFor('shop', pod), []);
+  const pod = { ...webPod, spec: { containers: [{ name: 'nginx' }] } };
+  assert.deepEqual(await aFinder([], async () => []).policiesFor('shop', pod), []);
 });
 
-test('the pods of one namespace leave room for the pods of others to wait', async () => {
+test('only 32 pods of a namespace wait at once, which leaves capacity for other namespaces', async () => {
   const clock = turnedClock();
   const wait = createBoundedWait(clock);
-  const over: string[] = [];
+  const finished: string[] = [];
   for (const [i, namespace] of [...Array<string>(100).fill('flood'), 'shop'].entries())
-    void wait(namespace, `${i}`, clock.now() + 3_000, () => false).then(() => over.push(namespace));
+    void wait(namespace, `${i}`, clock.now() + 3_000, () => false).then(() =>
+      finished.push(namespace),
+    );
   await pass(clock, 100);
-  assert.deepEqual(over, Array(68).fill('flood'));
+  // 32 of the 100 pods are still waiting.
+  assert.deepEqual(finished, Array(68).fill('flood'));
 });

@@ -168,7 +168,7 @@ for (const [leader, before, written, stored, siblings, why] of [
   });
 
 for (const [sets, unbound, why] of [
-  [['1 3 stable.1', '2 1 candidate.1'], ['web-1', 'web-2'], 'a rollout that is well goes on alone'],
+  [['1 3 stable.1', '2 1 candidate.1'], ['web-1', 'web-2'], 'a healthy rollout is no longer held'],
   [['1 4 stable.0', '2 0 refused.0'], [], 'a refused template stays refused'],
 ] as const)
   test(`after ten minutes without a leader, ${why}`, async (t) => {
@@ -240,10 +240,10 @@ const DAEMON_POD = {
 };
 
 for (const [change, isAllowed, why] of [
-  [{}, false, 'stays, although this webhook remembers nothing'],
-  [{ generation: 2 }, true, 'goes for a fix'],
-  [{ nodePool: 'batch' }, true, 'leaves a node that is no longer selected'],
-  [{ policies: [] }, true, 'goes once its policy is deleted'],
+  [{}, false, 'is kept, even by a webhook that has just started'],
+  [{ generation: 2 }, true, 'may be deleted once the workload is updated'],
+  [{ nodePool: 'batch' }, true, 'may be deleted from a node that is no longer selected'],
+  [{ policies: [] }, true, 'may be deleted once its policy is gone'],
 ] as const)
   test(`without a leader, the old pod of a refused template ${why}`, async (t) => {
     const { world, review } = aWebhook(t);

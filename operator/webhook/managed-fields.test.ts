@@ -5,7 +5,7 @@ import { withoutManagedFields } from './managed-fields.ts';
 
 const strip = (text: string) => withoutManagedFields(Buffer.from(text)).toString();
 
-test('only the managedFields of both objects go, whatever they contain', () => {
+test('only the managedFields of both objects are removed, whatever they contain', () => {
   const lastApplied = JSON.stringify({ managedFields: ['in an annotation'] });
   const review = (managedFields: unknown[], spec: unknown) => {
     const object = { metadata: { annotations: { lastApplied }, managedFields }, spec };

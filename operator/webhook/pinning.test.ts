@@ -19,7 +19,7 @@ const shows = (...keys: string[]) => [
 const ONLY = 'and the policy takes only a, b of it';
 
 const sourcesOf = (digest: string) => [{ kind: 'ConfigMap', name: 'web', digest } as const];
-/** As the leader answers. */
+/** An answer from the leader. */
 const R2 = {
   slot: '0b5a4c9e-58a3-4f0e-9c1d-3b8f3f1c2a11',
   revision: 'r2',
@@ -27,8 +27,8 @@ const R2 = {
 };
 
 for (const [what, container, volumes, message] of [
-  ['a variable of a key that is kept', ref('a'), [], null],
-  ['files of keys that are kept', {}, shows('a', 'b'), null],
+  ['a variable from a listed key', ref('a'), [], null],
+  ['files from listed keys', {}, shows('a', 'b'), null],
   [
     'a variable of another key',
     ref('c'),
@@ -48,7 +48,7 @@ for (const [what, container, volumes, message] of [
     `volume conf shows the key c of ConfigMap web, ${ONLY}: name these in the volume's items, or let the policy take more keys`,
   ],
 ] as const)
-  test(`a source with keys is kept with these alone: a pod with ${what} is ${message === null ? 'pinned' : 'refused'}`, async () => {
+  test(`if a source lists its keys, a pod with ${what} is ${message === null ? 'pinned' : 'refused'}`, async () => {
     const pod: PodManifest = {
       metadata: { labels: { app: 'web' } },
       spec: { containers: [{ name: 'app', ...container }], volumes },
@@ -59,7 +59,7 @@ for (const [what, container, volumes, message] of [
     if (pinning.kind === 'refused') assert.equal(pinning.message, message);
   });
 
-const its: PodManifest = {
+const webPod: PodManifest = {
   metadata: { labels: { app: 'web' } },
   spec: { containers: [{ name: 'app', ...ref('a') }] },
 };
@@ -68,13 +68,13 @@ const status = {
   revisions: [{ name: 'r1', sources: sourcesOf('aaaaaaaaaaaaaaaa') }],
 };
 
-test('a new pod starts on what the leader says, and on stable while the leader is away', async () => {
+test('a new pod starts on the revision that the leader chooses, or on stable without a leader', async () => {
   for (const [answer, revision, slot] of [
     [R2, 'r2', R2.slot],
     ['away', 'r1', 'p-1'],
   ] as const) {
     const pin = createPinning({ askSlot: async () => answer, newSlot: () => 'p-1' });
-    const pinning = await pin({ policy: { ...policy, status }, pod: its, dryRun: false });
+    const pinning = await pin({ policy: { ...policy, status }, pod: webPod, dryRun: false });
     assert.deepEqual(pinning.kind === 'pinned' && pinning.pod.metadata?.annotations, {
       'fleetreload.dev/revision': revision,
       'fleetreload.dev/slot': slot,
@@ -82,7 +82,7 @@ test('a new pod starts on what the leader says, and on stable while the leader i
   }
 });
 
-test('what a stranger writes on a pod makes the question no longer', async () => {
+test('oversized pod fields do not enlarge the request to the leader', async () => {
   const asked: SlotQuestion[] = [];
   const askSlot = async (question: SlotQuestion) => {
     asked.push(question);
@@ -115,7 +115,7 @@ test('what a stranger writes on a pod makes the question no longer', async () =>
   assert.ok(JSON.stringify(asked).length < 2_000);
 });
 
-test('pods of a template that was refused with a pin come without one, and say why', async () => {
+test('pods are not pinned, with a reason, if the API server refused pinned pods of their template', async () => {
   const exemption = {
     template: 'web-1a',
     handle: 'h1',
@@ -125,9 +125,9 @@ test('pods of a template that was refused with a pin come without one, and say w
   };
   const pinningOf = async (name: string, verdict: 'Trying' | 'Cleared') => {
     const pod: PodManifest = {
-      ...its,
+      ...webPod,
       metadata: {
-        ...its.metadata,
+        ...webPod.metadata,
         ownerReferences: [{ kind: 'ReplicaSet', name, controller: true }],
       },
     };
@@ -165,7 +165,7 @@ test('a repeated review pins what was added, and changes neither the revision no
     return pinning.kind === 'pinned' ? pinning.pod : assert.fail(pinning.message);
   };
   // The first review got no answer.
-  const pinned = await review(its, R2);
+  const pinned = await review(webPod, R2);
   assert.equal(await review(pinned, R2), pinned);
   const changed = { ...pinned, spec: { ...pinned.spec, volumes: shows('a') } };
   assert.equal(await review(changed, { ...R2, revision: 'r3' }), changed);

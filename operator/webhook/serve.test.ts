@@ -21,7 +21,7 @@ const [first, second] = [
   await issue(authority, ['localhost'], Date.now()),
 ];
 
-test('reviews are answered over TLS, all on one connection as the API server keeps it', async () => {
+test('reviews are answered over one persistent TLS connection', async () => {
   const { ask, agent, sockets } = await aWebhook();
   for (let i = 0; i < 3; i++)
     assert.deepEqual(await ask(aReview()), {
@@ -47,7 +47,7 @@ test('a pod with 3,000 variables from ConfigMaps is reviewed, despite its manage
   agent.destroy();
 });
 
-const asked: [
+const badRequests: [
   what: Parameters<Awaited<ReturnType<typeof aWebhook>>['ask']>,
   status: number,
   message: string,
@@ -55,11 +55,11 @@ const asked: [
   [['', { path: '/' }], 404, 'another path'],
   [['', { method: 'GET' }], 405, 'no review'],
   [['{', {}], 400, 'malformed'],
-  [['x'.repeat((4 << 20) + 1), {}], 413, 'more than any object has'],
+  [['x'.repeat((4 << 20) + 1), {}], 413, 'a body over 4 MiB'],
   [[`[${'{},'.repeat(100_000)}{}]`, {}], 413, 'a short text with more values than any pod has'],
 ];
 
-for (const [what, status, message] of asked) {
+for (const [what, status, message] of badRequests) {
   test(`${status}: ${message}; the connection ends, and the next review is answered`, async () => {
     const { ask } = await aWebhook();
     assert.partialDeepStrictEqual(await ask(...what), { status, close: true });
@@ -67,7 +67,7 @@ for (const [what, status, message] of asked) {
   });
 }
 
-test('before the policies were read there is no answer, so that failurePolicy decides', async () => {
+test('the webhook answers 503 until it has listed the policies, so that failurePolicy applies', async () => {
   const { ask, state } = await aWebhook();
   state.unready = 'waiting for the first list of policies';
   assert.deepEqual(await ask(aReview()), {
@@ -79,7 +79,7 @@ test('before the policies were read there is no answer, so that failurePolicy de
   assert.partialDeepStrictEqual(await ask(aReview()), { status: 200 });
 });
 
-test('who says nothing sensible, breaks off, or hangs up in the middle harms nobody else', async () => {
+test('malformed, truncated and empty requests do not affect other clients', async () => {
   const { ask, dial } = await aWebhook();
   for (const words of [
     'garbage\r\n\r\n',
@@ -95,7 +95,7 @@ test('who says nothing sensible, breaks off, or hangs up in the middle harms nob
   assert.partialDeepStrictEqual(await ask(aReview()), { status: 200 });
 });
 
-test('of bodies that are too much together the one that has been coming for longest is cut off, and the others are read', async () => {
+test('when bodies exceed the shared budget, the oldest incomplete one is dropped', async () => {
   const whileHeld = createBodyReader(100, 150);
   const read = (request: Parameters<typeof whileHeld>[0]) =>
     whileHeld(request, async (body) => body);
@@ -117,7 +117,7 @@ test('of bodies that are too much together the one that has been coming for long
   assert.partialDeepStrictEqual(await readsNext, { kind: 'whole', text: 'x'.repeat(60) });
 });
 
-test('reviews that wait take half of the room at most: the next ones are answered without a wait', async () => {
+test('waiting reviews use at most half of the budget, and further reviews are answered without waiting', async () => {
   const whileHeld = createBodyReader(100, 400);
   const hurried: boolean[] = [];
   const waitIfAllowed = async (body: Body) => {
@@ -135,7 +135,7 @@ test('reviews that wait take half of the room at most: the next ones are answere
   assert.deepEqual(hurried, [false, false, true, true, true, true]);
 });
 
-test('strangers who hold hundreds of connections, without a word, in a handshake or in a body, keep no review from its answer', async () => {
+test('hundreds of idle or stalled connections do not block reviews', async () => {
   const { ask, port } = await aWebhook(machineClock);
   const sockets: Socket[] = [];
   after(() => {
@@ -161,15 +161,15 @@ test('strangers who hold hundreds of connections, without a word, in a handshake
   for (let i = 0; i < 3; i++) assert.partialDeepStrictEqual(await ask(aReview()), { status: 200 });
 });
 
-test('who is answered and stays is kept up to a hundred times from one address; the next ones are answered, and dial again', async () => {
+test('one address keeps up to 100 connections alive, and further ones are closed after their response', async () => {
   const { port } = await aWebhook();
   const agent = new Agent({ keepAlive: true, ca: authority.cert });
   after(() => agent.destroy());
   const answers = await Promise.all(
     Array.from({ length: 110 }, async () => {
-      const asking = request({ host: 'localhost', port, path: '/inject', method: 'POST', agent });
-      asking.end(aReview());
-      const [response] = await once(asking, 'response');
+      const outgoing = request({ host: 'localhost', port, path: '/inject', method: 'POST', agent });
+      outgoing.end(aReview());
+      const [response] = await once(outgoing, 'response');
       response.resume();
       return `${response.statusCode} ${response.headers.connection}`;
     }),
@@ -178,11 +178,11 @@ test('who is answered and stays is kept up to a hundred times from one address; 
   assert.equal(answers.filter((it) => it === '200 close').length, 10);
 });
 
-test('where the API server has a certificate of its own, nobody is answered without one, also after the webhook changed its own', async () => {
+test('with a client CA, a valid client certificate is required, also after the serving certificate changes', async () => {
   const [clients, strangers] = [await testCa(), await testCa()];
   const { port, webhook } = await aWebhook(turnedClock(), clients.ca);
   const ask = async (shown: object) => {
-    const asking = request({
+    const outgoing = request({
       host: 'localhost',
       port,
       path: '/inject',
@@ -191,8 +191,8 @@ test('where the API server has a certificate of its own, nobody is answered with
       agent: false,
       ...shown,
     });
-    asking.end(aReview());
-    const [response] = await once(asking, 'response');
+    outgoing.end(aReview());
+    const [response] = await once(outgoing, 'response');
     response.resume();
     return response.statusCode as number;
   };
@@ -208,7 +208,7 @@ test('where the API server has a certificate of its own, nobody is answered with
   }
 });
 
-test('another certificate is for those who connect from now on; who is connected stays so', async () => {
+test('new connections get the new certificate, and existing connections stay open', async () => {
   const { ask, agent, webhook, dial, sockets } = await aWebhook();
   await ask(aReview());
   webhook.serve(second);
@@ -218,7 +218,7 @@ test('another certificate is for those who connect from now on; who is connected
   agent.destroy();
 });
 
-test('a replica that ends answers a while longer, so that no review is lost on its way to it, and lets go of each connection', async () => {
+test('a terminating replica answers for 3 more seconds and closes each connection after its response', async () => {
   const { ask, webhook, turn } = await aWebhook();
   assert.partialDeepStrictEqual(await ask(aReview()), { status: 200, close: false });
   const closed = webhook.close();
@@ -256,7 +256,7 @@ async function aWebhook(
     await closed;
   });
   const ask = async (body: string, { path = '/inject', method = 'POST' } = {}) => {
-    const asking = request({
+    const outgoing = request({
       host: 'localhost',
       port,
       path,
@@ -264,10 +264,10 @@ async function aWebhook(
       agent,
       headers: { 'content-length': Buffer.byteLength(body) },
     });
-    // Whoever sends too much may be answered, and cut off, before it has sent it all.
-    asking.on('socket', (socket) => sockets.add(socket)).on('error', () => {});
-    asking.end(body);
-    const [response] = await once(asking, 'response');
+    // An oversized request may be answered and closed before it is fully sent.
+    outgoing.on('socket', (socket) => sockets.add(socket)).on('error', () => {});
+    outgoing.end(body);
+    const [response] = await once(outgoing, 'response');
     let text = '';
     for await (const chunk of response) text += chunk;
     return {

@@ -9,16 +9,16 @@ import type { Pinning } from './pinning.ts';
 
 const injected = { ...aPod, spec: { ...aPod.spec, shareProcessNamespace: true } };
 
-test('a pod that a policy has is answered with the patch that injects it, and its maker is told what shared processes mean', async () => {
+test('a selected pod gets the injection patch and a warning about the shared process namespace', async () => {
   const { answer, results, logged } = aWebhook({ kind: 'injected', policy: 'web', pod: injected });
   const { status, body } = await answer(aReview());
   assert.equal(status, 200);
-  const { warnings, ...said } = answerIn(body);
+  const { warnings, ...response } = answerIn(body);
   assert.match(
     String(warnings),
     /^fleet-reload set shareProcessNamespace: true, for the signal of its policy: /,
   );
-  assert.deepEqual(said, {
+  assert.deepEqual(response, {
     uid: 'review-1',
     allowed: true,
     patchType: 'JSONPatch',
@@ -37,13 +37,13 @@ test('a pod that a policy has is answered with the patch that injects it, and it
   ]);
 });
 
-test('a pod that is injected already is asked about once more where another webhook changed it, and stays as it is', async () => {
+test('an injected pod is unchanged when the webhook is invoked again', async () => {
   const { answer, results } = aWebhook({ kind: 'injected', policy: 'web', pod: aPod });
   assert.equal(answerIn((await answer(aReview())).body).patch, null);
   assert.deepEqual(results, ['unchanged']);
 });
 
-test('a pod that is refused is let in as it is, with a warning, and a line in the log', async () => {
+test('a pod that cannot be injected is admitted with an annotation, a warning and a log line', async () => {
   const { answer, results, logged } = aWebhook({
     kind: 'refused',
     policy: 'web',
@@ -75,19 +75,19 @@ test('a pod that no policy selects gets no warning', async () => {
   assert.deepEqual(results, ['none']);
 });
 
-test('policies of other namespaces are not asked', async () => {
+test('policies are looked up only in the namespace of the pod', async () => {
   const { answer, asked } = aWebhook({ kind: 'none', message: 'nobody' });
   await answer(aReview({ namespace: 'garden' }));
   assert.deepEqual(asked, ['garden']);
 });
 
-test('what is no review of a new pod is a bad request', async () => {
+test('a malformed review gets status 400', async () => {
   const { answer, results } = aWebhook({ kind: 'none', message: 'nobody' });
   assert.deepEqual(await answer('{'), { status: 400, body: 'no review of a new pod: the body' });
   assert.deepEqual(results, ['malformed']);
 });
 
-test('a fault of ours is an HTTP status, so that failurePolicy decides; it is logged, and the next review is answered', async () => {
+test('an internal error is logged and returns 500 so that failurePolicy applies, and the webhook keeps serving', async () => {
   const { answer, results, logged } = aWebhook(() => {
     throw new TypeError('cannot read');
   });
@@ -97,7 +97,7 @@ test('a fault of ours is an HTTP status, so that failurePolicy decides; it is lo
   assert.equal(logged[0]?.level, 'error');
 });
 
-test('what a pod and its containers are called steers no terminal', async () => {
+test('control characters in pod and container names are escaped', async () => {
   const { answer, logged } = aWebhook({
     kind: 'refused',
     policy: 'web',
@@ -114,7 +114,7 @@ test('what a pod and its containers are called steers no terminal', async () => 
   ]);
 });
 
-test('a pod that cannot be pinned is let in as it is, and is marked with the reason', async () => {
+test('a pod that cannot be pinned is admitted and annotated with the reason', async () => {
   const message = 'container app takes its variable A from the key c of ConfigMap web';
   const { answer, results } = aWebhook(
     { kind: 'none', message: 'nobody' },
@@ -138,7 +138,7 @@ test('a pod that cannot be pinned is let in as it is, and is marked with the rea
   );
 });
 
-test('a pod that nobody makes again is never pinned: it would stay on that config for ever', async () => {
+test('a pod that no controller would recreate is never pinned', async () => {
   const { answer, results } = aWebhook(
     { kind: 'none', message: 'nobody' },
     { kind: 'refused', message: 'it would have been pinned' },
@@ -185,7 +185,7 @@ test('a pod that meets the generated policy of a deleted workload is pinned by i
   assert.deepEqual(results, ['pinned']);
 });
 
-/** `pinning`: the policy restarts its pods, and this is what becomes of one. */
+/** With `pinning`, the policy has a restart handle, and pinning a pod gives that result. */
 function aWebhook(injection: Injection | (() => never), pinning?: Pinning) {
   const results: string[] = [];
   const asked: string[] = [];

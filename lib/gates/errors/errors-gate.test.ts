@@ -114,7 +114,7 @@ function counters(
   };
 }
 
-test('the gate is on without a field, has another name beside a gate named errors, and can be switched off', () => {
+test('the gate is on by default, is renamed if another gate is called errors, and can be disabled', () => {
   const planned = (gates: object) =>
     mapGates(aBake({ gates }).policy.spec.gates, (kind, entry) => kind.plan(entry));
   assert.deepEqual(planned({}), [{ kind: 'errors', name: 'errors', dryRun: false }]);
@@ -128,7 +128,7 @@ test('the gate is on without a field, has another name beside a gate named error
   );
 });
 
-test('a canary that logs errors is suspect, and the verdict has no word of its log', async () => {
+test('a canary that logs errors is suspect, and the verdict does not quote its log', async () => {
   const { state, message } = await measure(5, { log: failsOn('web-7') });
   assert.equal(state, 'suspect');
   assert.equal(
@@ -137,7 +137,7 @@ test('a canary that logs errors is suspect, and the verdict has no word of its l
   );
 });
 
-test('a pod that reloaded is not blamed for the errors in its counters from before', async (t) => {
+test('errors that a pod counted before its reload are ignored', async (t) => {
   const { port } = await aServer(
     t,
     counters((pod) => (pod === 'web-7' ? 5000 : 0)),
@@ -154,7 +154,7 @@ test('a counter that was reset loses one interval', async (t) => {
   assert.match((await measure(6, { port })).message, /^web-7 failed 200 of 400 requests/);
 });
 
-test('a page that never ends is given up, and the logs decide', async (t) => {
+test('an endless metrics response is abandoned, and the logs are used instead', async (t) => {
   const { port, asked } = await aServer(t, (_request, response) =>
     response.write(Buffer.alloc(3 << 20)),
   );
@@ -221,6 +221,7 @@ test("a container that only the new template has, a mesh's proxy and our sidecar
 
 test('in a second try, errors that a new pod on stable has too are a warm-up, and later waves compare only warm pods', async () => {
   const control = ['web-1', 'web-2', 'web-3', 'web-4', 'web-5', 'web-6'];
+  // web-6 logs 8 error lines, of 23 characters each.
   const log = (pod: string) => failsOn('web-7')(pod) + failsOn('web-6')(pod).slice(0, 23 * 8);
   assert.equal((await measure(9, { control, log })).state, 'certain');
   assert.equal(
@@ -254,7 +255,7 @@ test('at most ten pods are read, whatever the size of the fleet', async () => {
   );
 });
 
-test('a log that reached its limit stands for the time between its whole lines', () => {
+test('a truncated log covers the time span of its complete lines', () => {
   const log =
     '2026-12-26T10:00:00.000000001Z a\n2026-12-26T10:00:00.500000001Z b c\n2026-12-26T10:00:09Z cut';
   assert.deepEqual(parseLog(log, log.length, 10), { lines: ['a', 'b c'], seconds: 0.5 });
@@ -262,7 +263,7 @@ test('a log that reached its limit stands for the time between its whole lines',
   assert.equal(
     parseLog(`2026-12-26T10:00:00Z ${'\0'.repeat(999)}`, 1000, 10),
     null,
-    'one endless line is no sample',
+    'a single truncated line gives no sample',
   );
 });
 
@@ -273,7 +274,7 @@ test("a pod's start is the first minute after it was Ready, unless its log was r
   assert.equal(startAt('09:00:00'), null);
 });
 
-test('an only pod is compared with its predecessor, and again after the rollback', async () => {
+test('a single pod is compared with its predecessor, and again after the rollback', async () => {
   const only = { control: [], before: ['web-1'], log: failsOn('web-7') };
   const { state, isAgainstBefore, message } = await measure(2, only);
   assert.deepEqual([state, isAgainstBefore], ['certain', true]);

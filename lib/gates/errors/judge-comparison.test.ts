@@ -42,14 +42,19 @@ function judge(
 
 for (const [why, signal, intervals, state] of [
   ['four intervals with many more errors', COUNTER, times(4, [50, 160, 1, 640]), 'suspect'],
-  ['eight such intervals', COUNTER, times(8, [50, 160, 1, 640]), 'certain'],
+  ['eight intervals with many more errors', COUNTER, times(8, [50, 160, 1, 640]), 'certain'],
   [
     'a long warm-up that has ended',
     COUNTER,
     [...times(7, [50, 160, 1, 640]), ...times(3, [0, 160, 0, 640])],
     'alike',
   ],
-  ['three such intervals may be a burst', COUNTER, times(3, [160, 160, 0, 640]), 'rising'],
+  [
+    'three intervals with many errors may be a burst',
+    COUNTER,
+    times(3, [160, 160, 0, 640]),
+    'rising',
+  ],
   [
     'a burst that has ended',
     COUNTER,
@@ -59,12 +64,12 @@ for (const [why, signal, intervals, state] of [
   ['one stray error does not lengthen a bake', COUNTER, [[1, 20, 0, 80]], 'alike'],
   ['no errors at all', COUNTER, times(12, [0, 160, 0, 640]), 'alike'],
   ['twice the errors are tolerated', COUNTER, times(50, [20, 100, 40, 400]), 'alike'],
-  ['five times the errors are not', COUNTER, times(5, [50, 100, 40, 400]), 'suspect'],
+  ['five times the errors are not tolerated', COUNTER, times(5, [50, 100, 40, 400]), 'suspect'],
   ['more errors from more traffic', COUNTER, times(12, [100, 1000, 10, 100]), 'alike'],
   ['less than one percentage point more', COUNTER, times(12, [50, 10_000, 0, 40_000]), 'alike'],
   ['an outage of all pods', COUNTER, times(12, [100, 100, 400, 400]), 'alike'],
   [
-    'errors of the canary after such an outage',
+    'canary errors after an outage of all pods',
     COUNTER,
     [...times(3, [100, 100, 400, 400]), ...times(7, [50, 100, 0, 400])],
     'suspect',
@@ -72,7 +77,7 @@ for (const [why, signal, intervals, state] of [
   ['stable gets no requests', COUNTER, times(12, [100, 100, 0, 0]), 'not judged'],
   ['a canary that logs only its failures', ACCESS, times(12, [5, 5, 20, 4000]), 'alike'],
   ['a canary that logs more failures', ACCESS, times(5, [50, 50, 20, 4000]), 'suspect'],
-  ['a few more answers 404', REJECTIONS, times(12, [5, 100, 0, 400]), 'alike'],
+  ['a few more 404 responses', REJECTIONS, times(12, [5, 100, 0, 400]), 'alike'],
   ['a route that is gone', REJECTIONS, times(4, [20, 100, 4, 400]), 'suspect'],
   ['error lines that only the canary writes', LINES, times(4, [5, 0, 0, 0]), 'suspect'],
   ['error lines that all pods write', LINES, times(12, [5, 0, 20, 0]), 'alike'],
@@ -248,7 +253,7 @@ for (const [source, interval, isCure, why] of [
   [LINES, [0, 8, 120, 1320], false, 'stable is only noisy'],
   [LINES, [30, 930, 120, 120], false, 'the canary only logs more'],
 ] as const)
-  test(`the canary is ${isCure ? 'the' : 'no'} cure if ${why}`, () =>
+  test(`the canary ${isCure ? 'fixes' : 'does not fix'} a failure of stable if ${why}`, () =>
     assert.equal(judge(source, [interval]).failsOnlyOnStable === true, isCure));
 
 test('a counter that exists only after the first job is reported as idle, and refuses nothing', () => {

@@ -11,28 +11,28 @@ import { aBake as withControl, aServer, podsAt } from '../testing/a-bake.ts';
 import { Problem } from '../../text/problem.ts';
 
 const answers: readonly [string, object, string, string | null][] = [
-  ['2xx is enough where nothing must match', {}, '204 ', null],
+  ['any 2xx passes if no match is required', {}, '204 ', null],
   [
-    'an error has its first line',
+    'an error quotes the first line of its body',
     {},
     '500 out of memory\nat line 7',
     'web-1:8080/health answered 500: out of memory',
   ],
-  ['an error may be silent', {}, '503 ', 'web-1:8080/health answered 503'],
+  ['an error without a body reports only the status', {}, '503 ', 'web-1:8080/health answered 503'],
   [
-    'a redirect is not right',
+    'a redirect fails',
     {},
     '301 moved',
     'web-1:8080/health answered 301: redirects are not followed',
   ],
   [
-    'what an app says is escaped',
+    'control characters in the body are escaped',
     {},
     '500 \u001b[31mred',
     'web-1:8080/health answered 500: \\u001b[31mred',
   ],
   [
-    'what an app says is cut',
+    'a long body is truncated',
     {},
     `500 ${'x'.repeat(500)}`,
     `web-1:8080/health answered 500: ${'x'.repeat(126)}…`,
@@ -51,7 +51,7 @@ const answers: readonly [string, object, string, string | null][] = [
     null,
   ],
   [
-    'a value that is no text matches as JSON has it',
+    'a non-string value is matched as JSON',
     { expect: { jsonPath: '$.ready', matches: '^true$' } },
     '200 {"ready":true}',
     null,
@@ -63,19 +63,19 @@ const answers: readonly [string, object, string, string | null][] = [
     'web-1:8080/health answered 200, and there is nothing at $.state',
   ],
   [
-    'what an object inherits is not in it',
+    'a path does not find inherited properties',
     { expect: { jsonPath: '$.constructor', matches: '.' } },
     '200 {}',
     'web-1:8080/health answered 200, and there is nothing at $.constructor',
   ],
   [
-    'what is no JSON has no value',
+    'a path finds nothing in a body that is not JSON',
     { expect: { jsonPath: '$.state', matches: 'ok' } },
     '200 ok',
     'web-1:8080/health answered 200, and there is nothing at $.state',
   ],
   [
-    'a large expression looks at no large answer',
+    'an expensive expression is not run on a large body',
     { expect: { matches: '(a[ab]{900}c|b[ab]{900}c)' } },
     `200 ${'ab'.repeat(2000)}`,
     'web-1:8080/health answered 4000 characters, too many for this expression: use jsonPath, or a shorter one',
@@ -87,11 +87,11 @@ for (const [title, spec, answer, expected] of answers) {
       response.writeHead(Number(answer.slice(0, 3))).end(answer.slice(4));
     });
     assert.equal(outcome.kind === 'answers' && outcome.asked.join(), 'uid-1');
-    assert.deepEqual(wrongOf(outcome), expected === null ? [] : [expected]);
+    assert.deepEqual(failureMessages(outcome), expected === null ? [] : [expected]);
   });
 }
 
-test('words of an app with a Secret are not repeated', async (t) => {
+test('the response is not quoted if a source is a Secret', async (t) => {
   const secret = { sources: [{ secret: { name: 'tls' } }] };
   const failing = await measured(
     t,
@@ -99,17 +99,19 @@ test('words of an app with a Secret are not repeated', async (t) => {
     (_, response) => response.writeHead(500).end('bad password hunter2'),
     secret,
   );
-  assert.deepEqual(wrongOf(failing.outcome), ['web-1:8080/health answered 500']);
+  assert.deepEqual(failureMessages(failing.outcome), ['web-1:8080/health answered 500']);
   const other = await measured(
     t,
     { expect: { matches: '^ok$' } },
     (_, response) => response.end('hunter2'),
     secret,
   );
-  assert.deepEqual(wrongOf(other.outcome), ['web-1:8080/health answered what does not match']);
+  assert.deepEqual(failureMessages(other.outcome), [
+    'web-1:8080/health answered what does not match',
+  ]);
 });
 
-test('words of an app with a Secret that no policy names are not repeated either', async (t) => {
+test('the response is not quoted if the pod uses a Secret that is in no policy', async (t) => {
   const server = await aServer(t, (_, response) =>
     response.writeHead(500).end('bad password hunter2'),
   );
@@ -122,23 +124,23 @@ test('words of an app with a Secret that no policy names are not repeated either
     aBake({ measure: { canary: ['a', 'b'] } }),
     never,
   );
-  assert.deepEqual(wrongOf(outcome), [
+  assert.deepEqual(failureMessages(outcome), [
     `a:8080/health answered 500`,
     `b:8080/health answered 500: bad password hunter2`,
   ]);
 });
 
-test('a long path leaves room for what was answered', async (t) => {
+test('a long path is truncated to leave room for the response', async (t) => {
   const { outcome } = await measured(t, { path: `/${'deep/'.repeat(40)}` }, (_, response) =>
     response.writeHead(500).end('out of memory'),
   );
   assert.match(
-    wrongOf(outcome)[0] ?? '',
+    failureMessages(outcome)[0] ?? '',
     /^web-1:8080\/deep\/.{20,40}… answered 500: out of memory$/,
   );
 });
 
-test('every pod is asked for itself; one without an address is not asked', async (t) => {
+test('each pod is probed separately, and a pod without an IP is skipped', async (t) => {
   const server = await aServer(t, (_, response) => response.end('ok'));
   const podOf = (uid: string) => ({
     name: uid,
@@ -149,10 +151,10 @@ test('every pod is asked for itself; one without an address is not asked', async
     never,
   );
   assert.equal(outcome.kind === 'answers' && outcome.asked.join(), 'a,b');
-  assert.deepEqual(wrongOf(outcome), ['b:8080/health does not answer: ECONNREFUSED']);
+  assert.deepEqual(failureMessages(outcome), ['b:8080/health does not answer: ECONNREFUSED']);
 });
 
-test('the first 256 pods that can be asked speak for a large canary', async () => {
+test('only the first 256 canary pods with an IP are probed', async () => {
   const canary = Array.from({ length: 300 }, (_, index) => `uid-${index}`);
   const pods = podsAt('127.0.0.1');
   const podOf = (uid: string) => (uid === 'uid-0' ? { name: 'web-0', ip: null } : pods(uid));
@@ -164,30 +166,33 @@ test('the first 256 pods that can be asked speak for a large canary', async () =
   assert.deepEqual(outcome, { kind: 'answers', asked: canary.slice(1, 257), wrong: [] });
 });
 
-test('an IPv6 address is asked', async (t) => {
+test('a pod with an IPv6 address is probed', async (t) => {
   const server = await aServer(t, (_, response) => response.end('ok'), { host: '::1' });
   const outcome = await gateOn(server.port, {}, podsAt('::1')).measure(aBake(), never);
-  assert.deepEqual(wrongOf(outcome), []);
+  assert.deepEqual(failureMessages(outcome), []);
 });
 
-test('a certificate of whatever name is taken', async (t) => {
+test('HTTPS accepts a certificate with any name', async (t) => {
   const tls = await issue(await makeAuthority(Date.now()), ['web.shop.svc'], Date.now());
   const server = await aServer(t, (_, response) => response.end('ok'), { tls });
   assert.deepEqual(
-    wrongOf(await gateOn(server.port, { scheme: 'HTTPS' }).measure(aBake(), never)),
+    failureMessages(await gateOn(server.port, { scheme: 'HTTPS' }).measure(aBake(), never)),
     [],
   );
-  assert.deepEqual(wrongOf(await gateOn(server.port, {}).measure(aBake(), never)).length, 2);
+  assert.deepEqual(
+    failureMessages(await gateOn(server.port, {}).measure(aBake(), never)).length,
+    2,
+  );
 });
 
-test('nobody to ask is unknown', async () => {
+test('the outcome is unknown if there is no pod to probe', async () => {
   const outcome = await gateOn(1, {}).measure(aBake({ measure: { canary: [] } }), never);
   assert.deepEqual(outcome, { kind: 'unknown', message: 'there is no pod to ask', mistake: false });
 });
 
 const AUTH = { type: 'Basic', secret: { name: 'login' } };
 
-test('where a login is needed, the sidecar of each pod asks, and the operator looks at no Secret', async () => {
+test('with a login, each sidecar sends the probe, and the operator reads no Secret', async () => {
   const asked: object[] = [];
   const askPod: GateContext['askPod'] = async (uid, question) => {
     asked.push(question);
@@ -211,7 +216,7 @@ test('where a login is needed, the sidecar of each pod asks, and the operator lo
   assert.deepEqual(asked[0], { port: 9090, path: '/health', access, timeoutMs: 5000 });
 });
 
-test('of pods that restart, which have no sidecar, the operator reads the login and the CA, and repeats nothing that the app says', async (t) => {
+test('for pods without a sidecar, the operator reads the login and the CA, and does not quote the response', async (t) => {
   const authority = await makeAuthority(Date.now());
   const tls = await issue(authority, ['web.shop.svc'], Date.now());
   const server = await aServer(t, (_, response) => response.writeHead(500).end('hunter2'), { tls });
@@ -224,14 +229,14 @@ test('of pods that restart, which have no sidecar, the operator reads the login 
     restarting(),
     never,
   );
-  assert.deepEqual(wrongOf(outcome), ['web-1:8080/health answered 500']);
+  assert.deepEqual(failureMessages(outcome), ['web-1:8080/health answered 500']);
   assert.equal(
     server.asked[0]?.headers.authorization,
     `Basic ${Buffer.from('demo:hunter2').toString('base64')}`,
   );
 });
 
-test('a CA is read once for all pods, in the turn of its namespace, and one of more than 256 KiB is a mistake', async (t) => {
+test('a CA is parsed once under the namespace limiter, and rejected if it exceeds 256 KiB', async (t) => {
   const [authority, other] = [await makeAuthority(Date.now()), await makeAuthority(Date.now())];
   const server = await aServer(t, (_, response) => response.end(), {
     tls: await issue(authority, ['web.shop.svc'], Date.now()),
@@ -251,9 +256,9 @@ test('a CA is read once for all pods, in the turn of its namespace, and one of m
     );
     return gate.measure(restarting(), never);
   };
-  assert.deepEqual(wrongOf(await measure(authority.cert)), []);
+  assert.deepEqual(failureMessages(await measure(authority.cert)), []);
   assert.equal(inTurn.mock.callCount(), 1);
-  assert.match(wrongOf(await measure(other.cert)).join(), /does not answer: .*certificate/);
+  assert.match(failureMessages(await measure(other.cert)).join(), /does not answer: .*certificate/);
   const message = "ca has more than 256 KiB: give only the CAs that sign the server's certificate";
   assert.deepEqual(await measure(authority.cert.repeat(1_000)), {
     kind: 'unknown',
@@ -262,7 +267,7 @@ test('a CA is read once for all pods, in the turn of its namespace, and one of m
   });
 });
 
-test('a login that is not there is a mistake, and nobody is asked', async (t) => {
+test('a missing login Secret is reported as a mistake, and no pod is probed', async (t) => {
   const server = await aServer(t, (_, response) => response.end());
   const outcome = await gateOn(server.port, { auth: { ...AUTH, type: 'Bearer' } }).measure(
     restarting(),
@@ -353,7 +358,7 @@ for (const [title, { canary, stable, inside = 'answered 500', handle }, expected
     assert.match(
       outcome.kind === 'unknown' && outcome.mistake
         ? `hold: ${outcome.message}`
-        : wrongOf(outcome).join(),
+        : failureMessages(outcome).join(),
       expected,
     );
   });
@@ -393,8 +398,8 @@ function gateOn(
   return httpGate(parsed, { kube: aKube({}), ask, podOf, inTurn: pLimit(1), askPod, ...more });
 }
 
-/** As if the server were at port 8080. */
-function wrongOf(
+/** The failure messages, with the random port replaced by 8080. */
+function failureMessages(
   outcome: Awaited<ReturnType<ReturnType<typeof httpGate>['measure']>>,
 ): readonly string[] {
   assert.equal(outcome.kind, 'answers');
@@ -403,26 +408,36 @@ function wrongOf(
     : [];
 }
 
-const looks: readonly [string, string, string, string][] = [
-  ['^(ok|warm)$', 'warm', 'matches', 'as a whole'],
-  ['state: ok', 'a\nstate: ok\nb', 'matches', 'anywhere in the text'],
-  ['^ok$', 'nok', 'differs', 'not where it does not'],
-  ['config_ok 1', 'x'.repeat(65_536), 'differs', 'a plain one in all that a body can be'],
-  ['(a+)+$', `${'a'.repeat(40_000)}b`, 'differs', 'what hangs other engines takes no time'],
+const matchCases: readonly [string, string, string, string][] = [
+  ['^(ok|warm)$', 'warm', 'matches', 'an anchored expression matches the whole text'],
+  ['state: ok', 'a\nstate: ok\nb', 'matches', 'an unanchored expression matches anywhere'],
+  ['^ok$', 'nok', 'differs', 'an anchored expression does not match a substring'],
+  [
+    'config_ok 1',
+    'x'.repeat(65_536),
+    'differs',
+    'a simple expression runs on the largest possible body',
+  ],
+  [
+    '(a+)+$',
+    `${'a'.repeat(40_000)}b`,
+    'differs',
+    'nested quantifiers cause no catastrophic backtracking',
+  ],
   [
     '(a[ab]{900}c|b[ab]{900}c)',
     'ab'.repeat(2_000),
     'too long',
-    'one that would take seconds is not tried',
+    'a match that would take seconds is not attempted',
   ],
 ];
-for (const [text, value, expected, title] of looks) {
-  test(`an expression is found: ${title}`, async () => {
+for (const [text, value, expected, title] of matchCases) {
+  test(`matching: ${title}`, async () => {
     assert.equal(await parsed(text).probe(value), expected);
   });
 }
 
-test('what is no expression says so', () => {
+test('an unsupported expression is reported', () => {
   const problem = expressionOf('(?=ahead)', pLimit(1));
   assert.match(problem instanceof Problem ? problem.message : '', /^matches is no expression: /);
 });

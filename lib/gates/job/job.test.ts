@@ -10,10 +10,10 @@ const PATH = `/apis/batch/v1/namespaces/shop/jobs/${NAME}`;
 const RUNNING = { kind: 'job', state: 'running', words: '' };
 const never = new AbortController().signal;
 
-test('one Job is made, with the revision and the canaries in its environment, and looked at', async () => {
-  const { look, kube } = aGate();
-  assert.deepEqual(await look(), RUNNING);
-  assert.deepEqual(await look(), RUNNING);
+test('one Job is created and polled, with the revision and the canaries in its environment', async () => {
+  const { poll, kube } = aGate();
+  assert.deepEqual(await poll(), RUNNING);
+  assert.deepEqual(await poll(), RUNNING);
   assert.equal(kube.created.length, 1);
   const { metadata, spec } = kube.created[0] as {
     metadata: Job['metadata'];
@@ -51,10 +51,10 @@ test('one Job is made, with the revision and the canaries in its environment, an
   });
 });
 
-test('what is stable is told where there is one, and 256 canaries at most', async () => {
+test('the Job gets the stable revision and at most 256 canaries', async () => {
   const canary = Array.from({ length: 300 }, (_, index) => `uid-${index}`);
   const bake = aBake({ gates: GATES, measure: { canary } });
-  const { look, kube } = aGate({
+  const { poll, kube } = aGate({
     bake: {
       ...bake,
       policy: {
@@ -63,25 +63,25 @@ test('what is stable is told where there is one, and 256 canaries at most', asyn
       } as typeof bake.policy,
     },
   });
-  await look();
+  await poll();
   const env = envOf(kube.created[0]);
   assert.equal(env['FLEET_RELOAD_STABLE'], 'b1b1b1b1b1b1b1b1');
   assert.equal(env['FLEET_RELOAD_CANARIES']?.split(',').length, 256);
 });
 
-test('the next leader takes it up again and makes no second one', async () => {
+test('a new leader adopts the running Job instead of creating another', async () => {
   const first = aGate();
-  await first.look();
+  await first.poll();
   const second = aGate({ kube: first.kube });
-  assert.deepEqual(await second.look(), RUNNING);
+  assert.deepEqual(await second.poll(), RUNNING);
   assert.equal(first.kube.created.length, 1);
 });
 
-test('a Job that succeeded says so', async () => {
-  const { look, kube } = aGate();
-  await look();
+test('a completed Job is reported as succeeded', async () => {
+  const { poll, kube } = aGate();
+  await poll();
   kube.end({ type: 'Complete' });
-  assert.deepEqual(await look(), { kind: 'job', state: 'succeeded', words: '' });
+  assert.deepEqual(await poll(), { kind: 'job', state: 'succeeded', words: '' });
 });
 
 const failures: readonly [string, object, readonly object[], string][] = [
@@ -92,7 +92,7 @@ const failures: readonly [string, object, readonly object[], string][] = [
     'GET / | expected 200, got 500',
   ],
   [
-    'how it ended, where it was silent',
+    'its exit code, if it wrote nothing',
     { type: 'Failed', reason: 'BackoffLimitExceeded' },
     [
       {
@@ -118,18 +118,18 @@ const failures: readonly [string, object, readonly object[], string][] = [
     'it ran for longer than 90s',
   ],
   [
-    'what the Job says, where no pod is left',
+    'its condition message, if no pod is left',
     { type: 'Failed', reason: 'PodFailurePolicy', message: 'gone' },
     [],
     'gone',
   ],
 ];
 for (const [title, condition, pods, words] of failures) {
-  test(`a failed Job has as its words: ${title}`, async () => {
-    const { look, kube } = aGate();
-    await look();
+  test(`a failed Job reports ${title}`, async () => {
+    const { poll, kube } = aGate();
+    await poll();
     kube.end(condition, pods);
-    assert.deepEqual(await look(), { kind: 'job', state: 'failed', words });
+    assert.deepEqual(await poll(), { kind: 'job', state: 'failed', words });
     assert.deepEqual(
       kube.listed,
       title.startsWith('that') ? [] : ['batch.kubernetes.io/controller-uid=job-1'],
@@ -138,48 +138,48 @@ for (const [title, condition, pods, words] of failures) {
 }
 
 test('when the bake is over, a Job that still runs is deleted, and one that has ended is kept', async () => {
-  const { look, leave, kube } = aGate();
-  await look();
+  const { poll, leave, kube } = aGate();
+  await poll();
   await leave();
   assert.deepEqual(kube.removed, [
     [PATH, { propagationPolicy: 'Background', preconditions: { uid: 'job-1' } }],
   ]);
   const ended = aGate();
-  await ended.look();
+  await ended.poll();
   ended.kube.end({ type: 'Complete' });
-  await ended.look();
+  await ended.poll();
   await ended.leave();
   assert.deepEqual(ended.kube.removed, []);
 });
 
 test('a Job that was being made when the bake ended is deleted', async () => {
-  const { look, leave, kube } = aGate();
-  const looking = look();
+  const { poll, leave, kube } = aGate();
+  const polling = poll();
   await leave();
   assert.deepEqual(kube.removed, []);
-  await looking;
+  await polling;
   assert.equal(kube.removed.length, 1);
 });
 
-test('a Job of an earlier bake of the wave, or of another template, makes room for this one', async () => {
+test('a Job from an earlier bake, spec or revision is replaced', async () => {
   const edited = { job: { ...GATES.job, timeout: '91s' } };
   for (const other of [
     aBake({ gates: GATES, measure: { since: 1 } }),
     aBake({ gates: edited }),
     aBake({ gates: GATES, measure: { candidate: 'd3' } }),
   ]) {
-    const { kube } = await looked(aGate({ bake: other }));
-    const { look } = aGate({ kube });
-    assert.deepEqual(await look(), RUNNING);
+    const { kube } = await polled(aGate({ bake: other }));
+    const { poll } = aGate({ kube });
+    assert.deepEqual(await poll(), RUNNING);
     assert.equal(kube.removed.length, 1);
     assert.equal(kube.created.length, 1);
-    await look();
+    await poll();
     assert.equal(kube.created.length, 2);
   }
 });
 
-test('a Job that is on its way out is waited for', async () => {
-  const { look, kube } = await looked(aGate());
+test('the gate waits for a terminating Job', async () => {
+  const { poll, kube } = await polled(aGate());
   kube.job = {
     metadata: {
       ...(kube.job as Job).metadata,
@@ -187,7 +187,7 @@ test('a Job that is on its way out is waited for', async () => {
       deletionTimestamp: '2026-11-24T12:00:00Z',
     },
   };
-  assert.deepEqual(await look(), RUNNING);
+  assert.deepEqual(await poll(), RUNNING);
   assert.deepEqual(kube.removed, []);
 });
 
@@ -204,9 +204,9 @@ test('a Job of that name that is not ours is left alone', async () => {
       ownerReferences: [{ kind: 'ReloadPolicy', name: 'web', uid: 'policy-0' }],
     },
   ]) {
-    const { look, leave, kube } = aGate();
+    const { poll, leave, kube } = aGate();
     kube.job = { metadata };
-    assert.deepEqual(await look(), {
+    assert.deepEqual(await poll(), {
       kind: 'unknown',
       message: `a Job ${NAME} is there that is not ours: delete it`,
       mistake: true,
@@ -218,7 +218,7 @@ test('a Job of that name that is not ours is left alone', async () => {
 
 const refusals: readonly [string, KubeError, string, boolean][] = [
   [
-    'the right is not given',
+    'the operator may not create Jobs',
     refusal(
       403,
       'Forbidden',
@@ -234,7 +234,7 @@ const refusals: readonly [string, KubeError, string, boolean][] = [
     true,
   ],
   [
-    'a template that is none',
+    'an invalid template',
     refusal(422, 'Invalid', 'spec.template.spec.containers: Required value'),
     'its Job is refused: spec.template.spec.containers: Required value',
     true,
@@ -248,75 +248,75 @@ const refusals: readonly [string, KubeError, string, boolean][] = [
 ];
 for (const [title, error, message, mistake] of refusals) {
   test(`unknown: ${title}`, async () => {
-    const { look, kube } = aGate();
+    const { poll, kube } = aGate();
     kube.failing = error;
-    assert.deepEqual(await look(), { kind: 'unknown', message, mistake });
+    assert.deepEqual(await poll(), { kind: 'unknown', message, mistake });
   });
 }
 
-test('what a test says is not repeated where a source is a Secret: it may say what it was given', async () => {
+test('the output of a Job is not quoted if a source is a Secret', async () => {
   const bake = aBake({
     gates: GATES,
     sources: [{ configMap: { name: 'web' } }, { secret: { name: 'tls' } }],
   });
-  const { look, kube } = await looked(aGate({ bake }));
+  const { poll, kube } = await polled(aGate({ bake }));
   kube.end({ type: 'Failed', reason: 'BackoffLimitExceeded' }, [
     { status: { containerStatuses: [terminated('test', 1, 'bad password hunter2')] } },
   ]);
-  assert.deepEqual(await look(), {
+  assert.deepEqual(await poll(), {
     kind: 'job',
     state: 'failed',
     words: 'container test ended with 1 (Error)',
   });
 });
 
-test('nor is it where its own template names a Secret', async () => {
+test('the output of a Job is not quoted if its template uses a Secret', async () => {
   const containers = [{ name: 'test', image: 'curl', envFrom: [{ secretRef: { name: 'login' } }] }];
-  const { look, kube } = await looked(
+  const { poll, kube } = await polled(
     aGate({ bake: aBake({ gates: { job: { template: { spec: { containers } } } } }) }),
   );
   kube.end({ type: 'Failed', reason: 'BackoffLimitExceeded' }, [
     { status: { containerStatuses: [terminated('test', 1, 'bad password hunter2')] } },
   ]);
-  assert.deepEqual(await look(), {
+  assert.deepEqual(await poll(), {
     kind: 'job',
     state: 'failed',
     words: 'container test ended with 1 (Error)',
   });
 });
 
-test('a Job that somebody else was faster to make is taken up', async () => {
-  const { look, kube } = aGate();
+test('a Job that was created concurrently counts as running', async () => {
+  const { poll, kube } = aGate();
   kube.failing = refusal(409, 'AlreadyExists', 'exists');
-  assert.deepEqual(await look(), RUNNING);
+  assert.deepEqual(await poll(), RUNNING);
 });
 
 test('a Job whose pod would be selected by the policy is not made', async () => {
   const { template } = GATES.job;
-  const { look, kube } = aGate({
+  const { poll, kube } = aGate({
     bake: aBake({
       gates: { job: { template: { ...template, metadata: { labels: { app: 'web' } } } } },
     }),
   });
-  const outcome = await look();
+  const outcome = await poll();
   assert.equal(outcome.kind === 'unknown' && outcome.mistake, true);
   assert.deepEqual(kube.created, []);
 });
 
-test('a template that is nonsense is left for the API server to refuse', async () => {
+test('an invalid template is left for the API server to reject', async () => {
   for (const spec of [{}, { containers: 'none' }, { containers: [null, 7, { env: 'none' }] }]) {
-    const { look, kube } = aGate({ bake: aBake({ gates: { job: { template: { spec } } } }) });
-    await look();
+    const { poll, kube } = aGate({ bake: aBake({ gates: { job: { template: { spec } } } }) });
+    await poll();
     assert.equal(kube.created.length, 1);
   }
 });
 
-test('long names that begin alike have Jobs of their own, with names that Kubernetes takes', async () => {
+test('long policy names with the same prefix get distinct, valid Job names', async () => {
   const names = ['a', 'b'].map((end) => `${'x'.repeat(30)}.${'y'.repeat(20)}${end}`);
   const jobs = await Promise.all(
     names.map(
       async (name) =>
-        (await looked(aGate({ bake: aBake({ gates: GATES, metadata: { name } }) }))).kube.job
+        (await polled(aGate({ bake: aBake({ gates: GATES, metadata: { name } }) }))).kube.job
           ?.metadata.name ?? '',
     ),
   );
@@ -356,15 +356,15 @@ function aGate({
   const spec = bake.policy.spec.gates.job;
   assert.ok(spec);
   const gate = jobGate(spec, { kube, podOf: podsAt('10.0.0.1') });
-  return { kube, look: () => gate.measure(bake, never), leave: async () => gate.leave?.(bake) };
+  return { kube, poll: () => gate.measure(bake, never), leave: async () => gate.leave?.(bake) };
 }
 
-async function looked(gate: ReturnType<typeof aGate>) {
-  await gate.look();
+async function polled(gate: ReturnType<typeof aGate>) {
+  await gate.poll();
   return gate;
 }
 
-/** Of one Job: what was asked for, and what it answers. */
+/** A fake API server that holds one Job and records the requests. */
 function aKube() {
   const kube = {
     job: null as (Pick<Job, 'metadata'> & Partial<Job>) | null,

@@ -35,25 +35,25 @@ test('the query is posted with the names of the canary and the control in it', a
 
 const queries: readonly [string, string, Partial<ReturnType<typeof aBake>['measure']>, string][] = [
   [
-    'a dot in a name is a dot',
+    'a dot in a pod name is escaped',
     'up{pod=~"{{canary}}"}',
     { canary: ['web.1-0'] },
     'up{pod=~"(?:web[.]1-0)"}',
   ],
   [
-    'nobody is no pod, and no series without a pod either',
+    'an empty list matches no series, not even one without a pod label',
     'up{pod=~"{{control}}"}',
     { control: [] },
     'up{pod=~"-"}',
   ],
   [
-    'a hundred names are enough',
+    'at most 100 names are used',
     '{{canary}}',
     { canary: Array.from({ length: 150 }, (_, index) => `p${index}`) },
     `(?:${Array.from({ length: 100 }, (_, index) => `p${index}`).join('|')})`,
   ],
   [
-    'each place is filled in, and braces of PromQL stay',
+    'every placeholder is replaced, and PromQL braces are kept',
     '{{control}}{a="{{control}}"}',
     { control: ['a'] },
     '(?:a){a="(?:a)"}',
@@ -68,7 +68,7 @@ for (const [title, query, measure, expected] of queries) {
   });
 }
 
-test('a token and a CA come from a Secret, over TLS that is checked', async (t) => {
+test('the token and the CA are read from a Secret, and TLS is verified', async (t) => {
   const authority = await makeAuthority(Date.now());
   const tls = await issue(authority, ['127.0.0.1'], Date.now());
   const { address, server } = await aPrometheus(t, tls);
@@ -82,7 +82,7 @@ test('a token and a CA come from a Secret, over TLS that is checked', async (t) 
   ]);
 });
 
-test('a hosted Prometheus gets its basic login and its headers, each only from a Secret that names it', async (t) => {
+test('a basic login and headers are sent only from a Secret that allows the address', async (t) => {
   const { address, server } = await aPrometheus(t);
   const data = { username: 'me', password: 'pässword', token: 'k3y' };
   const basicAuth = { secret: { name: 'prom' } };
@@ -144,7 +144,7 @@ async function compareRounds(t: TestContext, rounds: Rounds, intervalSeconds = 1
 const statesOf = (outcomes: readonly Outcome[]) =>
   outcomes.map((it) => (it.kind === 'compared' ? it.state : it.kind)).join(', ');
 
-test('two queries are compared by their rise, also over a round without a scrape, and not over a reset', async (t) => {
+test('counters are compared by their increase, across a missed scrape but not across a reset', async (t) => {
   const outcomes = await compareRounds(t, [
     [900, null, 1000, 1000],
     [950, null, 1100, 1000],
@@ -186,11 +186,11 @@ test('errors without requests that end after a warm-up are no longer held agains
 
 for (const [why, round, expected] of [
   ['a counter of requests that does not exist', [null, null, null, null], 'values, values'],
-  ['an only counter that does not exist', [null, null], 'values, values'],
+  ['a missing error counter without a request counter', [null, null], 'values, values'],
   ['a canary whose requests are never scraped', [null, 5, null, 100], 'unknown, values'],
   ['a canary whose errors are never scraped', [null, 5], 'unknown, values'],
 ] as const)
-  test(`${why} is no data`, async (t) => {
+  test(`${why} counts as no data`, async (t) => {
     const outcomes = await compareRounds(t, [round, round], 120);
     assert.equal(statesOf(outcomes), expected);
     assert.deepEqual(outcomes.at(-1), { kind: 'values', values: [] });
@@ -233,7 +233,7 @@ for (const [why, example, status, body, expected, path] of [
   ['no data', CLOUDWATCH, 200, statistics([]), [], /./],
   ['no text of the answer', CLOUDWATCH, 200, statistics([{ Maximum: 'hunter2' }]), [], /./],
   [
-    'nothing of a refusal',
+    'nothing from an error response',
     DATADOG,
     403,
     { errors: ['hunter2'] },
@@ -279,7 +279,7 @@ const unreadable = (address: string) => ({
   mistake: false,
 });
 
-test('who has a certificate of another CA is not sent the token', async (t) => {
+test('the token is not sent to a server with an untrusted certificate', async (t) => {
   const tls = await issue(await makeAuthority(Date.now()), ['127.0.0.1'], Date.now());
   const { address, server } = await aPrometheus(t, tls);
   const kube = aKube(
@@ -291,7 +291,7 @@ test('who has a certificate of another CA is not sent the token', async (t) => {
   assert.equal(server.asked.length, 0);
 });
 
-test('the origin that a Secret names may have paths below it', async (t) => {
+test('a Secret that allows an origin allows any path on it', async (t) => {
   const { address, server } = await aPrometheus(t);
   const outcome = await gate(
     { address: `${address}/prom/`, token: TOKEN },
@@ -301,31 +301,31 @@ test('the origin that a Secret names may have paths below it', async (t) => {
   assert.equal(server.asked[0]?.headers.authorization, 'Bearer s3cret');
 });
 
-const strangers: readonly [string, (origin: string) => string | null][] = [
-  ['it names none', () => null],
+const wrongAnnotations: readonly [string, (origin: string) => string | null][] = [
+  ['it is missing', () => null],
   ['it names another port', (origin) => origin.replace(/\d+$/, '9')],
   ['it names another scheme', (origin) => origin.replace('http:', 'https:')],
-  ['it names another host, of which ours is a part', (origin) => `${origin}.example.com`],
-  ['it names a path, which is no origin', (origin) => `${origin}/prom`],
-  ['it names a user, who is no part of an origin', (origin) => origin.replace('://', '://me@')],
-  ['it names two', (origin) => `${origin} ${origin}`],
+  ['it names a longer host with the same prefix', (origin) => `${origin}.example.com`],
+  ['it includes a path', (origin) => `${origin}/prom`],
+  ['it includes a user', (origin) => origin.replace('://', '://me@')],
+  ['it names two origins', (origin) => `${origin} ${origin}`],
   ['it is empty', () => ''],
 ];
-for (const [title, annotated] of strangers) {
-  test(`a Secret is sent only where it says so itself: ${title}`, async (t) => {
+for (const [title, annotated] of wrongAnnotations) {
+  test(`a Secret is not sent without a matching send-to annotation: ${title}`, async (t) => {
     const { address, server } = await aPrometheus(t);
     const kube = aKube({ token: 's3cret' }, annotated(address));
     const outcome = await gate({ address: `${address}/prom`, token: TOKEN }, kube).measure(
       aBake(),
       never,
     );
-    const says = `Secret prom does not let its content be sent to ${address}: annotate it with fleetreload.dev/send-to=${address}`;
-    assert.deepEqual(outcome, { kind: 'unknown', message: says, mistake: true });
+    const expectedMessage = `Secret prom does not let its content be sent to ${address}: annotate it with fleetreload.dev/send-to=${address}`;
+    assert.deepEqual(outcome, { kind: 'unknown', message: expectedMessage, mistake: true });
     assert.equal(server.asked.length, 0);
   });
 }
 
-test('of a Secret that does not say so, nothing is told but that', async () => {
+test('the error for a Secret without send-to reveals nothing about its content', async () => {
   for (const data of [{}, { token: '' }, { token: 'two\nlines' }])
     assert.match(
       message(
@@ -339,10 +339,14 @@ test('of a Secret that does not say so, nothing is told but that', async () => {
 });
 
 const secrets: readonly [string, Record<string, string> | Error | null, string][] = [
-  ['there is none', null, 'Secret prom is not there: make it, with the key token'],
+  ['it does not exist', null, 'Secret prom is not there: make it, with the key token'],
   ['it has no such key', { other: 'x' }, 'Secret prom has no key token'],
   ['it is empty', { token: '\n' }, 'the key token of Secret prom is empty'],
-  ['it is no token', { token: 'two\nlines' }, 'the key token of Secret prom is no token'],
+  [
+    'its value is not a valid token',
+    { token: 'two\nlines' },
+    'the key token of Secret prom is no token',
+  ],
   [
     'it may not be read',
     new KubeError('403', { status: 403, reason: 'Forbidden' }),
@@ -359,7 +363,7 @@ for (const [title, data, expected] of secrets) {
   });
 }
 
-test('all that is not Prometheus is told in the same words: a closed port, a reset, another protocol, and whatever a web server answers', async (t) => {
+test('a closed port, a reset, another protocol and any other web server all give the same error', async (t) => {
   const closed = await aServer(t, () => {}, { host: '127.0.0.2' });
   const silent = await aServer(t, (from) => from.socket.resetAndDestroy());
   const strange = await aServer(t, (from) => void from.socket.end('hello\r\n\r\n'));
@@ -398,11 +402,11 @@ test("an answer is parsed in the namespace's share of the leader's time", async 
   assert.deepEqual(done, [{ kind: 'values', values: [0.5] }]);
 });
 
-test('it is measured first when there are data of the bake', () => {
+test('the first measurement waits 15 s for data from the bake', () => {
   assert.equal(gate({ address: 'http://127.0.0.1:1' }).firstMs, 15_000);
 });
 
-/** It answers 0.5 whatever is asked. */
+/** A fake Prometheus that answers 0.5 to every query. */
 async function aPrometheus(t: TestContext, tls?: { cert: string; key: string }) {
   const bodies: string[] = [];
   const answer: http.RequestListener = (request, response) => {
@@ -446,7 +450,7 @@ function gate(
   });
 }
 
-/** It has one Secret, which may be sent to that origin, or fails. */
+/** A fake API server with one Secret, which may be sent to the origin `sendable`. */
 function aKube(data: Record<string, string> | Error | null, sendable: string | null = null) {
   const asked: string[] = [];
   const other = () => Promise.reject(new Error('not asked for'));
@@ -490,18 +494,22 @@ const error = (message: string) =>
   JSON.stringify({ status: 'error', errorType: 'bad_data', error: message });
 
 const values: readonly [string, string, readonly number[]][] = [
-  ['a vector has a value a series', vector('0.5', '2'), [0.5, 2]],
-  ['a scalar is one', ofType('scalar', [1, '3']), [3]],
-  ['an empty answer has none', vector(), []],
-  ['0/0 is none', vector('NaN', '1'), [1]],
+  ['a vector has one value per series', vector('0.5', '2'), [0.5, 2]],
+  ['a scalar is one value', ofType('scalar', [1, '3']), [3]],
+  ['an empty vector has no values', vector(), []],
+  ['NaN is skipped', vector('NaN', '1'), [1]],
   [
-    'infinite is a value',
+    'infinite values are kept',
     vector('+Inf', '-Inf'),
     [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY],
   ],
-  ['a native histogram has none', ofType('vector', [{ metric: {}, histogram: [1, {}] }, null]), []],
   [
-    'of many the least and the most are kept',
+    'a native histogram is skipped',
+    ofType('vector', [{ metric: {}, histogram: [1, {}] }, null]),
+    [],
+  ],
+  [
+    'only the minimum and maximum of many values are kept',
     vector(...Array.from({ length: 1000 }, (_, index) => String((index * 7) % 1000))),
     [0, 999],
   ],
@@ -513,7 +521,7 @@ for (const [title, body, expected] of values) {
 
 const unknowns: readonly [string, number, string, string, boolean][] = [
   [
-    'a query that is none',
+    'a syntax error',
     400,
     error('1:5: parse error: unexpected end of input'),
     'Prometheus at http://prometheus:9090 refuses the query: 1:5: parse error: unexpected end of input',
@@ -546,7 +554,7 @@ for (const [title, status, body, message, mistake] of unknowns) {
     assert.deepEqual(read(status, body), { kind: 'unknown', message, mistake }));
 }
 
-test('who was sent a token is not quoted: it may repeat a part of it', () => {
+test('a server that received a token is not quoted, because it may echo the token', () => {
   for (const status of [400, 503])
     assert.doesNotMatch(JSON.stringify(read(status, error('hunter is no user'), false)), /hunter/);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findPhrase } from './refusal-gate.ts';
 
-test("the app's own line is a refusal, and a client's request is none", () => {
+test('a phrase counts in a log line from the app, but not in a logged request', () => {
   const logs = [
     'started\nERR bad config: line 3\n',
     '10.0.0.1 "GET / HTTP/1.1" 200 "bad config"\n',

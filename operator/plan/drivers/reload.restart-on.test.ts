@@ -11,15 +11,15 @@ const starts = new Map([
   ['r3', 'port 81'],
 ]);
 for (const [stable, candidate, running, isReplaced, why] of [
-  ['r1', 'r2', ['r1'], false, 'the edit is of what the app reloads'],
-  ['r1', 'r3', ['r1'], true, 'the edit is of what the app reads as it starts'],
-  ['r1', null, ['r1', 'r3'], true, 'a pod has yet to come back from such an edit'],
-  ['r1', 'r2', ['r3'], true, 'it has the edit before, which was superseded'],
+  ['r1', 'r2', ['r1'], false, 'the edit changes only reloadable keys'],
+  ['r1', 'r3', ['r1'], true, 'the edit changes a key that is read at startup'],
+  ['r1', null, ['r1', 'r3'], true, 'it still has to roll back a startup key'],
+  ['r1', 'r2', ['r3'], true, 'it has the startup keys of a superseded edit'],
   ['r1', null, ['r1'], false, 'nothing changes'],
-  ['r1', null, ['other'], true, 'nobody knows what it started with'],
+  ['r1', null, ['other'], true, 'its startup keys are unknown'],
   [null, null, ['r1'], false, 'there is nothing to compare with'],
 ] as const)
-  test(`a pod is ${isReplaced ? 'replaced' : 'told'}: ${why}`, () =>
+  test(`a pod is ${isReplaced ? 'replaced' : 'reloaded'}: ${why}`, () =>
     assert.equal(
       replacesNow({
         startOf: (revision) => starts.get(revision),
@@ -52,19 +52,19 @@ const isDone = (fleet: Fleet) => () =>
 const acts = (fleet: Fleet) =>
   fleet.told.flatMap(({ what }) => /^(reload|detach|evict|delete) /.exec(what)?.[1] ?? []);
 
-test('an edit of what the app reloads replaces no pod', async () => {
+test('an edit of reloadable keys replaces no pod', async () => {
   const fleet = await aFleet();
   fleet.text = 'good 2, port 80';
   assert.ok(await fleet.runs(60, isDone(fleet)), JSON.stringify(fleet.told));
   assert.deepEqual(acts(fleet), Array(4).fill('reload'));
 });
 
-test('an edit of what it reads only as it starts replaces one pod, then all, and reloads none', async () => {
+test('an edit of a startup key replaces one pod, then the rest, and reloads none', async () => {
   const fleet = await aFleet();
   const steps = new Set<number>();
   fleet.check = () => {
     steps.add(fleet.with('good 2, port 81'));
-    assert.ok(fleet.serving.length >= 4, 'all that are wanted serve');
+    assert.ok(fleet.serving.length >= 4, 'the desired number of pods is serving');
   };
   fleet.text = 'good 2, port 81';
   assert.ok(await fleet.runs(200, isDone(fleet)), JSON.stringify(fleet.told));
@@ -78,7 +78,7 @@ test('an edit of what it reads only as it starts replaces one pod, then all, and
   assert.deepEqual(acts(fleet), Array(4).fill('reload'), 'and the next edit is reloaded again');
 });
 
-test('a pod that does not start on the edit is the only one, and its successor is on stable', async () => {
+test('an edit that prevents startup reaches one pod, which is replaced by a pod on stable', async () => {
   const fleet = await aFleet();
   fleet.text = 'bad 2, port 81';
   assert.ok(
@@ -93,7 +93,7 @@ test('a pod that does not start on the edit is the only one, and its successor i
   assert.deepEqual(acts(fleet), ['detach', 'delete']);
 });
 
-test('a pod that started on an edit that was superseded is replaced, and not told', async () => {
+test('a pod that started on a superseded edit is replaced, not reloaded', async () => {
   const fleet = await aFleet();
   fleet.text = 'good 2, port 81';
   assert.ok(await fleet.runs(20, () => fleet.with(fleet.text) === 1));
@@ -102,7 +102,7 @@ test('a pod that started on an edit that was superseded is replaced, and not tol
   for (const pod of fleet.pods) assert.match(fleet.startedOn.get(pod.uid) ?? '', /, port 80$/);
 });
 
-test('another leader, which has heard of no sidecar yet, replaces no pod for that', async () => {
+test('a new leader does not replace pods just because their sidecars have not connected yet', async () => {
   const fleet = await aFleet();
   fleet.text = 'good 2, port 80';
   assert.ok(await fleet.runs(60, isDone(fleet)));

@@ -35,7 +35,7 @@ test('an edit reaches the other pods of a Deployment', async () => {
   );
 });
 
-test('pods that have to go back do not wait for it, and the next edit begins', async () => {
+test('an unhealthy pod blocks neither the rollback nor the next edit', async () => {
   const fleet = await aFleetWithBrokenPod();
   fleet.text = 'good 1';
   assert.ok(
@@ -49,7 +49,7 @@ test('pods that have to go back do not wait for it, and the next edit begins', a
   );
 });
 
-test('an autoscaler wants a pod that no node takes: an edit reaches the others', async () => {
+test('an unschedulable pod from a scale-up does not keep an edit from the other pods', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(60, () => fleet.progress?.wave === 1));
@@ -66,7 +66,7 @@ test('an autoscaler wants a pod that no node takes: an edit reaches the others',
   );
 });
 
-test('an edit that waits until the others are healthy is tried again after ten minutes, though one pod stays unhealthy', async () => {
+test('an undecided edit is retried after ten minutes, even if one pod stays unhealthy', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(10, () => fleet.with('good 2') === 1));

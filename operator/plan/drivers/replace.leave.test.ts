@@ -14,13 +14,13 @@ function leaves(fleet: Fleet): void {
   fleet.cluster.webhook = 'unreachable';
 }
 
-test('a policy that leaves has its pods replaced in its waves, and all that are wanted serve meanwhile', async () => {
+test('a leaving policy replaces its pods in waves without losing capacity', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   leaves(fleet);
   const steps = new Set<number>();
   fleet.check = () => {
     steps.add(fleet.with('live'));
-    assert.ok(fleet.serving.length >= 4, 'all that are wanted serve');
+    assert.ok(fleet.serving.length >= 4, 'the desired number of pods is serving');
   };
   const began = fleet.now;
   assert.ok(
@@ -32,7 +32,7 @@ test('a policy that leaves has its pods replaced in its waves, and all that are 
   assert.ok(fleet.now - began >= 20_000, 'two waves baked');
 });
 
-test('a pod that does not run on the live objects costs that one pod, and is named', async () => {
+test('if a pod fails on the live objects, leaving stops at that pod and reports it', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   leaves(fleet);
   fleet.app.poison = 'live';
@@ -42,7 +42,7 @@ test('a pod that does not run on the live objects costs that one pod, and is nam
   assert.equal(fleet.progress?.phase, 'Degraded');
 });
 
-test('no pod leaves in a freeze', async () => {
+test('a leaving policy replaces no pod during a freeze', async () => {
   const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', { waves });
   leaves(fleet);
   fleet.freeze = 'the audit is on';
@@ -52,7 +52,7 @@ test('no pod leaves in a freeze', async () => {
   assert.ok(await fleet.runs(100, () => fleet.with('live') === 2 && fleet.pods.length === 2));
 });
 
-test('a template that has the sidecar itself is named, and its pods are left alone', async () => {
+test('a workload with the sidecar in its own template is reported, and its pods are not replaced', async () => {
   const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', { waves });
   leaves(fleet);
   fleet.workload = { ...fleet.workload, hasSidecar: true };
@@ -64,7 +64,7 @@ test('a template that has the sidecar itself is named, and its pods are left alo
   );
 });
 
-test('no pod goes before each webhook has heard of it, however many passes there are meanwhile', async () => {
+test('a leaving policy gives the webhooks 2 s to notice before it detaches a pod', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   leaves(fleet);
   const detached = () => fleet.pods.filter(({ isDetached }) => isDetached).length;
@@ -78,7 +78,7 @@ test('no pod goes before each webhook has heard of it, however many passes there
   assert.equal(detached(), 1);
 });
 
-test('passes that see no successor yet let no other pod go', async () => {
+test('no second pod is detached before the successor of the first appears', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   leaves(fleet);
   fleet.reconcile();
@@ -92,7 +92,7 @@ for (const [when, seconds] of [
   ['has not begun', 0],
   ['is on its first pod', 8],
 ] as const)
-  test(`without the webhook, pods get an edit that ${when} by leaving`, async () => {
+  test(`without the webhook, leaving also delivers an edit that ${when}`, async () => {
     const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
     fleet.text = 'good 2';
     await fleet.runs(seconds);

@@ -1,4 +1,7 @@
-/** `minReadySeconds`: a pod that Kubernetes calls Ready serves, and has not failed, while it is yet to count for its workload. */
+/**
+ * A Ready pod within `minReadySeconds` is serving and has not failed, although it is not available
+ * yet.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -11,7 +14,7 @@ const waves = [
 const deleted = ({ told }: Awaited<ReturnType<typeof aRestartingFleet>>) =>
   told.filter(({ what }) => what.startsWith('delete'));
 
-test('on the way back such a pod serves until its successor does', async () => {
+test('during a rollback, a pod within minReadySeconds serves until its successor does', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', {
     waves,
     maxUnavailable: '100%',
@@ -29,7 +32,7 @@ test('on the way back such a pod serves until its successor does', async () => {
   assert.ok(await fleet.runs(200, () => fleet.with('good 2') === 0));
 });
 
-test('such a pod is not replaced since it has no pin', async () => {
+test('a pod within minReadySeconds is not deleted for lacking a pin', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.workload = { ...fleet.workload, minReadyMs: 300_000 };
   await fleet.runs(301);

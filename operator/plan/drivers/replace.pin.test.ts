@@ -8,7 +8,7 @@ const waves = [
   { upTo: '100%', bakeMs: 0, approval: false, spread: null },
 ] as const;
 
-/** Four pods that were there before their policy, which is told to pin them. */
+/** Four pods that predate their policy, which is set to pin them. */
 async function anOldFleet(): Promise<Fleet> {
   const fleet = await aRestartingFleet(0, 'good 1', 'Deployment', { waves });
   fleet.cluster.webhook = 'unreachable';
@@ -25,7 +25,7 @@ test('pods that read the live objects are replaced in waves by pods on stable, a
   const steps = new Set<number>();
   fleet.check = () => {
     steps.add(fleet.with('good 1'));
-    assert.ok(fleet.serving.length >= 4, 'all that are wanted serve');
+    assert.ok(fleet.serving.length >= 4, 'the desired number of pods is serving');
   };
   const began = fleet.now;
   assert.ok(
@@ -38,7 +38,7 @@ test('pods that read the live objects are replaced in waves by pods on stable, a
   assert.ok(fleet.now - began >= 20_000, 'two waves baked');
 });
 
-test('where new pods come without a pin, one pod at a time is tried, ever more rarely, until the webhook answers', async () => {
+test('if new pods get no pin, one pod at a time is retried with backoff until the webhook answers', async () => {
   const fleet = await anOldFleet();
   fleet.cluster.webhook = 'unreachable';
   await fleet.runs(2_000);
@@ -63,7 +63,7 @@ test('where new pods come without a pin, one pod at a time is tried, ever more r
   );
 });
 
-test('no pod is replaced in a freeze; an edit meanwhile is a rollout, which pins the pods as well', async () => {
+test('no pod is pinned during a freeze, and the rollout of a later edit pins them all', async () => {
   const fleet = await anOldFleet();
   fleet.freeze = 'the audit is on';
   await fleet.runs(50);

@@ -7,7 +7,7 @@ const waves = [
   { upTo: '100%', bakeMs: 5_000, approval: false, spread: null },
 ] as const;
 
-test('a good edit replaces one pod, and after its bake all', async () => {
+test('a good edit replaces one pod, and the rest after the bake', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   assert.equal(fleet.with('good 1'), 4);
   fleet.text = 'good 2';
@@ -21,12 +21,12 @@ test('a good edit replaces one pod, and after its bake all', async () => {
   assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'Succeeded'));
 });
 
-test('a canary that crashes costs one pod, and all are on stable again', async () => {
+test('an edit that crashes the canary affects only that pod and is rolled back', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   let max = 0;
   fleet.check = () => {
     max = Math.max(max, fleet.with('bad 2'));
-    assert.ok(fleet.serving.length >= 4, 'all that are wanted serve');
+    assert.ok(fleet.serving.length >= 4, 'the desired number of pods is serving');
   };
   fleet.text = 'bad 2';
   assert.ok(
@@ -42,7 +42,7 @@ test('a canary that crashes costs one pod, and all are on stable again', async (
   );
 });
 
-test('the last wave waits for successors that are yet to be made, and for their apps to start', async () => {
+test('the last wave waits until all successors are created and their apps have started', async () => {
   const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', { waves });
   fleet.text = 'good 2';
   for (let i = 0; i < 60 && fleet.progress?.outcome !== 'Succeeded'; i++) {
@@ -60,7 +60,7 @@ test('the last wave waits for successors that are yet to be made, and for their 
   );
 });
 
-test('a StatefulSet goes from the highest ordinal down, one pod after the other', async () => {
+test('StatefulSet pods are replaced one at a time, from the highest ordinal down', async () => {
   const fleet = await aRestartingFleet(3, 'good 1', 'StatefulSet', {
     waves,
     maxUnavailable: '100%',
@@ -79,7 +79,7 @@ test('a StatefulSet goes from the highest ordinal down, one pod after the other'
   assert.ok(least >= 2, `${least} served`);
 });
 
-test('a StatefulSet whose budget never lets a pod go holds, and names the budget', async () => {
+test('a StatefulSet rollout pauses and names the budget that blocks its evictions', async () => {
   const fleet = await aRestartingFleet(1, 'good 1', 'StatefulSet', { waves, deadlineMs: 60_000 });
   fleet.cluster.minAvailable = 1;
   fleet.text = 'good 2';
@@ -94,7 +94,7 @@ test('a StatefulSet whose budget never lets a pod go holds, and names the budget
   );
 });
 
-test('a StatefulSet of which only the leader is Ready holds, and names the pods that are not', async () => {
+test('a StatefulSet rollout pauses if only the leader is Ready, and names the pod that it waits for', async () => {
   const fleet = await aRestartingFleet(3, 'good 1', 'StatefulSet', { waves, deadlineMs: 60_000 });
   for (const { uid } of fleet.pods.slice(1)) fleet.app.stuck.add(uid);
   await fleet.runs(100);
@@ -113,7 +113,7 @@ test('a StatefulSet of which only the leader is Ready holds, and names the pods 
   );
 });
 
-test('all pods are not Ready for some seconds as an edit comes: none is deleted', async () => {
+test('no pod is deleted if all pods are briefly not Ready when an edit arrives', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   await fleet.runs(100);
   fleet.app.dependency = false;
@@ -138,7 +138,7 @@ test('20 pods that are created at once never exceed the wave', async () => {
   assert.deepEqual([fleet.with('good 2'), fleet.pods.length], [1, 22]);
 });
 
-for (const [what, breaks, says] of [
+for (const [what, breaks, expected] of [
   ['node', { node: false }, /no node takes it/],
   ['quota', { quota: true }, /exceeded quota/],
 ] as const)
@@ -148,7 +148,7 @@ for (const [what, breaks, says] of [
     fleet.text = 'good 2';
     await fleet.runs(300);
     assert.equal(fleet.progress?.phase, 'Paused', fleet.message);
-    assert.match(fleet.message, says);
+    assert.match(fleet.message, expected);
     assert.deepEqual(fleet.progress.quarantined, []);
     Object.assign(fleet.cluster, { node: true, quota: false });
     assert.ok(
@@ -157,7 +157,7 @@ for (const [what, breaks, says] of [
     );
   });
 
-test('a pod that an admission webhook does not let go holds the rollout, and the reason has the words of that webhook', async () => {
+test('an eviction denied by an admission webhook pauses the rollout, and the status quotes the webhook', async () => {
   const fleet = await aRestartingFleet(2, 'good 1', 'StatefulSet', { waves, deadlineMs: 60_000 });
   const [last] = fleet.pods.filter(({ name }) => name === 'web-1');
   fleet.cluster.unreplaced.set(last?.uid ?? '', 'admission webhook "drain" denied the request');
@@ -175,7 +175,7 @@ test('a pod that an admission webhook does not let go holds the rollout, and the
   );
 });
 
-test('a pod that an admission webhook does not let go back is named beside the failure, and not any more when it is back', async () => {
+test('a pod whose rollback an admission webhook blocks is reported until it has rolled back', async () => {
   const fleet = await aRestartingFleet(2, 'good 1', 'StatefulSet', { waves });
   fleet.text = 'bad 2';
   await fleet.runs(100, () => fleet.progress?.phase === 'Degraded' || fleet.with('bad 2') === 1);
@@ -194,7 +194,7 @@ test('a pod that an admission webhook does not let go back is named beside the f
   assert.doesNotMatch(fleet.message, /cannot be replaced/);
 });
 
-test('a pod of a StatefulSet does not end, since its node is away: the rollout waits, says so, and goes on afterwards', async () => {
+test('a rollout reports and waits for a StatefulSet pod that is stuck terminating, then continues', async () => {
   const fleet = await aRestartingFleet(3, 'good 1', 'StatefulSet', { waves, deadlineMs: 120_000 });
   fleet.cluster.lingering.add('web-1');
   fleet.change('web-1', { terminating: true, graceEndsAt: fleet.now });
@@ -208,7 +208,7 @@ test('a pod of a StatefulSet does not end, since its node is away: the rollout w
   assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), fleet.message);
 });
 
-test('the clocks of the nodes are behind: a pod has all its time to start', async () => {
+test('a pod gets its full startup timeout even if the node clocks are behind', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves, timeoutMs: 10_000 });
   fleet.cluster.nodesAheadMs = -30_000;
   fleet.app.startsInMs = 8_000;
@@ -216,7 +216,7 @@ test('the clocks of the nodes are behind: a pod has all its time to start', asyn
   assert.ok(await fleet.runs(200, () => fleet.progress?.outcome === 'Succeeded'), fleet.message);
 });
 
-test('a pod without a pin holds the rollout no longer when another new pod has one', async () => {
+test('an unpinned pod stops holding the rollout once another new pod is pinned', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.cluster.webhook = 'unreachable';
   fleet.text = 'good 2';
@@ -227,7 +227,7 @@ test('a pod without a pin holds the rollout no longer when another new pod has o
   assert.ok(await fleet.runs(20, () => fleet.with('good 2') > 0), fleet.message);
 });
 
-test('a pod that came without a pin hours after the rollout began holds it for minutes, and not for hours', async () => {
+test('an unpinned pod created hours into a rollout holds it for minutes, not hours', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', {
     waves: waves.map((wave) => ({ ...wave, bakeMs: 40_000_000 })),
   });
@@ -242,7 +242,7 @@ test('a pod that came without a pin hours after the rollout began holds it for m
   assert.ok(await fleet.runs(620, () => fleet.progress?.phase === 'Progressing'), fleet.message);
 });
 
-test('where the API server cannot reach the webhook, the rollout stops after one pod, and goes on by itself when the webhook answers', async () => {
+test('if the webhook is unreachable, the rollout stops after one pod and resumes when the webhook answers', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.cluster.webhook = 'unreachable';
   fleet.text = 'good 2';
@@ -256,7 +256,7 @@ test('where the API server cannot reach the webhook, the rollout stops after one
   );
 });
 
-test('pods that were there before their policy are replaced by no one but an edit', async () => {
+test('pods that predate their policy are not replaced until there is an edit', async () => {
   const fleet = await aRestartingFleet(0);
   fleet.cluster.webhook = 'unreachable';
   fleet.workload = { ...fleet.workload, wanted: 3 };
@@ -281,7 +281,7 @@ test('where new pods cannot be pinned, an edit replaces one pod, and the status 
   assert.match(fleet.message, /reads the live objects: it reads other keys/);
 });
 
-test('pods that could not be pinned take no part: no edit replaces them', async () => {
+test('an edit does not replace pods that could not be pinned', async () => {
   const fleet = await aRestartingFleet(0, 'good 1', 'Deployment', { waves });
   fleet.cluster.webhook = 'refuses';
   fleet.workload = { ...fleet.workload, wanted: 3 };
@@ -295,7 +295,7 @@ test('pods that could not be pinned take no part: no edit replaces them', async 
   );
 });
 
-test('another leader replaces no pod', async () => {
+test('a leader change replaces no pod', async () => {
   const fleet = await aRestartingFleet(3);
   const before = fleet.told.length;
   fleet.leaderSince = fleet.now;
@@ -303,7 +303,7 @@ test('another leader replaces no pod', async () => {
   assert.equal(fleet.told.length, before);
 });
 
-test('a new leader goes on at once when it knows what the one before did, and else after 10 s', async () => {
+test('a new leader continues immediately if it has caught up, and otherwise after 10 s', async () => {
   for (const [isCaughtUp, before] of [
     [true, 4_000],
     [false, 14_000],
@@ -329,7 +329,7 @@ test('a new leader goes on at once when it knows what the one before did, and el
   }
 });
 
-test('a place that the leader before gave is counted before its pod appears: a pod more gets no candidate', async () => {
+test('a slot granted by the previous leader counts before its pod appears, so no extra pod gets the candidate', async () => {
   const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
   fleet.cluster.lateMs = 5_000;
   fleet.text = 'good 2';
@@ -337,14 +337,14 @@ test('a place that the leader before gave is counted before its pod appears: a p
     await fleet.runs(10, () => fleet.told.some(({ what }) => what.startsWith('detach'))),
     fleet.message,
   );
-  assert.equal(fleet.with('good 2'), 0, 'it is on its way');
+  assert.equal(fleet.with('good 2'), 0, 'the pod has not appeared yet');
   fleet.takeOver(true);
   fleet.workload = { ...fleet.workload, wanted: 6 };
   await fleet.runs(8);
   assert.deepEqual([fleet.with('good 2'), fleet.pods.length], [1, 6]);
 });
 
-test('a pod on refused content that is not Ready is deleted: no budget is asked', async () => {
+test('an unready pod on refused content is deleted, bypassing the disruption budget', async () => {
   const fleet = await aRestartingFleet(1, 'good 1', 'StatefulSet', { waves });
   fleet.text = 'bad 2';
   assert.ok(
@@ -357,7 +357,7 @@ test('a pod on refused content that is not Ready is deleted: no budget is asked'
   assert.ok(fleet.told.some(({ what }) => what === 'delete web-2'));
 });
 
-test('a policy that is made again changes no pod, and an edit that came meanwhile rolls out', async () => {
+test('recreating a policy changes no pod, and an edit made in between rolls out', async () => {
   const fleet = await aRestartingFleet(3, 'good 1', 'Deployment', { waves });
   const remake = (text: string) => {
     [fleet.progress, fleet.bootable, fleet.text] = [null, fleet.progress?.stable ?? null, text];
@@ -384,7 +384,7 @@ test('a policy that is made again changes no pod, and an edit that came meanwhil
 });
 
 for (const kind of ['Deployment', 'StatefulSet'] as const)
-  test(`a ${kind} gets the mended edit at once, though the pod on the edit before has time left to start`, async () => {
+  test(`a ${kind} gets a corrected edit without waiting for the startup timeout of the previous edit`, async () => {
     const fleet = await aRestartingFleet(3, 'good 1', kind, { timeoutMs: 600_000 });
     fleet.text = 'slow 2';
     assert.ok(await fleet.runs(60, () => fleet.with('slow 2') === 1), fleet.message);
@@ -395,7 +395,7 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
     );
   });
 
-test('a policy that lost its status while no pod runs begins with the config that pods start on, and rolls out what the sources say', async () => {
+test('a policy that lost its status while it had no pods starts from the stable copy and rolls out the sources', async () => {
   const fleet = await aRestartingFleet(0, 'good 1', 'Deployment', { waves });
   [fleet.progress, fleet.bootable, fleet.text] = [null, fleet.progress?.stable ?? null, 'bad 2'];
   fleet.workload = { ...fleet.workload, wanted: 4 };
@@ -406,7 +406,7 @@ test('a policy that lost its status while no pod runs begins with the config tha
   );
 });
 
-test('pods that fail on the live objects are replaced by pods on stable when the webhook answers, also where no rollout is under way', async () => {
+test('pods that fail on the live objects are replaced by pods on stable once the webhook answers, even without a rollout', async () => {
   const fleet = await aRestartingFleet(3, 'good 1', 'Deployment', { waves });
   fleet.text = 'bad 2';
   assert.ok(

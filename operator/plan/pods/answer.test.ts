@@ -8,7 +8,10 @@ import { viewOf } from '../plan.ts';
 
 const T = 1_000_000;
 
-/** Of a pod that runs r2 since T, in a bake that began a second later, where the policy allows two restarts. */
+/**
+ * The answer of a pod that has run r2 since T. The bake began 1 s later, and two restarts are
+ * allowed. The pod has 25 s to answer: a timeout of 20 s, plus 5 s for transit.
+ */
 function answerAt(now: number, changes: Partial<TargetPod>): PodAnswer {
   const fleet = aFleet(1, aPolicy({ timeoutMs: 20_000, restarts: 2 }));
   const { progress } = fleet.reconcile();
@@ -29,7 +32,7 @@ function answerAt(now: number, changes: Partial<TargetPod>): PodAnswer {
   );
 }
 
-test('of two restarts that are allowed, the last one gives the app its time anew', () => {
+test('the timeout counts from the latest allowed restart', () => {
   const answer = answerAt(T + 30_000, { startedAt: [T + 5_000, T + 29_000] });
   assert.deepEqual(
     [answer.kind, answer.kind === 'awaited' && answer.until],
@@ -37,7 +40,7 @@ test('of two restarts that are allowed, the last one gives the app its time anew
   );
 });
 
-test('who was lost after it was asked is waited for from then on, and has failed when its time is over', () => {
+test('a pod that disconnects after its assignment fails one timeout after the disconnect', () => {
   const lost = (now: number) =>
     answerAt(now, {
       link: { kind: 'away', since: T + 5_000 },
@@ -64,7 +67,7 @@ for (const proof of ['Booted', 'Adopted'] as const) {
   });
 }
 
-test('who applied after the bake began, and is not Ready, is waited for as anybody who just applied', () => {
+test('an unready pod that applied during the bake gets the full timeout', () => {
   const answer = answerAt(T + 10_000, {
     running: { revision: 'r2', at: T + 2_000, proof: 'Confirmed' },
   });
@@ -74,7 +77,7 @@ test('who applied after the bake began, and is not Ready, is waited for as anybo
   );
 });
 
-test('a replaced pod that crashes again and again has failed 30 s after its first crash', async () => {
+test('a replaced pod in a crash loop fails 30 s after its first crash', async () => {
   const fleet = await aRestartingFleet(1);
   const situation = fleet.situation();
   const [pod] = situation.pods;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, apply, askedPods, refuse } from '../../../test/fleet/index.ts';
 
-test('who waits for room to try again is assigned the candidate still, by the try that it refused', () => {
+test('a pod that is waiting to retry keeps the assignment that it refused', () => {
   const fleet = aFleet(3, aPolicy({ retries: 1 }));
   fleet.reconcile();
   for (const pod of askedPods(fleet)) apply(fleet, pod);

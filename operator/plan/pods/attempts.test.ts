@@ -9,35 +9,35 @@ const running = (revision: string) => ({ revision, at: 0, proof: 'Confirmed' }) 
 const asked = { revision: 'r2', attempt: '2.1', at: 0 };
 const refused = { ...asked, message: 'unknown key' };
 
-const cases: [what: string, pod: Partial<TargetPod>, isNewsToIt: boolean][] = [
+const cases: [what: string, pod: Partial<TargetPod>, isSent: boolean][] = [
   ['runs other files', { running: running('r1') }, true],
   ['runs it', { running: running('r2') }, false],
-  ['is being asked', { running: running('r1'), asked }, false],
+  ['has this attempt pending', { running: running('r1'), asked }, false],
   [
-    'is being asked by another attempt',
+    'has another attempt pending',
     { running: running('r1'), asked: { ...asked, attempt: '1.1' } },
     true,
   ],
   [
-    'runs it, and is being asked for something else',
+    'runs it, but has another revision pending',
     { running: running('r2'), asked: { ...asked, revision: 'r1' } },
     true,
   ],
-  ['refused this try', { running: running('r1'), refused }, false],
+  ['refused this attempt', { running: running('r1'), refused }, false],
   [
-    'refused an earlier try',
+    'refused an earlier attempt',
     { running: running('r1'), refused: { ...refused, attempt: '1.1' } },
     true,
   ],
   [
-    'runs it, and refused an earlier try',
+    'runs it, and refused an earlier attempt',
     { running: running('r2'), refused: { ...refused, attempt: '1.1' } },
     false,
   ],
 ];
 
 for (const [what, changes, expected] of cases) {
-  test(`r2 is ${expected ? '' : 'no '}news to a pod that ${what}`, () => {
+  test(`r2 is ${expected ? '' : 'not '}sent to a pod that ${what}`, () => {
     assert.ok(pod);
     assert.equal(
       needsSending({ ...pod, ...changes }, { revision: 'r2', attempt: '2.1' }),

@@ -91,7 +91,7 @@ for (const [moments, second, isFailing, changesAt, why] of [
     );
   });
 
-test('a leader that another pod took over from is a standby; beside a pod that was always Ready it is failing', () => {
+test('an unready pod is a standby if another pod became Ready in its place, and is failing otherwise', () => {
   const stopped = aPod([READY, [false, 900, running(1)]]);
   const failing = (other: Moment) =>
     judgeHealth([stopped, aPod([other], 'web-2')], Date.parse(at(1000))).failing.length;

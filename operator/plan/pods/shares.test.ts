@@ -10,16 +10,16 @@ const cases: [
   targetPods: number,
   why: string,
 ][] = [
-  [countReached, 1, 25, 1, 'a count is a count'],
+  [countReached, 1, 25, 1, 'an absolute number is used as it is'],
   [countReached, '10%', 25, 3, 'a wave rounds up'],
-  [countReached, '10%', 1, 1, 'so a canary is never empty'],
-  [countReached, '100%', 25, 25, 'everyone is everyone'],
-  [countReached, 5, 3, 3, 'a count larger than the fleet is the fleet'],
-  [countReached, '50%', 0, 0, 'an empty fleet has nobody to ask'],
-  [allowedUnavailable, '25%', 10, 2, 'what may be unavailable rounds down'],
-  [allowedUnavailable, '25%', 3, 1, 'and is at least 1, or nothing would ever move'],
-  [allowedFailures, '5%', 10, 0, 'what may fail rounds down'],
-  [allowedFailures, 2, 1, 2, 'a count of failures is a count'],
+  [countReached, '10%', 1, 1, 'a canary is never empty'],
+  [countReached, '100%', 25, 25, 'the last wave covers all pods'],
+  [countReached, 5, 3, 3, 'a number is capped at the number of pods'],
+  [countReached, '50%', 0, 0, 'there are no pods to reach'],
+  [allowedUnavailable, '25%', 10, 2, 'maxUnavailable rounds down'],
+  [allowedUnavailable, '25%', 3, 1, 'the minimum is 1, so that a rollout can progress'],
+  [allowedFailures, '5%', 10, 0, 'allowed failures round down'],
+  [allowedFailures, 2, 1, 2, 'an absolute number of failures is not capped'],
 ];
 
 for (const [rule, share, fleet, pods, why] of cases) {

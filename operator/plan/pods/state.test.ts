@@ -4,7 +4,7 @@ import { aFleet, aPolicy, change } from '../../../test/fleet/index.ts';
 import { areAllPodsDown, startDeadlines } from './state.ts';
 
 const T = 1_000_000;
-// What is given to an app to start: 20 s of timeout, and 5 s for the answer on its way.
+// An app has 25 s to start: a timeout of 20 s, plus 5 s for its answer to arrive.
 const fleetOf = (bornAt: number, startedAt: readonly number[]) => {
   const fleet = aFleet(1, aPolicy({ timeoutMs: 20_000 }));
   change(fleet, 'pod-1', { ready: false, bornAt, startedAt });
@@ -13,20 +13,20 @@ const fleetOf = (bornAt: number, startedAt: readonly number[]) => {
 
 for (const [why, bornAt, startedAt, until] of [
   [
-    'its image was pulled for minutes: what counts is when its app started',
+    'after a slow image pull, the timeout counts from the start of the app',
     T - 600_000,
     [T - 5_000],
     T + 20_000,
   ],
-  ['its app was not seen to start yet: what counts is when it was made', T - 5_000, [], T + 20_000],
   [
-    'it starts again and again: its first start was long ago',
-    T - 600_000,
-    [T - 300_000, T - 5_000],
-    null,
+    'until the app starts, the timeout counts from the creation of the pod',
+    T - 5_000,
+    [],
+    T + 20_000,
   ],
-  ['it was made just now on a node whose clock is behind', T, [T - 30_000], null],
-  ['its time is over in this moment', T - 600_000, [T - 25_000], null],
+  ['restarts do not extend the timeout', T - 600_000, [T - 300_000, T - 5_000], null],
+  ['it was just created on a node whose clock is behind', T, [T - 30_000], null],
+  ['its timeout expires exactly now', T - 600_000, [T - 25_000], null],
 ] as const) {
   test(`a pod that is not Ready is ${until === null ? 'not starting any more' : 'starting'}: ${why}`, () => {
     const situation = fleetOf(bornAt, startedAt);

@@ -4,7 +4,7 @@ import { aFleet, aPolicy } from '../../../test/fleet/index.ts';
 import { openBakeMs } from './waves.ts';
 import { viewOf } from '../plan.ts';
 
-test('a wave that was edited away bakes as long as the last one', () => {
+test('an open wave that was removed from the policy uses the bake time of the last wave', () => {
   const fleet = aFleet(3);
   const { progress } = fleet.reconcile();
   const open = { upTo: '30%', openedAt: 0, passedAt: null, pods: 1, approvedBy: null } as const;

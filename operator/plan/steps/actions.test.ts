@@ -5,8 +5,8 @@ import type { Actions } from '../../../lib/model/situation.ts';
 
 const NOTHING: Actions = { abort: null, pause: null, promote: null, approve: null };
 
-/** Rollout 1 of r2 is under way, and somebody says these actions. */
-function hearing(actions: Partial<Actions>): Fleet {
+/** A fleet in rollout 1 of r2, after these actions were acknowledged. */
+function fleetWithActions(actions: Partial<Actions>): Fleet {
   const fleet = aFleet(
     3,
     aPolicy({ waves: aPolicy().waves.map((wave, i) => ({ ...wave, approval: i > 0 })) }),
@@ -19,9 +19,9 @@ function hearing(actions: Partial<Actions>): Fleet {
   return fleet;
 }
 
-/** Whether that reason is what status keeps of it already. */
-function isKnown(recorded: string, said: string): boolean {
-  const fleet = hearing({ pause: { by: 'alice', reason: said } });
+/** Whether a pause reason counts as the one that is already recorded in the status. */
+function isKnown(recorded: string, reason: string): boolean {
+  const fleet = fleetWithActions({ pause: { by: 'alice', reason: reason } });
   assert.ok(fleet.progress);
   fleet.progress = {
     ...fleet.progress,
@@ -30,7 +30,7 @@ function isKnown(recorded: string, said: string): boolean {
   return fleet.reconcile().progress.heard[0]?.reason === recorded;
 }
 
-test('of a long reason status keeps the beginning: the same one is not heard anew, and another one is', () => {
+test('a reason that was truncated in the status still matches its original, and no other reason', () => {
   assert.deepEqual(
     [
       ['lunch', 'lunch'],
@@ -38,20 +38,24 @@ test('of a long reason status keeps the beginning: the same one is not heard ane
       ['lunch', 'lunch with bob'],
       ['lunch…', 'lunc, as they say'],
       ['lunch…', 'dinner'],
-    ].map(([recorded = '', said = '']) => isKnown(recorded, said)),
+    ].map(([recorded = '', reason = '']) => isKnown(recorded, reason)),
     [true, true, false, false, false],
   );
 });
 
-test('a pause that is taken back is progress, since the deadline counts from its end; an approval that is taken back is none', () => {
-  const taken = (actions: Partial<Actions>) => {
-    const fleet = hearing(actions);
+test('withdrawing a pause resets the progress deadline, but withdrawing an approval does not', () => {
+  const progressedAtAfterWithdrawing = (actions: Partial<Actions>) => {
+    const fleet = fleetWithActions(actions);
     fleet.now += 1_000;
     fleet.actions = NOTHING;
     const { progress } = fleet.reconcile();
     assert.deepEqual(progress.heard, []);
     return progress.progressedAt;
   };
-  assert.equal(taken({ pause: { by: 'alice', reason: null } }), 1_001_000);
-  assert.equal(taken({ approve: { by: 'alice', reason: null, wave: 2 } }), null);
+  // The clock of the fleet starts at 1_000_000, and the pause is withdrawn 1 s later.
+  assert.equal(progressedAtAfterWithdrawing({ pause: { by: 'alice', reason: null } }), 1_001_000);
+  assert.equal(
+    progressedAtAfterWithdrawing({ approve: { by: 'alice', reason: null, wave: 2 } }),
+    null,
+  );
 });

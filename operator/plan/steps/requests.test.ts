@@ -14,8 +14,8 @@ const GO_TO_R0: RevisionRequest = {
   missing: null,
 };
 
-/** Rollout 1 takes the fleet from r1 to r0, since a person requests it, and its Reload does not say so yet. */
-function owing(): Fleet {
+/** A user request has started rollout 1 from r1 to r0, but its answer is not on the Reload yet. */
+function fleetWithUnwrittenAnswer(): Fleet {
   const fleet = aFleet(3);
   fleet.reconcile();
   fleet.requests = [GO_TO_R0];
@@ -30,8 +30,8 @@ function owing(): Fleet {
   return fleet;
 }
 
-test('an edit waits until the request that was taken up before it is answered, since its rollout overwrites that', () => {
-  const fleet = owing();
+test('an edit waits until the answer to an accepted request has been written', () => {
+  const fleet = fleetWithUnwrittenAnswer();
   fleet.source = { kind: 'present', revision: 'r3' };
   const { progress, answer } = fleet.reconcile();
   assert.deepEqual([progress.rollout, progress.candidate, answer?.reload], [1, 'r0', 'web-undo']);
@@ -39,8 +39,8 @@ test('an edit waits until the request that was taken up before it is answered, s
   assert.deepEqual([fleet.reconcile().progress.rollout, fleet.progress?.candidate], [2, 'r3']);
 });
 
-test('pods are called back while an answer is owed: no rollout begins with that', () => {
-  const fleet = owing();
+test('a rollback does not wait for an unwritten answer, because it starts no new rollout', () => {
+  const fleet = fleetWithUnwrittenAnswer();
   assert.ok(fleet.progress);
   fleet.progress = {
     ...fleet.progress,
@@ -53,8 +53,8 @@ test('pods are called back while an answer is owed: no rollout begins with that'
   assert.deepEqual([fleet.reconcile().progress.candidate, fleet.progress.rollout], [null, 1]);
 });
 
-test('a request that is refused again and again, since its answer cannot be written, holds no edit', () => {
-  const fleet = owing();
+test('a refused request does not block an edit, even if its answer cannot be written', () => {
+  const fleet = fleetWithUnwrittenAnswer();
   fleet.requests = [{ ...GO_TO_R0, reload: 'web-undo-again', missing: 'r0 is gone' }];
   fleet.source = { kind: 'present', revision: 'r3' };
   const { progress, answer } = fleet.reconcile();
@@ -84,7 +84,7 @@ for (const [reason, refused] of [
   });
 
 test('an undo is remembered, and an edit that still has the undone change does not end it', () => {
-  const fleet = owing();
+  const fleet = fleetWithUnwrittenAnswer();
   fleet.requests = [];
   assert.deepEqual(fleet.progress?.takenBack, [{ revision: 'r1', base: 'r0' }]);
   fleet.source = { kind: 'present', revision: 'r3' };

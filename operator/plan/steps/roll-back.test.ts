@@ -6,14 +6,14 @@ import { cut } from '../../../lib/text/cut.ts';
 import { MESSAGE_MAX, LISTED_MESSAGE_MAX } from './quarantine.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
 
-test('a reason is cut to what status keeps of one', () => {
+test('the planner and the status schema have the same message limits', () => {
   assert.deepEqual(
     [MESSAGE_MAX, LISTED_MESSAGE_MAX],
     [status.MESSAGE_MAX, status.LISTED_MESSAGE_MAX],
   );
 });
 
-test('a long reason stands whole in what the rollout says, also when its pods are back; quarantine keeps its beginning', () => {
+test('a long failure reason survives the rollback, and the quarantine keeps a shorter prefix', () => {
   const fleet = aFleet(2);
   fleet.reconcile();
   for (const pod of askedPods(fleet)) apply(fleet, pod);
@@ -21,11 +21,11 @@ test('a long reason stands whole in what the rollout says, also when its pods ar
   fleet.reconcile();
   for (const pod of askedPods(fleet)) refuse(fleet, pod, 'no such upstream '.repeat(40));
   const { progress } = fleet.reconcile();
-  const said = sayReasons(progress.reasons);
-  assert.equal(said.length, MESSAGE_MAX);
-  assert.equal(progress.quarantined[0]?.message, cut(said, LISTED_MESSAGE_MAX));
+  const message = sayReasons(progress.reasons);
+  assert.equal(message.length, MESSAGE_MAX);
+  assert.equal(progress.quarantined[0]?.message, cut(message, LISTED_MESSAGE_MAX));
   fleet.reconcile();
-  const rested = fleet.reconcile().progress;
-  assert.deepEqual(fleet.reconcile().progress, rested, 'nothing is written any more');
-  assert.deepEqual(rested.reasons[0], progress.reasons[0]);
+  const settled = fleet.reconcile().progress;
+  assert.deepEqual(fleet.reconcile().progress, settled, 'the status no longer changes');
+  assert.deepEqual(settled.reasons[0], progress.reasons[0]);
 });

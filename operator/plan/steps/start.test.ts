@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { aFleet, aPolicy } from '../../../test/fleet/index.ts';
 import { plan } from '../plan.ts';
 
-test('a policy that was made again goes on counting: no Reload and no attempt has a name that was there before', () => {
+test('a recreated policy continues the rollout numbers of its existing Reloads', () => {
   const fleet = aFleet(3);
   fleet.reconcile();
   fleet.source = { kind: 'present', revision: 'r2' };
@@ -16,7 +16,7 @@ test('a policy that was made again goes on counting: no Reload and no attempt ha
   );
 });
 
-test('an edit of which nobody saw when it was made waits for no more of them', () => {
+test('an edit with an unknown time skips the quiet period', () => {
   const fleet = aFleet(
     3,
     aPolicy({

@@ -10,8 +10,8 @@ const digest = '1'.repeat(16);
 const KEPT = `web-${digest}`;
 const ended = { status: { phase: 'Failed' }, spec: { volumes: [{ configMap: { name: KEPT } }] } };
 
-type Left = {
-  /** As the API server has them. */
+type Given = {
+  /** The pods that the API server returns. */
   readonly pods?: readonly object[];
   readonly seen?: readonly object[];
   /** What was kept for other policies: names of ConfigMaps, by their labels. */
@@ -20,8 +20,10 @@ type Left = {
   readonly policies?: readonly ReloadPolicy[];
 };
 
-/** Of a policy that was on one revision: what is deleted, and how often all pods of the namespace were read. */
-async function forgotten({ pods = [], seen = [], others = {}, reloads = [], policies = [] }: Left) {
+/**
+ * Cleans up a policy with one revision. Returns the deleted objects and the number of pod lists.
+ */
+async function cleanUp({ pods = [], seen = [], others = {}, reloads = [], policies = [] }: Given) {
   const removed: string[] = [];
   let lists = 0;
   const kept: typeof others = { [KEPT]: {}, ...others };
@@ -58,23 +60,23 @@ async function forgotten({ pods = [], seen = [], others = {}, reloads = [], poli
   return { isDone, removed, lists };
 }
 
-test('what a pod refers to that ended, and that nobody deletes, is deleted', async () => {
-  assert.deepEqual(await forgotten({ pods: [ended] }), { isDone: true, removed: [KEPT], lists: 1 });
+test('a copy that only a terminated pod refers to is deleted', async () => {
+  assert.deepEqual(await cleanUp({ pods: [ended] }), { isDone: true, removed: [KEPT], lists: 1 });
 });
 
-test('what a pod runs on waits until that pod is gone', async () => {
+test('a copy that a running pod uses is kept', async () => {
   const running = { ...ended, status: { phase: 'Running' } };
-  assert.deepEqual(await forgotten({ pods: [running] }), { isDone: false, removed: [], lists: 1 });
+  assert.deepEqual(await cleanUp({ pods: [running] }), { isDone: false, removed: [], lists: 1 });
 });
 
-test('while a pod that is watched refers to it, the pods of the namespace are not read for that again and again', async () => {
+test('pods are not listed while a running pod in the cache refers to the copy', async () => {
   const refersTo = [`ConfigMap/${KEPT}`];
-  assert.deepEqual(await forgotten({ seen: [{ phase: 'Running', refersTo }] }), {
+  assert.deepEqual(await cleanUp({ seen: [{ phase: 'Running', refersTo }] }), {
     isDone: false,
     removed: [],
     lists: 0,
   });
-  assert.deepEqual(await forgotten({ seen: [{ phase: 'ended', refersTo }] }), {
+  assert.deepEqual(await cleanUp({ seen: [{ phase: 'ended', refersTo }] }), {
     isDone: true,
     removed: [KEPT],
     lists: 1,
@@ -90,23 +92,23 @@ const reloads = [
 ];
 const api = { ...aPolicy({}), metadata: { ...aPolicy({}).metadata, name: 'api', uid: 'uid-api' } };
 
-test('the last policy takes along what deleted policies left behind, and no object that only has our label', async () => {
-  const { isDone, removed } = await forgotten({ others, reloads });
+test('the last policy also deletes the leftovers of deleted policies, but not foreign objects with our label', async () => {
+  const { isDone, removed } = await cleanUp({ others, reloads });
   assert.deepEqual(
     [isDone, removed],
     [true, [KEPT, 'api-2222222222222222', 'api-stable', 'web-1', 'gone-1', 'api-1']],
   );
 });
 
-test('a policy that is not the last one takes its own along', async () => {
-  const { isDone, removed } = await forgotten({ others, reloads, policies: [api] });
+test('a policy deletes only its own objects while other policies remain', async () => {
+  const { isDone, removed } = await cleanUp({ others, reloads, policies: [api] });
   assert.deepEqual([isDone, removed], [true, [KEPT, 'web-1']]);
 });
 
-test('pods of a deleted policy keep what they run on, and the policy leaves without them', async () => {
+test('a copy that pods of a deleted policy still use is kept, and does not block leaving', async () => {
   const pods = [
     { status: { phase: 'Running' }, spec: { volumes: [{ configMap: { name: 'api-stable' } }] } },
   ];
-  const { isDone, removed } = await forgotten({ others, pods });
+  const { isDone, removed } = await cleanUp({ others, pods });
   assert.deepEqual([isDone, removed], [true, [KEPT, 'api-2222222222222222']]);
 });

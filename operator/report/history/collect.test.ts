@@ -13,19 +13,19 @@ import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 
 const MINUTE = 60_000;
 
-test('it is looked for orphans when a leader begins, and every ten minutes', async () => {
-  const { looks, pass } = open();
+test('orphans are collected 30 s after a leader starts, and then every ten minutes', async () => {
+  const { scans, pass } = open();
   await pass(29_999);
-  assert.equal(looks(), 0);
+  assert.equal(scans(), 0);
   await pass(1);
-  assert.equal(looks(), 1);
+  assert.equal(scans(), 1);
   await pass(9 * MINUTE);
-  assert.equal(looks(), 1);
+  assert.equal(scans(), 1);
   await pass(MINUTE);
-  assert.equal(looks(), 2);
+  assert.equal(scans(), 2);
 });
 
-test('of the references of pods, only those that are asked about are kept', async () => {
+test('mountedIn returns only the references that it was asked about', async () => {
   const envFrom = ['orphan', 'other'].map((name) => ({ configMapRef: { name } }));
   const kube = {
     list: async () => ({ metadata: {}, items: [{ spec: { containers: [{ envFrom }] } }] }),
@@ -37,37 +37,37 @@ test('of the references of pods, only those that are asked about are kept', asyn
   );
 });
 
-test('policies that are gone together are one reason to look, soon after', async () => {
-  const { collector, looks, pass } = open();
+test('several policy deletions in a row trigger one collection', async () => {
+  const { collector, scans, pass } = open();
   await pass(MINUTE);
   collector.schedule();
   await pass(10_000);
   collector.schedule();
   await pass(20_000);
-  assert.equal(looks(), 2);
+  assert.equal(scans(), 2);
   await pass(MINUTE);
-  assert.equal(looks(), 2);
+  assert.equal(scans(), 2);
 });
 
-test('an outage is said, and it is looked again; a leader that has ended looks no more', async () => {
-  const { collector, looks, pass, said, fail } = open();
+test('a failed collection is logged and retried, and a stopped collector no longer runs', async () => {
+  const { collector, scans, pass, warnings, fail } = open();
   fail(true);
   await pass(30_000);
-  assert.deepEqual(said, ['unused revisions could not be deleted yet']);
+  assert.deepEqual(warnings, ['unused revisions could not be deleted yet']);
   fail(false);
   await pass(2_000);
-  assert.equal(looks(), 1);
+  assert.equal(scans(), 1);
   await collector.stop();
   await pass(120 * MINUTE);
-  assert.equal(looks(), 1);
+  assert.equal(scans(), 1);
 });
 
-/** `looks`: how often it has looked through both kinds. */
+/** `scans` counts collections. Each one makes two list calls, for ConfigMaps and for Secrets. */
 function open() {
   const { time, pass } = passingTime();
   let failing = false;
   let lists = 0;
-  const said: string[] = [];
+  const warnings: string[] = [];
   const context = {
     rights: ALL_RIGHTS,
     reloads: { list: () => [] },
@@ -80,11 +80,17 @@ function open() {
       },
     },
     lead: { isLeading: () => true },
-    log: { warn: (_: object, message: string) => said.push(message) },
+    log: { warn: (_: object, message: string) => warnings.push(message) },
     now: time.now,
   };
   const collector = createCollector(context as unknown as Collecting, time);
-  return { collector, said, pass, looks: () => lists / 2, fail: (yes: boolean) => (failing = yes) };
+  return {
+    collector,
+    warnings,
+    pass,
+    scans: () => lists / 2,
+    fail: (yes: boolean) => (failing = yes),
+  };
 }
 
 const digest = (n: number) => String(n).repeat(16);
@@ -104,12 +110,12 @@ type Shop = {
   readonly namespaces?: readonly string[];
   readonly seesPolicies?: boolean;
   readonly holds?: boolean;
-  /** Whether we made what has our label. */
+  /** Whether the operator created the objects that have its label. */
   readonly isOurs?: boolean;
   readonly written?: Map<string, object>;
 };
 
-/** What was collected of ConfigMaps `web-1111…` and so on, kept with the content `1` and so on. */
+/** Runs a collection and returns the deletions. Copy `web-1111…` has the content `1`, and so on. */
 async function collected({
   kept = [1],
   bornMs = 1_200_000,
@@ -178,22 +184,26 @@ const revision = (n: number) => ({ name: 'r', sources: madeOf(digest(n)) });
 const mounting = (spec: object) => ({ spec });
 
 const cases: readonly (readonly [why: string, shop: Shop, expected: readonly string[]])[] = [
-  ['nothing names it, and it is older than ten minutes', {}, orphan],
+  ['the copy is unreferenced and older than ten minutes', {}, orphan],
   ['somebody put our label on an object of their own', { isOurs: false }, []],
-  ['it is young: somebody may be about to record it', { bornMs: 599_999 }, []],
-  ['a policy is on it', { policy: aPolicy({ revisions: [revision(1)] }) }, []],
-  ['a policy is on another one', { policy: aPolicy({ revisions: [revision(2)] }) }, orphan],
-  ['a policy that this version cannot read may be on it', { policy: 'unreadable' }, []],
-  ['the history names it', { reloads: [aReload('web-1', { sources: madeOf(digest(1)) })] }, []],
+  ['the copy is under ten minutes old and may be about to be recorded', { bornMs: 599_999 }, []],
+  ['a policy uses the copy', { policy: aPolicy({ revisions: [revision(1)] }) }, []],
+  ['a policy uses another copy', { policy: aPolicy({ revisions: [revision(2)] }) }, orphan],
+  ['an unreadable policy may use the copy', { policy: 'unreadable' }, []],
   [
-    'the history came from it',
+    'a Reload lists the copy in sources',
+    { reloads: [aReload('web-1', { sources: madeOf(digest(1)) })] },
+    [],
+  ],
+  [
+    'a Reload lists the copy in fromSources',
     { reloads: [aReload('web-1', { from: 'r1', fromSources: madeOf(digest(1)) })] },
     [],
   ],
-  ['a pass looks at it right now', { contents: [revision(1) as unknown as RevisionContent] }, []],
+  ['a reconcile is using the copy', { contents: [revision(1) as unknown as RevisionContent] }, []],
   ['a pod mounts it', { pods: [mounting({ volumes: [{ configMap: { name: name(1) } }] })] }, []],
   [
-    'a pod mounts it among others',
+    'a pod mounts the copy in a projected volume',
     {
       pods: [
         mounting({ volumes: [{ projected: { sources: [{ configMap: { name: name(1) } }] } }] }),
@@ -202,12 +212,12 @@ const cases: readonly (readonly [why: string, shop: Shop, expected: readonly str
     [],
   ],
   [
-    'a pod has its environment of it',
+    'a pod uses the copy in envFrom',
     { pods: [mounting({ containers: [{ envFrom: [{ configMapRef: { name: name(1) } }] }] })] },
     [],
   ],
   [
-    'a pod has a variable of it',
+    'a pod takes a variable from the copy',
     {
       pods: [
         mounting({
@@ -222,69 +232,69 @@ const cases: readonly (readonly [why: string, shop: Shop, expected: readonly str
     { pods: [mounting({ volumes: [{ secret: { secretName: name(1) } }] })] },
     orphan,
   ],
-  ['pods start on that content', { stable: '1' }, []],
-  ['pods start on other content', { stable: '2' }, orphan],
-  ['its policies are not seen yet, and may be on it', { seesPolicies: false }, []],
-  ['it is in a namespace that is ours', { namespaces: ['blog', 'shop'] }, orphan],
-  ['it is in a namespace that is not ours', { namespaces: ['blog'] }, []],
+  ['the stable copy has the same content', { stable: '1' }, []],
+  ['the stable copy has other content', { stable: '2' }, orphan],
+  ['the policies of the namespace are not cached yet', { seesPolicies: false }, []],
+  ['the copy is in a watched namespace', { namespaces: ['blog', 'shop'] }, orphan],
+  ['the copy is outside the watched namespaces', { namespaces: ['blog'] }, []],
   [
-    'another namespace of ours lets us in no more',
+    'access to another watched namespace is forbidden',
     { namespaces: ['blog', 'shop'], forbidden: '/blog/' },
     orphan,
   ],
-  ['this process leads no more', { holds: false }, []],
+  ['this replica is no longer the leader', { holds: false }, []],
 ];
 for (const [why, shop, expected] of cases) {
   test(`${expected.length > 0 ? 'collected' : 'kept'}: ${why}`, async () =>
     assert.deepEqual(await collected(shop), expected));
 }
 
-test('of Reloads that somebody deleted nothing is remembered', async () => {
+test('cache entries of deleted Reloads are dropped', async () => {
   const written = new Map(['uid-web-1', 'uid-web-2'].map((uid) => [uid, {}]));
   await collected({ reloads: [aReload('web-2')], written });
   assert.deepEqual([...written.keys()], ['uid-web-2']);
 });
 
-test('what could not be listed is no reason to delete anything', async () => {
+test('a failed list aborts the collection', async () => {
   for (const failing of ['/configmaps', '/pods'])
     await assert.rejects(collected({ failing }), /no answer/);
 });
 
 const idle = { ...INITIAL_PROGRESS, rollout: 99, stable: 'r1', outcome: 'Succeeded' } as const;
-const born = (day: number) => ({
+const createdOn = (day: number) => ({
   creationTimestamp: `2026-01-${String(day).padStart(2, '0')}T00:00:00Z`,
 });
 const ended = (name: string, day: number, outcome: ReloadStatus['outcome'] = 'Succeeded') =>
-  aReload(name, {}, { outcome }, born(day));
+  aReload(name, {}, { outcome }, createdOn(day));
 const records = (outcome: ReloadStatus['outcome'], from: number, to: number) =>
   Array.from({ length: to - from + 1 }, (_, i) => ended(`web-${from + i}`, from + i, outcome));
 
 /** What is left of the Reloads after a reconcile. */
-async function left(
-  made: readonly Reload[],
+async function remainingReloads(
+  existing: readonly Reload[],
   limit: number,
   status: ReloadPolicyStatus = {},
 ): Promise<readonly string[]> {
-  const shop = aShop(made);
+  const shop = aShop(existing);
   await shop.pass(aPolicy(status, limit), idle, { progress: idle });
   return [...shop.reloads.keys()];
 }
 
-test('of ended Reloads beyond the limit the oldest go, and one that has not ended stays', async () => {
-  const open = aReload('web-undo-y', {}, {}, born(1));
-  assert.deepEqual(await left([...records('Succeeded', 1, 4), open], 2), [
+test('the oldest finished Reloads over the limit are deleted, and an unfinished one is kept', async () => {
+  const open = aReload('web-undo-y', {}, {}, createdOn(1));
+  assert.deepEqual(await remainingReloads([...records('Succeeded', 1, 4), open], 2), [
     'web-3',
     'web-4',
     'web-undo-y',
   ]);
 });
 
-test('those of one second go in the order of their numbers', async () =>
-  assert.deepEqual(await left([ended('web-9', 1), ended('web-10', 1)], 1), ['web-10']));
+test('Reloads created in the same second are deleted in numeric order', async () =>
+  assert.deepEqual(await remainingReloads([ended('web-9', 1), ended('web-10', 1)], 1), ['web-10']));
 
-test('requests that are repeated, and refused each time, push no record out', async () => {
-  const wishes = [5, 6, 7].map((day) => ended(`web-undo-${day}x`, day, 'Aborted'));
-  assert.deepEqual(await left([...records('Succeeded', 1, 2), ...wishes], 2), [
+test('repeatedly refused requests do not displace rollout records', async () => {
+  const requests = [5, 6, 7].map((day) => ended(`web-undo-${day}x`, day, 'Aborted'));
+  assert.deepEqual(await remainingReloads([...records('Succeeded', 1, 2), ...requests], 2), [
     'web-1',
     'web-2',
     'web-undo-6x',
@@ -292,18 +302,25 @@ test('requests that are repeated, and refused each time, push no record out', as
   ]);
 });
 
-test('a burst of edits, each superseded by the next, leaves what can be gone back to; so does one bad edit after another', async () => {
+test('superseded and rolled-back rollouts do not displace successful ones', async () => {
   const good = records('Succeeded', 1, 2);
   const all = [...good, ...records('Superseded', 3, 9), ...records('RolledBack', 10, 15)];
-  assert.deepEqual(await left(all, 2), ['web-1', 'web-2', 'web-8', 'web-9', 'web-14', 'web-15']);
+  assert.deepEqual(await remainingReloads(all, 2), [
+    'web-1',
+    'web-2',
+    'web-8',
+    'web-9',
+    'web-14',
+    'web-15',
+  ]);
 });
 
-test('renewals push out no record that undo needs', async () => {
+test('renewals do not displace the records that undo needs', async () => {
   const renewals = records('Succeeded', 3, 6).map((it) => ({
     ...it,
     spec: { ...it.spec, from: it.spec.revision },
   }));
-  assert.deepEqual(await left([...records('Succeeded', 1, 2), ...renewals], 2), [
+  assert.deepEqual(await remainingReloads([...records('Succeeded', 1, 2), ...renewals], 2), [
     'web-1',
     'web-2',
     'web-5',
@@ -311,7 +328,7 @@ test('renewals push out no record that undo needs', async () => {
   ]);
 });
 
-test('a record stays while what failed in it is in quarantine: only on it a retry can be said', async () => {
+test('a record is kept while its revision is in quarantine, because a retry needs it', async () => {
   const failed = {
     revision: 'r2',
     failureTime: '2026-01-01T00:00:00Z',
@@ -320,15 +337,15 @@ test('a record stays while what failed in it is in quarantine: only on it a retr
   };
   const all = [...records('RolledBack', 1, 3), ended('web-undo-x', 1)];
   const quarantined = [failed, { ...failed, rollout: 1 }, { ...failed, rollout: 3 }];
-  assert.deepEqual(await left(all, 0, { quarantined }), ['web-1', 'web-3']);
+  assert.deepEqual(await remainingReloads(all, 0, { quarantined }), ['web-1', 'web-3']);
 });
 
-test('one that is on its way out is deleted once: somebody else may hold it up', async () => {
+test('a Reload that is already terminating is not deleted again', async () => {
   const held = aReload(
     'web-1',
     {},
     { outcome: 'Succeeded' },
-    { ...born(1), deletionTimestamp: new Date(NOW).toISOString() },
+    { ...createdOn(1), deletionTimestamp: new Date(NOW).toISOString() },
   );
   const shop = aShop([held, ended('web-2', 2)]);
   await shop.pass(aPolicy({}, 0), idle, { progress: idle });

@@ -48,7 +48,7 @@ const acknowledged = (
   ...more,
 });
 
-test('a rollout that nobody speaks to costs two writes: its record is made, and closed', async () => {
+test('a rollout without user actions takes two writes: one creates its record and one closes it', async () => {
   const shop = aShop();
   await shop.pass(policy, idle, { progress: rolling });
   await shop.pass(policy, rolling, { progress: { ...rolling, wave: 1, waves: [wave, wave] } });
@@ -85,7 +85,7 @@ test('a record says which wave waits for approval, until the wave opens', async 
   assert.equal(shop.reloads.get('web-3')?.status?.awaitsApproval, 0);
 });
 
-test('whoever is to be told of an end is on record along with it, and costs no write more', async () => {
+test('due notifications are recorded in the write that closes the record', async () => {
   const shop = aShop([], () => true, ['team', 'pager']);
   await shop.pass(policy, idle, { progress: rolling });
   const begun = shop.reloads.get('web-3') ?? aReload('none');
@@ -96,7 +96,7 @@ test('whoever is to be told of an end is on record along with it, and costs no w
   assert.deepEqual(shop.reloads.get('web-3')?.status?.messages, { team: 'Started', pager: 'Due' });
 });
 
-test('a record names the pods that had the revision, though they went back since, and the digest of the record before', async () => {
+test('a record lists the pods that had the revision before a rollback, and the digest of the previous record', async () => {
   const on = (name: string, revision: string) => ({ name, running: { revision }, refused: null });
   const fleet = [
     on('web-b', 'r2'),
@@ -125,7 +125,7 @@ test('a record names the pods that had the revision, though they went back since
   assert.equal(fourth.status?.digest, sealOf(fourth, fourth.status ?? {}));
 });
 
-test('a rollout that a later one took back says so, once, and its seal holds', async () => {
+test('an undone rollout gets undoneIn once, and its seal stays valid', async () => {
   const shop = aShop();
   await shop.pass(policy, idle, { progress: rolling });
   await shop.pass(policy, rolling, { progress: done });
@@ -143,7 +143,7 @@ test('a rollout that a later one took back says so, once, and its seal holds', a
   assert.equal(shop.writes.filter((write) => write === 'patch web-3').length, 2);
 });
 
-test('a record is sealed with what was heard and with the history limit, and an action that is heard after the end changes nothing', async () => {
+test('a record is sealed with its actions and the history limit, and ignores later actions', async () => {
   const shop = aShop();
   const approved = [acknowledged('approve', { wave: 2 })];
   const ended = { ...done, heard: approved };
@@ -164,13 +164,13 @@ test('a record is sealed with what was heard and with the history limit, and an 
   assert.notEqual(status.digest, sealOf(record, { ...status, actions: [] }));
 });
 
-test('what the watch does not tell of yet is neither made nor closed twice', async () => {
-  let sees = false;
-  const shop = aShop([], () => sees);
+test('a record is not created or closed twice when the watch lags', async () => {
+  let isWatchCurrent = false;
+  const shop = aShop([], () => isWatchCurrent);
   await shop.pass(policy, idle, { progress: rolling });
   await shop.pass(policy, rolling, { progress: rolling });
   assert.deepEqual(shop.writes, ['create web-3']);
-  sees = true;
+  isWatchCurrent = true;
   const stale = shop.reloads.get('web-3');
   await shop.pass(policy, rolling, { progress: done });
   if (stale) shop.reloads.set('web-3', stale);
@@ -178,7 +178,7 @@ test('what the watch does not tell of yet is neither made nor closed twice', asy
   assert.deepEqual(shop.writes, ['create web-3', 'patch web-3']);
 });
 
-test('who changed the sources is written where the rollout is of what they say, and not where a person went elsewhere', async () => {
+test('changedBy is recorded only if the rollout goes to the current revision of the sources', async () => {
   for (const [revision, changedBy] of [
     ['r2', 'argocd'],
     ['r9', undefined],
@@ -195,9 +195,9 @@ test('who changed the sources is written where the rollout is of what they say, 
   }
 });
 
-test('a record that is deleted while its rollout runs is made again with what was taken up: deleting it resumes nothing', async () => {
+test('a record deleted during its rollout is recreated with its accepted actions, so a pause stays', async () => {
   const shop = aShop();
-  const spoken = {
+  const withActions = {
     ...rolling,
     heard: [
       acknowledged('pause', { reason: 'lunch' }),
@@ -205,14 +205,14 @@ test('a record that is deleted while its rollout runs is made again with what wa
       acknowledged('promote', { wave: 9, refused: 'no' }),
     ],
   };
-  await shop.pass(policy, spoken, { progress: spoken });
+  await shop.pass(policy, withActions, { progress: withActions });
   const spec = shop.reloads.get('web-3')?.spec;
   assert.deepEqual(spec?.pause, { by: 'alice', reason: 'lunch' });
   assert.deepEqual(spec?.approve, { by: 'alice', wave: 2 });
   assert.equal(spec?.promote, undefined);
 });
 
-test('so is one whose pods are on their way back; and one that has ended is not', async () => {
+test('a deleted record is recreated during a rollback, but not after the rollout has ended', async () => {
   const back: Progress = {
     ...rolling,
     candidate: null,
@@ -227,16 +227,16 @@ test('so is one whose pods are on their way back; and one that has ended is not'
   assert.deepEqual(ended.writes, []);
 });
 
-test('what was heard stands on the record, also what was refused, until it is taken back', async () => {
+test('accepted and refused actions stay on the record until they are withdrawn', async () => {
   const shop = aShop([aReload('web-3')]);
-  const said = {
+  const recorded = {
     ...rolling,
     heard: [
       acknowledged('pause'),
       acknowledged('approve', { wave: 1, refused: 'wave 1 is open already' }),
     ],
   };
-  await shop.pass(policy, rolling, { progress: said });
+  await shop.pass(policy, rolling, { progress: recorded });
   assert.deepEqual(shop.reloads.get('web-3')?.status?.actions, [
     { action: 'pause', by: 'alice', time: '2026-02-01T00:00:00.000Z' },
     {
@@ -247,9 +247,9 @@ test('what was heard stands on the record, also what was refused, until it is ta
       refused: 'wave 1 is open already',
     },
   ]);
-  await shop.pass(policy, said, { progress: said });
+  await shop.pass(policy, recorded, { progress: recorded });
   assert.equal(shop.writes.length, 1);
-  await shop.pass(policy, said, { progress: rolling });
+  await shop.pass(policy, recorded, { progress: rolling });
   assert.deepEqual(shop.reloads.get('web-3')?.status?.actions, []);
 });
 
@@ -269,7 +269,7 @@ test('a record counts pods that restarted on its revision', async () => {
   assert.equal(shop.reloads.get('web-3')?.status?.podCounts?.applied, 2);
 });
 
-test('a superseded record says what it reached, though its last count was never recorded', async () => {
+test('a superseded record gets its final pod counts even if the status never had them', async () => {
   const shop = aShop([aReload('web-3')]);
   const early = { ...rolling, waves: [{ ...wave, pods: 0 }] };
   const fleet = ['r2', 'r2', 'r1'].map((revision) => ({
@@ -289,7 +289,7 @@ test('a superseded record says what it reached, though its last count was never 
   );
 });
 
-test('one that had ended before another began keeps its own outcome, though a crash left it open', async () => {
+test('a finished record that a crash left open gets its own outcome, not Superseded', async () => {
   const shop = aShop([aReload('web-3')]);
   await shop.pass(
     policy,
@@ -299,7 +299,7 @@ test('one that had ended before another began keeps its own outcome, though a cr
   assert.equal(shop.reloads.get('web-3')?.status?.outcome, 'RolledBack');
 });
 
-test('another leader that has not seen the record yet makes no second one, and one that somebody deleted is closed by nobody', async () => {
+test('a new leader does not duplicate an uncached record, and closing does not recreate a deleted one', async () => {
   const unseen = aShop([aReload('web-3')], () => false);
   await unseen.pass(policy, rolling, { progress: rolling });
   const deleted = aShop([aReload('web-3')]);
@@ -307,7 +307,7 @@ test('another leader that has not seen the record yet makes no second one, and o
   assert.deepEqual([...deleted.reloads.keys()], []);
 });
 
-test('a number that is not reached yet is of another life of the policy, and left alone', async () => {
+test('a record with a higher rollout number belongs to an earlier policy and is left alone', async () => {
   const shop = aShop([aReload('web-7')]);
   await shop.pass(policy, idle, { progress: rolling });
   assert.deepEqual(shop.writes, ['create web-3']);
@@ -319,21 +319,21 @@ test('a request that is refused is answered and closed in one write, once', asyn
   await shop.pass(policy, idle, { progress: idle, answer });
   await shop.pass(policy, idle, { progress: idle });
   assert.deepEqual(shop.writes, ['patch web-undo-x']);
-  const { answer: said, outcome, message } = shop.reloads.get('web-undo-x')?.status ?? {};
+  const { answer: recorded, outcome, message } = shop.reloads.get('web-undo-x')?.status ?? {};
   assert.deepEqual(
-    [said?.refused, outcome, message],
+    [recorded?.refused, outcome, message],
     ['r9 is not kept', 'Aborted', 'refused: r9 is not kept'],
   );
 });
 
-test('a request that is taken up ends as its rollout does', async () => {
+test('an accepted request gets the outcome of its rollout', async () => {
   const shop = aShop([aReload('web-undo-x')]);
-  const wished = { ...rolling, request: UNDO };
-  await shop.pass(policy, idle, { progress: wished, answer: { reload: UNDO, refused: null } });
+  const requested = { ...rolling, request: UNDO };
+  await shop.pass(policy, idle, { progress: requested, answer: { reload: UNDO, refused: null } });
   assert.deepEqual(shop.reloads.get('web-undo-x')?.status, {
     answer: { time: '2026-02-01T00:00:00.000Z', rollout: 3 },
   });
-  await shop.pass(policy, wished, {
+  await shop.pass(policy, requested, {
     progress: {
       ...done,
       request: UNDO,
@@ -345,7 +345,7 @@ test('a request that is taken up ends as its rollout does', async () => {
   assert.equal(shop.reloads.get('web-undo-x')?.status?.message, 'web-1 refused');
 });
 
-test('a request to stay on what was adopted begins no rollout, names none, and is over at once', async () => {
+test('a request for the adopted revision succeeds immediately without a rollout', async () => {
   const shop = aShop([aReload('web-undo-x')]);
   const stays = { ...idle, rollout: 0, request: UNDO };
   await shop.pass(
@@ -358,7 +358,7 @@ test('a request to stay on what was adopted begins no rollout, names none, and i
   assert.equal(outcome, 'Succeeded');
 });
 
-test('a retry is answered on the Reload that failed: with its rollout where one begins, without where it only lifts', async () => {
+test('a retry is answered on the failed Reload, with a rollout number only if a rollout starts', async () => {
   const failed = aReload(
     'web-2',
     { retry: { by: 'bob', reason: 'fixed' } },
@@ -395,35 +395,30 @@ test('a retry is answered on the Reload that failed: with its rollout where one 
 /** A reconcile is recorded in status before any of its writes: the next leader sees `after`, and no answer. */
 const STORIES: readonly (readonly [string, Progress, Progress, Plan['answer']])[] = [
   [
-    'a request begins a rollout over another one',
+    'a request supersedes a rollout',
     { ...rolling, rollout: 2 },
     { ...rolling, request: UNDO },
     { reload: UNDO, refused: null },
   ],
-  [
-    'a rollout ends that a request began',
-    { ...rolling, request: UNDO },
-    { ...done, request: UNDO },
-    null,
-  ],
-  ['an action is heard', rolling, { ...rolling, heard: [acknowledged('pause')] }, null],
+  ['a requested rollout ends', { ...rolling, request: UNDO }, { ...done, request: UNDO }, null],
+  ['an action is acknowledged', rolling, { ...rolling, heard: [acknowledged('pause')] }, null],
 ];
 for (const [what, before, after, answer] of STORIES) {
-  test(`killed at any write as ${what}, the next pass makes up for it`, async () => {
-    const made = [aReload(`web-${before.rollout}`), aReload('web-undo-x')];
-    const whole = aShop(made);
+  test(`the next reconcile recovers from a crash at any write when ${what}`, async () => {
+    const existing = [aReload(`web-${before.rollout}`), aReload('web-undo-x')];
+    const whole = aShop(existing);
     await whole.pass(policy, before, { progress: after, answer });
     const writes = whole.writes.length;
     assert.ok(writes > 0);
     await whole.pass(policy, after, { progress: after });
     for (let dieAt = 0; dieAt < writes; dieAt++) {
-      const shop = aShop(made);
+      const shop = aShop(existing);
       await assert.rejects(
         shop.pass(policy, before, { progress: after, answer }, diesAt(dieAt)),
         /died/,
       );
       shop.anotherLeads();
-      // What the planner says of a request that it has taken up already.
+      // The planner repeats the answer to an accepted request until that answer is written.
       const again =
         after.request !== null && shop.reloads.get('web-undo-x')?.status?.answer === undefined
           ? answer
@@ -439,7 +434,7 @@ for (const [what, before, after, answer] of STORIES) {
   });
 }
 
-/** As it makes that write, which is not made. */
+/** Simulates a crash just before the write with this index. */
 function diesAt(write: number): (write: number) => void {
   return (at) => {
     if (at === write) throw new Error('died');
@@ -470,7 +465,7 @@ test('a record is owned by its policy, and by its Namespace, so that it stays wh
   ]);
 });
 
-test('where the Namespace cannot be seen nobody owns it: a policy alone would take the audit along', async () => {
+test('a record has no owner if the Namespace cannot be read, so that it outlives its policy', async () => {
   const nothing = async () => ({ metadata: { resourceVersion: '1' }, items: [] });
   const refused = async () => {
     throw new KubeError('no', { status: 403, reason: 'Forbidden' });
@@ -479,14 +474,14 @@ test('where the Namespace cannot be seen nobody owns it: a policy alone would ta
   assert.deepEqual(await ownersOf(policy, { list: refused }), []);
 });
 
-test('an outage is no answer: the record is made by the next pass', async () => {
+test('ownersOf throws during an outage, so that the next reconcile creates the record', async () => {
   const outage = async () => {
     throw new KubeError('no answer', { status: null, reason: 'NoAnswer' });
   };
   await assert.rejects(ownersOf(policy, { list: outage }), /no answer/);
 });
 
-test('the record of a renewal says why pods were replaced, and its end has nothing but the verdict', async () => {
+test('the record of a renewal gives the renewal as its reason, and only the verdict as its message', async () => {
   const shop = aShop();
   const renewing: Progress = { ...rolling, candidate: 'r1', startedBy: { kind: 'Renewal' } };
   const reasons = [
@@ -503,7 +498,7 @@ test('the record of a renewal says why pods were replaced, and its end has nothi
   assert.equal(status?.message, 'r1 is stable: 2 pods stayed Ready for 30s');
 });
 
-test("a rollout that begins before its policy is applied gets the policy's new change; the next edit's change does not rename it", async () => {
+test('a running rollout takes a late spec.change for its own revision, but not that of the next edit', async () => {
   const shop = aShop();
   const names = [];
   for (const [change, revision] of [

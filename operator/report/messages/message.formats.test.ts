@@ -30,13 +30,13 @@ test('a CloudEvent has the attributes that version 1.0 asks for', () => {
   assert.equal((data as Message).reason, message.reason);
 });
 
-test('what an app says calls nobody in a chat', () => {
+test('text from an app cannot trigger a chat mention', () => {
   const slack = JSON.parse(FORMATS.Slack(message).body) as { readonly text: string };
   assert.match(slack.text, /"&lt;!channel&gt; &amp; more"$/);
   assert.match(FORMATS.Teams(message).body, /"type":"TextRun"/);
 });
 
-test('a template stays JSON, whatever is put into it', () => {
+test('values in a template are escaped as JSON', () => {
   const { body } = FORMATS.Webhook(
     message,
     '{"summary":"{{ policy }}: {{reason}}","wave":"{{wave}}"}',

@@ -7,30 +7,36 @@ import { parseMessages, readAddress } from './message.ts';
 import { Problem } from '../../../lib/text/problem.ts';
 
 const team = { name: 'team', kind: 'Slack' };
-for (const [receivers, says] of [
+for (const [receivers, expected] of [
   [[{ ...team, kind: 'Pigeon' }], /^receivers.0.kind: /],
   [[team, team], /two receivers are named team/],
   [[{ ...team, template: '{{polcy}}' }], /team: no message has \{\{polcy\}\}/],
   [[{ ...team, name: '../etc' }], /^receivers.0.name: /],
 ] as const)
   test(`${JSON.stringify(receivers)} is refused`, () =>
-    assert.throws(() => parseMessages(JSON.stringify({ receivers })), { message: says }));
+    assert.throws(() => parseMessages(JSON.stringify({ receivers })), { message: expected }));
 
-test('without the option nobody is told', () => {
+test('an empty option means no receivers, and invalid JSON is rejected', () => {
   assert.deepEqual(parseMessages(''), { cluster: '', receivers: [] });
   assert.throws(() => parseMessages('{'), { message: 'is no JSON' });
 });
 
-test('an address comes from the mounted Secret, and is named in no reason', async (t) => {
+test('an address is read from the mounted Secret and never appears in an error', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'messages-'));
   t.after(() => rmSync(folder, { recursive: true }));
-  assert.match(because(await readAddress(team, folder)), /its Secret is not there/);
+  assert.match(errorMessage(await readAddress(team, folder)), /its Secret is not there/);
   mkdirSync(join(folder, 'team'));
   writeFileSync(join(folder, 'team/url'), 'hooks.example/hunter2\n');
-  assert.match(because(await readAddress(team, folder)), /is no http:\/\/ or https:\/\/ address$/);
+  assert.match(
+    errorMessage(await readAddress(team, folder)),
+    /is no http:\/\/ or https:\/\/ address$/,
+  );
   writeFileSync(join(folder, 'team/url'), 'https://hooks.example/hunter2\n');
   const bus = { ...team, relay: 'http://relay/team' };
-  assert.match(because(await readAddress(bus, folder)), /messages to a broker must be signed$/);
+  assert.match(
+    errorMessage(await readAddress(bus, folder)),
+    /messages to a broker must be signed$/,
+  );
   writeFileSync(join(folder, 'team/key'), 'k\n');
   assert.deepEqual(await readAddress(team, folder), {
     url: new URL('https://hooks.example/hunter2'),
@@ -40,6 +46,6 @@ test('an address comes from the mounted Secret, and is named in no reason', asyn
   assert.deepEqual(await readAddress(bus, folder), { url: new URL(bus.relay), key: 'k', ca: null });
 });
 
-function because(read: object): string {
+function errorMessage(read: object): string {
   return read instanceof Problem ? read.message : 'nothing is wrong';
 }

@@ -18,14 +18,14 @@ const cases: readonly [
   string | null,
   string,
 ][] = [
-  [{}, undefined, undefined, 'Started', 'a rollout that runs began'],
-  [{ messages: { team: 'Started' } }, undefined, undefined, null, 'nothing is said twice'],
+  [{}, undefined, undefined, 'Started', 'a running rollout has not been announced'],
+  [{ messages: { team: 'Started' } }, undefined, undefined, null, 'the start was already sent'],
   [
     { messages: { other: 'Started' } },
     undefined,
     undefined,
     'Started',
-    'another receiver had it, and this one had not',
+    'the start was sent only to another receiver',
   ],
   [
     { messages: { team: 'Started' } },
@@ -34,7 +34,13 @@ const cases: readonly [
     'AwaitingApproval',
     'a person has to approve',
   ],
-  [{ messages: { team: 'Wave2' } }, waits, undefined, null, 'the person was told'],
+  [
+    { messages: { team: 'Wave2' } },
+    waits,
+    undefined,
+    null,
+    'the approval request was already sent',
+  ],
   [{ messages: { team: 'Wave1' } }, waits, undefined, 'AwaitingApproval', 'another wave waits'],
   [
     { messages: { team: 'Started' } },
@@ -48,37 +54,37 @@ const cases: readonly [
     waits,
     undefined,
     'Started',
-    'the receiver was away all the time: it is told in order',
+    'a receiver that missed the whole rollout gets the start first',
   ],
   [
     { ...done, messages: { team: 'Started' } },
     waits,
     undefined,
     'Succeeded',
-    'it ended, and asks for no approval any more',
+    'a finished rollout no longer asks for approval',
   ],
-  [{ ...done, messages: { team: 'Ended' } }, waits, undefined, null, 'all is told'],
-  [done, undefined, undefined, null, 'it had ended before there was a receiver'],
-  [{}, undefined, ['RolledBack'], null, 'the receiver wants to hear of failures only'],
+  [{ ...done, messages: { team: 'Ended' } }, waits, undefined, null, 'all messages were sent'],
+  [done, undefined, undefined, null, 'the rollout ended before the receiver was added'],
+  [{}, undefined, ['RolledBack'], null, 'the receiver subscribes only to failures'],
   [
     { ...done, outcome: 'RolledBack', messages: { team: 'Due' } },
     undefined,
     ['RolledBack'],
     'RolledBack',
-    'and this is one',
+    'the receiver subscribes to failures, and the rollout failed',
   ],
 ];
 for (const [status, policy, only, expected, why] of cases)
   test(`${expected ?? 'no message'}: ${why}`, () => {
-    const [told] = dueMessages(aReload('web-3', {}, status), policy, { name: 'team', only });
-    assert.equal(told?.message.kind ?? null, expected);
+    const [due] = dueMessages(aReload('web-3', {}, status), policy, { name: 'team', only });
+    assert.equal(due?.message.kind ?? null, expected);
   });
 
-test('a person’s request is no rollout', () => {
+test('a user request causes no message', () => {
   assert.deepEqual(dueMessages(aReload('web-undo-x'), undefined, { name: 'team' }), []);
 });
 
-test('who has to approve gets the command, in words that are one line', () => {
+test('an approval message is one line and includes the command to approve', () => {
   const reload = aReload(
     'web-3',
     { reason: 'the sources\nchanged' },

@@ -15,10 +15,10 @@ const ENDED: ReloadStatus = {
   messages: { team: 'Due', pager: 'Due' },
 };
 
-test('a receiver that was away is told all in order once it is back, and keeps no other waiting', async () => {
+test('an unavailable receiver gets all messages in order when it recovers, and does not delay others', async () => {
   const shop = aMessenger([aReload('web-3', {}, ENDED)]);
   shop.answers.set('team', 503);
-  // Pods come and go meanwhile, and each of them has the operator look again.
+  // Simulate pod events, each of which schedules the messenger.
   for (let second = 0; second < 60; second++) {
     shop.schedule();
     await shop.pass(1_000);
@@ -34,7 +34,7 @@ test('a receiver that was away is told all in order once it is back, and keeps n
   assert.deepEqual(shop.reloads.get('web-3')?.status?.messages, { team: 'Ended', pager: 'Ended' });
 });
 
-test('another leader goes on where the last one was, and repeats with the same id what was not noted', async () => {
+test('a new leader resends an unrecorded message with the same id', async () => {
   const shop = aMessenger([aReload('web-3', {}, { ...ENDED, messages: { team: 'Started' } })]);
   shop.refuseWrites(true);
   await shop.pass(500);
@@ -47,7 +47,7 @@ test('another leader goes on where the last one was, and repeats with the same i
   assert.deepEqual(next.accepted, ['team uid-web-3-Succeeded']);
 });
 
-test('a message that is refused keeps no later one waiting', async () => {
+test('a rejected message does not block later ones', async () => {
   const shop = aMessenger([aReload('web-3', {}, ENDED), aReload('web-4', {}, ENDED)]);
   shop.answers.set('uid-web-3-Started', 400);
   await shop.pass(1_000);
@@ -57,7 +57,7 @@ test('a message that is refused keeps no later one waiting', async () => {
   );
 });
 
-test('a message that is refused is tried again less and less often, and new messages go at once meanwhile', async () => {
+test('a rejected message is retried with backoff, while new messages are sent immediately', async () => {
   const shop = aMessenger([aReload('web-3')]);
   const toTeam = () => shop.accepted.filter((it) => it.startsWith('team'));
   const after = async (seconds: number) => {
@@ -89,16 +89,16 @@ test('a receiver that refused all messages gets them in order when it accepts th
   assert.deepEqual(shop.accepted.slice(2), ['team uid-web-3-Started', 'team uid-web-3-Succeeded']);
 });
 
-test('who leads no more tells nothing', async () => {
+test('a former leader sends no messages', async () => {
   const shop = aMessenger([aReload('web-3', {}, ENDED)], () => false);
   await shop.pass(10_000);
-  assert.equal(shop.asked.length, 0);
+  assert.equal(shop.requests.length, 0);
 });
 
-test('a message is signed as Standard Webhooks are', async () => {
+test('a message has a Standard Webhooks signature', async () => {
   const shop = aMessenger([aReload('web-3', {}, ENDED)]);
   await shop.pass(1_000);
-  const [{ headers = {}, body } = { headers: {}, body: '' }] = shop.asked;
+  const [{ headers = {}, body } = { headers: {}, body: '' }] = shop.requests;
   const signedText = `${headers['webhook-id']}.${headers['webhook-timestamp']}.${body}`;
   const mac = createHmac('sha256', Buffer.from('c2VjcmV0', 'base64'))
     .update(signedText)
@@ -107,11 +107,11 @@ test('a message is signed as Standard Webhooks are', async () => {
 });
 
 /** Two receivers, `team` and `pager`; `answers` has the status of a receiver, or of one message. */
-function aMessenger(made: readonly Reload[], leads = () => true) {
+function aMessenger(existing: readonly Reload[], leads = () => true) {
   const { time, pass } = passingTime();
-  const reloads = new Map(made.map((reload) => [reload.metadata.name, reload]));
+  const reloads = new Map(existing.map((reload) => [reload.metadata.name, reload]));
   const answers = new Map<string, number>();
-  const asked: HttpRequest[] = [];
+  const requests: HttpRequest[] = [];
   const accepted: string[] = [];
   let refusing = false;
   // The receiver `others` follows another namespace, so no test expects a message to it.
@@ -156,7 +156,7 @@ function aMessenger(made: readonly Reload[], leads = () => true) {
       }),
       onAnswer() {},
       ask: async (question): Promise<HttpAnswer> => {
-        asked.push(question);
+        requests.push(question);
         const receiver = nameIn(question);
         const id = question.headers?.['webhook-id'] ?? '';
         const status = answers.get(id) ?? answers.get(receiver) ?? 200;
@@ -169,13 +169,14 @@ function aMessenger(made: readonly Reload[], leads = () => true) {
   return {
     reloads,
     answers,
-    asked,
+    requests,
     accepted,
     pass,
     schedule: messenger.schedule,
     stop: messenger.stop,
     refuseWrites: (yes: boolean) => (refusing = yes),
-    tries: (receiver: string) => asked.filter((question) => nameIn(question) === receiver).length,
+    tries: (receiver: string) =>
+      requests.filter((question) => nameIn(question) === receiver).length,
   };
 }
 

@@ -19,7 +19,7 @@ const cases: readonly (readonly [
     ],
     1,
     null,
-    'all run the same',
+    'all pods run the same revision',
   ],
   [
     [
@@ -28,7 +28,7 @@ const cases: readonly (readonly [
     ],
     2,
     10,
-    'a canary: since it applied',
+    'the skew starts when the canary applies',
   ],
   [
     [
@@ -38,7 +38,7 @@ const cases: readonly (readonly [
     ],
     2,
     10,
-    'one is left behind: still since the canary applied',
+    'the skew keeps its start time while one pod lags',
   ],
   [
     [
@@ -48,7 +48,7 @@ const cases: readonly (readonly [
     ],
     3,
     10,
-    'a third revision does not begin it anew',
+    'a third revision does not reset the start time',
   ],
   [
     [
@@ -57,13 +57,13 @@ const cases: readonly (readonly [
     ],
     1,
     null,
-    'who has no files yet runs nothing',
+    'a pod without files is not counted',
   ],
-  [[], 0, null, 'nobody is there'],
+  [[], 0, null, 'there are no pods'],
 ];
 
 for (const [fleet, live, since, message] of cases)
-  test(`revisions alive: ${message}`, () => {
+  test(`running revisions: ${message}`, () => {
     assert.deepEqual(
       skewOf(fleet.map(([revision, at]) => pod({ running: { revision, at, proof: 'Confirmed' } }))),
       {
@@ -73,7 +73,7 @@ for (const [fleet, live, since, message] of cases)
     );
   });
 
-test('revisions alive: who has not reported, or has no sidecar, counts for nothing', () => {
+test('running revisions: unmanaged pods and pods without a report are not counted', () => {
   const other = { running: { revision: 'r2', at: 1, proof: 'Confirmed' } } as const;
   assert.equal(
     skewOf([pod({}), pod({ ...other, managed: false }), pod({ running: null })]).revisions,
@@ -81,7 +81,7 @@ test('revisions alive: who has not reported, or has no sidecar, counts for nothi
   );
 });
 
-test('the last step of a rollout is what its deadline counts from: the end of a bake that is to come', () => {
+test('the last step of a rollout is the latest pod update, or the end of the current bake', () => {
   const fleet = aFleet(2, aPolicy({}));
   const { progress } = fleet.reconcile();
   const now = 5_000_000;
@@ -98,7 +98,7 @@ test('the last step of a rollout is what its deadline counts from: the end of a 
   assert.ok(baked > now, `${baked}`);
 });
 
-test('between rollouts the last step is the last pod’s; of an empty fleet there is none', () => {
+test('between rollouts, the last step is the latest pod update, or null without pods', () => {
   const fleet = aFleet(2, aPolicy({}));
   const { progress } = fleet.reconcile();
   change(fleet, 'pod-2', { running: { revision: 'r1', at: 4_000_000, proof: 'Confirmed' } });
@@ -107,11 +107,11 @@ test('between rollouts the last step is the last pod’s; of an empty fleet ther
   assert.equal(lastStepOf({ ...fleet.situation(), pods: [] }, resting), null);
 });
 
-function pod(its: Partial<TargetPod>): TargetPod {
+function pod(overrides: Partial<TargetPod>): TargetPod {
   return {
     managed: true,
     phase: 'running',
     running: { revision: 'r1', at: 1, proof: 'Confirmed' },
-    ...its,
+    ...overrides,
   } as TargetPod;
 }

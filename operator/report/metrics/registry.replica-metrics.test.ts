@@ -6,7 +6,7 @@ import { createMetrics } from './registry.ts';
 const HOUR_MS = 3_600_000;
 const NOW = Date.parse('2026-01-01T00:00:00Z');
 
-test('what is served, and the CA that signed it, say when they expire: another CA of the bundle does not', async () => {
+test('expiry metrics cover the serving certificate and its signer, not other CAs in the bundle', async () => {
   const other = await makeAuthority(NOW, 500 * HOUR_MS);
   const signer = await makeAuthority(NOW, 100 * HOUR_MS);
   const serving = await issue(signer, ['localhost'], NOW, 10 * HOUR_MS);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { PolicySnapshot } from './policy-metrics.ts';
 import { createMetrics, createWebhookMetrics } from './registry.ts';
 
-test('the article’s metrics are there, with namespace, policy and reason', async () => {
+test('the reload metrics have namespace, policy and reason labels', async () => {
   const metrics = createMetrics();
   metrics.reloaded('shop', 'web', true, 'Confirmed', 40);
   metrics.reloaded('shop', 'web', false, 'refused', null);
@@ -18,24 +18,25 @@ test('a policy has one current_config_version and one policy_phase, and nothing 
   const metrics = createMetrics();
   const series = async () =>
     (await metrics.registry.metrics()).split('\n').filter((line) => line.includes('policy="web"'));
-  const told = async (name: string) => (await series()).filter((line) => line.startsWith(name));
+  const seriesNamed = async (name: string) =>
+    (await series()).filter((line) => line.startsWith(name));
   metrics.setPolicy(
     'shop',
     'web',
-    standing({ stable: 'r1', phase: 'Progressing', reason: 'Baking' }),
+    aSnapshot({ stable: 'r1', phase: 'Progressing', reason: 'Baking' }),
   );
   metrics.setPolicy(
     'shop',
     'web',
-    standing({ stable: 'r2', phase: 'Healthy', outcome: 'Succeeded' }),
+    aSnapshot({ stable: 'r2', phase: 'Healthy', outcome: 'Succeeded' }),
   );
-  assert.deepEqual(await told('current_config_version'), [
+  assert.deepEqual(await seriesNamed('current_config_version'), [
     'current_config_version{namespace="shop",policy="web",version="r2"} 1',
   ]);
-  assert.deepEqual(await told('policy_phase'), [
+  assert.deepEqual(await seriesNamed('policy_phase'), [
     'policy_phase{namespace="shop",policy="web",phase="Healthy",outcome="Succeeded"} 1',
   ]);
-  assert.deepEqual(await told('policy_reason'), [
+  assert.deepEqual(await seriesNamed('policy_reason'), [
     'policy_reason{namespace="shop",policy="web",reason="UpToDate"} 1',
   ]);
 
@@ -47,16 +48,16 @@ test('a policy has one current_config_version and one policy_phase, and nothing 
   metrics.setPolicy(
     'shop',
     'web',
-    standing({ gates: [{ gate: 'errors', kind: 'unknown', message: '' }] }),
+    aSnapshot({ gates: [{ gate: 'errors', kind: 'unknown', message: '' }] }),
   );
-  // The other leader's time: what was counted stays meanwhile.
+  // The leadership is lost and regained. Counters keep their values.
   metrics.forget();
   metrics.setPolicy(
     'shop',
     'web',
-    standing({ gates: [{ gate: 'latency', kind: 'pass', message: '' }] }),
+    aSnapshot({ gates: [{ gate: 'latency', kind: 'pass', message: '' }] }),
   );
-  metrics.setPolicy('shop', 'other', standing());
+  metrics.setPolicy('shop', 'other', aSnapshot());
   metrics.gone('shop', 'web');
   assert.deepEqual(await series(), []);
   assert.match(
@@ -65,18 +66,18 @@ test('a policy has one current_config_version and one policy_phase, and nothing 
   );
 });
 
-test('when a policy goes, the series of the others are not looked through: a namespace may go with a thousand', () => {
+test('deleting a policy does not scan the series of other policies', () => {
   const metrics = createMetrics();
-  metrics.setPolicy('shop', 'web', standing());
-  // The way to look through them is there, and only left out of prom-client's types.
+  metrics.setPolicy('shop', 'web', aSnapshot());
+  // `get` returns all series of a metric. It is missing from prom-client's types.
   const all = metrics.registry.getMetricsAsArray() as unknown as { get: () => unknown }[];
   for (const metric of all) metric.get = () => assert.fail('all series were asked for');
   metrics.gone('shop', 'web');
 });
 
-test('who leads no more says nothing of what runs, and what it counted stays', async () => {
+test('a former leader clears its gauges and keeps its counters', async () => {
   const metrics = createMetrics();
-  metrics.setPolicy('shop', 'web', standing({ skewedSince: 1 }));
+  metrics.setPolicy('shop', 'web', aSnapshot({ skewedSince: 1 }));
   metrics.queue(() => 3);
   metrics.rolledOut('shop', 'web', 'RolledBack');
   assert.match(await metrics.registry.metrics(), /^queue_depth 3$/m);
@@ -94,19 +95,19 @@ test('the skew grows while pods are on different revisions, and is 0 when they a
   const metrics = createMetrics(() => now);
   const skew = async () =>
     /^config_skew_seconds\{.*\} (\d+)$/m.exec(await metrics.registry.metrics())?.[1];
-  metrics.setPolicy('shop', 'web', standing({ skewedSince: 50_000 }));
+  metrics.setPolicy('shop', 'web', aSnapshot({ skewedSince: 50_000 }));
   assert.equal(await skew(), '10');
   now += 5000;
   assert.equal(await skew(), '15');
-  metrics.setPolicy('shop', 'web', standing());
+  metrics.setPolicy('shop', 'web', aSnapshot());
   assert.equal(await skew(), '0');
 });
 
-test('a gate’s verdict is counted as it comes, and anew in the next bake', async () => {
+test('a gate verdict is counted when it changes, and again in the next bake', async () => {
   const metrics = createMetrics();
   const gate = (kind: 'wait' | 'fail') =>
-    standing({ gates: [{ gate: 'errors', kind, message: '' }] });
-  for (const it of [gate('wait'), gate('wait'), gate('fail'), standing(), gate('fail')])
+    aSnapshot({ gates: [{ gate: 'errors', kind, message: '' }] });
+  for (const it of [gate('wait'), gate('wait'), gate('fail'), aSnapshot(), gate('fail')])
     metrics.setPolicy('shop', 'web', it);
   const counts = [
     ...(await metrics.registry.metrics()).matchAll(
@@ -122,16 +123,16 @@ test('a gate’s verdict is counted as it comes, and anew in the next bake', asy
   );
 });
 
-test('a policy that is new has its outcomes at 0, so that the first one is a rise', async () => {
+test('the outcome counters of a new policy start at 0, so that the first outcome shows as an increase', async () => {
   const metrics = createMetrics();
-  metrics.setPolicy('shop', 'web', standing());
+  metrics.setPolicy('shop', 'web', aSnapshot());
   assert.match(
     await metrics.registry.metrics(),
     /rollouts_total\{namespace="shop",policy="web",outcome="RolledBack"\} 0/,
   );
 });
 
-test('pods that had seen a higher epoch are counted by how they said so', async () => {
+test('reports of a higher epoch are counted by frame type', async () => {
   const metrics = createMetrics();
   metrics.counters.outranked('hello');
   metrics.counters.outranked('ack');
@@ -141,7 +142,7 @@ test('pods that had seen a higher epoch are counted by how they said so', async 
   );
 });
 
-test('each watch says when it heard of the API server last, and whether it fails', async () => {
+test('each watch reports its last contact with the API server and whether it is failing', async () => {
   const metrics = createMetrics();
   const health = {
     lastHeardAt: 1_700_000_000_000,
@@ -165,7 +166,7 @@ test('each watch says when it heard of the API server last, and whether it fails
   assert.match(text, /watch_relists_total\{resource="pods"\} 2\n/);
 });
 
-test('reviews of pods are counted by what came of them, and timed', async () => {
+test('pod reviews are timed and counted by result', async () => {
   const metrics = createWebhookMetrics();
   metrics.reviewed('injected', 3);
   metrics.reviewed('refused', 0.2);
@@ -177,7 +178,7 @@ test('reviews of pods are counted by what came of them, and timed', async () => 
 
 const PAUSE = { verb: 'pause', by: 'alice', reason: null, wave: null, at: 1000 } as const;
 
-function standing(its: Partial<PolicySnapshot> = {}): PolicySnapshot {
+function aSnapshot(overrides: Partial<PolicySnapshot> = {}): PolicySnapshot {
   const pods = {
     total: 3,
     managed: 3,
@@ -199,16 +200,16 @@ function standing(its: Partial<PolicySnapshot> = {}): PolicySnapshot {
     edits: [],
     isRefusalLive: false,
   } as const;
-  return { ...rest, pods, gates: [], ...its };
+  return { ...rest, pods, gates: [], ...overrides };
 }
 
-test('a gate that is renamed again and again leaves series of its last 32 names', async () => {
+test('a repeatedly renamed gate keeps series for only its last 32 names', async () => {
   const metrics = createMetrics();
   for (let i = 0; i < 100; i++)
     metrics.setPolicy(
       'shop',
       'web',
-      standing({ gates: [{ gate: `name-${i}`, kind: 'wait', message: '' }] }),
+      aSnapshot({ gates: [{ gate: `name-${i}`, kind: 'wait', message: '' }] }),
     );
   const names = [
     ...(await metrics.registry.metrics()).matchAll(/^gate_verdicts_total\{.*gate="([\w-]+)"/gm),

@@ -9,8 +9,8 @@ const refusing = (refusal: string) => ({
   refusalOf: ({ asked }: TargetPod) => (asked?.revision === 'r2' ? refusal : undefined),
 });
 
-test('a rollout is one trace: its waves, with their gates, and the rollout above them', () => {
-  const fleet = begun();
+test('a rollout is one trace, with nested spans for waves and gates', () => {
+  const fleet = editedFleet();
   const spans = trace(fleet, 60);
   const wave = ['    AwaitingPods', '    Baking', '    gate smoke'];
   assert.deepEqual(tree(spans), ['rollout shop/web', '  wave 1', ...wave, '  wave 2', ...wave]);
@@ -23,16 +23,16 @@ test('a rollout is one trace: its waves, with their gates, and the rollout above
   assert.equal(spans.at(-1)?.fields['fleetreload.outcome'], 'Succeeded');
 });
 
-test('a refusal is an error of the wave and of the rollout, and the way back has a span', () => {
-  const fleet = begun();
+test('a refusal marks the wave as an error, and the rollback has its own span', () => {
+  const fleet = editedFleet();
   const spans = trace(fleet, 60, refusing('unknown key "timeot"'));
   assert.deepEqual(tree(spans), ['rollout shop/web', '  wave 1', '    AwaitingPods', '  way back']);
   assert.match(spans.find(({ name }) => name === 'wave 1')?.error ?? '', /unknown key "timeot"/);
   assert.equal(spans.at(-1)?.fields['fleetreload.outcome'], 'RolledBack');
 });
 
-test('each stage of a wave has a span, so that the time has a reason', () => {
-  const fleet = begun();
+test('each stage of a wave, such as a freeze, has its own span', () => {
+  const fleet = editedFleet();
   const spans = trace(fleet, 60, {
     happen: (second) => void (fleet.freeze = second > 2 && second < 22 ? 'incident 7' : null),
   });
@@ -45,13 +45,13 @@ test('each stage of a wave has a span, so that the time has a reason', () => {
 });
 
 test('a fleet at rest has no spans', () => {
-  const fleet = begun();
+  const fleet = editedFleet();
   trace(fleet, 60);
   assert.deepEqual(trace(fleet, 60), []);
 });
 
-/** On r1, and the sources say r2. */
-function begun(): Fleet {
+/** A fleet on r1 whose sources have just changed to r2. */
+function editedFleet(): Fleet {
   const wave = { bakeMs: 1_000, approval: false, spread: null };
   const waves = [
     { ...wave, upTo: 1 },
@@ -66,8 +66,12 @@ function begun(): Fleet {
   return fleet;
 }
 
-function tree(spans: readonly Span[], above: string | null = null, indent = ''): readonly string[] {
+function tree(
+  spans: readonly Span[],
+  parent: string | null = null,
+  indent = '',
+): readonly string[] {
   return spans
-    .filter(({ parentId }) => parentId === above)
+    .filter(({ parentId }) => parentId === parent)
     .flatMap(({ name, spanId }) => [`${indent}${name}`, ...tree(spans, spanId, `${indent}  `)]);
 }

@@ -13,14 +13,14 @@ import { Problem } from '../../../lib/text/problem.ts';
 const BASE = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://otel:4318/' };
 const endpoints: readonly [string, NodeJS.ProcessEnv, string | null][] = [
   ['nothing is set', {}, null],
-  ['an endpoint for all signals has one path for traces', BASE, 'http://otel:4318/v1/traces'],
+  ['the traces path is appended to the general endpoint', BASE, 'http://otel:4318/v1/traces'],
   [
-    'one for traces is taken as it is',
+    'a traces endpoint is used unchanged',
     { ...BASE, OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'https://tempo/otlp' },
     'https://tempo/otlp',
   ],
   ['OpenTelemetry is turned off', { ...BASE, OTEL_SDK_DISABLED: 'true' }, null],
-  ['so are traces alone', { ...BASE, OTEL_TRACES_EXPORTER: 'none' }, null],
+  ['only traces are turned off', { ...BASE, OTEL_TRACES_EXPORTER: 'none' }, null],
 ];
 for (const [title, env, expected] of endpoints)
   test(`${expected ?? 'no traces'}: ${title}`, () => {
@@ -29,7 +29,7 @@ for (const [title, env, expected] of endpoints)
     assert.equal(endpoint?.href ?? null, expected);
   });
 
-test('what cannot be followed is said', () => {
+test('an unsupported protocol or endpoint is reported', () => {
   assert.match(
     JSON.stringify(endpointIn({ ...BASE, OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' })),
     /not by gRPC/,
@@ -40,7 +40,7 @@ test('what cannot be followed is said', () => {
   );
 });
 
-test('a span is sent as OTLP has it in JSON', async (t) => {
+test('a span is sent as OTLP JSON', async (t) => {
   const { traces, clock, requests, server } = await start(t, {
     OTEL_EXPORTER_OTLP_HEADERS: 'authorization=Bearer%20eA==',
     OTEL_RESOURCE_ATTRIBUTES: 'k8s.cluster.name=prod-eu',
@@ -78,7 +78,7 @@ test('a span is sent as OTLP has it in JSON', async (t) => {
   });
 });
 
-test('while the collector is away the newest spans are kept, and no more than 8,192', async (t) => {
+test('the newest 8,192 spans are buffered while the collector is unavailable', async (t) => {
   const { traces, clock, requests, server, statuses, warnings } = await start(t);
   statuses.push(503);
   for (let i = 0; i < 90; i++)
@@ -91,6 +91,7 @@ test('while the collector is away the newest spans are kept, and no more than 8,
     .flatMap(({ body }) =>
       [...body.matchAll(/"name":"([0-9]+)"/g)].map(([, name]) => Number(name)),
     );
+  // The oldest 808 of the 9,000 spans were dropped.
   assert.deepEqual([names.length, names[0], names.at(-1)], [8_192, 808, 8_999]);
   assert.equal(warnings.length, 1);
 });

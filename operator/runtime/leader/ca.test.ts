@@ -10,7 +10,7 @@ import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 const MINUTE = 60_000;
 const CONFIG_MAP = '/api/v1/namespaces/shop/configmaps/fleetreload-ca';
 
-test('who takes the Lease looks at the CA before it publishes: what pods trust never goes back to what it was', async () => {
+test('a new leader rereads the CA before publishing, so the trust bundle never reverts', async () => {
   const { kube, clock, published } = aCluster();
   const [one, other] = [await aReplica(kube, clock), await aReplica(kube, clock)];
   one.lead();
@@ -25,7 +25,7 @@ test('who takes the Lease looks at the CA before it publishes: what pods trust n
   assert.equal(published().length, 2);
 });
 
-test('the next leader counts the overlap from when it told pods itself', async () => {
+test('a new leader counts the CA overlap from its own first publication', async () => {
   const { kube, clock, signer } = aCluster();
   const [one, other] = [await aReplica(kube, clock), await aReplica(kube, clock)];
   const first = signer();
@@ -41,7 +41,7 @@ test('the next leader counts the overlap from when it told pods itself', async (
   await until(() => signer() !== first);
 });
 
-test('a CA that cannot be read is no reason to end a pass, but an API server that is away is', async () => {
+test('publish returns an error text if the CA is forbidden, and throws if the API server is unreachable', async () => {
   const { kube, clock, broken } = aCluster();
   const ca = await aReplica(kube, clock);
   ca.lead();
@@ -67,7 +67,7 @@ function aReplica(kube: CaClient, clock: ReturnType<typeof turnedClock>) {
   });
 }
 
-/** The API server's part: objects by their path. */
+/** A fake API server that stores objects by path. */
 function aCluster() {
   const objects: Record<string, { metadata?: object; data?: Record<string, string> }> = {};
   const broken: { by: Error | null } = { by: null };
@@ -96,7 +96,7 @@ function aCluster() {
   };
 }
 
-test('a refusal ends no pass, is said once, and tried again until it is written', async () => {
+test('a refused CA write does not throw, is logged once, and is retried', async () => {
   const { publisher, context } = aPublisher({ message: 'quota' });
   await publisher.publish('shop');
   await publisher.publish('shop');
@@ -106,15 +106,15 @@ test('a refusal ends no pass, is said once, and tried again until it is written'
   );
   context.message = 'an admission policy';
   await publisher.publish('shop');
-  assert.equal(context.warned.length, 2, 'another reason is news');
+  assert.equal(context.warned.length, 2, 'a different reason is logged');
   context.message = null;
   await publisher.publish('shop');
   context.message = 'an admission policy';
   await publisher.publish('shop');
-  assert.equal(context.warned.length, 3, 'and so is one that comes back');
+  assert.equal(context.warned.length, 3, 'a reason that recurs after a success is logged again');
 });
 
-test('what a refused write left there is not taken for published', async () => {
+test('an existing ConfigMap does not count as published after a refused write', async () => {
   const { publisher, context } = aPublisher({ message: 'immutable', version: '7' });
   await publisher.publish('shop');
   context.message = null;
@@ -122,7 +122,7 @@ test('what a refused write left there is not taken for published', async () => {
   assert.equal(context.writes, 2);
 });
 
-test('it looks again where somebody changed it, and everywhere once there is another CA', async () => {
+test('the CA is published again when its ConfigMap changes or the CA is replaced', async () => {
   const { publisher, context } = aPublisher({ version: '7' });
   await publisher.publish('shop');
   await publisher.publish('shop');

@@ -11,20 +11,20 @@ const DAY = 24 * 3_600_000;
 const MINUTE = 60_000;
 const [first, second] = [await makeAuthority(Date.now()), await makeAuthority(Date.now())];
 
-/** Of a leader, whose certificates live for three days. */
+/** A leader whose certificates are valid for three days. */
 function aLeader(isLeading = true) {
   const clock = turnedClock(Date.now());
   const state = {
     trusted: { authority: first, bundle: first.cert },
     secret: null as Secret | null,
-    looks: 0,
+    reads: 0,
   };
   const write = async <T>(_path: string, body: object) => (state.secret = body as Secret) as T;
   const end = new AbortController();
   const keys = keepWebhookKeys({
     kube: {
       get: async <T>() => {
-        state.looks += 1;
+        state.reads += 1;
         return state.secret as T | null;
       },
       create: write,
@@ -42,15 +42,18 @@ function aLeader(isLeading = true) {
     signal: end.signal,
   });
   const written = () => (state.secret === null ? null : decodeSecret(state.secret));
-  /** The leader looks each minute. Its second look begins when the first one has ended, with all that it wrote. */
-  const look = async () => {
+  /**
+   * Waits for one complete sync. Syncs run every minute, and the second starts only after the first
+   * has finished.
+   */
+  const waitForSync = async () => {
     for (let i = 0; i < 2; i++) {
-      const before = state.looks;
+      const before = state.reads;
       clock.turn(MINUTE);
-      await until(() => state.looks > before);
+      await until(() => state.reads > before);
     }
   };
-  return { clock, state, keys, written, look };
+  return { clock, state, keys, written, waitForSync };
 }
 
 test('the webhook gets a certificate of its own, the CA of the leader, and a token; not the key of that CA', async () => {
@@ -68,31 +71,31 @@ test('the webhook gets a certificate of its own, the CA of the leader, and a tok
   );
 });
 
-test('the certificate is signed again when a third of its life is left, when the CA is another one, and when the Secret was deleted', async () => {
-  const { clock, written, state, keys, look } = aLeader();
+test('the certificate is reissued when a third of its lifetime is left, the CA changes, or the Secret is deleted', async () => {
+  const { clock, written, state, keys, waitForSync } = aLeader();
   await until(() => written() !== null);
   const certificates = [written()?.['tls.crt']];
-  const isNews = () => written() !== null && written()?.['tls.crt'] !== certificates.at(-1);
-  await look();
-  assert.equal(isNews(), false);
+  const isReissued = () => written() !== null && written()?.['tls.crt'] !== certificates.at(-1);
+  await waitForSync();
+  assert.equal(isReissued(), false);
 
   clock.turn(2 * DAY);
-  await until(isNews);
+  await until(isReissued);
   certificates.push(written()?.['tls.crt']);
 
   state.trusted = { authority: second, bundle: `${second.cert}${first.cert}` };
   keys.sync();
-  await until(isNews);
+  await until(isReissued);
   certificates.push(written()?.['tls.crt']);
 
   state.secret = null;
   clock.turn(MINUTE);
-  await until(isNews);
+  await until(isReissued);
 });
 
-test('who leads no more writes nothing', async () => {
-  const { written, look } = aLeader(false);
-  await look();
+test('a former leader writes no keys', async () => {
+  const { written, waitForSync } = aLeader(false);
+  await waitForSync();
   assert.equal(written(), null);
 });
 
@@ -107,18 +110,18 @@ const cases: [
   [
     [{ clientConfig: { service } }],
     ['/webhooks/0/clientConfig/caBundle'],
-    'as it is installed, it trusts nobody',
+    'a fresh install has no CA bundle',
   ],
   [
     [{ clientConfig: { service, caBundle: 'b3RoZXI=' } }],
     ['/webhooks/0/clientConfig/caBundle'],
-    'somebody wrote over it',
+    'the bundle was overwritten',
   ],
-  [[{ clientConfig: { service, caBundle: OURS } }], [], 'all is well'],
+  [[{ clientConfig: { service, caBundle: OURS } }], [], 'the bundle is up to date'],
   [
     [{ clientConfig: {} }, { clientConfig: { service } }],
     ['/webhooks/1/clientConfig/caBundle'],
-    'one that is asked by its URL is not ours',
+    'a webhook that is addressed by URL is skipped',
   ],
   [[], [], 'there is nothing to write'],
 ];

@@ -8,7 +8,7 @@ const WEB = { app: 'web' };
 const aPod = (name: string, labels: Pod['labels'] = WEB) =>
   ({ name, namespace: 'shop', labels }) as Pod;
 
-test('a thousand pods with the same labels cost one search for policies, and later news cost another', async () => {
+test('changes to a thousand pods with the same labels share one policy lookup, and a later change gets its own', async () => {
   const touched: string[] = [];
   const changed = createChangedPods(({ name }) => touched.push(name));
   for (let i = 0; i < 1_000; i++) changed(aPod(`web-${i}`));
@@ -19,7 +19,7 @@ test('a thousand pods with the same labels cost one search for policies, and lat
   assert.deepEqual(touched, ['web-999', 'api', 'later']);
 });
 
-test('news that comes while the pods are worked through is not lost', async () => {
+test('a change that arrives during processing is not lost', async () => {
   const touched: string[] = [];
   const changed = createChangedPods(({ name }) => {
     if (touched.push(name) === 1) changed(aPod('meanwhile'));

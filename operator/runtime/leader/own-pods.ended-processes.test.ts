@@ -12,7 +12,7 @@ const podWith = (
   >
 ) => endedIn({ metadata, status: { containerStatuses } });
 
-test('a process has ended when the kubelet says so of its container, started again or not', () => {
+test('an ended process is found by its termination message, even after the container restarted', () => {
   assert.deepEqual(
     podWith({ name: 'operator', state: { terminated: { message: 'a' } }, lastState: {} }),
     ['a'],
@@ -25,17 +25,17 @@ test('a process has ended when the kubelet says so of its container, started aga
   assert.deepEqual(
     podWith({ name: 'operator', state: { terminated: {} } }),
     [],
-    'nobody knows which process it was',
+    'no message identifies the process',
   );
   assert.deepEqual(endedIn({ metadata }), []);
 });
 
-test('a process leaves its identity to the kubelet, and makes no file outside a pod', (t) => {
+test('a process writes its identity to the termination log only if that file exists', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'ended-'));
   t.after(() => rmSync(folder, { recursive: true }));
-  const [there, away] = [join(folder, 'there'), join(folder, 'away')];
-  writeFileSync(there, '');
-  writeTerminationMessage('a', there);
-  writeTerminationMessage('a', away);
-  assert.deepEqual([readFileSync(there, 'utf8'), existsSync(away)], ['a', false]);
+  const [existing, missing] = [join(folder, 'there'), join(folder, 'away')];
+  writeFileSync(existing, '');
+  writeTerminationMessage('a', existing);
+  writeTerminationMessage('a', missing);
+  assert.deepEqual([readFileSync(existing, 'utf8'), existsSync(missing)], ['a', false]);
 });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Kube } from '../../../lib/kube/client.ts';
 import { createWebhookPods } from './own-pods.ts';
 
-test('the webhook is away when no pod of it is Ready at two looks in a row', async () => {
+test('the webhook counts as down when two polls in a row find no Ready pod', async () => {
   const waiting: (() => void)[] = [];
   let ready: readonly string[] = [];
   const kube: Pick<Kube, 'list'> = {
@@ -14,24 +14,24 @@ test('the webhook is away when no pod of it is Ready at two looks in a row', asy
       })) as T[],
     }),
   };
-  let turns = 0;
+  let changes = 0;
   let now = 0;
   const pods = createWebhookPods({
     kube,
     namespace: 'fleet-reload-system',
-    onChange: () => (turns += 1),
+    onChange: () => (changes += 1),
     log: { info() {}, warn() {} },
     time: { now: () => now, after: (_, run) => (waiting.push(run), () => {}) },
   });
-  const look = async (statuses: readonly string[]) => {
+  const poll = async (statuses: readonly string[]) => {
     ready = statuses;
     now += 10_000;
     for (const run of waiting.splice(0)) run();
     await new Promise(setImmediate);
-    return [pods.areDown(), turns];
+    return [pods.areDown(), changes];
   };
-  assert.deepEqual(await look(['False']), [false, 0]);
-  assert.deepEqual(await look([]), [true, 1]);
-  assert.deepEqual(await look(['False', 'True']), [false, 2]);
+  assert.deepEqual(await poll(['False']), [false, 0]);
+  assert.deepEqual(await poll([]), [true, 1]);
+  assert.deepEqual(await poll(['False', 'True']), [false, 2]);
   await pods.stop();
 });

@@ -15,7 +15,7 @@ const WIDE = '€';
 const many = <T>(count: number, make: (n: number) => T): T[] =>
   Array.from({ length: count }, (_, n) => make(n));
 
-/** Makes the `n`th text of a list. Each object has other texts, so that V8 shares none. */
+/** Returns the `n`th text of a list. Texts differ between objects, so that V8 cannot share them. */
 type Text = (n: number) => string;
 
 const TEXTS: readonly (readonly [string, (object: number) => Text])[] = [
@@ -56,7 +56,7 @@ function kbOfEach(keep: (object: number) => object): number {
   return Math.round((heldBytes() - before) / kept.length / 1_000);
 }
 
-/** As a watch delivers the object. */
+/** Returns the object as a watch would deliver it, parsed from JSON. */
 function parsed(object: object): never {
   return JSON.parse(JSON.stringify(object)) as never;
 }
@@ -130,7 +130,9 @@ function aStatus(text: Text): object {
   return { containerStatuses: many(100, statusOf) };
 }
 
-/** What was kept of the same pod before: each container has started a hundred times. */
+/**
+ * The previously cached version of the pod, in which each container has restarted a hundred times.
+ */
 function afterRestarts(text: Text): Pod {
   const pod = stripPod(parsed({ metadata: {}, status: aStatus(text) }));
   return {

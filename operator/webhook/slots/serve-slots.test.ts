@@ -22,7 +22,7 @@ const QUESTION: SlotQuestion = {
   isTrial: false,
 };
 
-/** `revision`: what it says of new pods; null where it does not lead. */
+/** `revision` is the revision for new pods, or null for a replica that is not the leader. */
 async function aReplica(revision: string | null, clock: Clock = machineClock) {
   const state: { slots: Slots | null } = { slots: null };
   if (revision !== null) {
@@ -49,7 +49,7 @@ async function aReplica(revision: string | null, clock: Clock = machineClock) {
   return { port: served.port, state };
 }
 
-function asking(
+function aClient(
   port: number,
   access: { ca: string; token: string } | null = { ca: authority.cert, token: 'ours' },
 ) {
@@ -65,17 +65,17 @@ function asking(
   };
 }
 
-test('the webhook is told what a new pod starts with, and nobody else is', async () => {
+test('a slot request needs both the right token and a trusted server certificate', async () => {
   const { port } = await aReplica('r1');
-  assert.equal(await asking(port)(), 'r1');
-  assert.equal(await asking(port, { ca: authority.cert, token: 'made up' })(), 'away');
+  assert.equal(await aClient(port)(), 'r1');
+  assert.equal(await aClient(port, { ca: authority.cert, token: 'made up' })(), 'away');
   const stranger = await makeAuthority(Date.now());
   assert.equal(
-    await asking(port, { ca: stranger.cert, token: 'ours' })(),
+    await aClient(port, { ca: stranger.cert, token: 'ours' })(),
     'away',
-    'the webhook tells its token to the operator alone',
+    'the webhook does not send its token to an untrusted server',
   );
-  assert.equal(await asking(port, null)(), 'away');
+  assert.equal(await aClient(port, null)(), 'away');
 });
 
 test('the webhook is told whether a controller must keep a pod', async () => {
@@ -104,18 +104,18 @@ test('the webhook is told whether a controller must keep a pod', async () => {
   assert.equal(await waits('web-b'), 'away');
 });
 
-test('a question that is longer than the names of Kubernetes is not read', async () => {
+test('a request with a name longer than Kubernetes allows is rejected', async () => {
   const { port } = await aReplica('r1');
-  const ask = asking(port);
+  const ask = aClient(port);
   assert.equal(await ask({ ...QUESTION, template: 'x'.repeat(254) }), 'away');
   assert.equal(await ask({ ...QUESTION, policy: 'x'.repeat(3_000_000) }), 'away');
   assert.equal(await ask(), 'r1');
 });
 
-test('after a change of the leader the next question goes to the new one, though connections lead to the old one', async () => {
+test('after a leader change, requests reach the new leader despite open connections to the old one', async () => {
   const [old, next] = [await aReplica('r1'), await aReplica('r2')];
   let leader = old;
-  // As a Service has it: a connection stays with the pod that it was made to.
+  // Like a Service, this proxy keeps each connection on its original pod.
   const service = createServer((socket) => {
     const pod = connect(leader.port, 'localhost');
     socket.pipe(pod).pipe(socket);
@@ -123,28 +123,28 @@ test('after a change of the leader the next question goes to the new one, though
   }).listen(0, 'localhost');
   after(() => service.close());
   await once(service, 'listening');
-  const ask = asking((service.address() as AddressInfo).port);
+  const ask = aClient((service.address() as AddressInfo).port);
   assert.deepEqual([await ask(), await ask()], ['r1', 'r1']);
   leader = next;
   old.state.slots = null;
   assert.deepEqual([await ask(), await ask()], ['r2', 'r2']);
 });
 
-test('while the leader changes, a new pod waits for a place in a rollout, and for nothing else', async () => {
+test('during a leader change, a new pod waits only if it needs a slot in a rollout', async () => {
   const { port, state } = await aReplica('r1');
   const { slots } = state;
   state.slots = null;
-  const ask = asking(port);
+  const ask = aClient(port);
   const waiting = ask(QUESTION, true);
   assert.equal(await ask(), 'away');
   state.slots = slots;
   assert.equal(await waiting, 'r1');
 });
 
-test('a namespace that asks too often gets no answers, and other namespaces keep their answers and their connection', async () => {
-  // The clock stands still: no bucket fills again, and only 200 connections are ever let in.
+test('a namespace that sends too many requests is throttled without affecting others', async () => {
+  // The clock is frozen, so rate limits never refill and only 200 connections are accepted.
   const { port } = await aReplica('r1', turnedClock());
-  const ask = asking(port);
+  const ask = aClient(port);
   const answers = [];
   for (let i = 0; i < 2_250; i++)
     answers.push(await ask({ ...QUESTION, policy: 'flood', isHurried: true }));
@@ -152,7 +152,7 @@ test('a namespace that asks too often gets no answers, and other namespaces keep
   assert.equal(await ask(), 'r1');
 });
 
-test('of one namespace only 32 questions wait for a pass: the others leave the connections free', async () => {
+test('at most 32 requests per namespace wait for a reconcile', async () => {
   const { port, state } = await aReplica('r1', turnedClock());
   const pass = Promise.withResolvers<null>();
   const asked: string[] = [];
@@ -160,7 +160,7 @@ test('of one namespace only 32 questions wait for a pass: the others leave the c
     asked.push(`${policy} ${request?.isHurried ? 'is hurried' : 'waits'}`), pass.promise
   );
   state.slots = { ...createSlots({ now: () => 0 }), take };
-  const ask = asking(port);
+  const ask = aClient(port);
   const questions = [];
   for (const policy of [...Array<string>(33).fill('flood'), 'web']) {
     questions.push(ask({ ...QUESTION, policy }));

@@ -24,25 +24,25 @@ function aLedger() {
   return { clock, slots, take, offer };
 }
 
-test('20 pods that ask at once get no more places than the wave has', async () => {
+test('20 concurrent pods get no more slots than the wave has', async () => {
   const { take, offer } = aLedger();
   offer(2);
   const given = await Promise.all(Array.from({ length: 20 }, () => take()));
   assert.equal(given.filter((it) => it === 'r2').length, 2);
 });
 
-test('a second call for the same pod has the same answer, and a trial takes no place', async () => {
+test('a second call for the same pod gets the same answer, and a dry run takes no slot', async () => {
   const { take, slots, offer } = aLedger();
   offer(1);
   assert.equal(await take({ isTrial: true }), 'r1');
   const first = await slots.take('web');
   const again = () => slots.take('web', { slot: first?.slot ?? null });
   assert.deepEqual(await again(), first);
-  assert.equal((await again())?.revision, 'r1', 'it is another pod by now');
+  assert.equal((await again())?.revision, 'r1', 'a third call counts as another pod');
   assert.deepEqual([first?.revision, await take()], ['r2', 'r1']);
 });
 
-test('a place that the leader did not give counts for nothing: pods of a template that has one get no more than the wave has', async () => {
+test('a slot that was copied into a template is ignored, so its pods cannot exceed the wave', async () => {
   const { slots, offer } = aLedger();
   offer(1);
   const given = await Promise.all(
@@ -52,7 +52,7 @@ test('a place that the leader did not give counts for nothing: pods of a templat
   assert.equal(new Set(given.map((it) => it?.slot)).size, 12);
 });
 
-test('a place whose pod was not seen yet is taken, and is given back after a minute', async () => {
+test('a slot whose pod never appears is released after a minute', async () => {
   const { clock, take, offer } = aLedger();
   offer(1);
   assert.equal(await take(), 'r2');
@@ -63,7 +63,7 @@ test('a place whose pod was not seen yet is taken, and is given back after a min
   assert.equal(await take(), 'r2');
 });
 
-test('a pod that was seen is counted by the pass, and no more by its place', async () => {
+test('a slot is no longer reserved once a reconcile has seen its pod', async () => {
   const { slots, take, offer } = aLedger();
   offer(1);
   const first = await slots.take('web');
@@ -71,13 +71,13 @@ test('a pod that was seen is counted by the pass, and no more by its place', asy
   assert.equal(await take(), 'r2');
 });
 
-test('of a policy that is not there nothing is kept', async () => {
+test('nothing is stored for a nonexistent policy', async () => {
   const slots = createSlots({ now: () => 0, requestReconcile: () => false });
   assert.equal(await slots.take('gone', { refersTo: ['ConfigMap/web'] }), null);
   assert.equal(slots.expected('gone').size, 0);
 });
 
-test('of what new pods refer to, a hundred names are kept', async () => {
+test('at most 100 references of new pods are stored', async () => {
   const { slots, offer } = aLedger();
   const waiting = slots.take('web', {
     refersTo: Array.from({ length: 1_000 }, (_, i) => `ConfigMap/c${i}`),
@@ -87,7 +87,7 @@ test('of what new pods refer to, a hundred names are kept', async () => {
   await waiting;
 });
 
-test('pods of a template that came with the candidate take no room, and those of older ones start on stable', async () => {
+test('pods of the candidate template need no slot, and pods of older templates start on stable', async () => {
   const { slots, take } = aLedger();
   const given = [
     ['web-1', 'stable'],
@@ -107,7 +107,7 @@ test('pods of a template that came with the candidate take no room, and those of
   assert.deepEqual([await of('api-1'), await take()], ['r2', 'r1']);
 });
 
-test('the first pod of a new template waits for a pass that has looked at it', async (t) => {
+test('the first pod of a new template waits until a reconcile has seen that template', async (t) => {
   const { slots } = aLedger();
   const offer = (...templates: readonly (readonly [string, 'candidate' | 'waves'])[]) =>
     slots.offer('web', {
@@ -121,14 +121,14 @@ test('the first pod of a new template waits for a pass that has looked at it', a
   offer(['web-1', 'waves']);
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const first = slots.take('web', { template: 'web-2' });
-  // A busy leader's pass may be late.
+  // A busy leader may reconcile late.
   t.mock.timers.tick(2_500);
   await setImmediate();
   offer(['web-1', 'waves'], ['web-2', 'candidate']);
   assert.equal((await first)?.revision, 'r2');
 });
 
-test('a pod that is made together with its policy waits for the first pass, and not for long', async () => {
+test('a pod created together with its policy waits briefly for the first reconcile', async () => {
   const { slots, take, offer } = aLedger();
   const early = take();
   offer(0);
@@ -136,7 +136,7 @@ test('a pod that is made together with its policy waits for the first pass, and 
   assert.equal(await slots.take('other'), null);
 });
 
-test('what pods refer to that are being made is forgotten by the next offer, also where the policy names its sources', async () => {
+test('the next offer clears the references of new pods, even if the policy lists its sources', async () => {
   const { slots, offer } = aLedger();
   const first = slots.take('web', { refersTo: ['ConfigMap/web'] });
   assert.deepEqual([...slots.expected('web')], ['ConfigMap/web']);

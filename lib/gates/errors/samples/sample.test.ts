@@ -104,7 +104,7 @@ for (const [what, log, errors] of [
   test(`${what} counts ${errors}`, () =>
     assert.equal(sampleLog(log.repeat(3).split('\n'), 10).lines.errors, 3 * errors));
 
-test("a debug line with another server's answer is no request", () => {
+test('a debug line about an upstream response is not counted as a request', () => {
   const lines = [
     '{"level":"debug","msg":"the cache answered","status":404}',
     'DEBUG:urllib3:http://db "GET /a HTTP/1.1" 503 0',
@@ -113,7 +113,7 @@ test("a debug line with another server's answer is no request", () => {
   assert.deepEqual([answersIn(sample), sample.lines.errors], [{}, 0]);
 });
 
-test('probes and scrapes are no requests', () => {
+test('probes and scrapes are not counted as requests', () => {
   const lines = [
     '"GET / HTTP/1.1" 200 2 "-" "kube-probe/1.34"',
     '"GET /healthz HTTP/1.1" 200',
@@ -228,7 +228,7 @@ test("the app's own counter is the sum of the series that have its labels", () =
   );
 });
 
-test('no text of a tenant takes long to count', () => {
+test('adversarial logs and metrics are counted quickly', () => {
   const before = process.cpuUsage();
   for (const piece of [
     'a',
@@ -267,7 +267,7 @@ for (const [format, line] of Object.entries({
   Rails: 'Completed 200 OK in 2500ms (Views: 0.4ms)',
   CoreDNS: '[INFO] 10.0.0.1:4312 - 7 "A IN a. udp 41 false 512" NOERROR qr,rd,ra 68 2.500s',
 }))
-  test(`the time of an answer is read from the log of ${format}`, () => {
+  test(`the response time is read from the log of ${format}`, () => {
     const durations = sampleLog([line], 10).tallies[0]?.durations;
     assert.deepEqual([durations?.get(2), durations?.get(3)], [0, 1]);
   });
