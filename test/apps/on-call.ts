@@ -8,6 +8,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test, type TestContext } from 'node:test';
+import pLimit from 'p-limit';
 import { COMPLETE } from '../../hack/release/packages.ts';
 import { createCluster } from '../support/cluster.ts';
 import { importImage, kubectl, onCluster } from '../support/kubectl.ts';
@@ -27,6 +28,7 @@ const TYPOS = {
   'nginx-3': /unknown directive "keepalive_timeot"/,
 };
 
+const limitInstalls = pLimit(1);
 const folder = mkdtempSync(join(tmpdir(), 'on-call-'));
 const cluster = await createCluster();
 const upstreams = await startUpstreams(cluster.signal);
@@ -51,14 +53,16 @@ describe('on call', { concurrency: true }, () => {
       const app = await install(t, name, chart, { replicas, hasClaim });
       await app.upgrade({ version: 2, typo: true });
       await app.expect(WAIT, 1, /\/app failed: /, /helm rollback app -n /);
-      await app.awaitOutcome();
+      await app.awaitLog();
       await app.expect('get app', 0, cause, /Next step: .*helm rollback app -n /);
       await app.expect('status', 0, /^✗ \w+\/app is /);
       await app.expect('diff app', 0, /ConfigMap app, /);
+      await app.helm('rollback', 'app');
+      await app.expect(WAIT, 0);
     });
 
   test('wait follows three kinds through a good upgrade, a bad one and its rollback', async (t) => {
-    const app = await install(t, 'kinds');
+    const app = await install(t, 'kinds', 'three-kinds', {});
     await app.upgrade({ version: 2 });
     await app.expect(
       WAIT,
@@ -97,7 +101,7 @@ describe('on call', { concurrency: true }, () => {
       'patch configmap web --field-manager=argocd-controller -p {"data":{"app.conf":"bad"}}',
     );
     const output = await app.expect(WAIT, 1, /git revert/);
-    await app.awaitOutcome();
+    await app.awaitLog();
     const pod = await app.kubectl('get reloads -o jsonpath={..status.log.pod}');
     await app.kubectl(`wait --for=delete pod/${pod} --timeout=60s`);
 
@@ -128,7 +132,7 @@ describe('on call', { concurrency: true }, () => {
   });
 
   test('status leads with a workload that is down, and kubectl completes its name', async (t) => {
-    const app = await install(t, 'down');
+    const app = await install(t, 'down', 'three-kinds', { agent: 'absent' });
     await app.kubectl('set image statefulset/db app=localhost/missing:1');
     await retry('db is down', async () => assert.match(await app.kubectl('get pod db-0'), /Image/));
     await app.expect('status', 0, /^✗ statefulset\/db is down .* image/);
@@ -149,7 +153,7 @@ async function install(
   t: TestContext,
   name: string,
   chart = 'three-kinds',
-  own = { replicas: 1, hasClaim: false },
+  own: Readonly<Record<string, unknown>> = { db: 'absent', agent: 'absent' },
 ) {
   const namespace = `on-call-${name}`;
   const labels = { 'fleetreload.dev/protect': 'true' };
@@ -158,7 +162,7 @@ async function install(
     metadata: { name: namespace, labels, annotations },
   });
   t.after(() => removeSide(cluster, namespace));
-  if (own.hasClaim) await createVolume(cluster, namespace);
+  if (own['hasClaim']) await createVolume(cluster, namespace);
 
   const app = {
     namespace,
@@ -175,9 +179,9 @@ async function install(
         ...flags,
       );
     },
-    awaitOutcome: () =>
-      retry('the rollback has ended', async () =>
-        assert.match(await app.kubectl('get reloads'), /Roll/),
+    awaitLog: () =>
+      retry('the Reload has the log', async () =>
+        assert.match(await app.kubectl('get reloads -o jsonpath={..status.log.pod}'), /./),
       ),
     expect: async (line: string, exitCode: number, ...patterns: RegExp[]) => {
       const { status, stdout, stderr } = await plugin([...line.split(' '), '-n', namespace], {
@@ -192,7 +196,10 @@ async function install(
       return output;
     },
   };
-  await app.upgrade({});
+  await limitInstalls(() => app.upgrade({}));
+  // On a busy machine, a pod can start before its workload has a policy.
+  const { status } = await plugin([...WAIT.split(' '), '-n', namespace]);
+  if (status === 5) await app.expect('pin --all', 0);
   await app.expect(WAIT, 0);
   return app;
 }

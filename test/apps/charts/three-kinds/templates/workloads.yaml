@@ -1,6 +1,7 @@
-# One workload of each kind, for on-call.ts. The value of a workload's name chooses its fault.
+# One workload of each kind, for on-call.ts. The value of a workload's name chooses its fault, or is "absent".
 {{- range $name, $kind := dict "web" "Deployment" "db" "StatefulSet" "agent" "DaemonSet" }}
 {{- $fault := get $.Values $name }}
+{{- if eq $fault "absent" }}{{ continue }}{{ end }}
 ---
 apiVersion: v1
 kind: ConfigMap
