@@ -19,7 +19,11 @@ test('the log is that of the init container for which the pod is waiting', async
 });
 
 test('an error is kept although a long stack trace follows it', async () => {
-  const frames = Array<string>(40).fill('  raise error');
+  const frames = Array.from({ length: 40 }, (_, i) => `  line ${i}: raise error`);
   const { lines } = await read({}, ['starting', "KeyError: 'PORT'", ...frames, 'exiting']);
   assert.deepEqual([lines[0], lines.at(-1), lines.length], ["KeyError: 'PORT'", 'exiting', 16]);
+});
+
+test('a repeated line is kept once', async () => {
+  assert.deepEqual((await read({}, ['a', 'b', 'b', 'b'])).lines, ['a', 'b']);
 });

@@ -37,7 +37,7 @@ export async function readFailedLog(kube: Pick<Kube, 'watch'>, pod: Pod) {
 
 /** The end of a log, after the errors that a stack trace or later requests have pushed out of it. */
 function selectLines(text: string): string[] {
-  const all = text.split('\n').filter((line) => line.trim() !== '');
+  const all = text.split('\n').filter((line, i, lines) => line.trim() && line !== lines[i - 1]);
   const earlier = all.slice(0, MAX_EARLIER_ERRORS - LOG_LINES_MAX);
   // The frames of a stack trace are indented.
   const errors = earlier.filter((line) => /^\S/.test(line) && isErrorLine(line));
