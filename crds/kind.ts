@@ -24,6 +24,8 @@ export type Kind = {
   readonly inherited?: readonly string[];
   readonly status?: z.ZodType;
   readonly columns: readonly Column[];
+  /** The fields that `--field-selector` accepts, such as `.spec.policy`. */
+  readonly selectable?: readonly string[];
 };
 
 /** A CEL rule over metadata, spec and status. `self` is the new object, and `oldSelf` the old one. The error names `fieldPath`. */

@@ -265,6 +265,7 @@ export const reloadPolicyKind: Kind = {
   status: ReloadPolicyStatus.default({ observedGeneration: 0 }).describe(
     'The observed state of the policy and its rollouts. Populated by the operator.',
   ),
+  selectable: ['.spec.className', '.status.phase'],
   columns: [
     { name: 'Phase', type: 'string', jsonPath: '.status.phase' },
     { name: 'Reason', type: 'string', jsonPath: '.status.conditions[?(@.type=="Ready")].reason' },

@@ -281,6 +281,7 @@ export const reloadKind: Kind = {
   rules: RELOAD_RULES,
   spec: ReloadSpec.describe('What was rolled out, and why. Only the actions can be changed.'),
   status: ReloadStatus.describe('The progress and result of the rollout.'),
+  selectable: ['.spec.policy', '.status.outcome'],
   columns: [
     { name: 'Policy', type: 'string', jsonPath: '.spec.policy' },
     { name: 'Revision', type: 'string', jsonPath: '.spec.revision' },

@@ -73,6 +73,7 @@ function convertNode(jsonSchema: Json, path: string): Structural {
   );
   if (unsupported) throw new Error(`${path}: ${unsupported} has no structural form`);
   const converted: Json = {
+    ...conventionalKeywords(node),
     ...node,
     ...(node.properties
       ? { properties: convertProperties(node.properties as Record<string, Json>, path) }
@@ -88,6 +89,13 @@ function convertNode(jsonSchema: Json, path: string): Structural {
       converted[keyword],
     ]),
   );
+}
+
+/** Kubernetes' API conventions require a size for each integer, and a merge strategy for each list. */
+function conventionalKeywords({ type, maximum }: Json): Json {
+  if (type === 'array') return { 'x-kubernetes-list-type': 'atomic' };
+  if (type !== 'integer') return {};
+  return { format: typeof maximum === 'number' && maximum < 2 ** 31 ? 'int32' : 'int64' };
 }
 
 function convertProperties(properties: Readonly<Record<string, Json>>, path: string) {
@@ -153,6 +161,7 @@ export function definition({
   inherited,
   status,
   columns,
+  selectable,
 }: Kind) {
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
@@ -167,6 +176,7 @@ export function definition({
         plural,
         singular: kind.toLowerCase(),
         shortNames: [shortName],
+        categories: ['fleetreload'],
       },
       versions: [
         {
@@ -175,6 +185,7 @@ export function definition({
           storage: true,
           ...(status && { subresources: { status: {} } }),
           additionalPrinterColumns: columns,
+...(selectable && { selectableFields: selectable.map((jsonPath) => ({ jsonPath })) }),
           schema: {
             openAPIV3Schema: {
               description,

@@ -266,6 +266,15 @@ test("kubectl get shows a policy's progress", async () => {
   assert.deepEqual(row?.slice(0, -1), shown);
 });
 
+test('kubectl get finds policies by category and by class', async (t) => {
+  await create(policy('classy', { ...parse(GOOD_SPEC), className: 'selected' }));
+  assert.match(await kubectl(['get', 'fleetreload', '-o', 'name']), /\/classy$/m);
+  const { serverVersion } = parse(await kubectl(['version', '-o', 'json']));
+  if (serverVersion.minor === '30') return t.skip('field selectors need Kubernetes 1.31');
+  const found = await kubectl(['get', 'rp', '--field-selector=spec.className=selected', '-o', 'name']);
+  assert.equal(found.trim(), 'reloadpolicy.fleetreload.dev/classy');
+});
+
 test('kubectl explain describes the fields', async () => {
   // The API server publishes the description of a new kind a moment after it serves the kind.
   const bake = await eventually(() => kubectl(['explain', 'rp.spec.waves.bake']));

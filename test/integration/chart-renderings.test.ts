@@ -28,6 +28,12 @@ test('helm lint passes', async () => {
   await onCluster('helm', 'lint', '--strict', CHART);
 });
 
+test('the CRDs have selectable fields, except on Kubernetes 1.30', async () => {
+  const renderFor = (version: string) => onCluster('helm', 'template', CHART, '--kube-version', version);
+  assert.match(await renderFor('1.31.0'), /selectableFields:\n +- jsonPath: .spec.className/);
+  assert.doesNotMatch(await renderFor('1.30.9'), /selectableFields|- jsonPath: /);
+});
+
 test('an unknown value is refused by name', async () => {
   await assert.rejects(render('replica=3'), /additional properties 'replica' not allowed/);
 });

@@ -13,6 +13,8 @@ spec:
     singular: externalconfig
     shortNames:
       - xc
+    categories:
+      - fleetreload
   versions:
     - name: v1alpha1
       served: true
@@ -1612,6 +1614,7 @@ spec:
                     x-kubernetes-validations:
                       - rule: "[has(self.webhook), has(self.kafka), has(self.rabbitmq), has(self.sqs)].filter(given, given).size() == 1"
                         message: an entry of refreshOn must be exactly one of webhook, kafka, rabbitmq, sqs
+                  x-kubernetes-list-type: atomic
             status:
               description: The result of the most recent copy.
               type: object
@@ -1656,6 +1659,7 @@ spec:
                       observedGeneration:
                         description: The generation of the spec that this condition describes.
                         type: integer
+                        format: int64
                         minimum: 0
                       lastTransitionTime:
                         description: When the status last changed.

@@ -13,6 +13,8 @@ spec:
     singular: logkey
     shortNames:
       - rlk
+    categories:
+      - fleetreload
   versions:
     - name: v1alpha1
       served: true

@@ -13,6 +13,8 @@ spec:
     singular: reloadclass
     shortNames:
       - rlc
+    categories:
+      - fleetreload
   versions:
     - name: v1alpha1
       served: true
@@ -72,6 +74,7 @@ spec:
                             description: A self-contained JSON Schema. Draft 2020-12 is assumed unless $schema specifies another draft.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
+                      x-kubernetes-list-type: atomic
                     command:
                       description: Runs the app's config checker, or starts the app, in a separate pod. Requires the jobGate Helm value, because the check runs as a Job.
                       type: object
@@ -88,6 +91,7 @@ spec:
                           items:
                             type: string
                             maxLength: 1024
+                          x-kubernetes-list-type: atomic
                         staysUp:
                           description: An alternative to command that starts the app itself and requires it to keep running for this long. A duration from 1s to 10m.
                           type: string
@@ -215,6 +219,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches("^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$")
                             message: spread must be a label's key such as topology.kubernetes.io/zone
+                  x-kubernetes-list-type: atomic
                   x-kubernetes-validations:
                     - rule: "[self.map(w, type(w.upTo) == int, int(w.upTo))].all(counts, counts.isSorted() && counts.all(a, counts.exists_one(b, a == b)))"
                       message: "waves: upTo must rise from wave to wave (counts)"
@@ -235,6 +240,7 @@ spec:
                         restarts:
                           description: The total number of times that a pod's app containers can restart between applying the revision and the end of the bake.
                           type: integer
+                          format: int32
                           default: 0
                           minimum: 0
                           maximum: 100
@@ -262,6 +268,7 @@ spec:
                           port:
                             description: The port that the app listens on at the pod's IP address.
                             type: integer
+                            format: int32
                             minimum: 1
                             maximum: 65535
                           path:
@@ -369,6 +376,7 @@ spec:
                                 maxItems: 16
                                 items:
                                   type: integer
+                                  format: int32
                                   minimum: 200
                                   maximum: 599
                                 x-kubernetes-list-type: set
@@ -398,6 +406,7 @@ spec:
                           failures:
                             description: The number of consecutive failed rounds of probes after which the rollout fails.
                             type: integer
+                            format: int32
                             default: 3
                             minimum: 1
                             maximum: 10
@@ -757,6 +766,7 @@ spec:
                           failures:
                             description: The number of consecutive out-of-range results after which the rollout fails.
                             type: integer
+                            format: int32
                             default: 1
                             minimum: 1
                             maximum: 10
@@ -845,6 +855,7 @@ spec:
                             port:
                               description: The metrics port. Defaults to the prometheus.io/port annotation, or the port named metrics.
                               type: integer
+                              format: int32
                               minimum: 1
                               maximum: 65535
                             path:
@@ -886,6 +897,7 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 256
+                          x-kubernetes-list-type: atomic
                   x-kubernetes-validations:
                     - rule: "!has(self.http) || !has(self.metrics) || self.http.all(h, !self.metrics.exists(m, m.name == h.name))"
                       message: "gates: a name is there twice, in http and in metrics"
@@ -948,6 +960,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches("^[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*$")
                             message: timeZone must be the name of a time zone such as Europe/Berlin
+                  x-kubernetes-list-type: atomic
                 onFailure:
                   description: What to do when a rollout fails. Rollback returns updated pods to the stable revision. Pause leaves them as they are and waits for your decision.
                   type: string
@@ -997,6 +1010,7 @@ spec:
                 revisionHistoryLimit:
                   description: The number of finished Reloads to keep for each outcome, such as Succeeded or Superseded, along with their revisions. The same limit applies to requests. Reloads of quarantined revisions are kept in addition.
                   type: integer
+                  format: int32
                   default: 10
                   minimum: 0
                   maximum: 100
@@ -1022,6 +1036,7 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 256
+                        x-kubernetes-list-type: atomic
                       commands:
                         description: The program's executable names, which are matched against the first word of a container's command.
                         type: array
@@ -1030,6 +1045,7 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 256
+                        x-kubernetes-list-type: atomic
                       pathFlags:
                         description: The flags whose value is a config file or directory, such as --config.file.
                         type: array
@@ -1038,6 +1054,7 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 256
+                        x-kubernetes-list-type: atomic
                       paths:
                         description: The config files and directories that the program uses if none of pathFlags is set. List the main file first.
                         type: array
@@ -1046,6 +1063,7 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 256
+                        x-kubernetes-list-type: atomic
                       watches:
                         description: Whether the program rereads these paths automatically.
                         type: boolean
@@ -1059,6 +1077,7 @@ spec:
                           port:
                             description: The port that the app listens on at localhost.
                             type: integer
+                            format: int32
                             minimum: 1
                             maximum: 65535
                           path:
@@ -1076,6 +1095,7 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 256
+                            x-kubernetes-list-type: atomic
                           unlessFlags:
                             description: Flags that can move or restrict the endpoint. If any is set, the endpoint is not used.
                             type: array
@@ -1084,6 +1104,7 @@ spec:
                               type: string
                               minLength: 1
                               maxLength: 256
+                            x-kubernetes-list-type: atomic
                       signal:
                         description: The program reloads on a signal. It is used only if the workload requests the Reload delivery.
                         type: object
@@ -1115,6 +1136,7 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 256
+                        x-kubernetes-list-type: atomic
                       check:
                         description: A command that checks the config. {config} is replaced with the path of the main file.
                         type: array
@@ -1123,6 +1145,7 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 256
+                        x-kubernetes-list-type: atomic
                       counters:
                         description: The counters that the errors gate reads.
                         type: object
@@ -1130,6 +1153,7 @@ spec:
                           port:
                             description: The metrics port, if the pod does not specify one.
                             type: integer
+                            format: int32
                             minimum: 1
                             maximum: 65535
                           path:

@@ -13,6 +13,8 @@ spec:
     singular: reloadpolicy
     shortNames:
       - rp
+    categories:
+      - fleetreload
   versions:
     - name: v1alpha1
       served: true
@@ -51,6 +53,9 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
+      selectableFields:
+        - jsonPath: .spec.className
+        - jsonPath: .status.phase
       schema:
         openAPIV3Schema:
           description: "A ReloadPolicy defines how config edits roll out to a set of pods: which sources to watch, how the app reloads, and which waves and gates to use."
@@ -159,6 +164,7 @@ spec:
                     x-kubernetes-validations:
                       - rule: has(self.configMap) != has(self.secret)
                         message: "sources: an entry is exactly one of configMap, secret"
+                  x-kubernetes-list-type: atomic
                   x-kubernetes-validations:
                     - rule: self.filter(s, has(s.configMap)).all(a, self.exists_one(b, has(b.configMap) && a.configMap.name == b.configMap.name))
                       message: "sources: a configMap is named twice; put its keys into one entry"
@@ -246,6 +252,7 @@ spec:
                             x-kubernetes-validations:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 message: "values: In and NotIn need at least one, Exists and DoesNotExist none"
+                          x-kubernetes-list-type: atomic
                       x-kubernetes-validations:
                         - rule: (has(self.matchLabels) && size(self.matchLabels) > 0) || (has(self.matchExpressions) && size(self.matchExpressions) > 0)
                           message: "selector must not be empty: name the labels of the pods"
@@ -311,6 +318,7 @@ spec:
                         port:
                           description: The port that the app listens on at localhost.
                           type: integer
+                          format: int32
                           minimum: 1
                           maximum: 65535
                         path:
@@ -468,6 +476,7 @@ spec:
                               maxItems: 16
                               items:
                                 type: integer
+                                format: int32
                                 minimum: 200
                                 maximum: 599
                               x-kubernetes-list-type: set
@@ -514,11 +523,13 @@ spec:
                         port:
                           description: The port that the app listens on at localhost.
                           type: integer
+                          format: int32
                           minimum: 1
                           maximum: 65535
                         grpcPort:
                           description: TensorFlow Serving's gRPC port, to which the sidecar sends its config.
                           type: integer
+                          format: int32
                           default: 8500
                           minimum: 1
                           maximum: 65535
@@ -676,6 +687,7 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 16384
+                          x-kubernetes-list-type: atomic
                         tolerance:
                           description: The maximum difference between numbers in the old and new versions' responses to the samples. Everything else must be identical. If omitted, responses are not compared.
                           type: number
@@ -855,6 +867,7 @@ spec:
                             port:
                               description: The port that the app listens on at localhost.
                               type: integer
+                              format: int32
                               minimum: 1
                               maximum: 65535
                             path:
@@ -997,6 +1010,7 @@ spec:
                                   maxItems: 16
                                   items:
                                     type: integer
+                                    format: int32
                                     minimum: 200
                                     maximum: 599
                                   x-kubernetes-list-type: set
@@ -1034,6 +1048,7 @@ spec:
                     retries:
                       description: The number of times that a pod retries after a failed attempt.
                       type: integer
+                      format: int32
                       default: 1
                       minimum: 0
                       maximum: 10
@@ -1118,6 +1133,7 @@ spec:
                             description: A self-contained JSON Schema. Draft 2020-12 is assumed unless $schema specifies another draft.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
+                      x-kubernetes-list-type: atomic
                     command:
                       description: Runs the app's config checker, or starts the app, in a separate pod. Requires the jobGate Helm value, because the check runs as a Job.
                       type: object
@@ -1134,6 +1150,7 @@ spec:
                           items:
                             type: string
                             maxLength: 1024
+                          x-kubernetes-list-type: atomic
                         staysUp:
                           description: An alternative to command that starts the app itself and requires it to keep running for this long. A duration from 1s to 10m.
                           type: string
@@ -1250,6 +1267,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches("^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$")
                             message: spread must be a label's key such as topology.kubernetes.io/zone
+                  x-kubernetes-list-type: atomic
                   x-kubernetes-validations:
                     - rule: "[self.map(w, type(w.upTo) == int, int(w.upTo))].all(counts, counts.isSorted() && counts.all(a, counts.exists_one(b, a == b)))"
                       message: "waves: upTo must rise from wave to wave (counts)"
@@ -1268,6 +1286,7 @@ spec:
                         restarts:
                           description: The total number of times that a pod's app containers can restart between applying the revision and the end of the bake.
                           type: integer
+                          format: int32
                           default: 0
                           minimum: 0
                           maximum: 100
@@ -1295,6 +1314,7 @@ spec:
                           port:
                             description: The port that the app listens on at the pod's IP address.
                             type: integer
+                            format: int32
                             minimum: 1
                             maximum: 65535
                           path:
@@ -1402,6 +1422,7 @@ spec:
                                 maxItems: 16
                                 items:
                                   type: integer
+                                  format: int32
                                   minimum: 200
                                   maximum: 599
                                 x-kubernetes-list-type: set
@@ -1431,6 +1452,7 @@ spec:
                           failures:
                             description: The number of consecutive failed rounds of probes after which the rollout fails.
                             type: integer
+                            format: int32
                             default: 3
                             minimum: 1
                             maximum: 10
@@ -1790,6 +1812,7 @@ spec:
                           failures:
                             description: The number of consecutive out-of-range results after which the rollout fails.
                             type: integer
+                            format: int32
                             default: 1
                             minimum: 1
                             maximum: 10
@@ -1878,6 +1901,7 @@ spec:
                             port:
                               description: The metrics port. Defaults to the prometheus.io/port annotation, or the port named metrics.
                               type: integer
+                              format: int32
                               minimum: 1
                               maximum: 65535
                             path:
@@ -1919,6 +1943,7 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 256
+                          x-kubernetes-list-type: atomic
                   x-kubernetes-validations:
                     - rule: "!has(self.http) || !has(self.metrics) || self.http.all(h, !self.metrics.exists(m, m.name == h.name))"
                       message: "gates: a name is there twice, in http and in metrics"
@@ -1978,6 +2003,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches("^[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*$")
                             message: timeZone must be the name of a time zone such as Europe/Berlin
+                  x-kubernetes-list-type: atomic
                 onFailure:
                   description: What to do when a rollout fails. Rollback returns updated pods to the stable revision. Pause leaves them as they are and waits for your decision.
                   type: string
@@ -2040,6 +2066,7 @@ spec:
                 revisionHistoryLimit:
                   description: The number of finished Reloads to keep for each outcome, such as Succeeded or Superseded, along with their revisions. The same limit applies to requests. Reloads of quarantined revisions are kept in addition.
                   type: integer
+                  format: int32
                   minimum: 0
                   maximum: 100
               x-kubernetes-validations:
@@ -2058,6 +2085,7 @@ spec:
                 observedGeneration:
                   description: The generation of the spec that this status is based on.
                   type: integer
+                  format: int64
                   minimum: 0
                 change:
                   description: The spec.change of that generation.
@@ -2095,6 +2123,7 @@ spec:
                       observedGeneration:
                         description: The generation of the spec that this condition describes.
                         type: integer
+                        format: int64
                         minimum: 0
                       lastTransitionTime:
                         description: When the status last changed.
@@ -2147,14 +2176,17 @@ spec:
                       wave:
                         description: The wave that the reason refers to, starting from 1.
                         type: integer
+                        format: int64
                         minimum: 0
                       waves:
                         description: The total number of waves.
                         type: integer
+                        format: int64
                         minimum: 0
                       rollout:
                         description: The rollout that the reason refers to.
                         type: integer
+                        format: int64
                         minimum: 0
                       names:
                         description: The pods, gates, controllers or budgets that the reason refers to. Limited to four, except for gates.
@@ -2163,6 +2195,7 @@ spec:
                         items:
                           type: string
                           maxLength: 300
+                        x-kubernetes-list-type: atomic
                       by:
                         description: The user who caused this state.
                         type: string
@@ -2179,6 +2212,7 @@ spec:
                         description: Text provided by a user, an app or an API.
                         type: string
                         maxLength: 512
+                  x-kubernetes-list-type: atomic
                 stableRevision:
                   description: The most recent revision to have passed all gates.
                   type: string
@@ -2203,6 +2237,7 @@ spec:
                 rollout:
                   description: The number of rollouts so far. The latest is recorded in the Reload <policy>-<rollout>, which is created after this field is updated.
                   type: integer
+                  format: int32
                   minimum: 0
                   maximum: 999999999
                 outcome:
@@ -2217,6 +2252,7 @@ spec:
                 wave:
                   description: The current or most recent wave, starting from 1. Absent until a wave has started.
                   type: integer
+                  format: int64
                   minimum: 1
                 startTime:
                   description: When the rollout began.
@@ -2244,6 +2280,7 @@ spec:
                       pods:
                         description: The number of pods that the wave reached, including earlier waves.
                         type: integer
+                        format: int64
                         minimum: 0
                       openTime:
                         description: When the wave opened.
@@ -2261,6 +2298,7 @@ spec:
                         description: Who approved the wave, truncated to 128 characters. Absent if no approval was required.
                         type: string
                         maxLength: 128
+                  x-kubernetes-list-type: atomic
                 undone:
                   description: The revision that the sources had when a user selected a different revision. It is ignored until the sources change.
                   type: string
@@ -2317,12 +2355,15 @@ spec:
                             maxItems: 12
                             items:
                               type: number
+                            x-kubernetes-list-type: atomic
                           stable:
                             description: The error rates of pods on the stable revision.
                             type: array
                             maxItems: 12
                             items:
                               type: number
+                            x-kubernetes-list-type: atomic
+                  x-kubernetes-list-type: atomic
                 revisions:
                   description: The sources in the stable and candidate revisions.
                   type: array
@@ -2367,6 +2408,8 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.matches("^[0-9a-f]{16}$")
                                   message: digest must be 16 hex digits
+                        x-kubernetes-list-type: atomic
+                  x-kubernetes-list-type: atomic
                 quarantined:
                   description: Revisions that have failed and are being kept away from pods.
                   type: array
@@ -2401,6 +2444,7 @@ spec:
                       rollout:
                         description: The rollout in which the revision failed. To lift the quarantine, set spec.retry on that rollout's Reload.
                         type: integer
+                        format: int32
                         minimum: 1
                         maximum: 999999999
                       specs:
@@ -2410,6 +2454,7 @@ spec:
                       final:
                         description: Whether this was the second attempt, after which there is no automatic retry.
                         type: boolean
+                  x-kubernetes-list-type: atomic
                 pods:
                   description: Pod counts, which can be up to 10 seconds old.
                   type: object
@@ -2426,46 +2471,57 @@ spec:
                     total:
                       description: The number of selected pods that can serve, including detached pods and terminating pods that are still Ready.
                       type: integer
+                      format: int64
                       minimum: 0
                     protected:
                       description: The number of pods that are protected from bad edits.
                       type: integer
+                      format: int64
                       minimum: 0
                     failing:
                       description: The number of pods that are crashing repeatedly or are no longer Ready.
                       type: integer
+                      format: int64
                       minimum: 0
                     managed:
                       description: The number of pods that take part in rollouts, because they have the sidecar or the policy can replace them. Rollouts never wait for other pods.
                       type: integer
+                      format: int64
                       minimum: 0
                     connected:
                       description: The number of pods whose sidecar is connected.
                       type: integer
+                      format: int64
                       minimum: 0
                     assigned:
                       description: The number of pods that are assigned the candidate revision, or the stable revision between rollouts.
                       type: integer
+                      format: int64
                       minimum: 0
                     applied:
                       description: The number of pods that have applied their assigned revision.
                       type: integer
+                      format: int64
                       minimum: 0
                     confirmed:
                       description: The number of pods that are confirmed to be running their assigned revision, because handle.verify passed or they started with it and became Ready.
                       type: integer
+                      format: int64
                       minimum: 0
                     unknown:
                       description: The number of pods whose revision is unknown, because they read the sources directly and started before the last edit.
                       type: integer
+                      format: int64
                       minimum: 0
                     refused:
                       description: The number of pods that refused the candidate.
                       type: integer
+                      format: int64
                       minimum: 0
                     ready:
                       description: The number of pods whose app containers are all ready.
                       type: integer
+                      format: int64
                       minimum: 0
                 deliveries:
                   description: How edits to each source reach the pods. Only set for generated policies.
@@ -2497,6 +2553,7 @@ spec:
                         description: A code that indicates why this delivery was chosen. For an explanation, run kubectl reload status.
                         type: string
                         maxLength: 32
+                  x-kubernetes-list-type: atomic
                 observedSources:
                   description: The most recently observed version of each source, in the order of spec.sources.
                   type: array
@@ -2522,6 +2579,7 @@ spec:
                         description: The most recently observed resourceVersion. Use it to check whether the operator has seen an edit.
                         type: string
                         maxLength: 64
+                  x-kubernetes-list-type: atomic
                 failedPods:
                   description: Up to 20 pods that refused or failed.
                   type: array
@@ -2543,6 +2601,7 @@ spec:
                       failing:
                         description: Whether the pod is currently failing, as opposed to having refused a revision.
                         type: boolean
+                  x-kubernetes-list-type: atomic
                 memory:
                   description: Internal operator state. This is not part of the API and can change in any version.
                   type: object

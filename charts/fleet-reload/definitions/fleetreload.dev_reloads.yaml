@@ -13,6 +13,8 @@ spec:
     singular: reload
     shortNames:
       - rl
+    categories:
+      - fleetreload
   versions:
     - name: v1alpha1
       served: true
@@ -36,6 +38,9 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
+      selectableFields:
+        - jsonPath: .spec.policy
+        - jsonPath: .status.outcome
       schema:
         openAPIV3Schema:
           description: A Reload records one rollout of a policy and accepts actions for that rollout. The operator creates it with the name <policy>-<n>. You can also create a Reload, using generateName, to request that a revision be rolled out or retried.
@@ -79,6 +84,7 @@ spec:
                 rollout:
                   description: The number of the rollout that this Reload records, as in <policy>-<rollout>. Set by the operator. Must be omitted in a request.
                   type: integer
+                  format: int32
                   minimum: 1
                   maximum: 999999999
                 from:
@@ -115,6 +121,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches("^[0-9a-f]{16}$")
                             message: digest must be 16 hex digits
+                  x-kubernetes-list-type: atomic
                 sources:
                   description: The sources of the revision. Must be omitted in a request.
                   type: array
@@ -142,6 +149,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: self.matches("^[0-9a-f]{16}$")
                             message: digest must be 16 hex digits
+                  x-kubernetes-list-type: atomic
                 change:
                   description: The value of the policy's spec.change when the rollout started.
                   type: string
@@ -193,6 +201,7 @@ spec:
                     wave:
                       description: The last wave to promote, starting from 1. Defaults to all waves.
                       type: integer
+                      format: int32
                       minimum: 1
                       maximum: 16
                     by:
@@ -213,6 +222,7 @@ spec:
                     wave:
                       description: The wave to approve, starting from 1.
                       type: integer
+                      format: int32
                       minimum: 1
                       maximum: 16
                     by:
@@ -288,6 +298,7 @@ spec:
                 awaitsApproval:
                   description: The wave that is waiting for approval. Zero or absent if there is none.
                   type: integer
+                  format: int64
                   minimum: 0
                 startTime:
                   description: When the rollout started.
@@ -315,6 +326,7 @@ spec:
                       pods:
                         description: The number of pods that the wave reached, including earlier waves.
                         type: integer
+                        format: int64
                         minimum: 0
                       openTime:
                         description: When the wave opened.
@@ -332,6 +344,7 @@ spec:
                         description: Who approved the wave, truncated to 128 characters. Absent if no approval was required.
                         type: string
                         maxLength: 128
+                  x-kubernetes-list-type: atomic
                 podCounts:
                   description: Pod counts for the rollout.
                   type: object
@@ -343,14 +356,17 @@ spec:
                     assigned:
                       description: The number of pods that were assigned the revision.
                       type: integer
+                      format: int64
                       minimum: 0
                     applied:
                       description: The number of pods that applied the revision.
                       type: integer
+                      format: int64
                       minimum: 0
                     refused:
                       description: The number of pods that refused the revision.
                       type: integer
+                      format: int64
                       minimum: 0
                 pods:
                   description: The pods that had the revision when its rollout succeeded, failed or was superseded. Absent if the leader changed at that moment.
@@ -366,6 +382,7 @@ spec:
                       items:
                         type: string
                         maxLength: 253
+                      x-kubernetes-list-type: atomic
                     refused:
                       description: Pods that refused it.
                       type: array
@@ -373,9 +390,11 @@ spec:
                       items:
                         type: string
                         maxLength: 253
+                      x-kubernetes-list-type: atomic
                     others:
                       description: The number of additional pods that are not listed. Absent if the lists are complete.
                       type: integer
+                      format: int64
                       minimum: 1
                 log:
                   description: The end of the log from a container that failed with the revision. Absent if the operator is not allowed to read its log.
@@ -400,6 +419,7 @@ spec:
                       items:
                         type: string
                         maxLength: 512
+                      x-kubernetes-list-type: atomic
                     encrypted:
                       description: The log of a pod that has access to a Secret. `kubectl reload get` decrypts it for users who are allowed to read the pod's log.
                       type: object
@@ -423,11 +443,13 @@ spec:
                 undoneIn:
                   description: The later rollout that undid this revision after it had succeeded.
                   type: integer
+                  format: int32
                   minimum: 1
                   maximum: 999999999
                 historyLimit:
                   description: The policy's revisionHistoryLimit when the rollout finished. The audit uses it to determine which older records were garbage collected.
                   type: integer
+                  format: int64
                   minimum: 0
                 digest:
                   description: The SHA-256 of this record, written when the rollout finished. `kubectl reload history --audit` verifies it.
@@ -459,6 +481,7 @@ spec:
                       wave:
                         description: The wave, for promote and approve.
                         type: integer
+                        format: int32
                         minimum: 1
                         maximum: 16
                       by:
@@ -477,6 +500,7 @@ spec:
                         description: Why the operator refused the action. Absent if it was accepted.
                         type: string
                         maxLength: 180
+                  x-kubernetes-list-type: atomic
                 templates:
                   description: The pod templates that were released with the revision, and whose pods start with it. Absent for a config-only edit.
                   type: array
@@ -490,6 +514,7 @@ spec:
                         description: The name of the ReplicaSet or ControllerRevision, such as web-5d9c7b.
                         type: string
                         maxLength: 253
+                  x-kubernetes-list-type: atomic
                 answer:
                   description: The result of a request, or of retry.
                   type: object
@@ -503,6 +528,7 @@ spec:
                     rollout:
                       description: The rollout that the request started, recorded in the Reload <policy>-<rollout>. Absent if it did not start one.
                       type: integer
+                      format: int32
                       minimum: 1
                       maximum: 999999999
                     reason:

@@ -5,8 +5,13 @@
 {{- if .Values.crds.keep }}{{ $ours = printf "%s\n  annotations:\n    helm.sh/resource-policy: keep" $ours }}{{ end }}
 {{- range $path, $text := .Files.Glob "definitions/*.yaml" }}
 {{- if or $.Values.externalConfig.enabled (not (contains "externalconfigs" $path)) }}
+{{- $crd := toString $text }}
+{{- /* Kubernetes 1.30 drops selectableFields, so a GitOps tool would always report a difference. */}}
+{{- if semverCompare "<1.31.0-0" $.Capabilities.KubeVersion.Version }}
+{{- $crd = regexReplaceAll " +selectableFields:\n( +- jsonPath: .*\n)+" $crd "" }}
+{{- end }}
 ---
-{{ toString $text | replace "\nspec:\n  group:" (printf "%s\nspec:\n  group:" $ours) }}
+{{ $crd | replace "\nspec:\n  group:" (printf "%s\nspec:\n  group:" $ours) }}
 {{- end }}
 {{- end }}
 {{- end }}
