@@ -278,11 +278,12 @@ function apiOf(policy: object): Kube {
         ? { metadata: { name: 'web-undo-1' } }
         : { status: { allowed: true, userInfo: { username: 'alice' } } }) as T,
     patch: async <T>(_path: string, body: object) => {
-      if ('spec' in body && JSON.stringify(body.spec) === '{"leave":true}')
+      const mode = (body as { spec?: { mode?: string } }).spec?.mode;
+      if (mode)
         present = {
           ...present,
-          spec: { ...(present as { spec: object }).spec, leave: true },
-          status: { reasons: [{ reason: 'Left' }] },
+          spec: { ...(present as { spec: object }).spec, mode },
+          ...(mode === 'Leave' && { status: { reasons: [{ reason: 'Left' }] } }),
         };
       return {} as T;
     },

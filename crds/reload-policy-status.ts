@@ -139,7 +139,7 @@ const Gate = z.object({
   verdict: z
     .enum(['Pass', 'NotJudged', 'Wait', 'Fail', 'Unknown', 'Pause'])
     .describe(
-      'The result. NotJudged: the gate had no data or is a dry run, and does not block the wave. Wait: the result is not known yet. Unknown: it could not be measured. Pause: it cannot be measured without manual intervention.',
+      'The result. NotJudged: the gate had no data or only observes, and does not block the wave. Wait: the result is not known yet. Unknown: it could not be measured. Pause: it cannot be measured without manual intervention.',
     ),
   message: messageField(LISTED_MESSAGE_MAX).describe('What was measured.'),
   rates: z

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { durationField } from './duration.ts';
 import { Gates } from './gates/gates.ts';
 import { Handle, HANDLES } from './handles/handle.ts';
-import { type Kind, objectOf } from './kind.ts';
+import { type Kind, objectOf, type RemovedField } from './kind.ts';
 import { CHANGE, changeName, objectName, Selector, URGENT } from './names.ts';
 import { Preflight } from './preflight.ts';
 import { Profile } from './profile.ts';
@@ -38,6 +38,9 @@ export const DEFAULT_WAVES = [
   { upTo: '25%', bake: '30s' },
   { upTo: '100%', bake: '30s' },
 ];
+
+const CLASS_MODES =
+  'Enforce (the default) rolls out edits. Observe does not pin, replace or reload any pods; it only records how each edit affected the pods that started with it, and which wave would have stopped it.';
 
 const SpecFields = z.object({
   sources: Sources.default([]).describe(
@@ -100,10 +103,10 @@ const SpecFields = z.object({
       'How to handle an edit during a rollout. Supersede ends the current rollout and starts a new one. Finish waits for the current rollout to end first.',
     ),
   mode: z
-    .enum(['Enforce', 'Observe'])
+    .enum(['Enforce', 'Observe', 'Pin', 'Leave'])
     .optional()
     .describe(
-      'Enforce (the default) rolls out edits. Observe does not pin, replace or reload any pods; it only records how each edit affected the pods that started with it, and which wave would have stopped it.',
+      `${CLASS_MODES} Pin works like Enforce, and also replaces unpinned pods in waves if the handle is restart. Leave stops managing the pods: once the sources match the stable revision, the pods are replaced in waves with pods that read the sources directly, and the operator deletes its copies.`,
     ),
   releases: z
     .enum(['WithConfig', 'All', 'None'])
@@ -137,18 +140,6 @@ const SpecFields = z.object({
     .boolean()
     .default(false)
     .describe('Pauses rollouts, so that no new waves start and no more pods receive an edit.'),
-  leave: z
-    .boolean()
-    .optional()
-    .describe(
-      'Stops managing the pods. Once the sources match the stable revision, the pods are replaced in waves with pods that read the sources directly, and the operator deletes its copies. `kubectl reload leave` sets this field and deletes the policy afterwards.',
-    ),
-  pin: z
-    .boolean()
-    .optional()
-    .describe(
-      'Replaces unpinned pods with pinned pods, in waves. Pods are unpinned if they predate the policy or were created while the webhook was unavailable. Applies to the restart handle. `kubectl reload pin` sets this field and removes it afterwards.',
-    ),
   revisionHistoryLimit: z
     .int()
     .min(0)
@@ -220,6 +211,8 @@ const InheritedFields = SpecFields.pick({
 
 export type ReloadClassSpec = z.output<typeof ReloadClassSpec>;
 export const ReloadClassSpec = InheritedFields.extend({
+  // Pin and Leave would replace the pods of all workloads in the class at once.
+  mode: z.enum(['Enforce', 'Observe']).optional().describe(CLASS_MODES),
   profiles: mapOf('name', z.array(Profile).max(32))
     .optional()
     .describe(
@@ -229,6 +222,13 @@ export const ReloadClassSpec = InheritedFields.extend({
 
 /** A policy inherits these fields entry by entry: its `gates.http` does not drop the `gates.metrics` of its class. Other fields win as a whole. */
 export const MERGED_FIELDS = ['gates', 'preflight'] as const;
+
+const REMOVED_DRY_RUN: RemovedField = {
+  parent: 'spec.gates.metrics',
+  name: 'dryRun',
+  type: 'boolean',
+  replacement: 'mode: Observe',
+};
 
 export const reloadClassKind: Kind = {
   kind: 'ReloadClass',
@@ -240,6 +240,7 @@ export const reloadClassKind: Kind = {
   spec: ReloadClassSpec.describe(
     'The fields that policies inherit. They have the same meaning as in a ReloadPolicy.',
   ),
+  removed: [REMOVED_DRY_RUN],
   columns: [
     { name: 'Mode', type: 'string', jsonPath: '.spec.mode' },
     { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
@@ -255,6 +256,11 @@ export const reloadPolicyKind: Kind = {
   // The policy's name is used as a label value.
   nameMax: 63,
   spec: ReloadPolicySpec.describe('The desired behaviour.'),
+  removed: [
+    { parent: 'spec', name: 'pin', type: 'boolean', replacement: 'mode: Pin' },
+    { parent: 'spec', name: 'leave', type: 'boolean', replacement: 'mode: Leave' },
+    REMOVED_DRY_RUN,
+  ],
   inherited: [
     ...Object.keys(InheritedFields.shape),
     ...MERGED_FIELDS.flatMap((field) =>

@@ -281,6 +281,7 @@ export const reloadKind: Kind = {
   rules: RELOAD_RULES,
   spec: ReloadSpec.describe('What was rolled out, and why. Only the actions can be changed.'),
   status: ReloadStatus.describe('The progress and result of the rollout.'),
+  removed: [{ parent: 'spec', name: 'because', type: 'string', replacement: 'reason' }],
   selectable: ['.spec.policy', '.status.outcome'],
   columns: [
     { name: 'Policy', type: 'string', jsonPath: '.spec.policy' },

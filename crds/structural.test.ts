@@ -13,7 +13,11 @@ const cases: readonly [title: string, schema: z.ZodType, expected: Structural][]
   ],
   ['a text that matches', z.string().regex(/^a$/), { type: 'string', pattern: '^a$' }],
   ["an integer without JavaScript's own bounds", z.int(), { type: 'integer', format: 'int64' }],
-  ['an integer with ours', z.int().min(0).max(10), { type: 'integer', format: 'int32', minimum: 0, maximum: 10 }],
+  [
+    'an integer with ours',
+    z.int().min(0).max(10),
+    { type: 'integer', format: 'int32', minimum: 0, maximum: 10 },
+  ],
   ['one of several words', z.enum(['A', 'B']), { type: 'string', enum: ['A', 'B'] }],
   ['a default', z.boolean().default(false), { type: 'boolean', default: false }],
   [
@@ -24,7 +28,13 @@ const cases: readonly [title: string, schema: z.ZodType, expected: Structural][]
   [
     'a list',
     z.array(z.string()).min(1).max(2),
-    { type: 'array', minItems: 1, maxItems: 2, items: { type: 'string' }, 'x-kubernetes-list-type': 'atomic' },
+    {
+      type: 'array',
+      minItems: 1,
+      maxItems: 2,
+      items: { type: 'string' },
+      'x-kubernetes-list-type': 'atomic',
+    },
   ],
   [
     'a map',
@@ -52,7 +62,11 @@ const cases: readonly [title: string, schema: z.ZodType, expected: Structural][]
   [
     'an object whose fields have the defaults',
     z.object({ a: z.int().default(1) }).prefault({}),
-    { type: 'object', default: {}, properties: { a: { type: 'integer', format: 'int64', default: 1 } } },
+    {
+      type: 'object',
+      default: {},
+      properties: { a: { type: 'integer', format: 'int64', default: 1 } },
+    },
   ],
   [
     'a description of the whole, and one of the part',

@@ -1,22 +1,17 @@
 /**
  * The commands `pin`, `leave` and `uninstall`. A pod with a pin refers to immutable copies of one revision in place of the sources.
- * `pin` and `leave` set a field in the policy's spec, and wait while the operator replaces the pods.
+ * `pin` and `leave` set the policy's `spec.mode`, and wait while the operator replaces the pods.
  */
 
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import {
-  hasLeft,
-  isGenerated,
-  isReplacing,
-  takesNoPods,
-  readsLive,
-} from '../../lib/inject/claim.ts';
+import { hasLeft, isGenerated, isReplacing, readsLive } from '../../lib/inject/claim.ts';
 import { sayDeliveryReason } from '../../lib/model/delivery.ts';
 import { judgeProgress, readSourceVersions } from '../cluster/progress.ts';
 import { type Cluster, poll } from '../cluster/cluster.ts';
-import { findPolicy, listPolicies, getPolicy } from '../cluster/objects.ts';
+import { findPolicy, listPolicies, getPolicy, readClasses } from '../cluster/objects.ts';
+import { classModeOf } from '../../lib/policy/read-policy.ts';
 import { done, Misuse, refused, describeError } from '../terminal/outcome.ts';
 import { clusterCommand, timeoutOption } from './command.ts';
 import { selects } from '../../lib/kube/selector.ts';
@@ -49,7 +44,7 @@ export const pin = clusterCommand<Options>(
       throw new Misuse('say which policy pins its pods, or --all for every one of the namespace');
     const policies =
       name === undefined
-        ? (await listPolicies(cluster)).filter((it) => isReplacing(it) && !takesNoPods(it))
+        ? (await listPolicies(cluster)).filter((it) => isReplacing(it) && isEnforcing(it))
         : [await getPolicy(cluster, name)];
     if (policies.length === 0)
       return refused(
@@ -59,6 +54,9 @@ export const pin = clusterCommand<Options>(
       return refused(
         `${name} reloads pods while they run, and gives none a pin: kubectl rollout restart gives them their sidecar`,
       );
+    const inactive = policies.find((it) => !isEnforcing(it));
+    if (inactive !== undefined)
+      return refused(`${name} does not pin pods, because its mode is ${inactive.spec.mode}`);
     let stdout = '';
     for (const policy of policies) {
       const { metadata } = policy;
@@ -82,10 +80,15 @@ export const pin = clusterCommand<Options>(
   },
 );
 
+function isEnforcing({ spec: { mode } }: ReloadPolicy): boolean {
+  return mode !== 'Observe' && mode !== 'Leave';
+}
+
 /** Returns null when all pods have a pin, or a message after the timeout. */
 async function pinPods(cluster: Cluster, name: string, timeout: string): Promise<string | null> {
   const path = policiesAt(cluster.namespace, name);
-  await cluster.kube.patch(path, { spec: { pin: true } }, 'merge');
+  const earlierMode = (await cluster.kube.get<ReloadPolicy>(path))?.spec.mode;
+  await cluster.kube.patch(path, { spec: { mode: 'Pin' } }, 'merge');
   let message = '';
   const isPinned = await poll(async () => {
     const { metadata, status } = await getPolicy(cluster, name);
@@ -100,7 +103,13 @@ async function pinPods(cluster: Cluster, name: string, timeout: string): Promise
       : null;
   }, millis(timeout));
   if (!isPinned) return `${name} has pods without a pin after ${timeout}: ${message}`;
-  await cluster.kube.patch(path, { spec: { pin: null } }, 'merge');
+  const policy = await getPolicy(cluster, name);
+  if (policy.spec.mode !== 'Pin')
+    return `the mode of ${name} was changed while its pods were being pinned`;
+  // After a timeout, the earlier mode is unknown. Pinned pods must not inherit Observe: they would get no edits.
+  const classMode = classModeOf(policy.spec, await readClasses(cluster.kube, [policy]));
+  const mode = earlierMode === 'Enforce' || classMode === 'Observe' ? 'Enforce' : null;
+  await cluster.kube.patch(path, { spec: { mode } }, 'merge');
   return null;
 }
 
@@ -144,7 +153,7 @@ export const leave = clusterCommand<Options>(
     for (const { metadata } of policies)
       await cluster.kube.patch(
         policiesAt(cluster.namespace, metadata.name),
-        { spec: { leave: true } },
+        { spec: { mode: 'Leave' } },
         'merge',
       );
     let staying: readonly ReloadPolicy[] = policies;

@@ -363,11 +363,14 @@ function findGap(
   if (readsLive(first)) return gap('it reads its config live', `reload get ${first.metadata.name}`);
   if (enforcing.length === 0) {
     const object =
-      isGenerated(first) && !first.spec.leave
+      isGenerated(first) && first.spec.mode !== 'Leave'
         ? `reloadclass ${first.spec.className}`
         : `reloadpolicy ${first.metadata.name}`;
     return {
-      ...gap(first.spec.leave ? 'its policy leaves' : 'its policy only observes', `edit ${object}`),
+      ...gap(
+        first.spec.mode === 'Leave' ? 'its policy leaves' : 'its policy only observes',
+        `edit ${object}`,
+      ),
       isChosen: true,
     };
   }

@@ -85,7 +85,7 @@ test('where nothing proves that an app took its edit, that is said, and has an e
 test('where pods are replaced, lint warns only if no gate can stop an edit', () => {
   const restarting = POLICY.replace(/ {2}handle:.*\n/, '');
   assert.equal(linted(restarting).exitCode, 0);
-  const { exitCode, stdout } = linted(`${restarting}  gates: { errors: { mode: Report } }\n`);
+  const { exitCode, stdout } = linted(`${restarting}  gates: { errors: { mode: Observe } }\n`);
   assert.equal(exitCode, 3);
   assert.match(
     stdout,

@@ -39,10 +39,10 @@ const Counter = z.object({
 export type ErrorsSpec = z.output<typeof ErrorsGate>;
 const ErrorsGate = z.object({
   mode: z
-    .enum(['Enforce', 'Report', 'Disabled'])
+    .enum(['Enforce', 'Observe', 'Disabled'])
     .default('Enforce')
     .describe(
-      'Enforce stops a rollout that fails the gate. Report only shows the result. Disabled does not read any logs or metrics.',
+      'Enforce stops a rollout that fails the gate. Observe only shows the result. Disabled does not read any logs or metrics.',
     ),
   counter: Counter.optional().describe(
     'Custom counters to use instead of the well-known counters and log formats.',

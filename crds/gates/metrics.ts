@@ -124,10 +124,10 @@ const MetricsGate = z.object({
     .enum(['Pause', 'Fail', 'Pass'])
     .default('Pause')
     .describe('How to handle an empty result. With Pause, the wave waits and reports the reason.'),
-  dryRun: z
-    .boolean()
-    .default(false)
-    .describe('If true, the result is reported but does not affect the rollout.'),
+  mode: z
+    .enum(['Enforce', 'Observe'])
+    .default('Enforce')
+    .describe('Enforce stops a rollout that fails the gate. Observe only shows the result.'),
 });
 
 const hasOneServer = exactlyOneOf(
@@ -150,5 +150,5 @@ export const metrics = severalOf(ruled(MetricsGate, hasOneServer, hasMinOrMax, m
   maxGates: 8,
   describe:
     'Queries to run against Prometheus, or any URL that returns JSON, while a wave is baking.',
-  docs: 'queries Prometheus or [any URL that returns JSON](rollouts.md#a-gate-for-any-json-url). With `{{canary}}` and `{{control}}`, it compares updated and stable pods, so a problem that affects all pods does not fail the edit. Try a new query with [`dryRun`](../reference/reloadpolicy.md#spec.gates.metrics.dryRun) first. [`noData`](../reference/reloadpolicy.md#spec.gates.metrics.noData) controls what happens if the query returns no data.',
+  docs: 'queries Prometheus or [any URL that returns JSON](rollouts.md#a-gate-for-any-json-url). With `{{canary}}` and `{{control}}`, it compares updated and stable pods, so a problem that affects all pods does not fail the edit. Try a new query with [`mode: Observe`](../reference/reloadpolicy.md#spec.gates.metrics.mode) first. [`noData`](../reference/reloadpolicy.md#spec.gates.metrics.noData) controls what happens if the query returns no data.',
 });

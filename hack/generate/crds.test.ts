@@ -26,7 +26,10 @@ test('timestamps are named …Time, and no field is named is…', () => {
   const misnamed = fields.filter(([path, { format }]) =>
     format === 'date-time' ? !/(\.time|Time)$/.test(path) : /\.is[A-Z]\w*$/.test(path),
   );
-  assert.deepEqual(misnamed.map(([path]) => path), []);
+  assert.deepEqual(
+    misnamed.map(([path]) => path),
+    [],
+  );
 });
 
 test('the files in the tree are those that the types make: else run `make generate`', () => {

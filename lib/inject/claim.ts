@@ -62,7 +62,7 @@ export function boundingPolicy(
   if (spec.releases === 'WithConfig' && readsLive(policy)) return null;
   const hasConflict = hasReason(policy, 'PolicyConflict');
   return spec.releases === 'None' ||
-    spec.leave === true ||
+    spec.mode === 'Leave' ||
     status?.stableRevision === undefined ||
     hasConflict
     ? null
@@ -102,12 +102,12 @@ export function isReplacing({ spec }: ReloadPolicy): boolean {
  * Until then, new pods still get them. Leaving does not begin while a bad edit is in quarantine.
  */
 export function isLeaving(policy: ReloadPolicy): boolean {
-  return policy.spec.leave === true && hasReason(policy, 'Leaving', 'Left');
+  return policy.spec.mode === 'Leave' && hasReason(policy, 'Leaving', 'Left');
 }
 
 /** Whether the policy has left: no pod has its sidecar or its pin any more. */
 export function hasLeft(policy: ReloadPolicy): boolean {
-  return policy.spec.leave === true && hasReason(policy, 'Left');
+  return policy.spec.mode === 'Leave' && hasReason(policy, 'Left');
 }
 
 export function hasReason({ status }: ReloadPolicy, ...codes: readonly string[]): boolean {

@@ -75,7 +75,7 @@ export type Progress = {
   readonly earlier: readonly EarlierTarget[];
   /** When the last renewal began. Null if there was none, or if it failed. */
   readonly renewedAt: Millis | null;
-  /** `spec.leave` is complete. */
+  /** `mode: Leave` is complete. */
   readonly hasLeft: boolean;
   /** The results of edits in `mode: Observe`, oldest first. The last one is the current content. */
   readonly edits: readonly ObservedEdit[];

@@ -73,9 +73,9 @@ export type Situation = {
   readonly harm?: Harm;
   /** `mode: Observe`. */
   readonly isObserving?: boolean;
-  /** `spec.leave`: pods are replaced by pods that read the live objects. */
+  /** `mode: Leave`: pods are replaced by pods that read the live objects. */
   readonly isLeaving?: boolean;
-  /** `spec.pin`: pods that read the live objects are replaced, though there is no other revision. */
+  /** `mode: Pin`: pods that read the live objects are replaced, though there is no other revision. */
   readonly isPinning?: boolean;
   /** Absent unless `spec.repin` applies. `since`: the policy's creation. `hasTurn`: no other policy repins. */
   readonly repin?: Repin | undefined;

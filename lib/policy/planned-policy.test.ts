@@ -82,7 +82,7 @@ test('the planner gets the names and bounds of gates, but not how they are measu
         max: 0.01,
         noData: 'Fail',
       },
-      { name: 'up', prometheus: prometheus('up'), min: 1, failures: 3, dryRun: true },
+      { name: 'up', prometheus: prometheus('up'), min: 1, failures: 3, mode: 'Observe' },
     ],
     http: [{ name: 'config', port: 8080, path: '/health/config' }],
     job: { template: { spec: {} } },

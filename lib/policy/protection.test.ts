@@ -44,7 +44,7 @@ const reloading = aPolicy('mine', {
   handle: { fileWatch: {} },
 });
 const optedOut = aWorkload({ annotations: { 'fleetreload.dev/protect': 'false' } });
-const LEAVE = { leave: true, mode: 'Enforce' };
+const LEAVE = { mode: 'Leave' };
 
 const CASES: readonly (readonly [
   state: Partial<NamespaceState>,
@@ -91,7 +91,7 @@ const CASES: readonly (readonly [
   ],
   [
     { policies: [generated(LEAVE)] },
-    [{ className: 'default', leave: null, mode: null }],
+    [{ className: 'default', mode: null }],
     'restoring the label cancels leaving',
   ],
   [

@@ -149,12 +149,12 @@ function planFor(
     return { kind: 'delete', policy };
 
   // A pinned pod gets no edit unless a policy replaces it. So the policy leaves before it is deleted, and before it only observes.
-  const isLeaving = policy.spec.leave === true;
+  const isLeaving = policy.spec.mode === 'Leave';
   const mustUnpin = isLeaving
     ? state.isObserving(className)
     : policy.spec.mode === 'Observe' && state.hasPinnedPods(workload.owner);
   if (!isWanted || mustUnpin) return planLeave(policy);
-  if (isLeaving) return { kind: 'patch', policy, spec: { className, leave: null, mode: null } };
+  if (isLeaving) return { kind: 'patch', policy, spec: { className, mode: null } };
   return planUpdate(policy, className, state.fieldsOf(workload));
 }
 
@@ -164,10 +164,10 @@ function planLeave(policy: ReloadPolicy): PolicyWrite | null {
   const keepsSidecars = !replacesPods(policy) && status.memory?.harm !== undefined;
   if (keepsSidecars) {
     const isUpToDate = status.sourceRevision === status.stableRevision && !isInRollout(policy);
-    if (spec.leave) return { kind: 'patch', policy, spec: { leave: null } };
+    if (spec.mode === 'Leave') return { kind: 'patch', policy, spec: { mode: null } };
     return isUpToDate || spec.mode === 'Observe' ? { kind: 'delete', policy } : null;
   }
-  return spec.leave ? null : { kind: 'patch', policy, spec: { leave: true, mode: 'Enforce' } };
+  return spec.mode === 'Leave' ? null : { kind: 'patch', policy, spec: { mode: 'Leave' } };
 }
 
 function planUpdate(

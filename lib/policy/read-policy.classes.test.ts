@@ -84,10 +84,13 @@ test('a field removed from the class is removed from its policies, even after a 
 });
 
 test('a policy must name a binding class, and may override nothing of it', () => {
-  const advice = (spec: object) =>
-    findBindingFault(read(spec, aClass({})).own, 'slow')?.split(': ')[1];
+  const advice = (spec: object, classSpec = {}) =>
+    findBindingFault(read(spec, aClass(classSpec)), 'slow')?.split(': ')[1];
   assert.equal(advice({ paused: true }), undefined);
-  assert.equal(advice({ leave: true, mode: 'Enforce' }), undefined);
+  assert.equal(advice({ mode: 'Leave' }), undefined);
+  assert.equal(advice({ mode: 'Pin' }), undefined);
+  assert.equal(advice({ mode: 'Pin' }, { mode: 'Observe' }), 'remove spec.mode');
+  assert.equal(advice({ mode: 'Observe' }), 'remove spec.mode');
   assert.equal(advice({ className: undefined }), 'name it in spec.className');
   assert.equal(advice({ maxFailures: 0 }), 'remove spec.maxFailures');
   assert.equal(advice({ gates: { http: [health] } }), 'remove spec.gates.http');

@@ -33,6 +33,7 @@ export type PolicyEntry =
       readonly size?: number;
       /** Set only for a policy that names a class. */
       readonly own?: OwnSpec;
+      readonly classMode?: ClassMode;
       readonly classFault?: string | undefined;
       /** Why `status.memory` cannot be read. `policy` then has only its valid fields. */
       readonly stateFault?: string | undefined;
@@ -111,7 +112,15 @@ function checkMemory(policy: ReloadPolicy): { policy: ReloadPolicy; stateFault?:
 
 function withClass(policy: ReloadPolicy, own: OwnSpec, classOf: ClassLookup) {
   const { spec, classFault } = inherit(own, classOf);
-  return { policy: { ...policy, spec }, classFault };
+  return { policy: { ...policy, spec }, classFault, classMode: classModeOf(spec, classOf) };
+}
+
+type ClassMode = ReloadClassSpec['mode'];
+
+/** The mode that a policy would inherit if it had none of its own. */
+export function classModeOf({ className }: ReloadPolicySpec, classOf: ClassLookup): ClassMode {
+  const found = className === undefined ? undefined : classOf(className);
+  return found instanceof Problem ? undefined : found?.mode;
 }
 
 /** Call this when a class has changed. It updates the cached entries that name the class in place, and returns their policies. */
@@ -276,7 +285,7 @@ export function inherit({ spec, overrides }: OwnSpec, classOf: ClassLookup): Inh
  * The chart refuses such a policy, unless the policy is older than the binding.
  */
 export function findBindingFault(
-  own: OwnSpec | undefined,
+  { own, classMode }: { readonly own?: OwnSpec; readonly classMode?: ClassMode },
   bindingClass: string | null,
 ): string | null {
   if (bindingClass === null) return null;
@@ -287,8 +296,11 @@ export function findBindingFault(
       ? Object.keys(value as Fields).map((entry) => `${field}.${entry}`)
       : field,
   );
-  // The operator itself writes these fields into generated policies.
-  const allowed = own.spec.leave === true ? ['gates.refusal', 'mode'] : ['gates.refusal'];
+  // Pin adds to Enforce, so it would override a class that only observes.
+  const { mode } = own.spec;
+  const isModeAllowed = mode === 'Leave' || (mode === 'Pin' && classMode !== 'Observe');
+  // The operator itself writes gates.refusal into generated policies.
+  const allowed = isModeAllowed ? ['gates.refusal', 'mode'] : ['gates.refusal'];
   const override = written.find((field) => !allowed.includes(field));
   return override === undefined ? null : `${rule}: remove spec.${override}`;
 }

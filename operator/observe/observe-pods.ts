@@ -81,7 +81,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
 
   const isOurs = ownedBy(policy);
   const isLeaving =
-    policy.spec.leave === true &&
+    policy.spec.mode === 'Leave' &&
     (!pods.some(isOurs) || mayLeave(reading, progress) || mustLeaveNow(reconcileInput, context));
   const running = pods.flatMap((pod) => runningOf(pod) ?? []);
   // With `restartOn`, pods reload for most edits, and are replaced only if a key that the app reads at startup differs.

@@ -105,8 +105,7 @@ export async function observe(key: string, context: ObserveContext): Promise<Obs
   const now = context.now();
   const pods = workloads.selected.filter(isTargetPod);
   const facts = { listed, live, stored, now };
-  const classFault =
-    entry.classFault ?? findBindingFault(entry.own, context.bindingClassIn(namespace));
+  const classFault = entry.classFault ?? findBindingFault(entry, context.bindingClassIn(namespace));
   const { held, isHeldByPreflight } = findHold(facts, pods, { conflict, classFault }, context);
   const restless = restlessSources(context.cache.changes, policy, reading, now);
   const { newWorkload } = workloads.succession;
@@ -318,7 +317,7 @@ function describePolicy(
       isReplacing && restartOn
         ? { ...plannerPolicy, timeoutMs: millis(restartOn.timeout) }
         : plannerPolicy,
-    ...(policy.spec.pin === true && restart !== undefined && { isPinning: true }),
+    ...(policy.spec.mode === 'Pin' && restart !== undefined && { isPinning: true }),
   };
 }
 
@@ -409,7 +408,7 @@ function resetStaleStatus(
   const { status, spec, metadata } = policy;
   const hasOtherKey = status !== undefined && hasOtherDigestKey(status, revisions.digestKey);
   // The kept revisions of a policy are deleted when it has left.
-  const isBack = spec.leave !== true && hasReason(policy, 'Left');
+  const isBack = spec.mode !== 'Leave' && hasReason(policy, 'Left');
   if (!hasOtherKey && !isBack) return policy;
   const why = hasOtherKey
     ? 'the revisions of the policy were named with another digest key'

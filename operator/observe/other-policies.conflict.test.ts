@@ -89,7 +89,7 @@ test('the sources of a policy that has left no longer count as reloaded', async 
   assert.deepEqual([...(await reloaded(mine))], ['ConfigMap/web']);
   const left = {
     ...mine,
-    spec: { ...mine.spec, leave: true },
+    spec: { ...mine.spec, mode: 'Leave' as const },
     status: { reasons: [{ reason: 'Left' }] },
   };
   assert.deepEqual([...(await reloaded(left))], []);

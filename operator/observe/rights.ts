@@ -62,7 +62,7 @@ export function missingOptIn(
   isLabelled: (namespace: string) => boolean,
 ): string | null {
   const { namespace } = policy.metadata;
-  const isOnItsWayOut = policy.spec.leave === true || isGenerated(policy);
+  const isOnItsWayOut = policy.spec.mode === 'Leave' || isGenerated(policy);
   if (isLabelled(namespace) || isOnItsWayOut || policy.spec.mode === 'Observe') return null;
   return `the namespace has not opted in: kubectl ${optInCommand(namespace)}`;
 }

@@ -94,7 +94,7 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   },
   /** The sources or a workload went back to an earlier stable target. */
   Rollback: { ...URGENT, skipsWaves: 'always', undoesAs: 'ReleaseUndone' },
-  /** `spec.leave`: pods with a sidecar or a pin are replaced by pods that read the live objects. */
+  /** `mode: Leave`: pods with a sidecar or a pin are replaced by pods that read the live objects. */
   Leave: {
     ...USUAL,
     takesTemplates: false,
@@ -106,7 +106,7 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
       reason: { reason: 'Leaving' },
     },
   },
-  /** `spec.pin`: pods that read the live objects are replaced by pinned pods. */
+  /** `mode: Pin`: pods that read the live objects are replaced by pinned pods. */
   Pin: {
     ...USUAL,
     takesTemplates: false,

@@ -48,7 +48,7 @@ type EndedStage =
   | { readonly kind: 'Returning' }
   /** `outcome` is null before the first rollout. */
   | { readonly kind: 'Idle'; readonly outcome: Outcome | null }
-  /** `spec.leave` is complete: no pod has our sidecar or pin. */
+  /** `mode: Leave` is complete: no pod has our sidecar or pin. */
   | { readonly kind: 'Left'; readonly outcome: Outcome | null };
 
 /** What is kept of a rollout until the next one begins. `Progress` describes each field. */

@@ -191,8 +191,8 @@ test('discovery is skipped and reported if pods have a quarter of a million refe
 
 for (const [what, more] of [
   ['rolls back', {}],
-  ['pins its pods', { pin: true }],
-  ['leaves', { leave: true }],
+  ['pins its pods', { mode: 'Pin' }],
+  ['leaves', { mode: 'Leave' }],
 ] as const)
   test(`a policy that ${what} with 1,000 workloads does not look at all pods for each workload`, async () => {
     const pods = aFleet(1_000, 1_000);

@@ -143,7 +143,7 @@ async function assign(observed: Observed, planned: Plan, context: Context): Prom
   return earliest([tryAgainAt, sizeAgainAt, shieldAgainAt]);
 }
 
-/** Whether `spec.leave` is complete: no pod has a sidecar or a pinned revision of the policy any more. */
+/** Whether `mode: Leave` is complete: no pod has a sidecar or a pinned revision of the policy any more. */
 function hasPolicyLeft({ progress }: { readonly progress: Progress | null }): boolean {
   return progress?.hasLeft ?? false;
 }

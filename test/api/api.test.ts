@@ -117,7 +117,7 @@ test('a fully specified policy is stored unchanged', async () => {
           interval: 10m
           failures: 2
           noData: Pass
-          dryRun: true
+          mode: Observe
       job:
         template:
           metadata: { labels: { app: smoke } }
@@ -271,7 +271,13 @@ test('kubectl get finds policies by category and by class', async (t) => {
   assert.match(await kubectl(['get', 'fleetreload', '-o', 'name']), /\/classy$/m);
   const { serverVersion } = parse(await kubectl(['version', '-o', 'json']));
   if (serverVersion.minor === '30') return t.skip('field selectors need Kubernetes 1.31');
-  const found = await kubectl(['get', 'rp', '--field-selector=spec.className=selected', '-o', 'name']);
+  const found = await kubectl([
+    'get',
+    'rp',
+    '--field-selector=spec.className=selected',
+    '-o',
+    'name',
+  ]);
   assert.equal(found.trim(), 'reloadpolicy.fleetreload.dev/classy');
 });
 

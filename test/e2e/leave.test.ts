@@ -26,7 +26,7 @@ story('leave is refused with a reason while a bad edit is in quarantine', async 
     /^web stays: pods that leave would start on the live content, which failed before.*nginx master \d+ kept its workers/,
   );
   assert.equal(
-    await kubectl(['get', 'rp', 'web', '-n', fleet.namespace, '-o', 'jsonpath={.spec.leave}']),
+    await kubectl(['get', 'rp', 'web', '-n', fleet.namespace, '-o', 'jsonpath={.spec.mode}']),
     '',
   );
 });

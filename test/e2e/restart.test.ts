@@ -194,7 +194,7 @@ suite('restarts', { concurrency: 2 }, () => {
   );
 
   withFleet(
-    'kubectl reload pin replaces pods that were there before their policy, and then clears spec.pin',
+    'kubectl reload pin replaces pods that were there before their policy, and then clears spec.mode',
     { replicas: 2, adopted: true },
     async (fleet) => {
       const { status, stdout, stderr } = await plugin(
@@ -222,7 +222,7 @@ suite('restarts', { concurrency: 2 }, () => {
           '-n',
           fleet.namespace,
           '-o',
-          'jsonpath={.spec.pin}',
+          'jsonpath={.spec.mode}',
         ]),
         '',
       );

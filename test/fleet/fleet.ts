@@ -47,7 +47,7 @@ export class Fleet {
   now = 1_000_000;
 
   policy: Policy;
-  /** `handle.restartOn`, `spec.leave` and `spec.pin`. */
+  /** `handle.restartOn`, `mode: Leave` and `mode: Pin`. */
   hasRestartOn = false;
   /** With `hasRestartOn`: the pods have no pin, as with a handle that only reloads. */
   onlyReloads = false;

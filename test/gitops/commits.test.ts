@@ -92,7 +92,7 @@ sideBySide('commits', () => {
       plainYaml,
       'a policy that has left is Healthy, and the next commit deletes it',
       async (shop) => {
-        const commit = await shop.commit({ config: 'v1', policy: { leave: true } });
+        const commit = await shop.commit({ config: 'v1', policy: { mode: 'Leave' } });
         await untilReason(shop, 'Left');
         await shop.shows(commit, 'Healthy');
         await shop.shows(await shop.commit({ config: 'v1', policy: null }), 'Healthy');

@@ -210,7 +210,7 @@ test("the operator generates policies in a protected namespace, and writes no pe
     /only with a workload, a class and its deliveries/,
   );
   await generate();
-  await patch('deployment-web', { className: 'slow', leave: true });
+  await patch('deployment-web', { className: 'slow', mode: 'Leave' });
   const sources = [{ configMap: { name: 'web' } }];
   const http = { port: 80, path: '/' };
   await patch('deployment-web', {
@@ -229,12 +229,12 @@ test("the operator generates policies in a protected namespace, and writes no pe
   );
   assert.match(
     await refusalOf(() => patch('deployment-web', { paused: true })),
-    /changes className, leave, mode and the deliveries only/,
+    /changes className, mode and the deliveries only/,
   );
   assert.ok(await operator.remove(`${policies}/deployment-web`));
   await create(admin, 'mine', {});
   assert.match(
-    await refusalOf(() => patch('mine', { leave: true })),
+    await refusalOf(() => patch('mine', { mode: 'Leave' })),
     /only policies with its mark/,
   );
   assert.match(
@@ -732,7 +732,7 @@ test('the role edit can neither override a binding class, nor take a workload ou
   );
   await editor.create(policies, aPolicy({ className: 'careful' }));
   const patch = (spec: object) => editor.patch(`${policies}/web`, { spec }, 'merge');
-  await patch({ paused: true, pin: true });
+  await patch({ paused: true, mode: 'Pin' });
   await assert.rejects(patch({ className: 'default' }), /name it in spec.className/);
   await assert.rejects(patch({ waves: [{ upTo: '100%' }] }), /remove spec.waves/);
   await assert.rejects(patch({ mode: 'Observe' }), /remove spec.mode/);
@@ -740,7 +740,7 @@ test('the role edit can neither override a binding class, nor take a workload ou
     patch({ gates: { http: [{ name: 'a', port: 80, path: '/' }] } }),
     /remove spec.gates/,
   );
-  await assert.rejects(patch({ leave: true }), /can take a workload out/);
+  await assert.rejects(patch({ mode: 'Leave' }), /can take a workload out/);
 
   const deployments = `/apis/apps/v1/namespaces/${BOUND}/deployments`;
   await editor.create(deployments, anEmptyWorkload('web'));

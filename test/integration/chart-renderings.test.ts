@@ -29,7 +29,8 @@ test('helm lint passes', async () => {
 });
 
 test('the CRDs have selectable fields, except on Kubernetes 1.30', async () => {
-  const renderFor = (version: string) => onCluster('helm', 'template', CHART, '--kube-version', version);
+  const renderFor = (version: string) =>
+    onCluster('helm', 'template', CHART, '--kube-version', version);
   assert.match(await renderFor('1.31.0'), /selectableFields:\n +- jsonPath: .spec.className/);
   assert.doesNotMatch(await renderFor('1.30.9'), /selectableFields|- jsonPath: /);
 });

@@ -113,7 +113,7 @@ function gatesOf(words: readonly string[]): Partial<Spec['gates']> {
           interval: '5s',
           failures,
           noData,
-          dryRun: has('dry'),
+          mode: has('dry') ? 'Observe' : 'Enforce',
         },
       ],
     }),

@@ -778,10 +778,19 @@ spec:
                               - Fail
                               - Pass
                             default: Pause
+                          mode:
+                            description: Enforce stops a rollout that fails the gate. Observe only shows the result.
+                            type: string
+                            enum:
+                              - Enforce
+                              - Observe
+                            default: Enforce
                           dryRun:
-                            description: If true, the result is reported but does not affect the rollout.
+                            description: "Removed. Use mode: Observe instead."
                             type: boolean
-                            default: false
+                            x-kubernetes-validations:
+                              - rule: "false"
+                                message: "dryRun was removed; use mode: Observe instead"
                         x-kubernetes-validations:
                           - rule: has(self.prometheus) != has(self.json)
                             message: "metrics: an entry needs exactly one of prometheus, json"
@@ -825,11 +834,11 @@ spec:
                       type: object
                       properties:
                         mode:
-                          description: Enforce stops a rollout that fails the gate. Report only shows the result. Disabled does not read any logs or metrics.
+                          description: Enforce stops a rollout that fails the gate. Observe only shows the result. Disabled does not read any logs or metrics.
                           type: string
                           enum:
                             - Enforce
-                            - Report
+                            - Observe
                             - Disabled
                           default: Enforce
                         counter:

@@ -1824,10 +1824,19 @@ spec:
                               - Fail
                               - Pass
                             default: Pause
+                          mode:
+                            description: Enforce stops a rollout that fails the gate. Observe only shows the result.
+                            type: string
+                            enum:
+                              - Enforce
+                              - Observe
+                            default: Enforce
                           dryRun:
-                            description: If true, the result is reported but does not affect the rollout.
+                            description: "Removed. Use mode: Observe instead."
                             type: boolean
-                            default: false
+                            x-kubernetes-validations:
+                              - rule: "false"
+                                message: "dryRun was removed; use mode: Observe instead"
                         x-kubernetes-validations:
                           - rule: has(self.prometheus) != has(self.json)
                             message: "metrics: an entry needs exactly one of prometheus, json"
@@ -1871,11 +1880,11 @@ spec:
                       type: object
                       properties:
                         mode:
-                          description: Enforce stops a rollout that fails the gate. Report only shows the result. Disabled does not read any logs or metrics.
+                          description: Enforce stops a rollout that fails the gate. Observe only shows the result. Disabled does not read any logs or metrics.
                           type: string
                           enum:
                             - Enforce
-                            - Report
+                            - Observe
                             - Disabled
                           default: Enforce
                         counter:
@@ -2017,11 +2026,13 @@ spec:
                     - Supersede
                     - Finish
                 mode:
-                  description: Enforce (the default) rolls out edits. Observe does not pin, replace or reload any pods; it only records how each edit affected the pods that started with it, and which wave would have stopped it.
+                  description: "Enforce (the default) rolls out edits. Observe does not pin, replace or reload any pods; it only records how each edit affected the pods that started with it, and which wave would have stopped it. Pin works like Enforce, and also replaces unpinned pods in waves if the handle is restart. Leave stops managing the pods: once the sources match the stable revision, the pods are replaced in waves with pods that read the sources directly, and the operator deletes its copies."
                   type: string
                   enum:
                     - Enforce
                     - Observe
+                    - Pin
+                    - Leave
                 releases:
                   description: Which pod template changes roll out in waves. WithConfig (the default) covers templates that come with a source edit, or that change env or args but not an image. All covers every template. None leaves template changes to Kubernetes.
                   type: string
@@ -2057,18 +2068,24 @@ spec:
                   description: Pauses rollouts, so that no new waves start and no more pods receive an edit.
                   type: boolean
                   default: false
-                leave:
-                  description: Stops managing the pods. Once the sources match the stable revision, the pods are replaced in waves with pods that read the sources directly, and the operator deletes its copies. `kubectl reload leave` sets this field and deletes the policy afterwards.
-                  type: boolean
-                pin:
-                  description: Replaces unpinned pods with pinned pods, in waves. Pods are unpinned if they predate the policy or were created while the webhook was unavailable. Applies to the restart handle. `kubectl reload pin` sets this field and removes it afterwards.
-                  type: boolean
                 revisionHistoryLimit:
                   description: The number of finished Reloads to keep for each outcome, such as Succeeded or Superseded, along with their revisions. The same limit applies to requests. Reloads of quarantined revisions are kept in addition.
                   type: integer
                   format: int32
                   minimum: 0
                   maximum: 100
+                pin:
+                  description: "Removed. Use mode: Pin instead."
+                  type: boolean
+                  x-kubernetes-validations:
+                    - rule: "false"
+                      message: "pin was removed; use mode: Pin instead"
+                leave:
+                  description: "Removed. Use mode: Leave instead."
+                  type: boolean
+                  x-kubernetes-validations:
+                    - rule: "false"
+                      message: "leave was removed; use mode: Leave instead"
               x-kubernetes-validations:
                 - rule: "!has(self.handle) || !has(self.handle.verify) || !has(self.handle.verify.http) || !has(self.handle.verify.http.equals) || !has(self.handle.verify.http.equals.source) || self.sources.exists_one(s, (has(s.configMap) && s.configMap.name == self.handle.verify.http.equals.source) || (has(s.secret) && s.secret.name == self.handle.verify.http.equals.source))"
                   message: handle.verify.http.equals.source must be the name of exactly one of spec.sources
@@ -2322,7 +2339,7 @@ spec:
                         type: string
                         maxLength: 63
                       verdict:
-                        description: "The result. NotJudged: the gate had no data or is a dry run, and does not block the wave. Wait: the result is not known yet. Unknown: it could not be measured. Pause: it cannot be measured without manual intervention."
+                        description: "The result. NotJudged: the gate had no data or only observes, and does not block the wave. Wait: the result is not known yet. Unknown: it could not be measured. Pause: it cannot be measured without manual intervention."
                         type: string
                         enum:
                           - Pass

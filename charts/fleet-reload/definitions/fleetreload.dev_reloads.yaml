@@ -250,6 +250,12 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 180
+                because:
+                  description: Removed. Use reason instead.
+                  type: string
+                  x-kubernetes-validations:
+                    - rule: "false"
+                      message: because was removed; use reason instead
               x-kubernetes-validations:
                 - rule: "(has(self.policy) ? has(oldSelf.policy) && self.policy == oldSelf.policy : !has(oldSelf.policy))"
                   message: "spec.policy is a record and does not change: make a new Reload"

@@ -316,9 +316,9 @@ spec:
       message: the operator generates policies only in protected namespaces, and only with a workload, a class and its deliveries
     - expression: >-
         request.operation != 'UPDATE' || [dyn(object.spec), dyn(oldObject.spec)].all(spec, spec.all(key,
-        key in ['className', 'leave', 'mode', 'sources', 'handle', 'gates']
+        key in ['className', 'mode', 'sources', 'handle', 'gates']
         || (key in dyn(object.spec) && key in dyn(oldObject.spec) && dyn(object.spec)[key] == dyn(oldObject.spec)[key])))
-      message: of a generated policy, the operator changes className, leave, mode and the deliveries only
+      message: of a generated policy, the operator changes className, mode and the deliveries only
     - expression: >-
         request.operation == 'DELETE' || [variables.gates, variables.oldGates].all(gates, gates.all(key, key == 'refusal'
         || (key in variables.gates && key in variables.oldGates && variables.gates[key] == variables.oldGates[key])))

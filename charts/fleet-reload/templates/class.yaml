@@ -74,12 +74,13 @@ spec:
       expression: "oldObject == null ? dyn({}) : dyn(oldObject.spec)"
     - name: overrides
       expression: >-
-        variables.spec.filter(key, !(key in ['className', 'targets', 'sources', 'handle', 'paused', 'pin', 'leave', 'change'])
+        variables.spec.filter(key, !(key in ['className', 'targets', 'sources', 'handle', 'paused', 'change'])
+        && !(key == 'mode' && variables.spec[key] in ['Pin', 'Leave'])
         && !(key in ['gates', 'preflight'] && variables.spec[key].all(entry, entry == 'refusal'))
         && !(key in variables.oldSpec && variables.spec[key] == variables.oldSpec[key]))
     - name: optsOut
       expression: >-
-        [dyn(object), dyn(oldObject)].map(it, it != null && (variables.isPolicy ? it.spec.?leave.orValue(false)
+        [dyn(object), dyn(oldObject)].map(it, it != null && (variables.isPolicy ? it.spec.?mode.orValue('') == 'Leave'
         : it.metadata.?annotations[?'fleetreload.dev/protect'].orValue('') == 'false'
         || it.spec.template.?metadata.?labels[?'fleetreload.dev/inject'].orValue('') == 'false'))
   validations:

@@ -118,7 +118,7 @@ test('the gate is on by default, is renamed if another gate is called errors, an
   const planned = (gates: object) =>
     mapGates(aBake({ gates }).policy.spec.gates, (kind, entry) => kind.plan(entry));
   assert.deepEqual(planned({}), [{ kind: 'errors', name: 'errors', dryRun: false }]);
-  assert.deepEqual(planned({ errors: { mode: 'Report' } }), [
+  assert.deepEqual(planned({ errors: { mode: 'Observe' } }), [
     { kind: 'errors', name: 'errors', dryRun: true },
   ]);
   assert.deepEqual(planned({ errors: { mode: 'Disabled' } }), []);

@@ -29,7 +29,7 @@ const FIRST_ROUND_MS = 5_000;
 export type ErrorsEntry = ErrorsSpec & { readonly name: string };
 
 export const errors: GateRunner<ErrorsEntry> = {
-  plan: ({ name, mode }) => ({ kind: 'errors', name, dryRun: mode === 'Report' }),
+  plan: ({ name, mode }) => ({ kind: 'errors', name, dryRun: mode === 'Observe' }),
   measure: (entry, context) => errorsGate(entry, context.podOf, createBaselines(entry, context)),
 };
 

@@ -38,9 +38,18 @@ type JsonSpec = NonNullable<MetricsSpec['json']>;
 type Reader = (server: MetricsServer, measure: Measure) => Promise<Outcome>;
 
 export const metrics: GateRunner<MetricsSpec> = {
-  plan: ({ name, prometheus, json, min = null, max = null, failures, noData, dryRun }) => {
+  plan: ({ name, prometheus, json, min = null, max = null, failures, noData, mode }) => {
     const comparesControl = (prometheus?.query ?? json?.url)?.includes(CONTROL) ?? true;
-    return { kind: 'values', name, min, max, failures, noData, dryRun, comparesControl };
+    return {
+      kind: 'values',
+      name,
+      min,
+      max,
+      failures,
+      noData,
+      dryRun: mode === 'Observe',
+      comparesControl,
+    };
   },
   measure: metricsGate,
 };

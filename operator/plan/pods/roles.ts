@@ -142,7 +142,7 @@ function markIfContentStays(
   const { rollout, candidate, stable, isLeaving = false } = snapshot;
   const restart = currentRestart(rollout);
   if (restart !== null) {
-    // With `spec.leave`, new pods are unmanaged on purpose. They still have to be judged.
+    // With `mode: Leave`, new pods are unmanaged on purpose. They still have to be judged.
     return { ...pod, isBehind: restart.isBehind(pod), managed: pod.managed || isLeaving };
   }
   const isTemplateAlone = candidate !== null && candidate === stable;

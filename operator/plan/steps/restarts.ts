@@ -1,6 +1,6 @@
 /**
  * Begins and ends restarts: rollouts that replace pods although the target stays the same.
- * `spec.pin` asks for one to pin all pods, and `spec.leave` to remove our pins and sidecars.
+ * `mode: Pin` asks for one to pin all pods, and `mode: Leave` to remove our pins and sidecars.
  */
 
 import { CAUSES, currentRestart, type Restart } from '../causes.ts';
@@ -33,7 +33,7 @@ function isDue(view: View, restart: Restart | null): boolean {
 }
 
 /**
- * Any state → Left: `spec.leave` is complete when no pod has our sidecar or pin. Null before that.
+ * Any state → Left: `mode: Leave` is complete when no pod has our sidecar or pin. Null before that.
  */
 export function completeLeave({
   isLeaving,

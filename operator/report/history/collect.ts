@@ -319,7 +319,7 @@ type CleanupContext = Pick<
 >;
 
 /**
- * Deletes the revisions, `<source>-stable` objects and Reloads of a policy that has left: `spec.leave` is set, and no pod depends on it.
+ * Deletes the revisions, `<source>-stable` objects and Reloads of a policy that has left: `mode: Leave` is set, and no pod depends on it.
  * For the last policy of a namespace, it also deletes the objects that earlier policies left behind.
  * Returns false if it must be called again, because a pod still refers to one of the objects.
  */

@@ -1230,9 +1230,9 @@ spec:
       message: the operator generates policies only in protected namespaces, and only with a workload, a class and its deliveries
     - expression: >-
         request.operation != 'UPDATE' || [dyn(object.spec), dyn(oldObject.spec)].all(spec, spec.all(key,
-        key in ['className', 'leave', 'mode', 'sources', 'handle', 'gates']
+        key in ['className', 'mode', 'sources', 'handle', 'gates']
         || (key in dyn(object.spec) && key in dyn(oldObject.spec) && dyn(object.spec)[key] == dyn(oldObject.spec)[key])))
-      message: of a generated policy, the operator changes className, leave, mode and the deliveries only
+      message: of a generated policy, the operator changes className, mode and the deliveries only
     - expression: >-
         request.operation == 'DELETE' || [variables.gates, variables.oldGates].all(gates, gates.all(key, key == 'refusal'
         || (key in variables.gates && key in variables.oldGates && variables.gates[key] == variables.oldGates[key])))
@@ -1345,12 +1345,13 @@ spec:
       expression: "oldObject == null ? dyn({}) : dyn(oldObject.spec)"
     - name: overrides
       expression: >-
-        variables.spec.filter(key, !(key in ['className', 'targets', 'sources', 'handle', 'paused', 'pin', 'leave', 'change'])
+        variables.spec.filter(key, !(key in ['className', 'targets', 'sources', 'handle', 'paused', 'change'])
+        && !(key == 'mode' && variables.spec[key] in ['Pin', 'Leave'])
         && !(key in ['gates', 'preflight'] && variables.spec[key].all(entry, entry == 'refusal'))
         && !(key in variables.oldSpec && variables.spec[key] == variables.oldSpec[key]))
     - name: optsOut
       expression: >-
-        [dyn(object), dyn(oldObject)].map(it, it != null && (variables.isPolicy ? it.spec.?leave.orValue(false)
+        [dyn(object), dyn(oldObject)].map(it, it != null && (variables.isPolicy ? it.spec.?mode.orValue('') == 'Leave'
         : it.metadata.?annotations[?'fleetreload.dev/protect'].orValue('') == 'false'
         || it.spec.template.?metadata.?labels[?'fleetreload.dev/inject'].orValue('') == 'false'))
   validations:

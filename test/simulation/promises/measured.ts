@@ -20,12 +20,14 @@ export function wrongGates(
     reports.get(uid)?.running?.revision === status.stableRevision;
   const isAlone = status.stableRevision === undefined || !pods.some(isOnStable);
   return [
-    ...metrics.flatMap(({ name, max = Number.POSITIVE_INFINITY, noData, dryRun, prometheus }) => {
+    ...metrics.flatMap(({ name, max = Number.POSITIVE_INFINITY, noData, mode, prometheus }) => {
       const it = last(name);
       const isWithin =
         it?.kind === 'values' &&
         (it.values.length > 0 ? it.values.every((value) => value <= max) : noData === 'Pass');
-      return isWithin || dryRun || (prometheus?.query?.includes('{{control}}') && isAlone)
+      return isWithin ||
+        mode === 'Observe' ||
+        (prometheus?.query?.includes('{{control}}') && isAlone)
         ? []
         : [`${name}: ${JSON.stringify(it)}`];
     }),
