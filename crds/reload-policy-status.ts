@@ -59,7 +59,7 @@ const Revision = z.object({
 const Quarantined = z.object({
   revision: revisionName('revision').describe('The revision that failed a gate.'),
   failureTime: time.describe('When it failed.'),
-  reason: shortText.describe('A machine-readable reason for the failure, such as PodRefused.'),
+  reason: shortText.describe('The detail code of the failure, such as PodRefused.'),
   message: messageField(LISTED_MESSAGE_MAX).describe(
     'A human-readable explanation of the failure. Messages in older entries are truncated.',
   ),
@@ -115,7 +115,7 @@ const FailedPod = z.object({
 
 const Reason = z.object({
   reason: shortText.describe(
-    'The reason code, such as AwaitingApproval. For a list, see docs/reference/conditions.md.',
+    'The detail code, such as AwaitingApproval. For a list, see docs/reference/conditions.md.',
   ),
   revision: shortText.optional().describe('The revision that the reason refers to.'),
   wave: count().optional().describe('The wave that the reason refers to, starting from 1.'),
@@ -185,7 +185,9 @@ export const ReloadPolicyStatus = z.object({
     .array(Reason)
     .max(8)
     .optional()
-    .describe('Machine-readable reasons for the phase, most important first.'),
+    .describe(
+      'Details of the phase for troubleshooting, most important first. They can change in any version, so use the conditions in scripts.',
+    ),
   stableRevision: revisionName('stableRevision')
     .optional()
     .describe('The most recent revision to have passed all gates.'),

@@ -16,6 +16,7 @@ import {
   STAKATER_RELOADER,
 } from '../migrate/migrate.ts';
 import { workloadId } from '../../lib/kube/workload-id.ts';
+import { toPublicReason } from '../../lib/model/public-reasons.ts';
 
 /**
  * The result of one check. `problem` says what is wrong and what to change, and is null if the check passed. With `unknown`, the check
@@ -104,7 +105,8 @@ export function checkPolicy({ metadata: { name }, status = {} }: ReloadPolicy): 
   // If the pause and the missing protection have the same reason, it is reported once.
   const hasOwnPause =
     phase === 'Paused' &&
-    (unprotected === undefined || unprotected.reason !== status.reasons?.[0]?.reason);
+    (unprotected === undefined ||
+      unprotected.reason !== toPublicReason(status.reasons?.[0]?.reason ?? ''));
   const problems = [
     ...(hasOwnPause ? [`it is Paused, ${message}: see where by get ${name}`] : []),
     ...(unprotected ? [`it is not protected: ${unprotected.message}`] : []),

@@ -8,6 +8,7 @@ import { ADVICE, ADVICE_ON_PODS } from './advice.ts';
 import { createMetrics, createWebhookMetrics } from '../../operator/report/metrics/registry.ts';
 import type { Help } from '../../cli/commands/command.ts';
 import { commands } from '../../cli/program.ts';
+import { PUBLIC_REASONS } from '../../lib/model/public-reasons.ts';
 
 export const CONDITIONS_PAGE = new URL('../../docs/reference/conditions.md', import.meta.url);
 export const TROUBLESHOOTING = new URL('../../docs/operations/troubleshooting.md', import.meta.url);
@@ -44,13 +45,15 @@ ${outcome.unwrap().options.map(inBackticks).join(', ')}. What each of them means
 
 ## Reasons
 
-The code is for programs: alerts, scripts and dashboards. It is the reason of the conditions, of Events about a hold or a failure, and of \`policy_reason\` in the
-metrics; \`status.reasons\` has it with its fields. The words are for people, and may change in any version.
+Use these reasons in alerts, scripts and dashboards. They appear in the conditions and in the \`policy_reason\` metric. After an uninstall, remaining policies have the reason \`Uninstalled\`.
 
-${groupEntries()
-  .map(
-    ({ title, entries }) =>
-      `- **${title}**: ${entries.map(({ code }) => linkTo(code)).join(', ')}\n`,
+Each reason covers one or more detail codes, which appear in \`status.reasons\`, \`status.quarantined\`, Events and traces. Detail codes and messages help with troubleshooting, and can change in any version.
+
+| reason | meaning | detail codes |
+|---|---|---|
+${Object.entries(PUBLIC_REASONS)
+  .map(([reason, { meaning, codes }]) =>
+    row([inBackticks(reason), meaning, codes.map(linkTo).join(', ')]),
   )
   .join('')}`;
 }

@@ -122,7 +122,7 @@ export function isGenerated({ metadata }: Pick<ReloadPolicy, 'metadata'>): boole
 /** Whether the policy leaves all edits to Kubernetes, because a restart could harm its workload. */
 export function readsLive({ status }: ReloadPolicy): boolean {
   const reason = status?.conditions?.find(({ type }) => type === 'Protected')?.reason;
-  return reason === 'ReadsLive' || reason === 'PinLeftOver';
+  return reason === 'ReadsLive';
 }
 
 /** Whether the policy leaves or only observes. New pods then get no sidecar and no pin from it. */

@@ -25,6 +25,7 @@ import { WAVES_MAX, APPROVED_BY_MAX } from '../../crds/rollout.ts';
 import { INITIAL_PROGRESS } from '../model/progress.ts';
 import { readFailure, readReason } from '../model/reasons.ts';
 import type { Verdict } from '../model/verdict.ts';
+import { toPublicReason } from '../model/public-reasons.ts';
 
 const VERDICTS = {
   pass: 'Pass',
@@ -111,6 +112,7 @@ export function buildStatus(
       const lastTransitionTime = last?.lastTransitionTime ?? timeOf(now);
       return {
         ...it,
+        reason: toPublicReason(it.reason),
         message: cut(it.message, MESSAGE_MAX),
         observedGeneration: generation,
         lastTransitionTime,

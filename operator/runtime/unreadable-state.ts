@@ -13,6 +13,7 @@ import type { Millis } from '../../lib/model/situation.ts';
 import type { Offer } from '../webhook/slots/slots.ts';
 import type { Context } from './context.ts';
 import { withoutRenewed } from '../../lib/inject/pin.ts';
+import { toPublicReason } from '../../lib/model/public-reasons.ts';
 
 const REASON = 'StateUnreadable';
 
@@ -74,7 +75,7 @@ function describeFault(
       return {
         type,
         status: value,
-        reason: REASON,
+        reason: toPublicReason(REASON),
         message,
         observedGeneration: metadata.generation ?? 0,
         lastTransitionTime: last?.lastTransitionTime ?? timeOf(now),

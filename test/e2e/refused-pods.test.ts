@@ -68,7 +68,11 @@ for (const kind of ['Deployment', 'StatefulSet'])
       await kubectl(['apply', '-n', namespace, '-f', '-'], manifests(kind));
       await until('two pods are Ready', () => pods.list().filter(isReady).length === 2, 240_000);
       const ready = () => status()?.conditions?.find(({ type }) => type === 'Ready');
-      await until('the policy says so', () => ready()?.reason === 'Unmanaged', 60_000);
+      await until(
+        'the policy says so',
+        () => ready()?.reason === 'Unmanaged' && status()?.reasons?.[0]?.reason === 'Unmanaged',
+        60_000,
+      );
       assert.match(
         ready()?.message ?? '',
         /with the pin the pod was refused: volume with secret\.secretName/,

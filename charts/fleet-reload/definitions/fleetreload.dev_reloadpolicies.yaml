@@ -2174,7 +2174,7 @@ spec:
                   type: string
                   maxLength: 512
                 reasons:
-                  description: Machine-readable reasons for the phase, most important first.
+                  description: Details of the phase for troubleshooting, most important first. They can change in any version, so use the conditions in scripts.
                   type: array
                   maxItems: 8
                   items:
@@ -2183,7 +2183,7 @@ spec:
                       - reason
                     properties:
                       reason:
-                        description: The reason code, such as AwaitingApproval. For a list, see docs/reference/conditions.md.
+                        description: The detail code, such as AwaitingApproval. For a list, see docs/reference/conditions.md.
                         type: string
                         maxLength: 64
                       revision:
@@ -2451,7 +2451,7 @@ spec:
                         type: string
                         format: date-time
                       reason:
-                        description: A machine-readable reason for the failure, such as PodRefused.
+                        description: The detail code of the failure, such as PodRefused.
                         type: string
                         maxLength: 64
                       message:

@@ -5,6 +5,7 @@ import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
 import type { PodSpec } from '../../../lib/kube/pod-spec.ts';
 import type { PodView, PolicyView, SetView } from '../judge/view.ts';
 import { imageTag } from './images.ts';
+import { FINDINGS } from '../../../lib/model/verdict.ts';
 
 type ContainerState = { readonly terminated?: { readonly message?: string } };
 
@@ -30,6 +31,7 @@ export type RawPolicy = KubeObject & {
   readonly status?: {
     readonly phase?: string;
     readonly message?: string;
+    readonly reasons?: readonly { readonly reason: string }[];
     readonly conditions?: readonly Condition[];
   };
 };
@@ -69,10 +71,12 @@ export function viewSet({ metadata, spec }: RawWorkload): SetView {
 }
 
 export function viewPolicy({ status = {} }: RawPolicy): PolicyView {
-  const { phase = 'New', message = '', conditions = [] } = status;
+  const { phase = 'New', message = '', conditions = [], reasons = [] } = status;
+  // The judge needs the exact finding. The condition has only its group.
+  const finding = FINDINGS.find((code) => code === reasons[0]?.reason);
   return {
     phase,
-    reason: conditions.find(({ type }) => type === 'Ready')?.reason ?? '',
+    reason: finding ?? conditions.find(({ type }) => type === 'Ready')?.reason ?? '',
     message: message.replaceAll(/\s+/g, ' '),
     isReady: findTrueCondition('Ready', conditions) !== undefined,
     isProtected: findTrueCondition('Protected', conditions) !== undefined,

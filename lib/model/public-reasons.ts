@@ -1,0 +1,183 @@
+/** The reasons of a policy's conditions. They are API. The detail codes that they group can change in any version. */
+
+import type { ReasonCode } from './reasons.ts';
+import type { Finding } from './verdict.ts';
+
+type Group = {
+  readonly meaning: string;
+  readonly codes: readonly (ReasonCode | Finding['reason'] | 'Protected')[];
+};
+
+export const PUBLIC_REASONS = {
+  UpToDate: {
+    meaning: 'The current content of the sources is the stable revision.',
+    codes: [
+      'UpToDate',
+      'Succeeded',
+      'Adopted',
+      'AdoptedUnproved',
+      'AdoptedRelease',
+      'AdoptedLive',
+      'AdoptedAgain',
+    ],
+  },
+  AwaitingNextStart: {
+    meaning: 'The app may not read the edit until it next starts.',
+    codes: ['AwaitingNextStart', 'Delivered'],
+  },
+  Observing: { meaning: 'The policy only records the effects of edits.', codes: ['Observing'] },
+  Leaving: {
+    meaning: 'Pods are being replaced with pods that read the sources directly.',
+    codes: ['Leaving'],
+  },
+  Left: { meaning: 'No pod depends on the policy, so you can delete it.', codes: ['Left'] },
+  Pending: {
+    meaning: 'The operator is waiting, and will continue automatically.',
+    codes: [
+      'AwaitingSources',
+      'AwaitingReports',
+      'AwaitingFirstPod',
+      'AwaitingStablePods',
+      'RevisionWaits',
+      'RevisionComesNext',
+      'RevisionComesAfter',
+      'JustBegun',
+      'AwaitingTemplate',
+      'AwaitingEdit',
+      'AwaitingQuiet',
+      'AwaitingInterval',
+      'AwaitingTurn',
+      'PromotionHeld',
+      'RenewalWaits',
+      'RenewalComesAfter',
+      'PreflightRunning',
+      'Unclassified',
+    ],
+  },
+  RollingOut: {
+    meaning: 'Pods are being updated.',
+    codes: ['AwaitingPods', 'PodsBehind', 'ReleaseInProgress', 'Pinning', 'NoWaves'],
+  },
+  Baking: {
+    meaning: 'The gates are checking the updated pods.',
+    codes: ['Baking', 'PodRestarting', 'GateUnknown', 'CanaryFailing'],
+  },
+  Inconclusive: {
+    meaning: 'Pods have failed, but the edit may not be the cause.',
+    codes: ['Suspected', 'Undecided', 'ComparingPods'],
+  },
+  RollingBack: {
+    meaning: 'Pods are returning to the stable revision.',
+    codes: ['GoingBack', 'SourcesWentBack', 'SourcesFailedBefore'],
+  },
+  AwaitingApproval: {
+    meaning: 'The rollout needs an approval.',
+    codes: ['AwaitingApproval', 'BringsBackUndone'],
+  },
+  Paused: {
+    meaning: 'A user has paused the policy or the rollout.',
+    codes: ['PolicyPaused', 'RolloutPaused'],
+  },
+  Frozen: {
+    meaning: 'A freeze is in effect, or no rollout window is open.',
+    codes: ['Frozen', 'WindowClosed'],
+  },
+  Blocked: {
+    meaning:
+      'Something in the cluster is preventing progress, such as a disruption budget or a quota.',
+    codes: [
+      'BudgetExhausted',
+      'NoRoom',
+      'PodsWait',
+      'PodsNotReady',
+      'NoPodReady',
+      'WebhookUnreachable',
+      'RefusedElsewhere',
+      'RevisionGone',
+      'RevisionNotKept',
+      'RevisionsTooLarge',
+      'StateUnreadable',
+    ],
+  },
+  Misconfigured: {
+    meaning:
+      'The policy, its class, its sources or the permissions of the operator need to be corrected.',
+    codes: [
+      'SourceMissing',
+      'SourceTooLarge',
+      'RightMissing',
+      'SecretsUnseen',
+      'ClassUnusable',
+      'PolicyTooLarge',
+      'PolicyConflict',
+      'WindowInvalid',
+      'AwaitingGateFix',
+      'PodUnpinnable',
+    ],
+  },
+  InvalidDelivery: {
+    meaning: 'An annotation that selects a delivery is invalid.',
+    codes: ['InvalidDelivery'],
+  },
+  PreflightFailed: {
+    meaning: 'The edit failed a check before it reached any pod.',
+    codes: ['PreflightFailed'],
+  },
+  RolloutFailed: {
+    meaning: 'The change failed on a pod, failed a gate or missed its deadline.',
+    codes: [
+      'PodRefused',
+      'PodLost',
+      'PodRestarted',
+      'PodNotReady',
+      'GateFailed',
+      'WorseThanBefore',
+      'DeadlineExceeded',
+      'TemplateRefused',
+      'InQuarantine',
+      'NoStable',
+      'NoWayBack',
+      'AwaitingDecision',
+      'AwaitingRetry',
+      'RefusedEditLive',
+    ],
+  },
+  Aborted: {
+    meaning: 'A user has aborted or undone the change.',
+    codes: ['Aborted', 'Undone', 'ReleaseUndone', 'HeldByUndo'],
+  },
+  RollbackFailed: {
+    meaning: 'Some pods have not returned to the stable revision.',
+    codes: ['PodsNotBack'],
+  },
+  PodsFailing: {
+    meaning: 'Pods on the stable revision are failing.',
+    codes: ['PodsFailing'],
+  },
+  Outage: { meaning: 'The stable revision is also failing a gate.', codes: ['Outage'] },
+  Protected: { meaning: 'A bad edit would be stopped.', codes: ['Protected'] },
+  NoPods: { meaning: 'The policy does not select any pods.', codes: ['NoPods'] },
+  Unmanaged: {
+    meaning: 'Some pods are not pinned, or do not take part in rollouts.',
+    codes: ['Unmanaged', 'PodsUnpinned', 'PodsMayBeOlder'],
+  },
+  SidecarMissing: {
+    meaning: 'Some pods need the sidecar, and do not have a working one.',
+    codes: ['SidecarMissing'],
+  },
+  ReadsLive: {
+    meaning: 'The policy leaves edits to Kubernetes.',
+    codes: ['ReadsLive', 'PinLeftOver'],
+  },
+} as const satisfies Record<string, Group>;
+
+const REASON_BY_CODE = new Map<string, string>(
+  Object.entries(PUBLIC_REASONS).flatMap(([reason, { codes }]) =>
+    codes.map((code) => [code, reason] as const),
+  ),
+);
+
+/** A code that this version does not know counts as Pending. */
+export function toPublicReason(code: string): string {
+  return REASON_BY_CODE.get(code) ?? 'Pending';
+}
