@@ -14,6 +14,8 @@ export type Kind = {
   readonly shortName: string;
   /** Left out: the kind is namespaced. */
   readonly scope?: 'Cluster';
+  /** Users cannot list an internal kind, so it is not in the category `fleetreload`. */
+  readonly isInternal?: true;
   readonly description: string;
   /** The maximum length of an object's name, in bytes. Left out: Kubernetes' limit of 253. */
   readonly nameMax?: number;

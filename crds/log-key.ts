@@ -7,6 +7,7 @@ export const logKeyKind: Kind = {
   kind: 'LogKey',
   plural: 'logkeys',
   shortName: 'rlk',
+  isInternal: true,
   description:
     "A LogKey holds the key of the encrypted log in a Reload. The operator creates it. Do not grant access to it: an admission policy gives the key to users who are allowed to read the pod's log.",
   spec: z

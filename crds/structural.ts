@@ -175,6 +175,7 @@ export function definition({
   plural,
   shortName,
   scope,
+  isInternal,
   description,
   nameMax,
   rules,
@@ -198,7 +199,7 @@ export function definition({
         plural,
         singular: kind.toLowerCase(),
         shortNames: [shortName],
-        categories: ['fleetreload'],
+        ...(!isInternal && { categories: ['fleetreload'] }),
       },
       versions: [
         {

@@ -268,6 +268,8 @@ test("kubectl get shows a policy's progress", async () => {
 
 test('kubectl get finds policies by category and by class', async (t) => {
   await create(policy('classy', { ...parse(GOOD_SPEC), className: 'selected' }));
+  // This also refreshes kubectl's discovery cache, which may be from an earlier cluster.
+  assert.doesNotMatch(await kubectl(['api-resources', '--categories=fleetreload']), /logkeys/);
   assert.match(await kubectl(['get', 'fleetreload', '-o', 'name']), /\/classy$/m);
   const { serverVersion } = parse(await kubectl(['version', '-o', 'json']));
   if (serverVersion.minor === '30') return t.skip('field selectors need Kubernetes 1.31');

@@ -13,8 +13,6 @@ spec:
     singular: logkey
     shortNames:
       - rlk
-    categories:
-      - fleetreload
   versions:
     - name: v1alpha1
       served: true
