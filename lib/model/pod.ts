@@ -14,7 +14,7 @@ export type TargetPod = {
   readonly isLost?: true;
   /** `booting`: the app has not started yet. Such a pod does not count in shares. */
   readonly phase: 'booting' | 'running';
-  /** Every app container is ready. Our own sidecar does not count. */
+  /** Every app container is ready. Our own sidecar does not count. This is not the pod's Ready condition, which the next two fields follow. */
   readonly ready: boolean;
   /** When the pod stopped being Ready, to the second. Null while it is Ready, or where Kubernetes does not say. */
   readonly unreadySince: Millis | null;
@@ -71,8 +71,8 @@ export type Pin = {
   readonly mayBeOlder?: boolean;
   /** The workload reads its sources live by now, so no edit reaches this pinned pod. */
   readonly isLeftover?: boolean;
-  /** The pod has a sidecar, which waits for the files that the app starts with. */
-  readonly isStarting?: boolean;
+  /** Present if a sidecar delivers the files that the app starts with. `starting`: it is still waiting for them. */
+  readonly sidecar?: 'starting' | 'running';
   /** When the first container started. Null: none has. */
   readonly begunAt: Millis | null;
   /** How long the pod's startup probes let the app take to start. 0 where it has none. */

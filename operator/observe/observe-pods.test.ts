@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { revisionOf } from '../../lib/sources/content.ts';
 import { startReader } from './observe-pods.ts';
-import { replacesNow } from '../plan/drivers/reload.ts';
+import { replacesNow } from '../plan/drivers/choose-driver.ts';
 
 type Data = Readonly<Record<string, string>>;
 const contentOf = (data: Data, secret: Data = {}) =>

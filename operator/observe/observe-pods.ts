@@ -44,7 +44,7 @@ import type {
 } from '../../lib/model/situation.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { isReleased } from '../plan/releases/release-records.ts';
-import { replacesNow } from '../plan/drivers/reload.ts';
+import { replacesNow } from '../plan/drivers/choose-driver.ts';
 
 type ReconcileInput = {
   readonly policy: ReloadPolicy;

@@ -124,7 +124,11 @@ export function reloadedPod(
   return {
     ...converted,
     managed: isManaged,
-    pin: { ...pin, isStarting, on: running === undefined ? assumedRevisions : [running] },
+    pin: {
+      ...pin,
+      sidecar: isStarting ? 'starting' : 'running',
+      on: running === undefined ? assumedRevisions : [running],
+    },
   };
 }
 

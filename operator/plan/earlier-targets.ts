@@ -3,6 +3,9 @@
  * recognizes a return to one. Going back to a recent one needs no waves. It happens in two ways:
  * - A revert: somebody edits the sources back to what they were.
  * - `kubectl rollout undo` brings old templates back, and we bring back their config.
+ *
+ * For example, r1 was stable with template A. A release brought r2 with B, and then an edit brought
+ * r3. The history is now r2 (`templates: null`, because no template changed) and r1 (`templates: A`).
  */
 
 import type { EarlierTarget, Millis, Owner, Revision } from '../../lib/model/situation.ts';

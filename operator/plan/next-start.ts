@@ -11,7 +11,9 @@ import type { TargetPod } from '../../lib/model/pod.ts';
 import type { Reason } from '../../lib/model/reasons.ts';
 import { firstNames } from '../../lib/model/words.ts';
 import { currentRestart } from './causes.ts';
-import { hasLostReadiness, isCrashing, reloadsInPlace, runsCandidate } from './pods/state.ts';
+import { hasLostReadiness, isCrashing } from './pods/pod-health.ts';
+import { runsCandidate } from './pods/pod-revision.ts';
+import { reloadsInPlace } from './pods/state.ts';
 import type { ActiveSnapshot, Facts, Snapshot } from './snapshot.ts';
 
 /** Edits reach only new pods. */

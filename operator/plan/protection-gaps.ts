@@ -10,9 +10,29 @@ import {
   type SourceDelivery,
 } from '../../lib/model/delivery.ts';
 import type { Situation, TargetPod, Uid } from '../../lib/model/situation.ts';
-import type { Condition, Finding } from '../../lib/model/verdict.ts';
+import type { Condition } from '../../lib/model/verdict.ts';
 import type { PodVitals } from './pods/reported-health.ts';
-import { followsLiveSources } from './pods/state.ts';
+import { followsLiveSources } from './pods/sidecar-reports.ts';
+
+/**
+ * What each gap does to a status that says that all is well:
+ * - `pauses`: we cannot know what some pods run, so the phase becomes Paused.
+ * - `isReported`: pods follow the live sources. The phase stays, and the message names the gap.
+ * - `none`: only the condition `Protected` shows the gap.
+ */
+export const GAP_EFFECTS = {
+  Unmanaged: 'pauses',
+  SecretsUnseen: 'pauses',
+  PodsMayBeOlder: 'pauses',
+  PinLeftOver: 'pauses',
+  ReadsLive: 'isReported',
+  SidecarMissing: 'isReported',
+  NoPods: 'none',
+  PodsUnpinned: 'none',
+  InvalidDelivery: 'none',
+} as const;
+
+export type Gap = { readonly reason: keyof typeof GAP_EFFECTS; readonly text: string };
 
 /** What the status needs to know, and the steps do not. */
 export type StatusInput = {
@@ -43,10 +63,10 @@ export type StatusInput = {
 };
 
 /** Lists the gaps, each with its remedy. The first one becomes the condition's reason. */
-export function findGaps(situation: Situation, input: StatusInput): readonly Finding[] {
+export function findGaps(situation: Situation, input: StatusInput): readonly Gap[] {
   const { pods } = situation;
   const { mistake } = input;
-  const mistakes: Finding[] = mistake ? [{ reason: 'InvalidDelivery', text: mistake }] : [];
+  const mistakes: Gap[] = mistake ? [{ reason: 'InvalidDelivery', text: mistake }] : [];
   const liveReason = whyAllLive(input);
   if (liveReason !== null) return [...mistakes, ...findLiveGaps(pods, liveReason)];
   return [...mistakes, ...findMissingSidecars(situation, input), ...findGapsInPods(pods, input)];
@@ -62,10 +82,7 @@ function isUnprotected({ delivery, reason }: SourceDelivery): boolean {
   return delivery === 'Live' && !['Unseen', 'Certificate', 'NotConfig'].includes(reason);
 }
 
-function findMissingSidecars(
-  situation: Situation,
-  { whyLeftOut }: StatusInput,
-): readonly Finding[] {
+function findMissingSidecars(situation: Situation, { whyLeftOut }: StatusInput): readonly Gap[] {
   const { pods } = situation;
   const live = pods.filter((pod) => followsLiveSources(situation, pod));
   if (live[0] === undefined) return [];
@@ -76,7 +93,7 @@ function findMissingSidecars(
   return [{ reason: 'SidecarMissing', text }];
 }
 
-function findGapsInPods(pods: readonly TargetPod[], input: StatusInput): readonly Finding[] {
+function findGapsInPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
   const { guarded, jobs, unseen } = input;
   const leftOut = pods.filter(({ managed, readsLive }) => !managed && !readsLive);
   const older = pods.filter(({ managed, pin }) => managed && pin?.mayBeOlder);
@@ -90,7 +107,7 @@ function findGapsInPods(pods: readonly TargetPod[], input: StatusInput): readonl
     ? 'their successors will be pinned'
     : 'kubectl reload pin restarts them in waves';
 
-  const gaps: Finding[] = [];
+  const gaps: Gap[] = [];
   if (pods.length + jobs === 0)
     gaps.push({ reason: 'NoPods', text: 'the selector matches no pod' });
   if (leftOut.length > 0) {
@@ -123,8 +140,8 @@ function explainLeftOut(pods: readonly TargetPod[], { whyLeftOut }: StatusInput)
   return shared ?? `kubectl reload doctor ${sortedNames(pods)[0]} says why`;
 }
 
-function findLiveGaps(pods: readonly TargetPod[], reason: DeliveryReason): readonly Finding[] {
-  const readsLive: Finding = {
+function findLiveGaps(pods: readonly TargetPod[], reason: DeliveryReason): readonly Gap[] {
+  const readsLive: Gap = {
     reason: 'ReadsLive',
     text: `edits arrive as without Fleet Reload, because ${DELIVERY_REASONS[reason]}`,
   };
@@ -134,11 +151,11 @@ function findLiveGaps(pods: readonly TargetPod[], reason: DeliveryReason): reado
   return [{ reason: 'PinLeftOver', text }, readsLive];
 }
 
-export function sayProtection(gaps: readonly Finding[], input: StatusInput): Condition {
+export function sayProtection(gaps: readonly Gap[], input: StatusInput): Condition {
   const [gap] = gaps;
   const notes = sideNotes(input);
   if (gap !== undefined) {
-    const message = sayFindings(gaps, notes);
+    const message = [...gaps.map(({ text }) => text), ...notes].join('; ');
     return { type: 'Protected', status: 'False', reason: gap.reason, message };
   }
   const allIsWell = 'every pod is pinned or has the sidecar, and the operator sees the sources';
@@ -167,10 +184,6 @@ function sideNotes({
     notes.push(`${firstThree(restless)} changed more than 20 times within an hour: ${remedy}`);
   }
   return [...notes, ...warnings.slice(0, 1)];
-}
-
-export function sayFindings(findings: readonly Finding[], more: readonly string[]): string {
-  return [...findings.map(({ text }) => text), ...more].join('; ');
 }
 
 function sortedNames(pods: readonly TargetPod[]): readonly string[] {

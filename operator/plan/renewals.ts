@@ -10,7 +10,7 @@
 
 import type { Millis, Revision } from '../../lib/model/situation.ts';
 import { currentCause } from './causes.ts';
-import { isFailing } from './pods/state.ts';
+import { isFailing } from './pods/pod-health.ts';
 import { waitingReleases } from './releases/find-releases.ts';
 import { isActive } from './rollout.ts';
 import { type Facts, hasExpiredCertificate, type Release, type Snapshot } from './snapshot.ts';

@@ -52,7 +52,8 @@ export function wantsRepin(snapshot: Snapshot): boolean {
 
   const wasGivenUp = isLatestRolloutRepin && isGoingBack(rollout);
   const since = wasGivenUp ? (rollout.startedAt ?? 0) + GIVEN_UP_MS : repin.since;
-  return now >= (repinFrom(snapshot, since) ?? Infinity);
+  const from = repinFrom(snapshot, since);
+  return from !== null && now >= from;
 }
 
 /** Successors find room, and get their pins. */

@@ -172,7 +172,8 @@ export function hasExpiredCertificate(
   { expiries, now }: Facts,
   revision: Revision | null,
 ): boolean {
-  return now >= (expiries?.get(revision ?? '') ?? Infinity);
+  const expiresAt = revision === null ? undefined : expiries?.get(revision);
+  return expiresAt !== undefined && now >= expiresAt;
 }
 
 export function withReasons(

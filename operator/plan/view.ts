@@ -2,8 +2,9 @@
 
 import type { Policy } from '../../lib/model/situation.ts';
 import { readAnswer } from './pods/answer.ts';
-import { orderPods, reachedPods } from './pods/order.ts';
+import { orderPods } from './pods/order.ts';
 import { selectParticipants } from './pods/participants.ts';
+import { reachedPods } from './pods/reached-pods.ts';
 import { judgeTrial } from './pods/trial.ts';
 import { ALL_AT_ONCE } from './pods/waves.ts';
 import { findReleases } from './releases/find-releases.ts';

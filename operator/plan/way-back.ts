@@ -10,7 +10,7 @@
 
 import type { Failure, NoWaves, TargetPod } from '../../lib/model/situation.ts';
 import { currentRestart } from './causes.ts';
-import { isServing } from './pods/state.ts';
+import { isServing } from './pods/pod-health.ts';
 import { isActive } from './rollout.ts';
 import { hasExpiredCertificate, type Release, type Snapshot } from './snapshot.ts';
 import { digestSpecs } from './targets.ts';

@@ -11,7 +11,7 @@ import type {
 import { type Driver, Fleet } from './fleet.ts';
 import { aPolicy, aWorkload } from './settings.ts';
 import { needsSending } from '../../operator/plan/pods/attempts.ts';
-import { replacesNow } from '../../operator/plan/drivers/reload.ts';
+import { replacesNow } from '../../operator/plan/drivers/choose-driver.ts';
 
 const OWNER = 'Deployment web';
 

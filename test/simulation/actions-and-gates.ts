@@ -10,7 +10,7 @@ import type {
   Situation,
 } from '../../lib/model/situation.ts';
 import { countReached } from '../../operator/plan/pods/shares.ts';
-import { runsCandidate } from '../../operator/plan/pods/state.ts';
+import { runsCandidate } from '../../operator/plan/pods/pod-revision.ts';
 import { type Fleet, measureGates, recordMeasurement } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import type { Random } from './random.ts';

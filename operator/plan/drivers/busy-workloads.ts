@@ -5,7 +5,8 @@
  */
 
 import type { Millis, Owner, Replacement, TargetPod } from '../../../lib/model/situation.ts';
-import { byOwner, isServing } from '../pods/state.ts';
+import { isServing } from '../pods/pod-health.ts';
+import { byOwner } from '../pods/state.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import type { Snapshot, View } from '../snapshot.ts';
 
@@ -36,26 +37,32 @@ export function withoutBusyWorkloads(
 
 /** Workloads whose own controller is replacing pods now. */
 export function rollingOwners(snapshot: Snapshot): readonly Owner[] {
-  const until = rollsUntil(snapshot);
-  return snapshot.owners.filter((owner) => until(owner) > snapshot.now);
+  return findRollingUpdates(snapshot)
+    .filter(({ until }) => until > snapshot.now)
+    .map(({ owner }) => owner);
 }
 
-/**
- * The time until which an owner counts as rolling. It is 0 if no older template has pods, or if we
- * hold the owner's release to waves.
- */
-export function rollsUntil({ pods, releases, rollout }: Snapshot): (owner: Owner) => Millis {
+/** The workload counts as rolling until that time. */
+type RollingUpdate = { readonly owner: Owner; readonly until: Millis };
+
+/** The workloads that have pods of an older template, and that we do not hold to waves. */
+export function findRollingUpdates({
+  owners,
+  pods,
+  releases,
+  rollout,
+}: Snapshot): readonly RollingUpdate[] {
   const inWaves = new Set(
     releases.flatMap((it) => (isUnbounded(it, rollout) ? [] : it.owner.name)),
   );
   const podsOf = byOwner(pods);
-  return (owner) => {
+  return owners.flatMap((owner) => {
     const [newest, ...older] = owner.templates;
-    if (newest === undefined || !older.some(({ hasPods }) => hasPods) || inWaves.has(owner.name))
-      return 0;
+    const hasOldPods = older.some(({ hasPods }) => hasPods);
+    if (newest === undefined || !hasOldPods || inWaves.has(owner.name)) return [];
     const own = podsOf(owner);
     const lastCreatedAt = own.reduce((last, { bornAt }) => Math.max(last, bornAt), newest.since);
     const awaitsPod = owner.missing > 0 || own.some(({ ready }) => !ready);
-    return lastCreatedAt + (awaitsPod ? STUCK_MS : ROLLING_MS);
-  };
+    return { owner, until: lastCreatedAt + (awaitsPod ? STUCK_MS : ROLLING_MS) };
+  });
 }

@@ -2,35 +2,21 @@
  * Chooses the pods that we delete for a release (a workload's new pod template).
  *
  * A StatefulSet or DaemonSet would replace all its pods. So the webhook refuses its deletes
- * (`judgeDeletions`), and we delete the old pods wave by wave.
+ * (see judge-deletions.ts), and we delete the old pods wave by wave.
  *
  * A Deployment, or a release without waves, is moved by its own controller. There we delete only:
  * - "early" pods, which got the new template before its config had arrived.
  * - the "abandoned" pod of an old template, on which a StatefulSet is stuck.
  */
 
-import type {
-  Deletion,
-  Owner,
-  Plan,
-  Replacement,
-  TargetPod,
-  UnwantedPod,
-} from '../../../lib/model/situation.ts';
-import { limitReplacements } from '../pods/limits.ts';
-import { pickNext } from '../pods/order.ts';
-import {
-  byOwner,
-  hasFailed,
-  hasLostReadiness,
-  hasUnknownFiles,
-  isFailing,
-  isServing,
-  reportsDeadline,
-  wasJustCreatedInWave,
-} from '../pods/state.ts';
+import type { Owner, Replacement, TargetPod } from '../../../lib/model/situation.ts';
+import { limitReleaseReplacements } from '../pods/limits.ts';
+import { hasLostReadiness, isDown, isFailing, isServing } from '../pods/pod-health.ts';
+import { pickNext } from '../pods/reached-pods.ts';
+import { hasUnknownFiles, reportsDeadline } from '../pods/sidecar-reports.ts';
+import { byOwner } from '../pods/state.ts';
+import { wasJustCreatedInWave } from '../pods/waves.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
-import { awaitsEditUntil } from '../releases/pairing.ts';
 import { allowedInRelease, countOldCanaries, releasedPods } from '../releases/reach.ts';
 import type { Release, View } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
@@ -51,7 +37,7 @@ function nextInRelease(
   release: Release,
   pods: readonly TargetPod[],
 ): readonly TargetPod[] {
-  const { owner, driver, template } = release;
+  const { driver, template } = release;
   const hasNewTemplate = (pod: TargetPod) => pod.template === template.name;
   const wasJustReplaced = (pod: TargetPod) =>
     hasNewTemplate(pod) && wasJustCreatedInWave(view, pod);
@@ -64,6 +50,20 @@ function nextInRelease(
     const fitsWave = (template.size ?? 0) <= allowed;
     return fitsWave ? behind.filter(hasNewTemplate) : [];
   }
+  return fillWave(view, release, behind, allowed);
+}
+
+/**
+ * Picks old pods of a StatefulSet or DaemonSet. If the wave allows 5 pods, 2 are released and 1 is
+ * missing, then 2 of the pods that are `behind` go next.
+ */
+function fillWave(
+  view: View,
+  release: Release,
+  behind: readonly TargetPod[],
+  allowed: number,
+): readonly TargetPod[] {
+  const { owner } = release;
   // A pod that has not reported to a new leader may have the candidate already.
   if (view.now < reportsDeadline(view) && behind.some(hasUnknownFiles)) return [];
   const released = releasedPods(view, release);
@@ -71,9 +71,10 @@ function nextInRelease(
   const coming = isBlockedByOneOf(view, owner, behind) ? 0 : owner.missing;
   const free = allowed - released.length - coming;
   const next = pickNext(view, released, behind, free);
-  // A pod of an old template that has the candidate passes its slot on to its successor.
-  const staying = { ...view, pods: [...new Set(view.pods).difference(new Set(next))] };
-  if (countOldCanaries(staying, release) === 0) return next;
+  // An "old canary" has the candidate on an old template. If all of them go now, their successors
+  // take their slots. Otherwise they use up a part of the wave.
+  const staying = [...new Set(view.pods).difference(new Set(next))];
+  if (countOldCanaries(view, release, staying) === 0) return next;
   return pickNext(view, released, behind, free - countOldCanaries(view, release));
 }
 
@@ -84,21 +85,13 @@ function isBlockedByOneOf(view: View, owner: Owner, pods: readonly TargetPod[]):
   return pods.some(({ uid }) => uid === awaited.uid) && isFailing(awaited, view);
 }
 
-/**
- * The replacements for releases. A controller deletes its pods without a look at
- * PodDisruptionBudgets, and so do we in its place.
- */
+/** The pods that go now: those that the limits allow, and the abandoned ones. */
 export function replaceForReleases(view: View): readonly Replacement[] {
-  const isEarly = (pod: TargetPod) =>
-    view.releases.some(({ template }) => template.name === pod.template);
-  const replacements = limitReplacements({ ...view, budgets: [] }, nextInReleases(view), isEarly);
-  const abandoned = abandonedPods(view).filter(
-    (pod) => !replacements.some(({ uid }) => uid === pod.uid),
-  );
-  return [
-    ...abandoned.map(({ uid, name: pod }): Replacement => ({ uid, pod, way: 'delete' })),
-    ...replacements.map((it): Replacement => (it.way === 'evict' ? { ...it, way: 'delete' } : it)),
-  ];
+  const replacements = limitReleaseReplacements(view, nextInReleases(view));
+  const abandoned = abandonedPods(view)
+    .filter((pod) => !replacements.some(({ uid }) => uid === pod.uid))
+    .map(({ uid, name }): Replacement => ({ uid, pod: name, way: 'delete' }));
+  return [...abandoned, ...replacements];
 }
 
 /**
@@ -114,7 +107,7 @@ function abandonedPods(view: View): readonly TargetPod[] {
       return [];
     const pod = findAwaitedPod(view, owner);
     if (pod?.template === undefined || pod.template === template.name) return [];
-    const mayRecover = hasLostReadiness(pod) && !hasFailed(pod, view);
+    const mayRecover = hasLostReadiness(pod) && !isDown(pod, view);
     return mayRecover ? [] : [pod];
   });
 }
@@ -124,27 +117,4 @@ function findAwaitedPod(view: View, owner: Owner): TargetPod | undefined {
   const pods = byOwner(view.pods)(owner).toSorted((a, b) => (a.ordinal ?? 0) - (b.ordinal ?? 0));
   const index = pods.findIndex((pod) => !isServing(pod));
   return pods[index]?.ordinal === owner.firstOrdinal + index ? pods[index] : undefined;
-}
-
-/** Says which pods a StatefulSet or DaemonSet may delete. The webhook refuses the other deletes. */
-export function judgeDeletions({ unwanted = [], releases, rollout, now }: View): Plan['deletions'] {
-  const releaseByOwner = new Map(releases.map((it) => [it.owner.name, it]));
-  const judge = ({ owner, why }: UnwantedPod): Deletion => {
-    if (why === 'misplaced') return 'surplus';
-    const release = releaseByOwner.get(owner);
-    const isHeld = release !== undefined && !isUnbounded(release, rollout);
-    if (why === 'scaledDown' || !isHeld) return 'allowed';
-    return release.stage === 'waiting' && now < awaitsEditUntil(release) ? 'deciding' : 'refused';
-  };
-  return new Map(unwanted.map((pod) => [pod.name, judge(pod)]));
-}
-
-/** The old pods of each StatefulSet or DaemonSet whose newest template has failed. */
-export function findShielded({ unwanted = [], releases, rollout }: View): Plan['shielded'] {
-  const refused = releases
-    .filter(({ stage, triedWith }) => stage === 'waiting' && triedWith !== null)
-    .filter((release) => !isUnbounded(release, rollout));
-  const owners = new Set(refused.map(({ owner }) => owner.name));
-  const pods = unwanted.filter(({ owner, why }) => why === 'outdated' && owners.has(owner));
-  return new Set(pods.map(({ name }) => name));
 }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRestartingFleet, type Fleet } from '../../../test/fleet/index.ts';
-import { replacesNow } from './reload.ts';
+import { replacesNow } from './choose-driver.ts';
 
 const starts = new Map([
   ['r1', 'port 80'],

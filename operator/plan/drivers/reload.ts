@@ -1,19 +1,15 @@
 /**
  * The driver for apps that reload: each sidecar gets an assignment. A pod with a sidecar may still
- * be replaced, for a key that its app reads only at startup. `replacesNow` says when that is so,
+ * be replaced, for a key that its app reads only at startup. choose-driver.ts says when that is so,
  * and the sidecar then delivers only the first files.
  */
 
-import type {
-  Assignment,
-  Millis,
-  Progress,
-  Revision,
-  TargetPod,
-} from '../../../lib/model/situation.ts';
+import type { Assignment, Millis, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
-import { createAssignment, needsSending, nextTryAt } from '../pods/attempts.ts';
-import { cutOffAt, isPinnedTo, reloadsInPlace, timeoutMs } from '../pods/state.ts';
+import { createAssignment, needsSending, retryWaitsUntil } from '../pods/attempts.ts';
+import { isPinnedTo } from '../pods/pod-revision.ts';
+import { cutOffAt } from '../pods/sidecar-reports.ts';
+import { reloadsInPlace, timeoutMs } from '../pods/state.ts';
 import type { Driver, View } from '../snapshot.ts';
 import { bootsOnCandidate } from './new-pods.ts';
 import { replaceForReleases } from './release.ts';
@@ -37,7 +33,7 @@ function sidecarAssignments(view: View, assignments: readonly Assignment[]): rea
   const replacedUids = new Set([...replaced, ...replaceForReleases(view)].map(({ uid }) => uid));
   if (replacedUids.size === 0) return assignments;
   const starts = replaced
-    .filter(({ pin }) => pin?.isStarting)
+    .filter(({ pin }) => pin?.sidecar === 'starting')
     .flatMap((pod) => {
       const revision = startingRevision(view, pod);
       return revision === null ? [] : createAssignment(view, pod, revision);
@@ -56,7 +52,7 @@ function startingRevision(view: View, pod: TargetPod): Revision | null {
 
 function retryTimes(view: View): readonly Millis[] {
   const refusing = view.pods.filter(({ refused }) => refused?.revision === view.stable);
-  return refusing.map((pod) => nextTryAt(view, pod));
+  return refusing.flatMap((pod) => retryWaitsUntil(view, pod) ?? []);
 }
 
 /** No event reports the silence of a sidecar, so each open assignment needs a timer. */
@@ -71,28 +67,4 @@ function answerDeadlines(
     const askedAt = isAskedNow ? now : pod.asked?.at;
     return askedAt === undefined ? [] : askedAt + timeoutMs(policy);
   });
-}
-
-type RevisionsInUse = {
-  /**
-   * Returns one value for the keys of a revision that apps read only at startup. Undefined for an
-   * unknown revision.
-   */
-  readonly startOf: (revision: Revision) => string | undefined;
-  readonly progress: Pick<Progress, 'stable' | 'candidate'> | null;
-  /** The revisions that pods run. */
-  readonly running: readonly Revision[];
-  /** A detached pod waits for its successor. */
-  readonly hasDetached: boolean;
-};
-
-/**
- * With `handle.restartOn`, pods are replaced while the revisions in use differ in a key that apps
- * read only at startup. Otherwise they reload.
- */
-export function replacesNow({ startOf, progress, running, hasDetached }: RevisionsInUse): boolean {
-  if (hasDetached) return true;
-  const inUse = [...new Set([progress?.stable, progress?.candidate, ...running])];
-  const startupValues = inUse.filter((it) => it != null).map((it) => startOf(it) ?? it);
-  return new Set(startupValues).size > 1;
 }

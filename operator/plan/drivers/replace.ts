@@ -6,30 +6,22 @@
  */
 
 import type { Assignment, Millis, Restarts, TargetPod } from '../../../lib/model/situation.ts';
-import { currentRestart } from '../causes.ts';
 import { endDetachedPods } from '../pods/detached.ts';
 import { limitReplacements } from '../pods/limits.ts';
 import { deleteLostPods } from '../pods/lost.ts';
 import { countMissing, MAX_MISSING } from '../pods/missing.ts';
 import { noRoomTimes } from '../pods/no-room.ts';
-import {
-  bootsFromSidecar,
-  graceEndsAt,
-  hasUnknownFiles,
-  isFailing,
-  isServing,
-  MIN_POD_AGE_MS,
-  reportsDeadline,
-  runsCandidate,
-  runsStable,
-  wasJustCreatedInWave,
-} from '../pods/state.ts';
-import { unpinnedPodToReplace, podToTry, unpinnedSince } from '../pods/unpinned.ts';
+import { graceEndsAt, isFailing } from '../pods/pod-health.ts';
+import { runsCandidate } from '../pods/pod-revision.ts';
+import { bootsFromSidecar, hasUnknownFiles, reportsDeadline } from '../pods/sidecar-reports.ts';
+import { MIN_POD_AGE_MS, wasJustCreatedInWave } from '../pods/waves.ts';
 import type { Driver, Snapshot, View } from '../snapshot.ts';
-import { currentHold, doAllStartOnCandidate } from '../steps/holds.ts';
-import { rollsUntil, withoutBusyWorkloads } from './busy-workloads.ts';
-import { slotsLeft, startsOnByTemplate } from './new-pods.ts';
-import { judgeDeletions, replaceForReleases, findShielded } from './release.ts';
+import { currentHold } from '../steps/holds.ts';
+import { findRollingUpdates, withoutBusyWorkloads } from './busy-workloads.ts';
+import { findShielded, judgeDeletions } from './judge-deletions.ts';
+import { doAllStartOnCandidate, slotsLeft, startsOnByTemplate } from './new-pods.ts';
+import { replaceForReleases } from './release.ts';
+import { podToTestWebhook, unpinnedPodToReplace } from './replace-unpinned.ts';
 
 /**
  * After a leader change, pods that got a slot from the previous leader may still appear for this
@@ -74,7 +66,7 @@ function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
   if (!view.driver.replacesPods) return { ...idle, replace: [...lost, ...forReleases] };
 
   const slots = slotsLeft(view);
-  // Pods that are yet to be made take slots, too.
+  // Pods that are yet to be made take slots, too. With 3 slots and 1 missing pod, 2 pods are due.
   const missing = countMissing(view);
   const due = podsToReplace(view, assignments, Math.max(0, slots - missing - lost.length));
   const mayOfferSlots = isSettled(view) || missing <= slots;
@@ -118,23 +110,6 @@ function podsToReplace(
 }
 
 /**
- * At most one pod, whose successor shows whether the webhook is back. It is a pod without a pin,
- * unless failing pods leave no budget for that. Replacing one of those costs no availability.
- */
-function podToTestWebhook(view: View): readonly TargetPod[] {
-  const { pods, order, now, candidate, rollout } = view;
-  if (candidate === null || rollout.startedAt === null) return [];
-  const unpinned = unpinnedSince(pods, rollout.startedAt);
-  const due = unpinned === null ? [] : podToTry(unpinned, now);
-  const isBlocked = due.some(isServing) && limitReplacements(view, due).length === 0;
-  if (!isBlocked || countMissing(view) > 0) return due;
-  // A restart keeps the content, so none of its pods is a canary that has to be judged first.
-  const isRestart = currentRestart(rollout) !== null;
-  const mayGo = (pod: TargetPod) => isRestart || runsStable(pod, view);
-  return order.filter((pod) => mayGo(pod) && isFailing(pod, view)).slice(0, 1);
-}
-
-/**
  * The time from which pods are replaced. A new leader begins at once if it has seen the previous
  * leader's changes, or else after `SETTLE_MS`.
  */
@@ -143,7 +118,8 @@ function replacementsBeginAt(snapshot: Snapshot): Millis {
   // Sidecars need time to tell a new leader which files they have.
   const haveSidecars = pods.some(bootsFromSidecar);
   const settledAt = isCaughtUp && !haveSidecars ? leaderSince : leaderSince + SETTLE_MS;
-  return Math.max(settledAt, isLeaving ? (rollout.startedAt ?? 0) + WEBHOOK_LAG_MS : 0);
+  if (!isLeaving) return settledAt;
+  return Math.max(settledAt, (rollout.startedAt ?? 0) + WEBHOOK_LAG_MS);
 }
 
 /**
@@ -167,7 +143,7 @@ function replacementTimes(snapshot: Snapshot): readonly (Millis | null)[] {
     leaderSince + SETTLE_MS,
     replacementsBeginAt(snapshot),
     pods.some(hasUnknownFiles) ? reportsDeadline(snapshot) : null,
-    ...owners.map(rollsUntil(snapshot)),
+    ...findRollingUpdates(snapshot).map(({ until }) => until),
     ...noRoomTimes(snapshot),
     ...pods.flatMap(timesOf),
   ];

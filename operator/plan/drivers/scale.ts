@@ -9,10 +9,11 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Millis, Owner, SetChange, TargetPod } from '../../../lib/model/situation.ts';
 import { isEmptyDeployment } from '../pods/nothing-to-protect.ts';
 import { byOwner } from '../pods/state.ts';
-import { webhookInDoubtUntil } from '../pods/unpinned.ts';
+import { unpinnedSince } from '../pods/unpinned.ts';
 import { hasTwoTemplates, isUnbounded } from '../releases/find-releases.ts';
 import type { Driver, Release, View } from '../snapshot.ts';
-import { type Sized, sizeOf, sizeSetsInWave } from './set-sizes.ts';
+import { sizeSetsInWave } from './set-sizes.ts';
+import { type Sized, sizeOf } from './stable-set.ts';
 
 /** A new template that nothing holds has passed, or has its rollout, within this time. */
 const DECISION_MS: Millis = 10_000;
@@ -47,13 +48,16 @@ function needsWrite({ set, bound, size }: Sized): boolean {
   return size !== sizeOf(set) || !isDeepStrictEqual(bound, set.bound ?? null);
 }
 
-/** Sets shrink before others grow, so that the surge holds. */
+/**
+ * Sets shrink before others grow, so that the surge holds. The stable set's floor comes first, or
+ * the controller might lower that set while we lower another.
+ */
+const WRITE_ORDER = { stableFloor: 0, shrinking: 1, growingStable: 2, other: 3 };
+
 function writeOrder({ set, bound, size }: Sized): number {
-  const isStable = bound?.role === 'stable';
-  // Its floor comes first. Otherwise the controller may lower it while we lower another set.
-  if (isStable && size === sizeOf(set)) return 0;
-  if (size < sizeOf(set)) return 1;
-  return isStable ? 2 : 3;
+  if (size < sizeOf(set)) return WRITE_ORDER.shrinking;
+  if (bound?.role !== 'stable') return WRITE_ORDER.other;
+  return size === sizeOf(set) ? WRITE_ORDER.stableFloor : WRITE_ORDER.growingStable;
 }
 
 function wantedSets(view: View, owner: Owner): readonly Sized[] {
@@ -97,4 +101,23 @@ function setsOutsideWaves({ templates, surge, wanted, ownPace }: Owner): readonl
       needsFloor && i === 0 && (sizeOf(set) === wanted || set.bound?.role === 'rest');
     return { set, bound: hasFloor ? { role: 'rest', pods: 0 } : null, size: sizeOf(set) };
   });
+}
+
+/** The operator needs up to this long to notice that the webhook's pods are down. */
+const WEBHOOK_DOUBT_MS: Millis = 20_000;
+
+/**
+ * The newest pod of a release came without a pin, so bounds are probably not enforced either. The
+ * controller would undo each of our writes, and each turn costs pods. Null if there is no such
+ * sign.
+ */
+function webhookInDoubtUntil(
+  { rollout }: View,
+  { template }: Release,
+  own: readonly TargetPod[],
+): Millis | null {
+  // Older pods may be from before the policy.
+  const since = Math.min(template.since, rollout.startedAt ?? template.since);
+  const unpinned = unpinnedSince(own, since);
+  return unpinned && Math.max(...unpinned.pods.map(({ bornAt }) => bornAt)) + WEBHOOK_DOUBT_MS;
 }

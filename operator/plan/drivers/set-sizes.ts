@@ -13,14 +13,12 @@
  */
 
 import type { Bound, TargetPod, Template } from '../../../lib/model/situation.ts';
-import { mustRunAlone } from '../pods/nothing-to-protect.ts';
-import { byOwner, hasLostReadiness } from '../pods/state.ts';
+import { hasLostReadiness, isFullyReady } from '../pods/pod-health.ts';
+import { byOwner } from '../pods/state.ts';
 import { allowedInRelease, countOldCanaries } from '../releases/reach.ts';
 import { isInProvedLastWave } from '../rollout.ts';
 import type { Release, View } from '../snapshot.ts';
-
-/** A ReplicaSet, with the bound and the size that it should have. */
-export type Sized = { readonly set: Template; readonly bound: Bound | null; readonly size: number };
+import { floorOf, type Sized, sizeOf, sizeStableSet } from './stable-set.ts';
 
 /** Also sizes the sets for a rollback: a template that waits or has failed has a reach of 0. */
 export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
@@ -53,6 +51,9 @@ export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
 /**
  * Caps each set but the stable one. Pods beyond the reach go at once, unless `maxUnavailable` still
  * needs them. `spareReady` is the number of Ready pods that the Deployment can lose after that.
+ *
+ * For example, a release of 10 replicas with `maxUnavailable: 2` has failed, so 8 pods must stay
+ * Ready. While the stable set has 5 of them, the failed set keeps 3. With 7 it keeps 1.
  */
 function capOtherSets(release: Release, pods: readonly TargetPod[], reach: number) {
   const { owner, template, from, triedWith, stage } = release;
@@ -83,66 +84,13 @@ function capOtherSets(release: Release, pods: readonly TargetPod[], reach: numbe
   return { capped, spareReady: Math.max(0, -neededReady) };
 }
 
-type PodCounts = {
-  /** The pods that the wave gives to the new template. */
-  readonly reach: number;
-  /** The pods that other sets may have. In a rollback these are more than the reach. */
-  readonly elsewhere: number;
-  /** The stable pods that may go to make room for new ones. */
-  readonly evictable: number;
-  /** An earlier wave has passed, so the last bake need not hold the Deployment. */
-  readonly isProved: boolean;
-};
-
-function sizeStableSet(release: Release, counts: PodCounts): Sized {
-  const { owner, from } = release;
-  const { wanted, isPaused } = owner;
-  const share = wanted - counts.elsewhere + countExtraPods(release, counts);
-  const floor = Math.max(0, Math.min(wanted, share));
-  // The controller of a paused Deployment fills the surge at each sync, so it would undo a lower
-  // size.
-  const lowered = isPaused ? sizeOf(from) : Math.min(wanted, sizeOf(from) - counts.evictable);
-  return {
-    set: from,
-    // A floor is written as the number of replicas that the set may lack.
-    bound: { role: 'stable', pods: wanted - floor },
-    size: Math.max(floor, lowered),
-  };
-}
-
-/** How much of the surge the stable set uses. */
-function countExtraPods(
-  { owner, template, from }: Release,
-  { reach, elsewhere, evictable, isProved }: PodCounts,
-): number {
-  const isRollingBack = elsewhere > reach;
-  if (isRollingBack) return owner.surge;
-  if (isProved) return 0;
-  // One spare pod stays. Otherwise the Deployment would be complete before the verdict.
-  const mayHaveSpare = owner.surge > 0 && !mustRunAlone(owner) && evictable === 0;
-  const stillHasSpare = sizeOf(from) > owner.wanted - elsewhere || sizeOf(template) === 0;
-  return mayHaveSpare && stillHasSpare ? 1 : 0;
-}
-
 function countAvailable(pods: readonly TargetPod[], set: Template): number {
-  // An app may be ready while a readiness gate keeps its pod from serving.
-  const available = pods.filter(
-    (pod) => pod.template === set.name && pod.ready && pod.unreadySince === null,
-  );
+  const available = pods.filter((pod) => pod.template === set.name && isFullyReady(pod));
   return Math.min(sizeOf(set), available.length);
-}
-
-export function sizeOf({ size = 0 }: Template): number {
-  return size;
 }
 
 function countStarting(pods: readonly TargetPod[], set: Template): number {
   const own = pods.filter(({ template }) => template === set.name);
   return own.filter((pod) => !pod.ready && pod.pin?.trouble === null && !hasLostReadiness(pod))
     .length;
-}
-
-/** The size below which the webhook does not let the stable set fall. */
-function floorOf({ owner, from: { bound } }: Release): number {
-  return owner.wanted - (bound?.role === 'stable' ? bound.pods : 0);
 }

@@ -15,9 +15,10 @@ import {
   needsSending,
   nextAttempt,
 } from './attempts.ts';
-import { hasSlot } from './order.ts';
+import { isOnSuperseded, returnsAtOnce } from './pod-revision.ts';
+import { hasSlot } from './reached-pods.ts';
 import { createBudget, type ReloadBudget } from './reload-budget.ts';
-import { returnsAtOnce, isOnSuperseded, startedPods } from './state.ts';
+import { startedPods } from './state.ts';
 
 export type Admission = {
   readonly admitted: ReadonlyMap<Uid, Attempt>;
@@ -29,11 +30,11 @@ export type Admission = {
 
 /** The admission between rollouts. Pods may catch up with stable even while a source is missing. */
 export function admitNobody(view: View): Admission {
-  const returning = returningPods(view, () => false);
+  const returning = returningPods(view, view.pods);
   return {
     admitted: new Map(),
     waiting: new Set(),
-    budget: createBudget(view, currentStop(view) !== null, returning),
+    budget: createBudget(view, { isHeld: currentStop(view) !== null, returning }),
   };
 }
 
@@ -44,8 +45,9 @@ export function admitPods(
   reached: readonly TargetPod[],
 ): Admission {
   const inWave = new Set(reached);
-  const returning = returningPods(view, (pod) => inWave.has(pod) || hasSlot(view, pod));
-  const budget = createBudget(view, currentHold(view) !== null, returning);
+  const outsideWave = view.pods.filter((pod) => !inWave.has(pod) && !hasSlot(view, pod));
+  const returning = returningPods(view, outsideWave);
+  const budget = createBudget(view, { isHeld: currentHold(view) !== null, returning });
   const admitted = new Map<Uid, Attempt>();
   const waiting = new Set<Uid>();
   for (const pod of reached) {
@@ -54,9 +56,8 @@ export function admitPods(
     else if (mayStayOnSuperseded(view, pod) && budget.isFreedSoon()) waiting.add(pod.uid);
   }
 
-  const isTurnedAway = (pod: TargetPod) =>
-    inWave.has(pod) && !admitted.has(pod.uid) && !waiting.has(pod.uid);
-  const sentBack = new Set(returningPods(view, (pod) => !isTurnedAway(pod)));
+  const turnedAway = reached.filter(({ uid }) => !admitted.has(uid) && !waiting.has(uid));
+  const sentBack = new Set(returningPods(view, turnedAway));
   if (sentBack.size === 0) return { admitted, waiting, budget };
   // Their way back to stable uses budget too, so start again without them.
   const remaining = reached.filter((pod) => !sentBack.has(pod));
@@ -84,16 +85,15 @@ function mayStayOnSuperseded(view: View, pod: TargetPod): boolean {
   return isOnSuperseded(pod, view) && !isQuarantined(view, pod.running?.revision ?? '');
 }
 
-/** Pods that go back to stable in this reconcile, regardless of the budget. */
-function returningPods(view: View, stays: (pod: TargetPod) => boolean): readonly TargetPod[] {
-  const { pods, stable } = view;
+/** Those of `pods` that go back to stable in this reconcile, regardless of the budget. */
+function returningPods(view: View, pods: readonly TargetPod[]): readonly TargetPod[] {
+  const { stable } = view;
   if (stable === null) return [];
   return startedPods(pods).filter(
     (pod) =>
       pod.link.kind === 'connected' &&
       pod.role !== 'ignored' &&
       returnsAtOnce(pod, view) &&
-      !stays(pod) &&
       needsSending(pod, createAssignment(view, pod, stable)),
   );
 }

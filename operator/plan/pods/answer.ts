@@ -8,8 +8,9 @@ import type { Millis, Pin, Revision, TargetPod } from '../../../lib/model/situat
 import { awaitsPerson } from '../next-start.ts';
 import type { PodAnswer, Snapshot } from '../snapshot.ts';
 import { hasWayBack } from '../way-back.ts';
+import { hasLostReadiness, UNREADY_MS } from './pod-health.ts';
 import { failedAnswer, readSidecarAnswer } from './reload-answer.ts';
-import { hasLostReadiness, reloadsInPlace, timeoutMs, UNREADY_MS } from './state.ts';
+import { reloadsInPlace, timeoutMs } from './state.ts';
 
 type ReplacedPod = TargetPod & { readonly pin: Pin };
 

@@ -6,12 +6,13 @@
  */
 
 import type { Assignment, TargetPod } from '../../../lib/model/situation.ts';
+import { doAllStartOnCandidate } from '../drivers/new-pods.ts';
 import type { Release, View } from '../snapshot.ts';
-import { doAllStartOnCandidate } from '../steps/holds.ts';
 import { type Admission, admitNobody, admitPods } from './admit-pods.ts';
 import { createAssignment, needsSending } from './attempts.ts';
+import { isFailing } from './pod-health.ts';
+import { isOnSuperseded, returnsAtOnce, runsStable } from './pod-revision.ts';
 import type { ReloadBudget } from './reload-budget.ts';
-import { returnsAtOnce, isFailing, isOnSuperseded, runsStable } from './state.ts';
 
 export function assignRevisions(view: View): readonly Assignment[] {
   const { pods, candidate, reached } = view;

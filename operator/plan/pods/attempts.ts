@@ -32,13 +32,14 @@ const ROLLBACK_RETRY_MS: Millis = 3_000;
 
 /** A new attempt if a first try or a retry is due. Otherwise the pod's last attempt again. */
 export function nextAttempt(snapshot: Snapshot, pod: TargetPod, revision: Revision): Attempt {
-  const { policy, now } = snapshot;
+  const { policy } = snapshot;
   const { refused, asked } = pod;
   if (asked?.revision === revision) return asked.attempt;
   const series = attemptSeries(snapshot, pod);
   const tries = refused?.revision === revision ? countTries(series, refused.attempt) : 0;
   if (refused === null || tries <= 0) return series + (tries + 1);
-  const mayRetry = tries <= allowedRetries(snapshot, policy) && now >= nextTryAt(snapshot, pod);
+  const mayRetry =
+    tries <= allowedRetries(snapshot, policy) && retryWaitsUntil(snapshot, pod) === null;
   return mayRetry ? series + (tries + 1) : refused.attempt;
 }
 
@@ -60,9 +61,11 @@ export function isExhausted(snapshot: Snapshot, pod: TargetPod, revision: Revisi
   );
 }
 
-/** When a pod that refused may be asked again. */
-export function nextTryAt({ rollout }: Snapshot, { refused }: TargetPod): Millis {
-  return refused === null || !isGoingBack(rollout) ? 0 : refused.at + ROLLBACK_RETRY_MS;
+/** When a pod that refused a rollback may be asked again. Null if it need not wait. */
+export function retryWaitsUntil({ rollout, now }: Snapshot, { refused }: TargetPod): Millis | null {
+  if (refused === null || !isGoingBack(rollout)) return null;
+  const until = refused.at + ROLLBACK_RETRY_MS;
+  return now < until ? until : null;
 }
 
 /**

@@ -12,12 +12,11 @@ import {
   isCrashing,
   isFailing,
   isServing,
-  reloadsInPlace,
-  runsStable,
-  startedPods,
-  UNREADY_MS,
   isYetToServe,
-} from './state.ts';
+  UNREADY_MS,
+} from './pod-health.ts';
+import { runsStable } from './pod-revision.ts';
+import { reloadsInPlace, startedPods } from './state.ts';
 
 /** After an outage of a shared dependency, the canary may just be the first pod to recover. */
 const CURE_MS: Millis = 10_000;

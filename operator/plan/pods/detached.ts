@@ -10,9 +10,10 @@ import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situati
 import { isGoingBack } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { currentNoRoom } from './no-room.ts';
+import { departsWithCandidate } from './pod-revision.ts';
 import { countBroken, maxUnavailablePods } from './replacement-budget.ts';
 import { findSpare } from './spare.ts';
-import { byOwner, departsWithCandidate, servingDetached } from './state.ts';
+import { byOwner, servingDetached } from './state.ts';
 
 /** The detached pods that go or return now, oldest first. */
 export function endDetachedPods(
@@ -86,7 +87,10 @@ function needsNoSuccessor(
   return isOlderThanRollout && isWantedBySet && pod.on.includes(stable ?? '');
 }
 
-/** How many more pods serve than the workload wants. Negative if it lacks some. */
+/**
+ * How many more pods serve than the workload wants. Negative if it lacks some. With 4 replicas, 3
+ * Ready pods and 2 detached ones, the surplus is 1, so the older detached pod is deleted.
+ */
 function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
   const { candidate, stable } = snapshot;
   const { wanted, detached } = owner;

@@ -11,18 +11,9 @@ import type { Failure, Millis, TargetPod } from '../../../lib/model/situation.ts
 import { joinFailures } from '../../../lib/model/words.ts';
 import { causeOf } from '../causes.ts';
 import type { AnsweredPod, Snapshot } from '../snapshot.ts';
-import {
-  graceEndsAt,
-  hasLostReadiness,
-  isCrashing,
-  isInWaves,
-  isServing,
-  isSince,
-  reloadsInPlace,
-  runsStable,
-  startedPods,
-  UNREADY_MS,
-} from './state.ts';
+import { graceEndsAt, hasLostReadiness, isCrashing, isServing, UNREADY_MS } from './pod-health.ts';
+import { runsStable } from './pod-revision.ts';
+import { isInWaves, isSince, reloadsInPlace, startedPods } from './state.ts';
 
 /**
  * - `fail`: the edit failed.
@@ -43,21 +34,22 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
 
   const { total, unhealthy, wanted } = countStablePeers(snapshot, failed);
   const { isLastTry } = causeOf(snapshot.rollout);
-  const conclude = (isInDoubt: boolean, why: string): Evidence => ({
-    kind: isInDoubt && !isLastTry ? 'undecided' : 'fail',
-    failure: appendToMessage(failure, why),
-  });
+  const kindInDoubt = isLastTry ? 'fail' : 'undecided';
   if (total === 0) {
     const hasTwoPods = wanted > 1 && answers.length > 1;
     if (hasTwoPods && differsOnlyInContent(snapshot, failed)) return { kind: 'compare', failure };
     // A second try would stop an only pod once more, or all pods if there are no waves.
     const isSecondTrySafe = wanted > 1 && goesInWaves(snapshot);
-    return conclude(isSecondTrySafe, 'there is no other pod to compare it with');
+    return {
+      kind: isSecondTrySafe ? kindInDoubt : 'fail',
+      failure: appendToMessage(failure, 'there is no other pod to compare it with'),
+    };
   }
   const failureRateOnCandidate = failed.length / answers.length;
   const failsOnStableToo = unhealthy / total >= failureRateOnCandidate / 2;
   const health = `${total - unhealthy} of ${total} pods on stable are healthy`;
-  return conclude(failsOnStableToo, failsOnStableToo ? `but only ${health}` : health);
+  if (!failsOnStableToo) return { kind: 'fail', failure: appendToMessage(failure, health) };
+  return { kind: kindInDoubt, failure: appendToMessage(failure, `but only ${health}`) };
 }
 
 export function failureOfAnswers(answers: readonly AnsweredPod[]): Failure {

@@ -15,23 +15,41 @@
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { Budget, Owner, Replacement, TargetPod } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../snapshot.ts';
+import { isCrashing, isDown, isServing, isYetToServe } from './pod-health.ts';
+import { isOnSuperseded, runsCandidate, runsStable } from './pod-revision.ts';
 import { maxUnavailablePods, replacementBudget } from './replacement-budget.ts';
 import { findSpare } from './spare.ts';
-import {
-  byOwner,
-  hasFailed,
-  isCrashing,
-  isOnSuperseded,
-  isServing,
-  isYetToServe,
-  runsCandidate,
-  runsStable,
-} from './state.ts';
+import { byOwner } from './state.ts';
+
+/** What differs between an edit and a release. */
+type Rules = {
+  /** The PodDisruptionBudgets that apply. */
+  readonly budgets: readonly Budget[];
+  readonly isEarly: (pod: TargetPod) => boolean;
+};
 
 export function limitReplacements(
   snapshot: Snapshot,
   due: readonly TargetPod[],
-  isEarly: (pod: TargetPod) => boolean = () => false,
+): readonly Replacement[] {
+  return applyLimits(snapshot, due, { budgets: snapshot.budgets, isEarly: () => false });
+}
+
+/** A controller deletes its pods without a look at PodDisruptionBudgets, and so do we in its place. */
+export function limitReleaseReplacements(
+  snapshot: Snapshot,
+  due: readonly TargetPod[],
+): readonly Replacement[] {
+  const isEarly = (pod: TargetPod) =>
+    snapshot.releases.some(({ template }) => template.name === pod.template);
+  const replacements = applyLimits(snapshot, due, { budgets: [], isEarly });
+  return replacements.map((it) => (it.way === 'evict' ? { ...it, way: 'delete' } : it));
+}
+
+function applyLimits(
+  snapshot: Snapshot,
+  due: readonly TargetPod[],
+  { budgets, isEarly }: Rules,
 ): readonly Replacement[] {
   const dueOf = byOwner(due.filter(({ pin }) => pin?.blocked == null));
   const podsOf = byOwner(snapshot.pods);
@@ -44,7 +62,7 @@ export function limitReplacements(
     };
     return [
       ...deleteUnready(workload, owner, dueOf(owner), isEarly),
-      ...replaceServing(workload, owner, dueOf(owner).filter(isServing)),
+      ...replaceServing(workload, owner, dueOf(owner).filter(isServing), budgets),
     ];
   });
 }
@@ -67,10 +85,11 @@ function replaceServing(
   snapshot: Snapshot,
   owner: Owner,
   serving: readonly TargetPod[],
+  budgets: readonly Budget[],
 ): readonly Replacement[] {
   const wayOf = (pod: TargetPod) => wayToReplace(snapshot, owner, pod);
   const isProtected = (pod: TargetPod) =>
-    wayOf(pod) === 'evict' && exhaustedBudgetName(pod, snapshot.budgets) !== null;
+    wayOf(pod) === 'evict' && exhaustedBudgetName(pod, budgets) !== null;
   return serving
     .filter((pod) => !isProtected(pod))
     .slice(0, replacementBudget(snapshot, owner, serving))
@@ -101,17 +120,26 @@ function nextUnhealthy(
   const { pods } = snapshot;
   const isStarting = (pod: TargetPod) =>
     !isServing(pod) && !due.includes(pod) && !cannotRecover(snapshot, pod);
-  if (owner.kind !== 'StatefulSet') {
-    // Once a pod serves on the candidate, pods that crash without it have nothing to lose.
-    const isCandidateServing = pods.some((pod) => runsCandidate(pod, snapshot) && pod.ready);
-    const areAllCrashing = unhealthy.every((pod) => runsStable(pod, snapshot) && isCrashing(pod));
-    if (isCandidateServing && areAllCrashing) return unhealthy;
+  if (owner.kind === 'StatefulSet')
+    return nextInStatefulSet(snapshot, owner, unhealthy, isStarting);
 
-    const atOnce = Math.max(1, maxUnavailablePods(snapshot, owner));
-    const starting = owner.missing + pods.filter(isStarting).length;
-    return unhealthy.slice(0, Math.max(0, atOnce - starting));
-  }
-  // A StatefulSet creates a pod only when all earlier ones are Ready, so the lowest goes first.
+  // Once a pod serves on the candidate, pods that crash without it have nothing to lose.
+  const isCandidateServing = pods.some((pod) => runsCandidate(pod, snapshot) && pod.ready);
+  const areAllCrashing = unhealthy.every((pod) => runsStable(pod, snapshot) && isCrashing(pod));
+  if (isCandidateServing && areAllCrashing) return unhealthy;
+
+  const atOnce = Math.max(1, maxUnavailablePods(snapshot, owner));
+  const starting = owner.missing + pods.filter(isStarting).length;
+  return unhealthy.slice(0, Math.max(0, atOnce - starting));
+}
+
+/** A StatefulSet creates a pod only when all earlier ones are Ready, so the lowest goes first. */
+function nextInStatefulSet(
+  { pods }: Snapshot,
+  owner: Owner,
+  unhealthy: readonly TargetPod[],
+  isStarting: (pod: TargetPod) => boolean,
+): readonly TargetPod[] {
   const [first] = unhealthy.toSorted((a, b) => podOrdinal(a) - podOrdinal(b));
   if (first === undefined) return [];
   const earlier = pods.filter((pod) => podOrdinal(pod) < podOrdinal(first));
@@ -128,7 +156,7 @@ function cannotRecover(snapshot: Snapshot, pod: TargetPod): boolean {
   return (
     isQuarantined(snapshot, pod.running?.revision ?? '') ||
     isOnSuperseded(pod, snapshot) ||
-    hasFailed(pod, snapshot)
+    isDown(pod, snapshot)
   );
 }
 

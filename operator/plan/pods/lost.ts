@@ -14,8 +14,10 @@ import { causeOf } from '../causes.ts';
 import { lastFailure } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { appendToMessage } from './evidence.ts';
-import { mustRunAlone } from './nothing-to-protect.ts';
-import { byOwner, isYetToServe, runsCandidate } from './state.ts';
+import { isYetToServe } from './pod-health.ts';
+import { runsCandidate } from './pod-revision.ts';
+import { mustRunAlone } from './spare.ts';
+import { byOwner } from './state.ts';
 
 /** By default, Kubernetes notices a dead node after 50 s, and looks every 5 s. */
 const NOTICE_MS: Millis = 60_000;
@@ -61,8 +63,8 @@ export function findLostNodeFailure(snapshot: Snapshot): Failure | null {
   if (failure === undefined || causeOf(rollout).isLastTry) return null;
   if (failure.reason !== 'PodLost' && failure.reason !== 'GateFailed') return null;
 
-  const wasLostThen = ({ lastLossAt = -Infinity }: Owner) =>
-    Math.abs(lastLossAt - failure.at) <= NOTICE_MS;
+  const wasLostThen = ({ lastLossAt }: Owner) =>
+    lastLossAt !== undefined && Math.abs(lastLossAt - failure.at) <= NOTICE_MS;
   return workloads.some(wasLostThen) ? appendToMessage(failure, 'but a node was lost') : null;
 }
 

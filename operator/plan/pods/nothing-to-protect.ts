@@ -1,25 +1,21 @@
 /**
  * Waves exist to protect pods that serve on stable. This file finds where there is nothing to
- * protect: a workload has no pods, or its pods were failing before the change. It also lists single
- * pods that were failing, so that the rollout is not blamed for them.
+ * protect: a workload has no pods, or its pods were failing before the change.
  */
 
 import type { Millis } from '../../../lib/model/policy.ts';
 import type { NoWaves, Owner, TargetPod } from '../../../lib/model/situation.ts';
-import { isActive } from '../rollout.ts';
 import type { ActiveView, Facts, View } from '../snapshot.ts';
 import {
   hasLostReadiness,
   isFailing,
-  isPinnedTo,
   isServing,
   isYetToServe,
-  startedPods,
   wasEverReady,
-} from './state.ts';
+} from './pod-health.ts';
+import { isPinnedTo, mayRunStable } from './pod-revision.ts';
+import { startedPods } from './state.ts';
 
-/** The status has room for this many names of pods. */
-const MAX_UNHEALTHY = 16;
 /** A workload counts as being installed for this long after its creation. */
 const INSTALL_MS: Millis = 60_000;
 
@@ -36,11 +32,15 @@ export function whyNothingToProtect(
   owner: Owner,
   pods: readonly TargetPod[],
 ): NoWaves | null {
-  const { candidate, stable } = facts;
   // A release without waves has no way back, which must not affect a neighbour that has pods.
   const isEmpty = facts.pods.length === 0 && isEmptyDeployment(owner);
   if (isEmpty && !isEmptiedByRollout(facts, owner)) return 'NoPods';
   if (isStillInstalling(facts, owner, pods)) return 'NeverReady';
+  return areMostFailing(facts, owner, pods) ? 'Unhealthy' : null;
+}
+
+function areMostFailing(facts: Facts, owner: Owner, pods: readonly TargetPod[]): boolean {
+  const { candidate, stable } = facts;
   // Our own canary is no evidence that stable fails. The detached pod that it replaces counts
   // instead.
   const isCanary = (pod: TargetPod) => isPinnedTo(pod, candidate) && !isPinnedTo(pod, stable);
@@ -50,7 +50,7 @@ export function whyNothingToProtect(
   const failingDetached = owner.detached.length - owner.detachedReady;
   const failing = others.filter((pod) => isFailing(pod, facts)).length + failingDetached;
   const total = others.length + owner.detached.length;
-  return failing > total / 2 ? 'Unhealthy' : null;
+  return failing > total / 2;
 }
 
 /**
@@ -92,36 +92,6 @@ export function hasNeverServed(view: View): boolean {
   return isFirstTarget && pods.length > 0 && pods.every(wasNeverReady) && pods.every(failsOnStable);
 }
 
-/** The names of the pods that fail while others serve. A new rollout is not blamed for them. */
-export function findUnhealthy(view: View): readonly string[] {
-  const { situation, rollout } = view;
-  const pods = startedPods(situation.pods);
-  if (!pods.some(({ ready }) => ready)) return [];
-  // A pod that failed on the last candidate stays excused only if it was so then.
-  const excused = isActive(rollout) ? rollout.unhealthy : [];
-  const failing = pods
-    .filter((pod) => isFailing(pod, view) && pod.pin?.isPinned !== false)
-    .filter((pod) => mayRunStableTarget(pod, view) || excused.includes(pod.name));
-  // If most pods are not Ready without an error, they are standbys, which may take over.
-  const isMinority = failing.length < pods.length / 2;
-  const counted = isMinority ? failing : failing.filter(({ pin }) => pin?.trouble !== null);
-  return counted.map(({ name }) => name).slice(0, MAX_UNHEALTHY);
-}
-
-/** A pod of a template that has not passed is our own canary, whatever content it has. */
-function mayRunStableTarget(pod: TargetPod, view: View): boolean {
-  const hasUnprovedTemplate = view.state.releases.some(
-    ({ template, isPassed }) => template === pod.template && !isPassed,
-  );
-  return mayRunStable(pod, view) && !hasUnprovedTemplate;
-}
-
-/** For a pod as it was observed, before it has a role. Unknown content counts as stable. */
-function mayRunStable(pod: TargetPod, { stable }: Facts): boolean {
-  if (pod.pin?.on != null) return isPinnedTo(pod, stable);
-  return pod.running === null || pod.running.revision === stable;
-}
-
 /**
  * Whether the rollout passes without pods. An edit that began with pods does not: its canary may
  * have been failing. A new pod spec does, because old code must not start again after a migration.
@@ -129,9 +99,4 @@ function mayRunStable(pod: TargetPod, { stable }: Facts): boolean {
 export function passesAtZero(view: ActiveView): boolean {
   const hasNewSpec = view.releases.some(({ stage, isSameSpec }) => stage === 'open' && !isSameSpec);
   return (view.rollout.isAtZero || hasNewSpec) && isScaledToZero(view);
-}
-
-/** One replica may be a database, so its pods overlap no longer than Kubernetes would let them. */
-export function mustRunAlone({ wanted, canRunTwice }: Owner): boolean {
-  return wanted === 1 && canRunTwice !== true;
 }

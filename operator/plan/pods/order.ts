@@ -1,27 +1,13 @@
-/**
- * Decides the order in which pods get the candidate, and which pods the open wave reaches. A wave
- * of three pods has three "slots". Pods that hold one keep it, and free slots are filled in order.
- */
+/** Decides the order in which pods get the candidate: by their group, and then by their rank in it. */
 
 import { hash } from 'node:crypto';
-import { isLastWave } from '../../../lib/model/progress.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { causeOf } from '../causes.ts';
 import { isActive, type Rollout } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { hasRefused } from './attempts.ts';
-import {
-  areAllPodsDown,
-  isCrashing,
-  isFailing,
-  isInWaves,
-  runsOrIsAskedFor,
-  isOnSuperseded,
-  isUnreported,
-  runsStable,
-  startedPods,
-} from './state.ts';
-import { findOpenWave, waveSize } from './waves.ts';
+import { isCrashing, isFailing } from './pod-health.ts';
+import { isOnSuperseded, runsStable } from './pod-revision.ts';
+import { startedPods } from './state.ts';
 
 /** Pods are sorted by these groups first. */
 const GROUPS = {
@@ -83,7 +69,7 @@ export function freshPods(snapshot: Snapshot): readonly TargetPod[] {
 }
 
 /** A failing pod gets the change first, whenever it began to fail. */
-function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
+export function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
   const { rollout } = snapshot;
   if (pod.ready) return false;
   const wasUnhealthy = isActive(rollout) && rollout.unhealthy.includes(pod.name);
@@ -92,84 +78,9 @@ function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
 }
 
 /**
- * The pods that the open wave reaches: first the pods that have a slot, then the next ones in
- * `order`. Pods that are away or not Ready are skipped. A scale-down takes the candidate from no
- * pod. The slot of a deleted pod goes to the next pod.
- */
-export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): readonly TargetPod[] {
-  const { rollout } = snapshot;
-  const inWaves = order.filter(isInWaves);
-  const slotHolders = inWaves.filter((pod) => hasSlot(snapshot, pod));
-  const takesAll =
-    areAllPodsDown(snapshot) || (rollout.noWaves !== null && snapshot.driver.replacesPods);
-  // Nothing catches up with a restart later, so its last wave skips no pod.
-  const isDue = (pod: TargetPod) =>
-    pod.ready ||
-    takesAll ||
-    goesFirst(snapshot, pod) ||
-    (pod.isBehind === true && isLastWave(rollout));
-  const eligible = inWaves.filter(
-    (pod) => !hasSlot(snapshot, pod) && pod.link.kind === 'connected' && isDue(pod),
-  );
-  const next = pickNext(snapshot, slotHolders, eligible, waveSize(snapshot) - slotHolders.length);
-  return [...order.filter(({ role }) => role === 'released'), ...slotHolders, ...next];
-}
-
-/** The first `count` of the `waiting` pods, spread as the open wave says. */
-export function pickNext(
-  snapshot: Snapshot,
-  inWave: readonly TargetPod[],
-  waiting: readonly TargetPod[],
-  count: number,
-): readonly TargetPod[] {
-  const spread = findOpenWave(snapshot)?.spread ?? null;
-  const ordered = spread === null ? waiting : spreadOver(spread, inWave, waiting);
-  return ordered.slice(0, Math.max(0, count));
-}
-
-/**
- * A slot is a place in the open wave. A pod holds one if it has the candidate, refused it in this
- * rollout, or may have it because it has not reported to a new leader.
- */
-export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
-  const { candidate } = snapshot;
-  if (candidate === null || pod.role === 'stable' || pod.role === 'ignored') return false;
-  return (
-    runsOrIsAskedFor(pod, candidate) ||
-    hasRefused(pod, candidate, snapshot) ||
-    isUnreported(snapshot, pod)
-  );
-}
-
-/**
  * The pod was created after the rollout began. It comes last in the order, and does not restart the
  * bake.
  */
 export function isLate({ bornAt }: TargetPod, { startedAt }: Rollout): boolean {
   return startedAt !== null && bornAt > startedAt;
-}
-
-/**
- * Orders `waiting` so that the pods spread over domains. The domain with the fewest pods comes
- * first. A domain is one value of the node label `key`.
- */
-function spreadOver(
-  key: string,
-  alreadyInWave: readonly TargetPod[],
-  waiting: readonly TargetPod[],
-): readonly TargetPod[] {
-  const domainOf = ({ topology }: TargetPod) => topology[key] ?? '';
-  const counts = new Map<string, number>();
-  const countOne = (domain: string) => {
-    const count = counts.get(domain) ?? 0;
-    counts.set(domain, count + 1);
-    return count;
-  };
-  for (const pod of alreadyInWave) countOne(domainOf(pod));
-  // The second pod of a domain comes after the first ones of all others. Within that, the order
-  // stays.
-  return waiting
-    .map((pod, index) => ({ pod, index, turn: countOne(domainOf(pod)) }))
-    .toSorted((a, b) => a.turn - b.turn || a.index - b.index)
-    .map(({ pod }) => pod);
 }

@@ -11,7 +11,8 @@ import { causeOf } from '../causes.ts';
 import { lastFailure } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { appendToMessage, wasUnhealthyBefore } from './evidence.ts';
-import { startedPods, UNREADY_MS } from './state.ts';
+import { UNREADY_MS } from './pod-health.ts';
+import { startedPods } from './state.ts';
 
 /** A pod that is back on stable has this time to recover. */
 const RECOVERY_MS: Millis = 10_000;

@@ -9,8 +9,8 @@ import { currentRestart } from '../causes.ts';
 import { isActive } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { missingPods } from './missing.ts';
+import { isPinnedTo } from './pod-revision.ts';
 import { assignRoles } from './roles.ts';
-import { isPinnedTo } from './state.ts';
 
 /** Narrows the snapshot to the workloads and pods that take part, and gives each pod its role. */
 export function selectParticipants(snapshot: Snapshot): Snapshot {

@@ -11,8 +11,9 @@ import type {
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import type { PodAnswer, Snapshot } from '../snapshot.ts';
-import { isExhausted, nextTryAt } from './attempts.ts';
-import { awaySince, timeoutMs } from './state.ts';
+import { isExhausted, retryWaitsUntil } from './attempts.ts';
+import { awaySince } from './sidecar-reports.ts';
+import { timeoutMs } from './state.ts';
 
 /**
  * Kubernetes reports starts in whole seconds. A start in the second of the ack may have been before
@@ -34,7 +35,7 @@ export function readSidecarAnswer(
   pod: TargetPod,
   revision: Revision,
 ): PodAnswer {
-  const { policy, leaderSince, now } = snapshot;
+  const { policy, leaderSince } = snapshot;
   const { name, asked, refused, running } = pod;
   if (isExhausted(snapshot, pod, revision))
     return failedAnswer('PodRefused', `${name} refused ${revision}: ${refused?.message}`);
@@ -52,11 +53,10 @@ export function readSidecarAnswer(
     return failAfterTimeout(snapshot, disconnectedAt, 'PodLost', message);
   }
   if (!hasApplied) {
-    const retryAt = nextTryAt(snapshot, pod);
-    const until = now < retryAt ? retryAt : null;
+    const until = retryWaitsUntil(snapshot, pod);
     return { kind: 'awaited', until, message: `${name} is yet to be asked` };
   }
-  if (restartsSince(pod, running).length > policy.restarts)
+  if (restartsSince(pod, running.at).length > policy.restarts)
     return failedAnswer('PodRestarted', `${name} restarted after it applied ${revision}`);
   return pod.ready ? { kind: 'applied' } : judgeUnreadyPod(snapshot, pod, running);
 }
@@ -68,7 +68,7 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
   const { policy, now, rollout } = snapshot;
   const { name, endedAt, unreadySince } = pod;
   const { revision, at: appliedAt } = running;
-  const restarts = [...restartsSince(pod, { ...running, at: appliedAt - SECOND_MS }), ...endedAt];
+  const restarts = [...restartsSince(pod, appliedAt - SECOND_MS), ...endedAt];
   const isInAllowedRestart = restarts.length > 0 && restarts.length <= policy.restarts;
   if (isInAllowedRestart) {
     const message = `${name} restarted after it applied ${revision}, and is not Ready since`;
@@ -104,11 +104,10 @@ function failAfterTimeout(
   return now < until ? { kind: 'awaited', until, message } : failedAnswer(reason, message);
 }
 
-/**
- * An app that boots starts after its files are in place: only a start after a reload is a restart.
- */
-function restartsSince({ startedAt }: TargetPod, { at, proof }: Running): readonly Millis[] {
-  return proof === 'Booted' || proof === 'Adopted' ? [] : startedAt.filter((start) => start > at);
+/** An app that boots starts after its files are in place: only a start after a reload is a restart. */
+function restartsSince({ startedAt, running }: TargetPod, since: Millis): readonly Millis[] {
+  const hasReloaded = running?.proof !== 'Booted' && running?.proof !== 'Adopted';
+  return hasReloaded ? startedAt.filter((start) => start > since) : [];
 }
 
 export function failedAnswer(reason: Failure['reason'], message: string): PodAnswer {

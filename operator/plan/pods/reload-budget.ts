@@ -8,8 +8,16 @@ import type { Millis, Reason, Situation, TargetPod, Uid } from '../../../lib/mod
 import { firstNames } from '../../../lib/model/words.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
+import { runsOrIsAskedFor } from './pod-revision.ts';
 import { allowedUnavailable } from './shares.ts';
-import { isSince, startedPods, timeoutMs, runsOrIsAskedFor } from './state.ts';
+import { isSince, startedPods, timeoutMs } from './state.ts';
+
+type BudgetOptions = {
+  /** During a hold, the budget is 0. */
+  readonly isHeld: boolean;
+  /** Pods that are about to go back to stable. They use budget, but never wait for it. */
+  readonly returning: readonly TargetPod[];
+};
 
 export type ReloadBudget = {
   /** Reserves budget for the pod. Returns false if none is left. */
@@ -20,13 +28,10 @@ export type ReloadBudget = {
 
 /**
  * Creates the budget for reloads. A reload is no disruption, so PodDisruptionBudgets do not apply.
- * `isHeld`: the budget is 0. `returning`: pods that are about to go back to stable. They use
- * budget, but never wait for it.
  */
 export function createBudget(
   snapshot: Snapshot,
-  isHeld: boolean,
-  returning: readonly TargetPod[],
+  { isHeld, returning }: BudgetOptions,
 ): ReloadBudget {
   const { policy, pods, driver } = snapshot;
   // `limitReplacements` applies the limit for pods that are replaced.
@@ -91,7 +96,7 @@ export function settleDeadlines({
 function podsUnreadySinceStart({ pods, rollout, candidate }: Snapshot): readonly TargetPod[] {
   const { startedAt } = rollout;
   const unready = pods.filter(
-    (pod) => pod.managed && startedAt !== null && wasReadySince(pod, startedAt),
+    (pod) => pod.managed && startedAt !== null && becameUnreadySince(pod, startedAt),
   );
   // One canary may be lost with its node by chance. If there are more, the edit may be the cause.
   const lostCanaries = unready.filter(
@@ -104,7 +109,7 @@ function podsUnreadySinceStart({ pods, rollout, candidate }: Snapshot): readonly
  * The pod was Ready at or after `since`, and is not Ready now. A pod that was never Ready has an
  * `unreadySince` before the first start of its app.
  */
-function wasReadySince(
+function becameUnreadySince(
   { ready, unreadySince, startedAt: [firstStart] }: TargetPod,
   since: Millis,
 ): boolean {

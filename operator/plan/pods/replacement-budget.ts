@@ -5,7 +5,8 @@
  *
  * Both limits come from the workload's strategy, and the policy's `maxUnavailable` caps each of
  * them. With a surge, some broken pods are not subtracted, so that they do not block the rollout. A
- * StatefulSet instead replaces one pod at a time.
+ * StatefulSet instead replaces one pod at a time. For example, with a surge of 2, a
+ * `maxUnavailable` of 1 and one successor that is still starting, 2 more pods may be replaced.
  *
  * With a surge, we "detach" a pod: it leaves its ReplicaSet, and serves until the "successor" that
  * the ReplicaSet creates for it is Ready.
@@ -15,8 +16,10 @@ import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import type { Rollout } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
+import { isDown, isYetToServe } from './pod-health.ts';
+import { runsStable } from './pod-revision.ts';
 import { allowedUnavailable } from './shares.ts';
-import { hasFailed, isSince, isYetToServe, runsStable } from './state.ts';
+import { isSince } from './state.ts';
 
 /** `due` lists the serving pods that are waiting to be replaced. */
 export function replacementBudget(
@@ -69,7 +72,7 @@ export function countBroken(
   unready: readonly TargetPod[],
 ): number {
   const isOnStable = (pod: TargetPod) => pod.running === null || runsStable(pod, snapshot);
-  const broken = unready.filter((pod) => isOnStable(pod) && hasFailed(pod, snapshot));
+  const broken = unready.filter((pod) => isOnStable(pod) && isDown(pod, snapshot));
   // A candidate may be the fix, so the successors from an earlier rollback must not block it.
   const successors = snapshot.candidate === null ? findAwaitedSuccessors(snapshot, owner) : [];
   const newlyBroken = broken.filter(

@@ -6,7 +6,7 @@
 
 import type { Millis, Uid } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
-import { UNREADY_MS } from './state.ts';
+import { UNREADY_MS } from './pod-health.ts';
 
 /**
  * What Kubernetes says about a pod. The cached `Pod` of lib/kube/pods.ts has these fields, and

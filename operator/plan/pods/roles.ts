@@ -26,16 +26,10 @@ import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { currentRestart } from '../causes.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import { pendingEdit, type Release, type Snapshot } from '../snapshot.ts';
-import {
-  bootsFromSidecar,
-  isFailing,
-  isPinnedTo,
-  isSince,
-  reloadsInPlace,
-  reportsDeadline,
-  runsCandidate,
-  runsStable,
-} from './state.ts';
+import { isFailing } from './pod-health.ts';
+import { isPinnedTo, runsCandidate, runsStable } from './pod-revision.ts';
+import { bootsFromSidecar, reportsDeadline } from './sidecar-reports.ts';
+import { isSince, reloadsInPlace } from './state.ts';
 import { excuseUncuredPod, isUncured } from './uncured.ts';
 
 /** Stands for any revision that is neither stable nor the candidate. */
@@ -45,14 +39,11 @@ export function assignRoles(snapshot: Snapshot): readonly TargetPod[] {
   const releaseByOwner = new Map(snapshot.releases.map((it) => [it.owner.name, it]));
   return snapshot.pods.map((observed) => {
     const release = releaseByOwner.get(observed.owner ?? '');
-    const isInOpenRelease = release?.stage === 'open';
     const pod = withPinnedRevision(snapshot, observed);
     if (pod.isLost) return { ...pod, role: 'ignored' };
     const placed = release === undefined ? pod : placeInRelease(snapshot, pod, release);
-    const marked = markIfContentStays(snapshot, placed, isInOpenRelease);
-    return isUncured(snapshot, marked)
-      ? excuseUncuredPod(snapshot, marked, isInOpenRelease)
-      : marked;
+    const marked = markIfContentStays(snapshot, placed, release);
+    return isUncured(snapshot, marked) ? excuseUncuredPod(snapshot, marked, release) : marked;
   });
 }
 
@@ -94,7 +85,8 @@ function placeInOpenRelease(
   const isNew = pod.template === template.name;
   const isUnreported = bootsFromSidecar(pod) && pod.pin?.on === null;
   // A sidecar that starts in this rollout gets the content of its template.
-  const startsInRollout = pod.pin?.isStarting || isSince(pod.bornAt, rollout.startedAt ?? 0);
+  const startsInRollout =
+    pod.pin?.sidecar === 'starting' || isSince(pod.bornAt, rollout.startedAt ?? 0);
   const hasContent = (isUnreported && startsInRollout) || runsCandidate(pod, snapshot);
   if (isNew && hasContent) return { ...countAs(pod, candidate), role: 'released' };
   // A sidecar from before this rollout may have an earlier candidate, so the wave awaits its report.
@@ -137,7 +129,7 @@ function placeInWaitingRelease(
 function markIfContentStays(
   snapshot: Snapshot,
   pod: TargetPod,
-  isInOpenRelease: boolean,
+  release: Release | undefined,
 ): TargetPod {
   const { rollout, candidate, stable, isLeaving = false } = snapshot;
   const restart = currentRestart(rollout);
@@ -146,7 +138,7 @@ function markIfContentStays(
     return { ...pod, isBehind: restart.isBehind(pod), managed: pod.managed || isLeaving };
   }
   const isTemplateAlone = candidate !== null && candidate === stable;
-  const isOfOtherWorkload = isTemplateAlone && !isInOpenRelease;
+  const isOfOtherWorkload = isTemplateAlone && release?.stage !== 'open';
   return isOfOtherWorkload ? { ...pod, role: pod.role ?? 'stable', isBehind: true } : pod;
 }
 

@@ -29,3 +29,8 @@ export function findSpare(snapshot: Snapshot, owner: Owner): Uid | undefined {
 export function listSpares(snapshot: Snapshot): readonly Uid[] {
   return snapshot.owners.flatMap((owner) => findSpare(snapshot, owner) ?? []);
 }
+
+/** One replica may be a database, so its pods overlap no longer than Kubernetes would let them. */
+export function mustRunAlone({ wanted, canRunTwice }: Owner): boolean {
+  return wanted === 1 && canRunTwice !== true;
+}

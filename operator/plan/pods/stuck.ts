@@ -4,33 +4,43 @@ import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { firstNames, sentence } from '../../../lib/model/words.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { exhaustedBudgetName } from './limits.ts';
+import { isDown } from './pod-health.ts';
+import { runsCandidate } from './pod-revision.ts';
 import { maxUnavailablePods } from './replacement-budget.ts';
-import { hasFailed, runsCandidate } from './state.ts';
 
-/**
- * `outside` has the messages of pods that wait for something else, such as a node.
- * `next` has the pods that are yet to be replaced.
- */
-export function whyReplacementsWait(
+type Waiting = {
+  /** The messages of pods that wait for something else, such as a node. */
+  readonly outside?: readonly string[];
+  /** The pods that are yet to be replaced. */
+  readonly next?: readonly TargetPod[];
+};
+
+export function whyReplacementsWait(snapshot: Snapshot, waiting: Waiting): Reason | null {
+  return findObstacles(snapshot, waiting) ?? sayExhaustedBudgets(snapshot, waiting);
+}
+
+/** All causes except PodDisruptionBudgets, which a release ignores. */
+export function findObstacles(
   snapshot: Snapshot,
-  outside: readonly string[],
-  next: readonly TargetPod[],
+  { outside = [], next = [] }: Waiting,
 ): Reason | null {
-  const { owners } = snapshot;
-  // Without a surge, an old pod goes before its successor comes.
-  const withoutSurge = new Set(owners.filter(({ surge }) => surge === 0).map(({ name }) => name));
-  const toEvict = next.filter(({ owner = '' }) => withoutSurge.has(owner));
+  const toEvict = podsToEvict(snapshot, next);
   const messages = [
     ...outside,
-    ...owners
+    ...snapshot.owners
       .filter(({ stuck }) => stuck !== null)
       .map(({ name, stuck }) => `${name} can make no pod: ${stuck}`),
     ...next.flatMap(sayUnreplaceable),
     ...sayUnhealthyNeighbours(snapshot, toEvict),
     ...sayLostNodes(snapshot, toEvict),
   ];
-  if (messages.length > 0) return { reason: 'PodsWait', text: sentence(messages) };
-  return toEvict.length === next.length ? sayExhaustedBudgets(snapshot, toEvict) : null;
+  return messages.length > 0 ? { reason: 'PodsWait', text: sentence(messages) } : null;
+}
+
+/** Without a surge, an old pod goes before its successor comes. */
+function podsToEvict({ owners }: Snapshot, next: readonly TargetPod[]): readonly TargetPod[] {
+  const withoutSurge = new Set(owners.filter(({ surge }) => surge === 0).map(({ name }) => name));
+  return next.filter(({ owner = '' }) => withoutSurge.has(owner));
 }
 
 function sayUnreplaceable({ name, pin }: TargetPod): readonly string[] {
@@ -50,7 +60,7 @@ function sayUnhealthyNeighbours(
   const isCanary = (pod: TargetPod) =>
     runsCandidate(pod, snapshot) && !pod.isUncured && !pod.isLost;
   const unhealthy = snapshot.pods.filter(
-    (pod) => waiting.has(pod.owner) && hasFailed(pod, snapshot) && !isCanary(pod),
+    (pod) => waiting.has(pod.owner) && isDown(pod, snapshot) && !isCanary(pod),
   );
   return unhealthy.map(({ name, owner, pin }) => {
     const trouble = pin?.trouble ? `: ${pin.trouble.message}` : '';
@@ -68,10 +78,11 @@ function sayLostNodes(snapshot: Snapshot, toEvict: readonly TargetPod[]): readon
     );
 }
 
-function sayExhaustedBudgets(
-  { budgets, owners, pods }: Snapshot,
-  toEvict: readonly TargetPod[],
-): Reason | null {
+function sayExhaustedBudgets(snapshot: Snapshot, { next = [] }: Waiting): Reason | null {
+  const { budgets, owners, pods } = snapshot;
+  if (budgets.length === 0) return null;
+  const toEvict = podsToEvict(snapshot, next);
+  if (toEvict.length < next.length) return null;
   const names = toEvict.flatMap((pod) => exhaustedBudgetName(pod, budgets) ?? []);
   const areAllBlocked = names.length > 0 && names.length === toEvict.length;
   if (!areAllBlocked) return null;

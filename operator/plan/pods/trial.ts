@@ -10,7 +10,9 @@
 
 import type { Millis, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import type { AnsweredPod, Snapshot, Trial } from '../snapshot.ts';
-import { isFailing, isSince, runsCandidate, runsStable, startedPods, timeoutMs } from './state.ts';
+import { isFailing } from './pod-health.ts';
+import { runsCandidate, runsStable } from './pod-revision.ts';
+import { isInWaves, isSince, reloadsInPlace, startedPods, timeoutMs } from './state.ts';
 
 const NO_STEP = { onStable: new Set<Uid>(), stableWanted: 0, restart: [] };
 
@@ -44,9 +46,7 @@ export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]):
 type TrialPods = ReturnType<typeof groupTrialPods>;
 
 function groupTrialPods(snapshot: Snapshot, answers: readonly AnsweredPod[], since: Millis) {
-  const pods = startedPods(snapshot.pods).filter(
-    ({ pin, role }) => pin !== undefined && role === undefined,
-  );
+  const pods = startedPods(snapshot.pods).filter((pod) => !reloadsInPlace(pod) && isInWaves(pod));
   const isNew = ({ bornAt }: TargetPod) => isSince(bornAt, since);
   const failed = answers.filter(({ answer }) => answer.kind === 'failed').map(({ pod }) => pod);
   const isAnyReady = pods.some(({ ready }) => ready);

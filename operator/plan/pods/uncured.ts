@@ -6,10 +6,13 @@
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { currentRestart } from '../causes.ts';
-import { hasCandidate, type Snapshot } from '../snapshot.ts';
+import { isActive } from '../rollout.ts';
+import { hasCandidate, type Release, type Snapshot, type View } from '../snapshot.ts';
 import { readAnswer } from './answer.ts';
 import { hasRefused } from './attempts.ts';
-import { runsOrIsAskedFor } from './state.ts';
+import { isFailing } from './pod-health.ts';
+import { mayRunStable, runsOrIsAskedFor } from './pod-revision.ts';
+import { startedPods } from './state.ts';
 
 export function isUncured(snapshot: Snapshot, pod: TargetPod): boolean {
   if (!hasCandidate(snapshot)) return false;
@@ -29,8 +32,35 @@ export function isUncured(snapshot: Snapshot, pod: TargetPod): boolean {
 export function excuseUncuredPod(
   { rollout }: Snapshot,
   pod: TargetPod,
-  isInOpenRelease: boolean,
+  release: Release | undefined,
 ): TargetPod {
-  const wouldComeBackTheSame = currentRestart(rollout) !== null || isInOpenRelease;
+  const wouldComeBackTheSame = currentRestart(rollout) !== null || release?.stage === 'open';
   return { ...pod, role: wouldComeBackTheSame ? 'ignored' : 'stable', isUncured: true };
+}
+
+/** The status has room for this many names of pods. */
+const MAX_UNHEALTHY = 16;
+
+/** The names of the pods that fail while others serve. A new rollout is not blamed for them. */
+export function findUnhealthy(view: View): readonly string[] {
+  const { situation, rollout } = view;
+  const pods = startedPods(situation.pods);
+  if (!pods.some(({ ready }) => ready)) return [];
+  // A pod that failed on the last candidate stays excused only if it was so then.
+  const excused = isActive(rollout) ? rollout.unhealthy : [];
+  const failing = pods
+    .filter((pod) => isFailing(pod, view) && pod.pin?.isPinned !== false)
+    .filter((pod) => mayRunStableTarget(pod, view) || excused.includes(pod.name));
+  // If most pods are not Ready without an error, they are standbys, which may take over.
+  const isMinority = failing.length < pods.length / 2;
+  const counted = isMinority ? failing : failing.filter(({ pin }) => pin?.trouble !== null);
+  return counted.map(({ name }) => name).slice(0, MAX_UNHEALTHY);
+}
+
+/** A pod of a template that has not passed is our own canary, whatever content it has. */
+function mayRunStableTarget(pod: TargetPod, view: View): boolean {
+  const hasUnprovedTemplate = view.state.releases.some(
+    ({ template, isPassed }) => template === pod.template && !isPassed,
+  );
+  return mayRunStable(pod, view) && !hasUnprovedTemplate;
 }

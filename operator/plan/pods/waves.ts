@@ -3,7 +3,7 @@
  * rollout.
  */
 
-import type { Millis, Share, Wave } from '../../../lib/model/situation.ts';
+import type { Millis, Share, TargetPod, Wave } from '../../../lib/model/situation.ts';
 import { isActive } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { countReached } from './shares.ts';
@@ -45,7 +45,8 @@ export function openBakeMs(snapshot: Snapshot): Millis {
 
 /**
  * The wave after the open one, or the first one. Where the open wave is no longer in the policy:
- * the first wave that reaches further.
+ * the first wave that reaches further. If 30% is open, and the waves are now 10%, 50% and 100%, that
+ * is 50%.
  */
 export function nextWave(snapshot: Snapshot): Wave {
   const { policy, rollout } = snapshot;
@@ -53,6 +54,7 @@ export function nextWave(snapshot: Snapshot): Wave {
   const open = rollout.waves.at(-1);
   const isOpen = (wave: Wave | undefined) => wave !== undefined && wave.upTo === open?.upTo;
   if (open === undefined) return waves[0] ?? ALL_AT_ONCE;
+  // The open wave is known by its share, because an edit of the policy may have moved it.
   const openIndex = isOpen(waves[rollout.wave]) ? rollout.wave : waves.findIndex(isOpen);
   const next =
     openIndex >= 0 ? waves[openIndex + 1] : waves.find((wave) => reachesFurther(snapshot, wave));
@@ -75,4 +77,14 @@ export function reachesFurther(snapshot: Snapshot, { upTo }: Pick<Wave, 'upTo'>)
 export function findOpenWave({ policy, rollout }: Snapshot): Wave | undefined {
   const upTo = rollout.waves.at(-1)?.upTo;
   return policy.waves.find((wave) => wave.upTo === upTo);
+}
+
+/**
+ * A pod that was made in this wave, and did not get the candidate, is not replaced for this long.
+ * Otherwise pods would be replaced in a loop while the webhook cannot reach the leader.
+ */
+export const MIN_POD_AGE_MS: Millis = 60_000;
+
+export function wasJustCreatedInWave({ now, rollout }: Snapshot, { bornAt }: TargetPod): boolean {
+  return bornAt >= (rollout.waves.at(-1)?.openedAt ?? 0) && now < bornAt + MIN_POD_AGE_MS;
 }

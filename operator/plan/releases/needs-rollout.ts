@@ -13,9 +13,9 @@ import type {
   Revision,
   TargetPod,
 } from '../../../lib/model/situation.ts';
-import { isPinnedTo } from '../pods/state.ts';
+import { isPinnedTo } from '../pods/pod-revision.ts';
 import type { Facts, Release } from '../snapshot.ts';
-import { awaitsEditUntil, isJustEdited } from './pairing.ts';
+import { isAwaitingEdit, isJustEdited } from './pairing.ts';
 
 /** With these faults we cannot know what the pods should get, so no workload waits for us. */
 const OUR_FAULTS: readonly SourceFault[] = [
@@ -75,7 +75,7 @@ function needsFirstRollout(
   past: WorkloadPast,
 ): Need {
   const { policy, stable, now } = facts;
-  if (now < awaitsEditUntil(release)) return 'cannot tell yet';
+  if (isAwaitingEdit(release, now)) return 'cannot tell yet';
 
   // A person may need a restart while the sources have a refused edit. Its pods start on stable.
   // After a refused renewal, a restart asks for the new password, which may be valid by now.

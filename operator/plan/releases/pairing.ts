@@ -1,6 +1,9 @@
 /**
  * Helm, Flux and Argo CD apply a template and its config a moment apart, in any order. Each waits
- * briefly for the other, so that they roll out as one target.
+ * briefly for the other, so that they roll out as one target. For example, an edit at 10:00:00 waits
+ * until 10:00:02. If a template comes at 10:00:01, both begin then.
+ *
+ * `edited` has the times of the first and the last edit in a burst.
  */
 
 import type { Millis, Situation, Template } from '../../../lib/model/situation.ts';
@@ -20,56 +23,60 @@ const TOGETHER_MS: Millis = PAIR_MS + SECOND_MS;
 /** The longest wait for a controller to observe a change of its workload. */
 const CONTROLLER_TIMEOUT_MS: Millis = 30_000;
 
-/** Until when a new template waits for an edit. 0 if it does not wait. */
-export function awaitsEditUntil({ owner, template }: Pick<Release, 'owner' | 'template'>): Millis {
-  if (template.isBack || owner.ownPace !== undefined) return 0;
+type NewTemplate = Pick<Release, 'owner' | 'template'>;
+type EditTimes = NonNullable<Situation['edited']>;
+
+/** Until when a new template waits for an edit. Null if it is not waiting. */
+export function awaitsEditUntil({ owner, template }: NewTemplate, now: Millis): Millis | null {
+  if (template.isBack || owner.ownPace !== undefined) return null;
   // The creation time is rounded down by half a second, on average.
-  return template.since + PAIR_MS + SECOND_MS / 2;
+  const until = template.since + PAIR_MS + SECOND_MS / 2;
+  return now < until ? until : null;
 }
 
-/**
- * Until when an edit waits for a template, or null. Otherwise pods of the old template would get
- * it.
- */
+export function isAwaitingEdit(release: NewTemplate, now: Millis): boolean {
+  return awaitsEditUntil(release, now) !== null;
+}
+
+/** Until when an edit waits for a template. Null if it is not waiting. */
 export function awaitsTemplateUntil(snapshot: Snapshot): Millis | null {
-  const { edited, releases, now, isChanging } = snapshot;
-  if (edited === null) return null;
-  const cameWithEdit = ({ since }: Template) => edited.first < since + TOGETHER_MS;
-  const hasTemplateCome = releases.some(
-    ({ stage, template }) => stage !== 'passed' && cameWithEdit(template),
-  );
-  if (hasTemplateCome) return null;
+  const { edited, now, isChanging } = snapshot;
+  if (edited === null || hasTemplateSince(snapshot, edited.first - TOGETHER_MS)) return null;
   // A workload was changed, and its controller has yet to create the template.
   if (isChanging) return now < edited.last + CONTROLLER_TIMEOUT_MS ? now + SECOND_MS : null;
   const until = pairingEndsAt(snapshot, edited);
-  return now < until ? until : null;
+  return until !== null && now < until ? until : null;
+}
+
+function hasTemplateSince({ releases }: Snapshot, time: Millis): boolean {
+  return releases.some(({ stage, template }) => stage !== 'passed' && template.since > time);
 }
 
 /**
  * The wait counts from the last edit if a wrong start would cost a pod, or if a template is likely.
- * 0 if no template can come.
+ * Null if no template can come.
  */
-function pairingEndsAt(snapshot: Snapshot, edited: NonNullable<Situation['edited']>): Millis {
+function pairingEndsAt(snapshot: Snapshot, edited: EditTimes): Millis | null {
   const { driver, isReplacingNext, workloads } = snapshot;
   const costsPod = driver.replacesPods || isReplacingNext;
-  if (costsPod || isTemplateLikely(snapshot)) return edited.last + PAIR_MS;
+  const isTemplateLikely = snapshot.releases.length > 0 || hasPairedBefore(snapshot);
+  if (costsPod || isTemplateLikely) return edited.last + PAIR_MS;
   // This may be the first release of an app that reloads. A busy writer must not prolong that wait.
   const mayRelease = workloads.some(
     ({ templates, ownPace }) => templates.length > 0 && ownPace === undefined,
   );
-  return mayRelease ? edited.first + PAIR_MS : 0;
+  return mayRelease ? edited.first + PAIR_MS : null;
 }
 
-/** Content and templates have changed together before, or a template is changing now. */
-function isTemplateLikely({ releases, stable, state: { earlier } }: Snapshot): boolean {
-  if (releases.length > 0) return true;
-
-  // The history has the latest target first, and stable came after that one.
-  const successors = [stable, ...earlier.map(({ revision }) => revision)];
-  return earlier.some(({ templates, revision }, i) => {
+/** Whether an earlier release changed the content, too. Walks back in time from stable. */
+function hasPairedBefore({ stable, state }: Snapshot): boolean {
+  let nextRevision = stable;
+  for (const { templates, revision } of state.earlier) {
     const wasEndedByRelease = templates !== null;
-    return wasEndedByRelease && revision !== successors[i];
-  });
+    if (wasEndedByRelease && revision !== nextRevision) return true;
+    nextRevision = revision;
+  }
+  return false;
 }
 
 export function isJustEdited({ edited, now }: Facts): boolean {
@@ -81,6 +88,8 @@ export function cameWithLastEdit({ edited }: Facts, { since }: Template): boolea
 }
 
 /** The times at which a release stops waiting for its other half. */
-export function pairingTimes({ releases, edited }: Snapshot): readonly (Millis | null)[] {
-  return releases.flatMap((it) => [awaitsEditUntil(it), edited && edited.last + PAIR_MS]);
+export function pairingTimes({ releases, edited, now }: Snapshot): readonly (Millis | null)[] {
+  if (releases.length === 0) return [];
+  const times = releases.map((release) => awaitsEditUntil(release, now));
+  return edited === null ? times : [...times, edited.last + PAIR_MS];
 }

@@ -6,13 +6,11 @@
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
+import { wasEverReady } from '../pods/pod-health.ts';
+import { departsWithCandidate } from '../pods/pod-revision.ts';
 import { countReached } from '../pods/shares.ts';
-import {
-  departsWithCandidate,
-  servingDetached,
-  unreportedPods,
-  wasEverReady,
-} from '../pods/state.ts';
+import { unreportedPods } from '../pods/sidecar-reports.ts';
+import { servingDetached } from '../pods/state.ts';
 import { isActive } from '../rollout.ts';
 import type { Release, Snapshot } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
@@ -57,8 +55,12 @@ export function allowedInRelease(snapshot: Snapshot, release: Release): number {
 /**
  * Pods of older templates that got the candidate before the new template came. They go back first.
  */
-export function countOldCanaries(snapshot: Snapshot, { owner, driver, template }: Release): number {
-  const { pods, candidate, stable } = snapshot;
+export function countOldCanaries(
+  snapshot: Snapshot,
+  { owner, driver, template }: Release,
+  pods: readonly TargetPod[] = snapshot.pods,
+): number {
+  const { candidate, stable } = snapshot;
   if (candidate === null || candidate === stable) return 0;
   const isOfOldSet = (pod: TargetPod) => driver.keepsOldTemplate && pod.template !== template.name;
   const attached = pods

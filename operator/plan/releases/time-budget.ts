@@ -9,8 +9,8 @@
 import type { Millis } from '../../../lib/model/policy.ts';
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Owner } from '../../../lib/model/situation.ts';
-import { mustRunAlone } from '../pods/nothing-to-protect.ts';
 import { countReached } from '../pods/shares.ts';
+import { mustRunAlone } from '../pods/spare.ts';
 import { bakingSince } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 
@@ -36,7 +36,9 @@ export function affordableBakeMs(snapshot: Snapshot): Millis {
 function remainingStartsMs({ policy, rollout }: Snapshot, owner: Owner, bakeStart: Millis): Millis {
   const podsAtOnce = Math.max(1, owner.surge + owner.unavailable);
   const reach = policy.waves.map(({ upTo }) => countReached(upTo, owner.wanted));
-  const rounds = reach.map((pods, i) => Math.ceil((pods - (reach[i - 1] ?? 0)) / podsAtOnce));
+  // Waves that reach 1, 4 and 10 pods add 1, 3 and 6. With 2 at once, they take 1, 2 and 3 rounds.
+  const added = reach.map((pods, wave) => pods - (reach[wave - 1] ?? 0));
+  const rounds = added.map((pods) => Math.ceil(pods / podsAtOnce));
 
   // A wave that adds no pod continues the bake of the wave before it.
   const measured = rounds.findLastIndex((count, wave) => count > 0 && wave <= rollout.wave);

@@ -6,10 +6,11 @@
 import { openedWaves } from '../../../lib/model/progress.ts';
 import type { Acknowledged, Actions, Attribution } from '../../../lib/model/situation.ts';
 import { sayAction } from '../../../lib/model/words.ts';
-import { causeOf, currentRestart } from '../causes.ts';
+import { currentRestart } from '../causes.ts';
 import { nextWave } from '../pods/waves.ts';
 import { isActive, type Rollout, type State } from '../rollout.ts';
-import { hasCandidate, liveRevision, type Snapshot, type View } from '../snapshot.ts';
+import { hasCandidate, type View } from '../snapshot.ts';
+import { undoneInCandidate } from './open-wave.ts';
 import { failCandidate } from './roll-back.ts';
 
 /**
@@ -33,47 +34,6 @@ export function acknowledgeAction(view: View): State | null {
     if (given !== null && !isAlreadyRecorded(given, last)) return applyAction(view, action, given);
   }
   return null;
-}
-
-/** The user who approved or promoted the next wave, or null. */
-export function findApprover(rollout: Rollout): string | null {
-  const wave = openedWaves(rollout) + 1;
-  const approve = findAccepted(rollout, 'approve');
-  return approve?.wave === wave ? approve.by : findPromoter(rollout);
-}
-
-/**
- * The user whose promotion covers the next wave, or null. A promotion skips bakes and gates, also
- * those of the last wave.
- */
-export function findPromoter(rollout: Rollout): string | null {
-  const promote = findAccepted(rollout, 'promote');
-  if (promote === undefined) return null;
-  // A promotion that names no wave covers them all.
-  const coversNextWave = promote.wave === null || promote.wave > openedWaves(rollout);
-  return coversNextWave ? promote.by : null;
-}
-
-/**
- * The undone change that the first wave would bring back. A retry and an undo ask for their content
- * by name, so they need no approval for it.
- */
-export function undoneInCandidate({
-  rollout,
-  candidate,
-  source,
-  broughtBack,
-}: Snapshot): string | undefined {
-  if (rollout.kind !== 'Pending' || causeOf(rollout).isNamedByPerson) return undefined;
-  return liveRevision(source) === candidate ? broughtBack : undefined;
-}
-
-export function isAborted(rollout: Rollout): boolean {
-  return findAccepted(rollout, 'abort') !== undefined;
-}
-
-function findAccepted({ heard }: Rollout, action: Acknowledged['verb']): Acknowledged | undefined {
-  return heard.find((entry) => entry.verb === action && entry.refused === null);
 }
 
 function isAlreadyRecorded(
@@ -154,7 +114,16 @@ function whyRefused(view: View, action: Acknowledged['verb'], wave: number | nul
   if (action === 'abort' && currentRestart(rollout))
     return 'the content stays the same, so there is no way back: pause the rollout';
   if (action === 'abort' || action === 'pause') return null;
-  const opened = openedWaves(rollout);
+  return whyWaveCannotOpen(view, action, wave);
+}
+
+/** `wave` counts from 1. It is null if the action names no wave. */
+function whyWaveCannotOpen(
+  view: View,
+  action: 'promote' | 'approve',
+  wave: number | null,
+): string | null {
+  const opened = openedWaves(view.rollout);
   const { waves } = view.policy;
   if (wave !== null && wave <= opened) return `wave ${wave} is open already`;
   // If the policy was edited, more waves may be open than it has now.

@@ -1,65 +1,24 @@
 /**
- * "Adopts" a target: makes it stable without a rollout. That happens in four cases:
- * - A new policy needs its first stable target. If its pods run other content, a rollout begins.
- * - The first rollout has no pod left to test its candidate.
+ * "Adopts" a target: makes it stable without a rollout, because Kubernetes has delivered it already.
  * - Kubernetes has finished a release that we did not hold to waves.
  * - The kubelet delivers the edit, because no pod of a generated policy has a working sidecar.
+ *
+ * A new policy adopts a target too: see first-stable.ts.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { ReasonCode } from '../../../lib/model/reasons.ts';
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
-import {
-  byOwner,
-  followsLiveSources,
-  hasLostReadiness,
-  isCutOff,
-  isFailing,
-  isServing,
-  startedPods,
-  unreportedPods,
-} from '../pods/state.ts';
+import { isFailing, isServing } from '../pods/pod-health.ts';
+import { followsLiveSources, isCutOff } from '../pods/sidecar-reports.ts';
+import { byOwner } from '../pods/state.ts';
 import { isEditHidden } from '../renewals.ts';
-import { endAs, type State } from '../rollout.ts';
-import {
-  type ActiveView,
-  hasCandidate,
-  liveRevision,
-  pendingEdit,
-  type View,
-} from '../snapshot.ts';
+import type { State } from '../rollout.ts';
+import { hasCandidate, liveRevision, pendingEdit, type View } from '../snapshot.ts';
 import { isSameTarget, targetOf } from '../targets.ts';
-import { createView } from '../view.ts';
 import { holdForPair } from './pacing.ts';
-import { startIfAllowed } from './start.ts';
 import { succeed } from './succeed.ts';
 import { withMarksUsed } from './urgency.ts';
-
-/**
- * A policy without a stable target takes the sources' revision if no pod runs another one.
- * Otherwise it takes `bootable`: the stable revision that an earlier policy left behind.
- */
-export function findFirstStable(view: View, live: Revision): State | null {
-  const { bootable, situation } = view;
-  if (unreportedPods(view).length > 0) return null;
-  if (bootable === null || servesOnly(view, live)) {
-    const needsRollout = runsOtherThan(view, live) || isQuarantined(view, live);
-    // Adopting changes no pod, so it is safe to recreate a policy, or to add one to running pods.
-    return needsRollout ? startIfAllowed(view, live) : adopt(view, live, 'Adopted');
-  }
-  // Without this stable, all new pods would start on the sources' content at once.
-  const restored = adopt(view, bootable, 'AdoptedAgain');
-  if (live === bootable) return restored;
-  return startIfAllowed(createView(situation, restored), live) ?? restored;
-}
-
-/**
- * No started pod is left to test the first candidate, and new pods are waiting for a stable target.
- */
-export function adoptCandidate(view: ActiveView): State {
-  const rollout = endAs(view.rollout, { kind: 'Idle', outcome: 'Aborted' });
-  return { ...adopt(view, view.candidate, 'AdoptedUnproved'), rollout };
-}
 
 /**
  * Kubernetes rolled a new pod spec out on the live content, while the leader or the webhook was
@@ -138,30 +97,11 @@ function doNewestPodsReadLive(view: View): boolean {
   return pods.length > 0 && pods.every((pod) => followsLiveSources(view, pod));
 }
 
-function adopt(
+export function adopt(
   view: View,
   revision: Revision,
   reason: Extract<ReasonCode, `Adopted${string}`>,
 ): State {
   const stable = { ...targetOf(view, revision), since: view.now };
   return { ...withMarksUsed(view), stable, reasons: [{ reason, revision }] };
-}
-
-/** The revision has served on some pod, and no pod runs another one. */
-function servesOnly(view: View, revision: Revision): boolean {
-  const { pods, departed } = view;
-  // An only pod may be the canary of a rollout that was forgotten. If it never served, it proves
-  // nothing.
-  const onRevision = startedPods(pods).filter(({ running }) => running?.revision === revision);
-  const hasServed = onRevision.some((pod) => isServing(pod) || hasLostReadiness(pod));
-  const isOtherDeparting = departed.some(
-    ({ state, on }) => state === 'serving' && !on.includes(revision),
-  );
-  return hasServed && !runsOtherThan(view, revision) && !isOtherDeparting;
-}
-
-function runsOtherThan({ pods }: View, revision: Revision): boolean {
-  return startedPods(pods).some(
-    ({ running }) => running?.revision != null && running.revision !== revision,
-  );
 }

@@ -9,17 +9,11 @@ import { isByPerson, isHealthFailure, isUnproved } from '../../../lib/model/reas
 import type { Millis, Quarantined, StartCause } from '../../../lib/model/situation.ts';
 import { causeOf } from '../causes.ts';
 import { isStableDown } from '../pods/cure.ts';
-import { wasUnhealthyBefore } from '../pods/evidence.ts';
-import { findLostNodeFailure } from '../pods/lost.ts';
-import { findOtherCause } from '../pods/other-cause.ts';
-import { isServing, startedPods, UNREADY_MS } from '../pods/state.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { isRenewal, rollsOutWith } from '../renewals.ts';
-import { lastFailure, type State } from '../rollout.ts';
 import { hasExpiredCertificate, liveRevision, type Snapshot, type View } from '../snapshot.ts';
 import { isSameTarget, targetOf } from '../targets.ts';
-import { findPersistingFailure } from './before-and-after.ts';
-import { addToQuarantine, cutFailure, reasonOfFailure } from './quarantine.ts';
+import { secondTryAt } from './second-try.ts';
 
 /** A refused renewal is tried this often while stable does not work. */
 const RENEWAL_RETRY_MS: Millis = 120_000;
@@ -59,14 +53,6 @@ function mayRescue(view: View, { revision, reason, isFinal }: Quarantined): bool
   return isHealthFailure(reason) && !isFinal && isStableDown(view);
 }
 
-/** When the pods will have been healthy for long enough. Null while half of them are not Ready. */
-export function secondTryAt(snapshot: Snapshot): Millis | null {
-  // The second canary is compared with the pod that went back, so the two must be of about the same
-  // age.
-  if (snapshot.quarantined.at(-1)?.reason === 'Suspected') return healthyAt(snapshot, 0);
-  return healthyAt(snapshot, Math.max(UNREADY_MS, snapshot.policy.waves[0]?.bakeMs ?? 0));
-}
-
 /** The quarantine holds targets, so content that failed in one pod spec is tried in another. */
 export function hasOtherTemplate(snapshot: Snapshot, failure: Quarantined): boolean {
   const { revision, reason } = failure;
@@ -77,50 +63,4 @@ export function hasOtherTemplate(snapshot: Snapshot, failure: Quarantined): bool
     return untried.some((it) => it.triedWith === null && rollsOutWith(snapshot, revision, it));
   // The content of a release that was undone has not failed.
   return reason === 'ReleaseUndone' || !isSameTarget(failure, targetOf(snapshot, revision));
-}
-
-/**
- * A pod that is not Ready for this long, while most others are Ready, has a problem of its own. It
- * no longer delays the second try.
- */
-const MAX_WAIT_FOR_POD_MS: Millis = 600_000;
-
-/**
- * Returns when the pods will have been Ready for `bakeMs`. An undecided edit is tried again at that
- * time. Null if at least half of the pods are not Ready. Pods that were unhealthy before the
- * rollout, such as standbys, do not count.
- */
-function healthyAt(
-  { pods: allPods, rollout, quarantined }: Snapshot,
-  bakeMs: Millis,
-): Millis | null {
-  const pods = startedPods(allPods).filter(
-    (pod) => !wasUnhealthyBefore(pod, rollout.startedAt ?? 0),
-  );
-  const unhealthy = pods.filter((pod) => !isServing(pod));
-  if (unhealthy.length > 0 && unhealthy.length >= pods.length / 2) return null;
-  const settledTimes = pods.map((pod) => {
-    const { pin, readySince = 0, unreadySince, bornAt } = pod;
-    return unhealthy.includes(pod)
-      ? (unreadySince ?? bornAt) + MAX_WAIT_FOR_POD_MS
-      : (pin?.readyAt ?? readySince);
-  });
-  const failedAt = quarantined.at(-1)?.at ?? 0;
-  return settledTimes.reduce((last, at) => Math.max(last, at), failedAt) + bakeMs;
-}
-
-/**
- * Changes the last failure to `Undecided` if pods on stable turn out to be unhealthy, too. The
- * target is then tried once more when they are healthy. Null for no change.
- */
-export function reconsiderFailure(snapshot: Snapshot): State | null {
-  const otherCause =
-    findOtherCause(snapshot) ?? findPersistingFailure(snapshot) ?? findLostNodeFailure(snapshot);
-  const last = lastFailure(snapshot);
-  if (otherCause === null || last === undefined) return null;
-  const failure = cutFailure({ ...otherCause, reason: 'Undecided' });
-  return {
-    ...addToQuarantine({ now: last.at }, snapshot.state, last, failure),
-    reasons: [reasonOfFailure(last.revision, failure)],
-  };
 }

@@ -18,9 +18,9 @@ import { nextInReleases } from '../drivers/release.ts';
 import { sayNextStart } from '../next-start.ts';
 import { sayLostPods } from '../pods/lost.ts';
 import { isLate } from '../pods/order.ts';
+import { runsCandidate } from '../pods/pod-revision.ts';
 import { settleDeadlines, whyReloadsWait } from '../pods/reload-budget.ts';
-import { runsCandidate } from '../pods/state.ts';
-import { whyReplacementsWait } from '../pods/stuck.ts';
+import { findObstacles, whyReplacementsWait } from '../pods/stuck.ts';
 import { bakingSince } from '../rollout.ts';
 import type { ActiveView, PodAnswer, Snapshot, View } from '../snapshot.ts';
 
@@ -29,8 +29,8 @@ export type Wait = {
   /** `pods`: some pods do not run the candidate yet. `bake`: all do, and the gates have to pass. */
   readonly stage: 'pods' | 'bake';
   readonly until: Millis | null;
-  /** The value to record: the start of the bake, or null if the bake has to begin again. */
-  readonly bakeStartedAt: Millis | null;
+  /** `reset`: the time that the wave has baked so far does not count. */
+  readonly bake: { readonly kind: 'running'; readonly since: Millis } | { readonly kind: 'reset' };
   readonly reasons: readonly Reason[];
 };
 
@@ -42,35 +42,37 @@ export function waitForAnswers(view: ActiveView): Wait {
     answer.kind === 'awaited' ? [{ pod, ...answer }] : [],
   );
   const stuck = findBlocker(view, awaited);
-  if (stuck !== null) return waitForPods(null, null, stuck);
+  if (stuck !== null) return waitAndResetBake(stuck);
 
   const deadlines = awaited.map(({ until }) => until);
   if (rollout.kind === 'Baking' && keepsBaking(view, awaited))
-    return waitForPods(earliest(deadlines), rollout.since, sayBaking(view, awaited));
-  return waitForPods(
-    earliest([...deadlines, ...settleDeadlines(view)]),
-    null,
-    sayRolling(view, awaited),
-  );
+    return waitAndKeepBake(view, sayBaking(view, awaited), earliest(deadlines));
+  const until = earliest([...deadlines, ...settleDeadlines(view)]);
+  return waitAndResetBake(sayRolling(view, awaited), until);
 }
 
 /** A cause that has nothing to do with the candidate, such as a quota. It pauses the deadline. */
 function findBlocker(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {
-  const outside = awaited.filter(({ isOutside }) => isOutside).map(({ message }) => message);
+  const pods = awaited.map(({ pod }) => pod);
+  const outside = sayOutsideCauses(view, awaited);
+  return (
+    sayNextStart(view, pods) ??
+    whyReplacementsWait(view, { outside, next: withoutCandidate(view, awaited) }) ??
+    whyReleasesWait(view)
+  );
+}
+
+function whyReleasesWait(view: ActiveView): Reason | null {
+  return findObstacles(view, { next: nextInReleases(view) });
+}
+
+function sayOutsideCauses(view: ActiveView, awaited: readonly AwaitedPod[]): readonly string[] {
+  const ofPods = awaited.filter(({ isOutside }) => isOutside).map(({ message }) => message);
   const paused = view.releases
     .filter(({ stage, owner }) => stage === 'open' && owner.isPaused)
     .map(({ owner }) => `${owner.name} is paused`);
   const isOnlyLostLeft = awaited.length === 0 && nextInReleases(view).length === 0;
-  const lost = isOnlyLostLeft ? sayLostPods(view) : [];
-  return (
-    sayNextStart(
-      view,
-      awaited.map(({ pod }) => pod),
-    ) ??
-    whyReplacementsWait(view, [...outside, ...paused, ...lost], withoutCandidate(view, awaited)) ??
-    // A release ignores PodDisruptionBudgets.
-    whyReplacementsWait({ ...view, budgets: [] }, [], nextInReleases(view))
-  );
+  return [...ofPods, ...paused, ...(isOnlyLostLeft ? sayLostPods(view) : [])];
 }
 
 /** The bake goes on while a pod restarts, or while new pods join. */
@@ -113,12 +115,20 @@ function sayAll(awaited: readonly AwaitedPod[]): string {
   return sentence(awaited.map(({ message }) => message));
 }
 
-export function waitForPods(
-  until: Millis | null,
-  bakeStartedAt: Millis | null,
+/** Waits for pods. The bake begins again when they all run the candidate. */
+export function waitAndResetBake(reason: Reason, until: Millis | null = null): Wait {
+  return { kind: 'wait', stage: 'pods', until, bake: { kind: 'reset' }, reasons: [reason] };
+}
+
+/** Waits for pods. A bake that is running goes on meanwhile. */
+export function waitAndKeepBake(
+  { rollout }: ActiveView,
   reason: Reason,
+  until: Millis | null,
 ): Wait {
-  return { kind: 'wait', stage: 'pods', until, bakeStartedAt, reasons: [reason] };
+  if (rollout.kind !== 'Baking') return waitAndResetBake(reason, until);
+  const bake = { kind: 'running', since: rollout.since } as const;
+  return { kind: 'wait', stage: 'pods', until, bake, reasons: [reason] };
 }
 
 /**

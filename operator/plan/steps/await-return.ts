@@ -1,48 +1,25 @@
 /** Waits until the pods of a failed rollout are back on stable. pods/assign.ts sends them back. */
 
-import { joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
-import type { Reason, Revision, TargetPod } from '../../../lib/model/situation.ts';
+import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { earliest, sentence } from '../../../lib/model/words.ts';
 import { readAnswer } from '../pods/answer.ts';
 import { hasRefused } from '../pods/attempts.ts';
-import { findAwaitedSuccessors } from '../pods/replacement-budget.ts';
-import {
-  returnsAtOnce,
-  isFailing,
-  reportsDeadline,
-  runsStable,
-  startedPods,
-  unreportedPods,
-} from '../pods/state.ts';
-import { whyReplacementsWait } from '../pods/stuck.ts';
-import { endAs, lastFailure, type State } from '../rollout.ts';
-import {
-  pendingEdit,
-  type PodAnswer,
-  type StepResult,
-  type View,
-  withReasons,
-} from '../snapshot.ts';
-import { isAborted } from './actions.ts';
+import { isFailing } from '../pods/pod-health.ts';
+import { returnsAtOnce } from '../pods/pod-revision.ts';
+import { reportsDeadline, unreportedPods } from '../pods/sidecar-reports.ts';
+import { startedPods } from '../pods/state.ts';
+import { endAs, type State } from '../rollout.ts';
+import { type PodAnswer, type StepResult, type View, withReasons } from '../snapshot.ts';
+import { isAborted } from './accepted-actions.ts';
 import { describeDepartedOffStable } from './pods-behind.ts';
-import { recallFailure } from './quarantine.ts';
-
-/** Each reconcile adds these reasons again while they apply. */
-const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set([
-  'RevisionComesNext',
-  'PodsWait',
-  'BudgetExhausted',
-]);
+import { sayLastFailure, sayStranded, sayWaiting, whyGoingBack } from './rollback-reasons.ts';
 
 /** Returning → Idle, when no pod is awaited any more. */
 export function awaitReturn(view: View, stable: Revision): StepResult {
   const { state, source, pods } = view;
   if (unreportedPods(view).length > 0) return { state, wakeAt: reportsDeadline(view) };
   const returning = startedPods(pods).filter((pod) => hasToReturn(view, pod, stable));
-  // A pod is back when it has applied stable. Whether it is healthy there does not matter here.
-  const answers = returning.map((pod) =>
-    readAnswer(view, { ...pod, ready: true, startedAt: [] }, stable),
-  );
+  const answers = returning.map((pod) => readAnswerIgnoringHealth(view, pod, stable));
   const awaited = returning.filter((_, i) => answers[i]?.kind === 'awaited');
   const deadline = earliest(answers.map((it) => (it.kind === 'awaited' ? it.until : null)));
   const isWaiting = awaited.length > 0 || describeDepartedOffStable(view, stable).length > 0;
@@ -54,6 +31,11 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
     return withReasons(state, [{ reason: source.reason, text: source.message }]);
   if (isWaiting) return withReasons(state, sayWaiting(view, stable, awaited), deadline);
   return { state: recordOutcome(view, stable, answers), wakeAt: view.now };
+}
+
+/** A pod is back when it has applied stable, even if it is unready or restarts there. */
+function readAnswerIgnoringHealth(view: View, pod: TargetPod, stable: Revision): PodAnswer {
+  return readAnswer(view, { ...pod, ready: true, startedAt: [] }, stable);
 }
 
 function recordOutcome(view: View, stable: Revision, answers: readonly PodAnswer[]): State {
@@ -97,58 +79,4 @@ function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
 function isLeftToController(view: View, pod: TargetPod): boolean {
   if (pod.role !== 'ignored' || !isFailing(pod, view)) return false;
   return view.releases.some(({ stage, owner }) => stage === 'passed' && owner.name === pod.owner);
-}
-
-/** Why the pods are going back, what stops them, and which revision begins afterwards. */
-function sayWaiting(
-  view: View,
-  stable: Revision,
-  awaited: readonly TargetPod[],
-): readonly Reason[] {
-  const { state, source } = view;
-  const stuck = whyReplacementsWait(view, sayFailingSuccessors(view), awaited);
-  const next = pendingEdit(view);
-  return joinReasons(
-    source.kind === 'present' ? whyGoingBack(state, stable) : state.reasons,
-    stuck === null ? [] : [stuck],
-    next === null ? [] : [{ reason: 'RevisionComesNext', revision: next }],
-  );
-}
-
-/** A detached pod serves until its successor is Ready, and no deadline ends that wait. */
-function sayFailingSuccessors(view: View): readonly string[] {
-  return view.owners
-    .flatMap((owner) => findAwaitedSuccessors(view, owner))
-    .filter((pod) => runsStable(pod, view) && isFailing(pod, view))
-    .map(({ name }) => `the rollback waits until ${name} is Ready on stable, or for a fix`);
-}
-
-/**
- * The reasons with which the rollout ended. They are built again if a fault of the sources has
- * replaced them in the meantime.
- */
-function whyGoingBack(state: State, stable: Revision): readonly Reason[] {
-  const reasons = state.reasons.filter(({ reason }) => !TRANSIENT_REASONS.has(reason));
-  // Of the reasons that are left, only a fault of the sources has the phase Paused.
-  const wereReplacedByFault = phaseOf(reasons) === 'Paused';
-  if (!wereReplacedByFault) return reasons;
-  return sayLastFailure(state) ?? [{ reason: 'GoingBack', revision: stable }];
-}
-
-function sayLastFailure(state: State): readonly Reason[] | null {
-  const last = lastFailure(state);
-  return last === undefined ? null : [recallFailure(state, last)];
-}
-
-/** Only a person can take a refused change of `env` or `args` out of a StatefulSet or DaemonSet. */
-function sayStranded(view: View): readonly string[] {
-  const hasOnlyTemplateFailed = lastFailure(view)?.revision === view.stable;
-  if (!hasOnlyTemplateFailed) return [];
-  const refused = view.releases
-    .filter(({ stage, driver }) => stage === 'waiting' && !driver.keepsOldTemplate)
-    .filter(({ template, from }) => template.inlineConfig !== from.inlineConfig)
-    .map(({ template }) => template.name);
-  return view.pods
-    .filter(({ template = '' }) => refused.includes(template))
-    .map(({ name }) => `${name} keeps the refused env or args`);
 }

@@ -6,7 +6,8 @@
 
 import type { BaselinePlan, Failure, Measure, Millis } from '../../../lib/model/situation.ts';
 import { causeOf, currentRestart } from '../causes.ts';
-import { isServing, startedPods } from '../pods/state.ts';
+import { isServing } from '../pods/pod-health.ts';
+import { startedPods } from '../pods/state.ts';
 import { ALL_AT_ONCE, openBakeMs, reachesFurther } from '../pods/waves.ts';
 import { isActive, lastFailure } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';

@@ -7,13 +7,15 @@ import { isUnproved, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Quarantined, Reason, Revision } from '../../../lib/model/situation.ts';
 import { earliest, sentence } from '../../../lib/model/words.ts';
 import { settleDeadlines } from '../pods/reload-budget.ts';
-import { areAllUnmanaged, reportsDeadline, startedPods, unreportedPods } from '../pods/state.ts';
+import { reportsDeadline, unreportedPods } from '../pods/sidecar-reports.ts';
+import { areAllUnmanaged, startedPods } from '../pods/state.ts';
 import { NO_ROLLOUT, type State } from '../rollout.ts';
 import { type StepResult, type View, withReasons } from '../snapshot.ts';
-import { hasOtherTemplate, secondTryAt } from './another-try.ts';
+import { hasOtherTemplate } from './another-try.ts';
 import { holdBeforeStart } from './holds.ts';
 import { withPodsBehind } from './pods-behind.ts';
 import { recallFailure } from './quarantine.ts';
+import { secondTryAt } from './second-try.ts';
 
 /** Changes only the reasons. If the sources could not be read, the last reasons stay. */
 export function reportIdle(view: View): StepResult {
@@ -43,7 +45,7 @@ function reportPendingRevision(view: View, revision: Revision): StepResult {
   if (failed !== undefined) return reportFailure(view, failed);
 
   const hold = holdBeforeStart(view);
-  // The first stable target is chosen when the sidecars have said what they run: see adopt.ts.
+  // The first stable target is chosen when the sidecars have said what they run: see first-stable.ts.
   const awaitsFirstReports = stable === null && (hold === null || unreportedPods(view).length > 0);
   if (awaitsFirstReports)
     return withReasons(state, [{ reason: 'AwaitingReports' }], reportsDeadline(view));

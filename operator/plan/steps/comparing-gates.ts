@@ -69,11 +69,8 @@ function weighComparison(
   const { kind: _kind, at: _at, state, ...details } = last;
   if (state === 'not judged') return judgeWithoutData(view, gate, last.message);
 
-  // A gate of the kind `values` queries Prometheus. The gate `errors` reads the pods directly.
-  const isScraped = gate.kind === 'values';
-  const extraMs = timeForEvidenceMs(view, last, isScraped);
-  const until = watchedSince(view) + (isScraped ? SCRAPE_LAG_MS : 0) + (extraMs ?? 0);
-  if (extraMs !== null && view.now < until)
+  const until = gathersEvidenceUntil(view, gate, last);
+  if (until !== null && view.now < until)
     return { gate: gate.name, kind: 'wait', ...details, until };
   const hasFailed = state === 'suspect' || state === 'certain';
   return { gate: gate.name, kind: hasFailed ? 'fail' : 'pass', ...details };
@@ -103,18 +100,21 @@ export function unjudged({ name }: Gate, message: string): GateVerdict {
   return { gate: name, kind: 'pass', message, isUnjudged: true };
 }
 
-/** How long the gate may gather evidence in this state. Null if the state decides at once. */
-function timeForEvidenceMs(
+/** Until when the gate may put its verdict off. Null if the comparison decides at once. */
+function gathersEvidenceUntil(
   view: View,
+  gate: Gate,
   { state, isAgainstBefore }: Comparison,
-  isScraped: boolean,
 ): Millis | null {
-  if (state === 'rising') return 2 * openBakeMs(view);
+  // A gate of the kind `values` queries Prometheus. The gate `errors` reads the pods directly.
+  const isScraped = gate.kind === 'values';
+  const since = watchedSince(view) + (isScraped ? SCRAPE_LAG_MS : 0);
+  if (state === 'rising') return since + 2 * openBakeMs(view);
   if (state !== 'suspect') return null;
   // A second try tells a warm-up apart only if it reads a pod on stable. Otherwise time has to tell.
   const readsStablePods = !isScraped && !isAgainstBefore;
   const usesSecondTry = causeOf(view.rollout).comparesFreshPods || hasSecondTry(view);
-  return usesSecondTry && readsStablePods ? null : longestComparisonMs(view);
+  return usesSecondTry && readsStablePods ? null : since + longestComparisonMs(view);
 }
 
 export function longestComparisonMs(view: View): Millis {

@@ -6,8 +6,8 @@
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { countMissing } from '../pods/missing.ts';
-import { mustRunAlone } from '../pods/nothing-to-protect.ts';
-import { isPinnedTo } from '../pods/state.ts';
+import { isPinnedTo } from '../pods/pod-revision.ts';
+import { mustRunAlone } from '../pods/spare.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { countUnreleased } from '../releases/reach.ts';
 import { recordsOfRollout } from '../releases/release-records.ts';

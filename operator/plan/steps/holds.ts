@@ -9,18 +9,15 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Millis, Situation, TargetPod } from '../../../lib/model/situation.ts';
 import { formatTime } from '../../../lib/model/words.ts';
 import { type Cause, CAUSES, currentCause, currentRestart } from '../causes.ts';
 import { isRevert } from '../earlier-targets.ts';
-import { currentNoRoom } from '../pods/no-room.ts';
-import { isSince } from '../pods/state.ts';
-import { unpinnedSince } from '../pods/unpinned.ts';
 import { isRenewal } from '../renewals.ts';
 import { isActive } from '../rollout.ts';
 import { type ActiveSnapshot, hasCandidate, type Snapshot } from '../snapshot.ts';
 import { staysOnCandidateAfter } from '../way-back.ts';
-import { type Hold, holdUntil, holdIndefinitely } from './hold.ts';
+import { type Hold, holdIndefinitely, holdUntil } from './create-hold.ts';
+import { holdByConflict, holdByNoRoom, holdBySources, holdByUnpinnedPods } from './fault-holds.ts';
 import { finishesFirst, hasWorkloadMovedOn, newerRevision } from './next-revision.ts';
 import {
   holdByEditRate,
@@ -93,40 +90,6 @@ function pauseOfRollout({ rollout }: Snapshot): Hold | null {
   return holdIndefinitely({ reason: 'RolloutPaused', by: pause.by, text: pause.reason ?? '' });
 }
 
-/**
- * These reasons hold an edit. They do not hold an undo, which goes to a revision that the pods have
- * run before.
- */
-export function holdsOnlyTheEdit({
-  reason,
-}: Situation['source'] & { readonly kind: 'held' }): boolean {
-  return (
-    reason === 'PreflightRunning' || reason === 'PreflightFailed' || reason === 'RevisionsTooLarge'
-  );
-}
-
-/** The pods belong to an older policy, so no rollout can move them, whatever its cause. */
-function holdByConflict({ source }: Snapshot): Hold | null {
-  if (source.kind !== 'held' || source.reason !== 'PolicyConflict') return null;
-  return holdIndefinitely({ reason: source.reason, text: source.message });
-}
-
-/** A fault of the sources holds each rollout that needs their content. */
-function holdBySources({ source }: Snapshot, { restart, bypassesSources }: Cause): Hold | null {
-  if (source.kind !== 'held' || restart !== null) return null;
-  if (bypassesSources && holdsOnlyTheEdit(source)) return null;
-  return holdIndefinitely({ reason: source.reason, text: source.message });
-}
-
-function holdByNoRoom(snapshot: Snapshot): Hold | null {
-  const noRoom = currentNoRoom(snapshot);
-  if (noRoom === null) return null;
-  return holdUntil(
-    { reason: 'NoRoom', text: noRoom.message, at: formatTime(noRoom.until) },
-    noRoom.until,
-  );
-}
-
 /** The candidate has failed. It waits for a person, or for its pods to recover. */
 function holdByFailure(snapshot: Snapshot): Hold | null {
   const { state, rollout } = snapshot;
@@ -171,46 +134,4 @@ function holdByNextTemplate(snapshot: Snapshot): Hold | null {
   const revision = newerRevision(snapshot) ?? candidate;
   const { reasons = [], until = null } = holdBeforeStart(snapshot) ?? {};
   return { reasons: [{ reason: 'RevisionComesNext', revision }, ...reasons], until };
-}
-
-/**
- * The webhook did not pin a new pod. Each further replacement would create another pod that reads
- * the live objects.
- */
-function holdByUnpinnedPods({ pods, now, candidate, rollout }: Snapshot): Hold | null {
-  const { startedAt } = rollout;
-  if (candidate === null || startedAt === null) return null;
-  const successor = findUnpinnableSuccessor(pods, startedAt);
-  if (successor !== undefined) {
-    const text = `${successor.name} reads the live objects: ${successor.pin?.unpinnable}`;
-    return holdIndefinitely({ reason: 'PodUnpinnable', text });
-  }
-  const unpinned = unpinnedSince(pods, startedAt);
-  if (unpinned === null) return null;
-  const { reason, nextTestAt } = unpinned;
-  return now < nextTestAt ? holdUntil(reason, nextTestAt) : holdIndefinitely(reason);
-}
-
-/** Only in a workload with managed pods can a new pod be the successor of one that we replaced. */
-function findUnpinnableSuccessor(pods: readonly TargetPod[], since: Millis): TargetPod | undefined {
-  const unpinnable = pods.filter(
-    (pod) => pod.pin?.unpinnable != null && isSince(pod.bornAt, since),
-  );
-  if (unpinnable.length === 0) return undefined;
-  const managedOwners = new Set(pods.filter(({ managed }) => managed).map(({ owner }) => owner));
-  return unpinnable.find(({ owner }) => managedOwners.has(owner));
-}
-
-/** Whether a pod that starts now gets the candidate, whatever the wave: see next-start.ts. */
-export function doAllStartOnCandidate(snapshot: Snapshot): boolean {
-  const { harm, rollout, releases, workloads, pods } = snapshot;
-  // An only pod is the canary anyway. It may be unable to start on stable.
-  const isOnlyPodStarting =
-    workloads[0]?.wanted === 1 && pods.length === 1 && pods[0]?.phase === 'booting';
-  const isOpen = isActive(rollout) && rollout.kind !== 'Pending';
-  // In a release, the content belongs to the template.
-  const isBareEdit = releases.every(({ stage }) => stage === 'passed');
-  const isNeverReplaced = harm !== undefined;
-  if (!isNeverReplaced && !isOnlyPodStarting) return false;
-  return isOpen && isBareEdit && currentHold(snapshot) === null;
 }

@@ -4,36 +4,23 @@
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
-import type {
-  DepartedPod,
-  Failure,
-  GateVerdict,
-  Reason,
-  TargetPod,
-} from '../../../lib/model/situation.ts';
-import { baking, earliest, sayVerdict, sentence } from '../../../lib/model/words.ts';
+import type { DepartedPod, Failure, Reason, TargetPod } from '../../../lib/model/situation.ts';
+import { earliest, sayVerdict, sentence } from '../../../lib/model/words.ts';
 import { causeOf, currentRestart } from '../causes.ts';
 import { type Evidence, failureOfAnswers, weighFailures } from '../pods/evidence.ts';
 import { sayLostPods } from '../pods/lost.ts';
 import { countMissing } from '../pods/missing.ts';
+import { departsWithCandidate } from '../pods/pod-revision.ts';
 import { allowedFailures } from '../pods/shares.ts';
-import {
-  areAllUnmanaged,
-  departsWithCandidate,
-  isSince,
-  reportsDeadline,
-  startedPods,
-  startDeadlines,
-  unreportedPods,
-} from '../pods/state.ts';
-import { whyReplacementsWait } from '../pods/stuck.ts';
-import { openBakeMs } from '../pods/waves.ts';
+import { reportsDeadline, unreportedPods } from '../pods/sidecar-reports.ts';
+import { areAllUnmanaged, isSince, startDeadlines, startedPods } from '../pods/state.ts';
+import { findObstacles } from '../pods/stuck.ts';
 import { countUnreleased } from '../releases/reach.ts';
-import { affordableBakeMs } from '../releases/time-budget.ts';
-import { bakingSince } from '../rollout.ts';
 import type { ActiveView } from '../snapshot.ts';
-import { type Wait, waitForAnswers, waitForPods } from './await-pods.ts';
+import { isPromoted } from './accepted-actions.ts';
+import { type Wait, waitAndKeepBake, waitAndResetBake, waitForAnswers } from './await-pods.ts';
 import { reasonOfFailedGates } from './comparing-gates.ts';
+import { judgeBake } from './judge-bake.ts';
 import { judgeGates } from './measured-gates.ts';
 
 /** Whether the rollout may go beyond the open wave. */
@@ -43,10 +30,10 @@ type WaveVerdict = { readonly kind: 'pass' } | Wait | Evidence;
  * Judges the open wave: first its pods, then the bake and its measured gates. A promotion skips
  * these gates.
  */
-export function judgeWave(view: ActiveView, isPromoted: boolean): WaveVerdict {
+export function judgeWave(view: ActiveView): WaveVerdict {
   const { pods, rollout, answers } = view;
   if (unreportedPods(view).length > 0)
-    return waitForPods(reportsDeadline(view), bakingSince(rollout), { reason: 'AwaitingReports' });
+    return waitAndKeepBake(view, { reason: 'AwaitingReports' }, reportsDeadline(view));
 
   const evicted = findEvicted(view);
   if (evicted !== null) return { kind: 'fail', failure: evicted };
@@ -55,12 +42,12 @@ export function judgeWave(view: ActiveView, isPromoted: boolean): WaveVerdict {
   const unreleased = countUnreleased(view);
   const isWaveEmpty = answers.length === 0 && unreleased === 0;
   if (isWaveEmpty) {
-    const reason = whyReplacementsWait(view, sayLostPods(view), []) ?? nobodyReached(pods);
-    return waitForPods(earliest(startDeadlines(view)), null, reason);
+    const reason = findObstacles(view, { outside: sayLostPods(view) }) ?? nobodyReached(pods);
+    return waitAndResetBake(reason, earliest(startDeadlines(view)));
   }
 
   const isBaking = rollout.kind === 'Baking';
-  const gates = isBaking && !isPromoted ? judgeGates(view) : [];
+  const gates = isBaking && !isPromoted(rollout) ? judgeGates(view) : [];
   const failedGates = gates.filter(({ kind }) => kind === 'fail');
   if (failedGates.length > 0) {
     const message = sentence(failedGates.map(sayVerdict));
@@ -70,7 +57,7 @@ export function judgeWave(view: ActiveView, isPromoted: boolean): WaveVerdict {
   const arePodsMissing = isLastWave(rollout) && !isBaking && countMissing(view) > 0;
   const isAnyAwaited = answers.some(({ answer }) => answer.kind === 'awaited');
   if (arePodsMissing || unreleased > 0 || isAnyAwaited) return waitForAnswers(view);
-  return judgeBake(view, gates, isPromoted);
+  return judgeBake(view, gates);
 }
 
 /** `rollout.forgiven` counts the failures that a person accepted by a promotion. */
@@ -81,40 +68,6 @@ function hasTooManyFailures({ policy, pods, rollout, answers }: ActiveView): boo
   const haveAllFailed = failures > 0 && failures === answers.length;
   const isForgiven = failures <= rollout.forgiven && !isLastWave(rollout);
   return failures > allowed || (haveAllFailed && !isForgiven);
-}
-
-/** All pods of the wave run the candidate, and no gate has failed. */
-function judgeBake(
-  view: ActiveView,
-  gates: readonly GateVerdict[],
-  isPromoted: boolean,
-): WaveVerdict {
-  const { policy, now, rollout, candidate } = view;
-  // If the clock was ahead when the bake began, the bake does not get longer.
-  const bakeStart = Math.min(bakingSince(rollout) ?? now, now);
-  // A gate that has a suspicion keeps the wave waiting below, whatever the budget says.
-  const until = bakeStart + Math.min(openBakeMs(view), affordableBakeMs(view));
-  const wait = {
-    kind: 'wait',
-    stage: 'bake',
-    bakeStartedAt: bakeStart,
-    reasons: [baking(candidate, rollout.wave, policy)],
-  } as const;
-  if (now < until) return { ...wait, until };
-  // Gates are measured only during a bake, so even a bake of 0 s has to begin.
-  const needsMeasurement = !isPromoted && policy.gates.some(({ kind }) => kind !== 'errors');
-  if (needsMeasurement && rollout.kind !== 'Baking') return { ...wait, until: now };
-  if (gates.every(({ kind }) => kind === 'pass')) return { kind: 'pass' };
-  const unjudgedGates = gates.filter(({ kind }) => kind === 'pause' || kind === 'unknown');
-  if (unjudgedGates.length === 0)
-    return { ...wait, until: earliest(gates.map((gate) => gate.until ?? null)) };
-  const needsPerson = unjudgedGates.some(({ kind }) => kind === 'pause');
-  const reason: Reason = { reason: 'GateUnknown', text: sentence(unjudgedGates.map(sayVerdict)) };
-  return {
-    ...wait,
-    until: null,
-    reasons: needsPerson ? [reason, { reason: 'AwaitingGateFix' }] : [reason],
-  };
 }
 
 /**
@@ -145,11 +98,7 @@ function judgeFailures(view: ActiveView): WaveVerdict {
   if (trial === null) return weighFailures(view, answers);
   const failure = failureOfAnswers(answers);
   if (trial.verdict === 'refuse') return { kind: 'fail', failure };
-  return waitForPods(null, null, {
-    reason: 'ComparingPods',
-    revision: candidate,
-    text: failure.message,
-  });
+  return waitAndResetBake({ reason: 'ComparingPods', revision: candidate, text: failure.message });
 }
 
 function endUndecidedTrial({ rollout, candidate }: ActiveView): Evidence {

@@ -4,8 +4,9 @@
 
 import type { Uid } from '../../../lib/model/policy.ts';
 import type { Measurement, Millis, TargetPod } from '../../../lib/model/situation.ts';
+import { runsCandidate, runsOrIsAskedFor, runsStable } from '../pods/pod-revision.ts';
 import { listSpares } from '../pods/spare.ts';
-import { runsOrIsAskedFor, runsCandidate, runsStable, startedPods } from '../pods/state.ts';
+import { startedPods } from '../pods/state.ts';
 import { bakingSince } from '../rollout.ts';
 import type { Snapshot, View } from '../snapshot.ts';
 

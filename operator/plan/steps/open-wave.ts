@@ -3,12 +3,12 @@
 import { openedWaves } from '../../../lib/model/progress.ts';
 import type { Reason } from '../../../lib/model/situation.ts';
 import { awaitingPods, countWave } from '../../../lib/model/words.ts';
-import { currentCause } from '../causes.ts';
+import { causeOf, currentCause } from '../causes.ts';
 import { countMissing } from '../pods/missing.ts';
 import { nextWave, reachesFurther } from '../pods/waves.ts';
 import { enter, type State } from '../rollout.ts';
-import type { ActiveSnapshot, Snapshot } from '../snapshot.ts';
-import { findApprover, undoneInCandidate } from './actions.ts';
+import { type ActiveSnapshot, liveRevision, type Snapshot } from '../snapshot.ts';
+import { findApprover } from './accepted-actions.ts';
 
 /** Pending or Baking → Rolling. If the wave reaches no further, its pods do not bake twice. */
 export function openWave(snapshot: ActiveSnapshot): State {
@@ -40,4 +40,18 @@ export function approvalNeeded(snapshot: Snapshot): readonly Reason[] | null {
   const text = undoneInCandidate(snapshot);
   if (text !== undefined) return [waits, { reason: 'BringsBackUndone', text }];
   return nextWave(snapshot).approval ? [waits] : null;
+}
+
+/**
+ * The undone change that the first wave would bring back. A retry and an undo ask for their content
+ * by name, so they need no approval for it.
+ */
+export function undoneInCandidate({
+  rollout,
+  candidate,
+  source,
+  broughtBack,
+}: Snapshot): string | undefined {
+  if (rollout.kind !== 'Pending' || causeOf(rollout).isNamedByPerson) return undefined;
+  return liveRevision(source) === candidate ? broughtBack : undefined;
 }

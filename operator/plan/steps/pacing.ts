@@ -12,7 +12,7 @@ import { awaitsEditUntil, awaitsTemplateUntil } from '../releases/pairing.ts';
 import { nextRenewalAt, waitsForEdit } from '../renewals.ts';
 import { isActive } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { type Hold, holdUntil, holdIndefinitely } from './hold.ts';
+import { type Hold, holdIndefinitely, holdUntil } from './create-hold.ts';
 
 /** The time from the beginning of a rollout until another edit may supersede it. */
 const SUPERSEDE_MS: Millis = 5_000;
@@ -30,21 +30,26 @@ const REFUSED_POLL_MS: Millis = 30_000;
 
 /** Slows down a burst of edits, or a writer in a loop. */
 export function holdByEditRate(snapshot: Snapshot): Hold | null {
-  const { policy, edited, now, rollout } = snapshot;
+  return holdByYoungRollout(snapshot) ?? holdForPair(snapshot) ?? holdForQuiet(snapshot);
+}
+
+function holdByYoungRollout(snapshot: Snapshot): Hold | null {
+  const { now, rollout } = snapshot;
   // Each rollout keeps its revision as an object. A writer in a loop must not fill the cluster with
   // them.
   const minAgeMs = snapshot.harm ? QUICK_SUPERSEDE_MS : SUPERSEDE_MS;
   const supersedableAt = (rollout.startedAt ?? 0) + minAgeMs;
   if (isActive(rollout) && rollout.failed === null && now < supersedableAt)
     return holdUntil({ reason: 'JustBegun' }, supersedableAt);
-  const pair = holdForPair(snapshot);
-  if (pair !== null) return pair;
-  const { quietMs, maxWaitMs } = policy.trigger;
-  if (edited !== null && quietMs > 0 && !isNextStart(snapshot)) {
-    const until = Math.min(edited.last + quietMs, edited.first + maxWaitMs);
-    if (now < until) return holdUntil({ reason: 'AwaitingQuiet' }, until);
-  }
   return null;
+}
+
+function holdForQuiet(snapshot: Snapshot): Hold | null {
+  const { policy, edited, now } = snapshot;
+  const { quietMs, maxWaitMs } = policy.trigger;
+  if (edited === null || quietMs <= 0 || isNextStart(snapshot)) return null;
+  const until = Math.min(edited.last + quietMs, edited.first + maxWaitMs);
+  return now < until ? holdUntil({ reason: 'AwaitingQuiet' }, until) : null;
 }
 
 /** An edit waits a moment for a template, and a template for an edit. */
@@ -54,8 +59,9 @@ export function holdForPair(snapshot: Snapshot): Hold | null {
   const templateUntil = isNextStart(snapshot) ? null : awaitsTemplateUntil(snapshot);
   if (templateUntil !== null) return holdUntil({ reason: 'AwaitingTemplate' }, templateUntil);
   const isUnedited = source.kind === 'present' && source.revision === stable;
-  const editUntil = Math.max(0, ...waitingReleases(snapshot).map(awaitsEditUntil));
-  return isUnedited && now < editUntil ? holdUntil({ reason: 'AwaitingEdit' }, editUntil) : null;
+  const waits = waitingReleases(snapshot).flatMap((it) => awaitsEditUntil(it, now) ?? []);
+  if (!isUnedited || waits.length === 0) return null;
+  return holdUntil({ reason: 'AwaitingEdit' }, Math.max(...waits));
 }
 
 export function holdByInterval({ policy, now, rollout }: Snapshot): Hold | null {

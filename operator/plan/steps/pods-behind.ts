@@ -13,7 +13,8 @@ import type {
 } from '../../../lib/model/situation.ts';
 import { earliest, firstNames } from '../../../lib/model/words.ts';
 import { isMidReload, settleDeadlines, whyReloadsWait } from '../pods/reload-budget.ts';
-import { isCutOff, reloadsInPlace, startedPods } from '../pods/state.ts';
+import { isCutOff } from '../pods/sidecar-reports.ts';
+import { reloadsInPlace, startedPods } from '../pods/state.ts';
 import { type StepResult, type View, withReasons } from '../snapshot.ts';
 import { currentStop } from './holds.ts';
 

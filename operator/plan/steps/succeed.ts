@@ -5,13 +5,13 @@ import type { Source } from '../../../lib/model/situation.ts';
 import { formatDuration } from '../../../lib/model/words.ts';
 import { causeOf } from '../causes.ts';
 import { historyAfterAdvance, historyAfterReturn } from '../earlier-targets.ts';
-import { isPinnedTo } from '../pods/state.ts';
+import { isPinnedTo } from '../pods/pod-revision.ts';
 import { openBakeMs } from '../pods/waves.ts';
 import { recordsOfRollout } from '../releases/release-records.ts';
 import { bakingSince, endAs, type State } from '../rollout.ts';
 import type { ActiveView } from '../snapshot.ts';
 import { NO_WAVES } from '../way-back.ts';
-import { findPromoter } from './actions.ts';
+import { findPromoter } from './accepted-actions.ts';
 import { quarantineUndone } from './roll-back.ts';
 
 export function succeed(view: ActiveView): State {

@@ -7,7 +7,8 @@ import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Failure, Millis, Uid } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
 import { currentRestart } from '../causes.ts';
-import { runsCandidate, startedPods } from '../pods/state.ts';
+import { runsCandidate } from '../pods/pod-revision.ts';
+import { startedPods } from '../pods/state.ts';
 import { openBakeMs } from '../pods/waves.ts';
 import type { ActiveSnapshot, ActiveView } from '../snapshot.ts';
 import { watchedSince } from './measurements.ts';
@@ -64,6 +65,7 @@ export function outageDeadline(view: ActiveView): Millis | null {
 /**
  * The time when the rollout fails for lack of progress: `deadline` after the last step of a pod, or
  * after the end of the last hold. A running bake counts as progress. Null if there are no pods.
+ * With a deadline of 10 minutes and a bake that ends at 10:05, that is 10:15.
  */
 export function progressDeadline(snapshot: ActiveSnapshot): Millis | null {
   const { policy, pods, now, rollout } = snapshot;

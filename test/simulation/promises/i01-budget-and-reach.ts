@@ -1,4 +1,4 @@
-import { REPORT_MS } from '../../../operator/plan/pods/state.ts';
+import { REPORT_MS } from '../../../operator/plan/pods/sidecar-reports.ts';
 import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
 import type { Assign } from '../../../lib/protocol/protocol.ts';
 import { rememberedIn } from '../../../lib/policy/policy-status.ts';

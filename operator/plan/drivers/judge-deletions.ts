@@ -1,0 +1,32 @@
+/**
+ * A StatefulSet or DaemonSet deletes its old pods as soon as it has a new template. To hold it to the
+ * waves, the webhook refuses those deletes. `unwanted` lists the pods that a controller would delete.
+ */
+
+import type { Deletion, Plan, UnwantedPod } from '../../../lib/model/situation.ts';
+import { isUnbounded } from '../releases/find-releases.ts';
+import { isAwaitingEdit } from '../releases/pairing.ts';
+import type { View } from '../snapshot.ts';
+
+/** Says which pods a StatefulSet or DaemonSet may delete. The webhook refuses the other deletes. */
+export function judgeDeletions({ unwanted = [], releases, rollout, now }: View): Plan['deletions'] {
+  const releaseByOwner = new Map(releases.map((it) => [it.owner.name, it]));
+  const judge = ({ owner, why }: UnwantedPod): Deletion => {
+    if (why === 'misplaced') return 'surplus';
+    const release = releaseByOwner.get(owner);
+    const isHeld = release !== undefined && !isUnbounded(release, rollout);
+    if (why === 'scaledDown' || !isHeld) return 'allowed';
+    return release.stage === 'waiting' && isAwaitingEdit(release, now) ? 'deciding' : 'refused';
+  };
+  return new Map(unwanted.map((pod) => [pod.name, judge(pod)]));
+}
+
+/** The old pods of each StatefulSet or DaemonSet whose newest template has failed. */
+export function findShielded({ unwanted = [], releases, rollout }: View): Plan['shielded'] {
+  const refused = releases
+    .filter(({ stage, triedWith }) => stage === 'waiting' && triedWith !== null)
+    .filter((release) => !isUnbounded(release, rollout));
+  const owners = new Set(refused.map(({ owner }) => owner.name));
+  const pods = unwanted.filter(({ owner, why }) => why === 'outdated' && owners.has(owner));
+  return new Set(pods.map(({ name }) => name));
+}

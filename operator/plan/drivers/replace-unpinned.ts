@@ -1,0 +1,80 @@
+/**
+ * Chooses a pod to replace after the webhook was away, so that its successor gets a pin. Only one
+ * goes at a time, because the webhook may still be away.
+ */
+
+import type { Millis, TargetPod } from '../../../lib/model/situation.ts';
+import { currentRestart } from '../causes.ts';
+import { limitReplacements } from '../pods/limits.ts';
+import { countMissing } from '../pods/missing.ts';
+import { isDown, isFailing, isServing } from '../pods/pod-health.ts';
+import { runsStable } from '../pods/pod-revision.ts';
+import { isSince } from '../pods/state.ts';
+import { missedItsPin, PIN_RETRY_MS, type Unpinned, unpinnedSince } from '../pods/unpinned.ts';
+import { lastFailure } from '../rollout.ts';
+import { liveRevision, type Snapshot, type View } from '../snapshot.ts';
+
+/**
+ * At most one unpinned pod that fails, or that started on refused content. Its successor is pinned
+ * to stable if the webhook is back.
+ */
+export function unpinnedPodToReplace(snapshot: Snapshot): readonly TargetPod[] {
+  const { pods, now, stable, isWebhookAway } = snapshot;
+  if (stable === null || isWebhookAway) return [];
+  const failed = pods.filter((pod) => missedItsPin(pod) && isDown(pod, snapshot));
+  if (failed.length === 0) {
+    const refused = findOnRefusedContent(snapshot);
+    return refused === null ? [] : podToTry(refused, now);
+  }
+  const wasJustTried = failed.some(({ bornAt }) => now < bornAt + PIN_RETRY_MS);
+  return wasJustTried ? [] : failed.slice(0, 1);
+}
+
+/** The pods that started on the content that was refused last, and when to replace the next one. */
+export function findOnRefusedContent(
+  snapshot: Snapshot,
+): Pick<Unpinned, 'pods' | 'nextTestAt'> | null {
+  const { source, stable, owners } = snapshot;
+  const failure = lastFailure(snapshot);
+  if (failure === undefined || failure.revision === stable) return null;
+  // A pod has that content if the sources still have it, or may have it if it predates their last
+  // edit.
+  const isStillLive = liveRevision(source) === failure.revision;
+  const pods = snapshot.pods
+    .filter((pod) => missedItsPin(pod) && isSince(pod.bornAt, failure.at))
+    .filter(({ pin }) => isStillLive || pin?.mayBeOlder === true);
+  if (pods.length === 0) return null;
+
+  const outage = unpinnedSince(snapshot.pods, failure.at);
+  // After a revert, even a successor without a pin gets the right content.
+  if (outage === null || liveRevision(source) === stable) return { pods, nextTestAt: snapshot.now };
+  // The webhook may still be unreachable, so the test must cost no pod that serves.
+  const canSurge = ({ owner }: TargetPod) =>
+    owners.some(({ name, surge }) => name === owner && surge > 0);
+  return { pods: pods.filter(canSurge), nextTestAt: outage.nextTestAt };
+}
+
+/** The one pod that is replaced now, to see whether its successor has a pin. */
+export function podToTry(
+  { pods, nextTestAt }: Pick<Unpinned, 'pods' | 'nextTestAt'>,
+  now: Millis,
+): readonly TargetPod[] {
+  return now < nextTestAt ? [] : pods.slice(0, 1);
+}
+
+/**
+ * At most one pod, whose successor shows whether the webhook is back. It is a pod without a pin,
+ * unless failing pods leave no budget for that. Replacing one of those costs no availability.
+ */
+export function podToTestWebhook(view: View): readonly TargetPod[] {
+  const { pods, order, now, candidate, rollout } = view;
+  if (candidate === null || rollout.startedAt === null) return [];
+  const unpinned = unpinnedSince(pods, rollout.startedAt);
+  const due = unpinned === null ? [] : podToTry(unpinned, now);
+  const isBlocked = due.some(isServing) && limitReplacements(view, due).length === 0;
+  if (!isBlocked || countMissing(view) > 0) return due;
+  // A restart keeps the content, so none of its pods is a canary that has to be judged first.
+  const isRestart = currentRestart(rollout) !== null;
+  const mayGo = (pod: TargetPod) => isRestart || runsStable(pod, view);
+  return order.filter((pod) => mayGo(pod) && isFailing(pod, view)).slice(0, 1);
+}

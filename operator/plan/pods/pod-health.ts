@@ -1,0 +1,86 @@
+/**
+ * Tells whether one pod serves, and if not, how bad that is. For a pod that is replaced, each of
+ * three questions is narrower than the one before:
+ *
+ * | The unready pod                  | `isDown` | `isFailing` | `isCrashing` |
+ * | -------------------------------- | -------- | ----------- | ------------ |
+ * | stopped being Ready 10 s ago     | no       | no          | no           |
+ * | finds no node                    | yes      | no          | no           |
+ * | stopped being Ready 40 s ago     | yes      | yes         | no           |
+ * | has a container that has exited  | yes      | yes         | yes          |
+ *
+ * Only a pod that is replaced has a `pin`, which records how its start went.
+ */
+
+import type { Millis, Policy, TargetPod } from '../../../lib/model/situation.ts';
+import type { Snapshot } from '../snapshot.ts';
+import { reloadsInPlace, timeoutMs } from './state.ts';
+
+/**
+ * A pod that was Ready has this time to be Ready again. The failover of a shared dependency makes
+ * all pods unready for some seconds.
+ */
+export const UNREADY_MS: Millis = 30_000;
+
+/**
+ * Kubernetes calls the pod Ready, though maybe not yet for its owner's `minReadySeconds`. Such a
+ * pod has not failed, and budgets protect it.
+ */
+export function isServing({ ready, pin }: TargetPod): boolean {
+  return ready || pin?.readyAt != null;
+}
+
+/**
+ * `ready` describes the app's containers, and `unreadySince` the pod's Ready condition. The
+ * containers can be ready while the pod is not: behind a readiness gate, or on a dead node.
+ */
+export function isFullyReady({ ready, unreadySince }: TargetPod): boolean {
+  return ready && unreadySince === null;
+}
+
+export function wasEverReady({ ready, pin }: TargetPod): boolean {
+  return ready || pin?.firstReadyAt != null;
+}
+
+/** The pod was Ready before, and is not Ready now. Known only for pods that are replaced. */
+export function hasLostReadiness(pod: TargetPod): boolean {
+  const { pin, unreadySince } = pod;
+  if (isServing(pod) || pin?.begunAt == null) return false;
+  const wasSeenReady = pin.firstReadyAt !== null;
+  const becameUnreadyAfterStart = (unreadySince ?? 0) > pin.begunAt;
+  return wasSeenReady || becameUnreadyAfterStart;
+}
+
+/** The pod does not serve, and is not known to have served before. */
+export function isYetToServe(pod: TargetPod): boolean {
+  return !isServing(pod) && !hasLostReadiness(pod);
+}
+
+/** The pod is not Ready, and is in trouble or has used up its grace period. */
+export function isDown(pod: TargetPod, { policy, now }: Pick<Snapshot, 'policy' | 'now'>): boolean {
+  return !isServing(pod) && (pod.pin?.trouble != null || now >= graceEndsAt(pod, policy));
+}
+
+/** The pod fails in a way that other config may cure. */
+export function isFailing(pod: TargetPod, snapshot: Pick<Snapshot, 'policy' | 'now'>): boolean {
+  const { pin, ready, endedAt, startedAt } = pod;
+  // An unready pod that reloads may be a standby, so only a crash loop counts.
+  if (reloadsInPlace(pod)) return !ready && endedAt.length > 0 && startedAt.length > 1;
+  return isDown(pod, snapshot) && pin?.trouble?.cause !== 'outside';
+}
+
+/**
+ * The pod's containers end, or cannot start with its config. Unlike a standby, it serves nobody.
+ */
+export function isCrashing(pod: TargetPod): boolean {
+  const cause = pod.pin?.trouble?.cause;
+  return !isServing(pod) && (cause === 'ended' || cause === 'config');
+}
+
+/** The end of the time in which an unready pod may start or recover. */
+export function graceEndsAt(pod: TargetPod, policy: Policy): Millis {
+  const { pin, bornAt, unreadySince } = pod;
+  return hasLostReadiness(pod)
+    ? (unreadySince ?? 0) + UNREADY_MS
+    : (pin?.begunAt ?? bornAt) + timeoutMs(policy, pin);
+}

@@ -1,0 +1,75 @@
+/**
+ * Tells which revision a pod has. `running` is what it runs now, and `asked` is what its sidecar was
+ * sent and has yet to answer. A pod that `isBehind` lacks the candidate's template or pin, so it does
+ * not run the candidate even if it has the same content.
+ */
+
+import { isQuarantined } from '../../../lib/model/progress.ts';
+import type { DepartedPod, Revision, TargetPod } from '../../../lib/model/situation.ts';
+import type { Facts, Snapshot } from '../snapshot.ts';
+import { isFailing } from './pod-health.ts';
+import { reloadsInPlace } from './state.ts';
+
+export function runsCandidate({ running, isBehind }: TargetPod, { candidate }: Snapshot): boolean {
+  return candidate !== null && running?.revision === candidate && isBehind !== true;
+}
+
+/** Stable and the candidate may be the same revision. Then the pods that are behind run stable. */
+export function runsStable(pod: TargetPod, snapshot: Snapshot): boolean {
+  const { stable } = snapshot;
+  return pod.running?.revision === stable && !runsCandidate(pod, snapshot);
+}
+
+/** The pod is being asked for the revision, or runs it and is not being asked for another one. */
+export function runsOrIsAskedFor(
+  { running, asked, isBehind }: TargetPod,
+  revision: Revision,
+): boolean {
+  return (asked ?? running)?.revision === revision && isBehind !== true;
+}
+
+/**
+ * The pod runs, or is being asked for, a revision that is neither stable nor the candidate. It
+ * needs a new assignment in any case.
+ */
+export function isOnSuperseded(
+  { running, asked }: TargetPod,
+  { stable, candidate }: Snapshot,
+): boolean {
+  const revision = asked?.revision ?? running?.revision ?? null;
+  return stable !== null && revision !== null && revision !== stable && revision !== candidate;
+}
+
+/** The pod refers to the copies of that revision. That may be true of several revisions at once. */
+export function isPinnedTo({ pin }: TargetPod, revision: Revision | null): boolean {
+  return revision !== null && pin?.on?.includes(revision) === true;
+}
+
+/** A detached or terminating pod has the candidate's content, and that differs from stable. */
+export function departsWithCandidate({ on }: DepartedPod, { candidate, stable }: Facts): boolean {
+  return candidate !== null && on.includes(candidate) && !on.includes(stable ?? '');
+}
+
+/**
+ * The pod goes back to stable without waiting for budget: its revision failed or was given up, or
+ * it is being asked. A pod on an earlier stable waits for budget. A pod on a superseded revision
+ * waits too, so that two good edits do not reload all pods at once.
+ */
+export function returnsAtOnce(pod: TargetPod, snapshot: Snapshot): boolean {
+  const { running, asked } = pod;
+  const { candidate, state } = snapshot;
+  // If the pod's revision is unknown, stable is the safest one.
+  if (asked !== null || running === null || running.revision === null) return true;
+  if (isQuarantined(snapshot, running.revision)) return true;
+  // A pod that crashes on a superseded edit goes back before a healthy pod risks the next one.
+  const hasCrashed =
+    reloadsInPlace(pod) && isOnSuperseded(pod, snapshot) && isFailing(pod, snapshot);
+  const isNewerThanStable = running.at >= (state.stable?.since ?? 0);
+  return isNewerThanStable && (candidate === null || hasCrashed);
+}
+
+/** For a pod as it was observed, before it has a role. Unknown content counts as stable. */
+export function mayRunStable(pod: TargetPod, { stable }: Facts): boolean {
+  if (pod.pin?.on != null) return isPinnedTo(pod, stable);
+  return pod.running === null || pod.running.revision === stable;
+}

@@ -1,0 +1,87 @@
+/**
+ * Says what the silence of a sidecar means. A sidecar is:
+ * - "unreported" until it has told a new leader which files it has.
+ * - "away" after it has lost its stream.
+ * - "cut off" when it has been silent for so long that it copies the live sources by itself. Only
+ *   the sidecars of a generated policy do that.
+ */
+
+import type { Millis, Situation, TargetPod } from '../../../lib/model/situation.ts';
+import { isFullyReady } from './pod-health.ts';
+import { type Clock, type PodsAndClock, startedPods, timeoutMs } from './state.ts';
+
+/**
+ * The time that a sidecar needs to find a new leader. The sidecar gives up a silent leader after at
+ * most 50 s. At least 13 s of that time have passed when the new leader starts.
+ */
+export const REPORT_MS: Millis = 45_000;
+
+/** A sidecar that has lost its stream begins to copy the live sources after this time. */
+const CUT_OFF_MS: Millis = 90_000;
+
+/**
+ * The end of a new leader's wait for reports. The wait is never shorter than a reconnect. Otherwise
+ * a late canary would lose its slot, and two pods would have the candidate.
+ */
+export function reportsDeadline({ policy, leaderSince }: Clock): Millis {
+  return leaderSince + Math.max(timeoutMs(policy), REPORT_MS);
+}
+
+/**
+ * Started pods that may still report to a new leader. The leader opens no wave and fails no pod
+ * until they have reported.
+ */
+export function unreportedPods(situation: PodsAndClock): readonly TargetPod[] {
+  return startedPods(situation.pods).filter((pod) => isUnreported(situation, pod));
+}
+
+export function isUnreported(clock: Clock, { link }: TargetPod): boolean {
+  return link.kind === 'unreported' && clock.now < reportsDeadline(clock);
+}
+
+/** The pod is replaced to get new config, and a sidecar delivers the files that it starts with. */
+export function bootsFromSidecar({ pin }: TargetPod): boolean {
+  return pin?.sidecar !== undefined;
+}
+
+/** The pod is replaced to get new config, and its running sidecar has not said which files it has. */
+export function hasUnknownFiles({ pin }: TargetPod): boolean {
+  return pin?.sidecar === 'running' && pin.on === null;
+}
+
+/** Since when the pod's sidecar is not connected; null while it is. */
+export function awaySince({ link }: TargetPod, leaderSince: Millis): Millis | null {
+  switch (link.kind) {
+    case 'connected':
+      return null;
+    case 'away':
+      return link.since;
+    case 'unreported':
+      return leaderSince;
+  }
+}
+
+/** The pod of a generated policy has no sidecar, or one that does not reach the operator. */
+export function followsLiveSources(
+  clock: Clock & Pick<Situation, 'isGenerated'>,
+  pod: TargetPod,
+): boolean {
+  return pod.readsLive === true || isCutOff(clock, pod);
+}
+
+export function isCutOff(clock: Clock & Pick<Situation, 'isGenerated'>, pod: TargetPod): boolean {
+  const at = cutOffAt(clock, pod);
+  return at !== null && clock.now >= at;
+}
+
+/** When a silent sidecar of a generated policy counts as cut off. Null if it is not silent. */
+export function cutOffAt(
+  clock: Clock & Pick<Situation, 'isGenerated'>,
+  pod: TargetPod,
+): Millis | null {
+  const { link, ready, bornAt } = pod;
+  if (!clock.isGenerated || !ready || link.kind === 'connected') return null;
+  if (link.kind === 'unreported') return Math.max(reportsDeadline(clock), bornAt + REPORT_MS);
+  // A sidecar on a dead node is silent too, but it copies nothing.
+  return isFullyReady(pod) ? link.since + CUT_OFF_MS : null;
+}

@@ -1,0 +1,50 @@
+/**
+ * A template that needs no rollout "passes" at once, and becomes a part of the stable target. For
+ * example, after `kubectl set image`, stable is the same config with the new image. The target with
+ * the old image enters the history, so that `kubectl rollout undo` is recognized.
+ */
+
+import { isDeepStrictEqual } from 'node:util';
+import type { Revision } from '../../../lib/model/situation.ts';
+import { findUndoTarget, historyAfterAdvance, historyAfterReturn } from '../earlier-targets.ts';
+import { isServing } from '../pods/pod-health.ts';
+import { hasTwoTemplates } from '../releases/find-releases.ts';
+import { findJustPassed, refreshRecords } from '../releases/release-records.ts';
+import { isActive, type State } from '../rollout.ts';
+import { liveRevision, pendingEdit, type Snapshot } from '../snapshot.ts';
+import { inServingSpecs } from '../targets.ts';
+
+/** Brings the records, the stable target and its history up to date. Null for no change. */
+export function acceptPassedTemplates(snapshot: Snapshot): State | null {
+  const { state } = snapshot;
+  if (state.stable === null) return null;
+  const releases = refreshRecords(snapshot, liveRevision(snapshot.source) ?? state.stable.revision);
+  const stable = followServingSpecs(snapshot);
+
+  const hasSameRecords = isDeepStrictEqual(new Set(releases), new Set(state.releases));
+  if (hasSameRecords && stable?.specs === state.stable.specs) return null;
+  return {
+    ...state,
+    stable,
+    earlier: historyAfterPassing(snapshot, state.stable.revision),
+    releases,
+  };
+}
+
+/** Between rollouts, a pod spec that came without an edit becomes a part of the stable target. */
+export function followServingSpecs(snapshot: Snapshot): State['stable'] {
+  const { stable, rollout } = snapshot.state;
+  if (stable === null || isActive(rollout)) return stable;
+  // Before a pod is Ready, the spec may still belong to the edit that is waiting.
+  if (pendingEdit(snapshot) !== null && !snapshot.pods.some(isServing)) return stable;
+  return { ...stable, ...inServingSpecs(snapshot, stable.revision) };
+}
+
+function historyAfterPassing(snapshot: Snapshot, stable: Revision): State['earlier'] {
+  const moved = findJustPassed(snapshot).filter(hasTwoTemplates);
+  if (moved.length === 0) return snapshot.state.earlier;
+  const isUndo = findUndoTarget(snapshot) !== null;
+  return isUndo
+    ? historyAfterReturn(snapshot, stable)
+    : historyAfterAdvance(snapshot, stable, moved);
+}

@@ -1,0 +1,100 @@
+/**
+ * Acts on a wave that has failed.
+ *
+ * | Can the pods return to stable? | `onFailure` | The rollout                   |
+ * | ------------------------------ | ----------- | ----------------------------- |
+ * | yes                            | Rollback    | is rolled back                |
+ * | yes                            | Pause       | waits for a person            |
+ * | no (see way-back.ts)           | any         | waits for its pods to recover |
+ *
+ * A rollout that waits keeps its failure in `rollout.failed`, which holds the next wave.
+ */
+
+import { sayReasons } from '../../../lib/model/reasons.ts';
+import type { Failure, Millis, Reason, Revision } from '../../../lib/model/situation.ts';
+import { formatDuration } from '../../../lib/model/words.ts';
+import { stableRecoveredAt } from '../pods/evidence.ts';
+import { enter, withoutBake } from '../rollout.ts';
+import type { ActiveView, StepResult } from '../snapshot.ts';
+import { withRollout } from '../view.ts';
+import { hasWayBack, staysOnCandidateAfter } from '../way-back.ts';
+import type { Wait } from './await-pods.ts';
+import { keepWaiting } from './keep-waiting.ts';
+import { cutFailure, reasonOfFailure } from './quarantine.ts';
+import { failCandidate } from './roll-back.ts';
+import { outageDeadline } from './wave-limits.ts';
+
+/** A failure without a way back is judged again this often: old restarts stop counting. */
+const RECOVERY_POLL_MS: Millis = 30_000;
+
+/** Rolls the candidate back, or leaves that decision to a person, as `onFailure` says. */
+export function failWave(view: ActiveView, failure: Failure): StepResult {
+  const { policy, state, rollout, now } = view;
+  if (staysOnCandidateAfter(view, failure)) return awaitRecovery(view, cutFailure(failure));
+  if (policy.onFailure === 'Rollback')
+    return { state: failCandidate(view, state, failure), wakeAt: now };
+  // The first failure stays recorded. Later failures change nothing while the rollout waits.
+  return keepWaiting(withFailure(view, rollout.failed ?? cutFailure(failure)));
+}
+
+/** There is no way back, so the rollout waits until the pods recover. */
+function awaitRecovery(view: ActiveView, latest: Failure): StepResult {
+  const { rollout, candidate, now, situation } = view;
+  const isOfGate = latest.reason === 'GateFailed' || latest.reason === 'WorseThanBefore';
+  // A gate's counts change in each round. The first message stays, so that there is only one Event.
+  const first = situation.progress?.failed;
+  const failure = isOfGate && first?.reason === latest.reason ? first : latest;
+  // Pods that recover have to bake again. But a gate is measured only during a bake.
+  const waiting = isOfGate ? view : withRollout(view, withoutBake(rollout));
+  const pollAt = now + RECOVERY_POLL_MS;
+  if (rollout.noWaves !== 'GoingBack')
+    return keepWaiting(withFailure(waiting, failure), { until: pollAt });
+  // A recorded failure is a hold, and nothing of ours holds the way back to what was stable.
+  return keepWaiting(waiting, { waitsFor: sayNoWayBack(candidate, failure), until: pollAt });
+}
+
+/**
+ * Pods on stable are unhealthy, too. The pods go back, and the candidate is tried once more later.
+ * With `onFailure: Pause` they stay, and the wave is judged when the pods on stable have recovered.
+ * If these do not recover by the deadline, a person decides.
+ */
+export function handleUndecided(view: ActiveView, failure: Failure): StepResult {
+  if (!hasWayBack(view)) return failWave(view, failure);
+  if (view.policy.onFailure === 'Rollback')
+    return failWave(view, { ...failure, reason: 'Undecided' });
+  const judgedAt = stableRecoveredAt(view) ?? outageDeadline(view);
+  if (judgedAt !== null && view.now >= judgedAt) return failWave(view, failure);
+  return keepWaiting(view, {
+    waitsFor: [{ reason: 'PodsWait', text: failure.message }],
+    until: judgedAt,
+  });
+}
+
+export function missDeadline(view: ActiveView, { until, reasons }: Wait): StepResult {
+  const { rollout, policy, candidate } = view;
+  const message = `no progress for ${formatDuration(policy.deadlineMs)} (deadline): ${sayReasons(reasons)}`;
+  const failure: Failure = { reason: 'DeadlineExceeded', message };
+  if (hasWayBack(view)) return failWave(view, failure);
+  const { state, wakeAt } = keepWaiting(view, {
+    waitsFor: sayNoWayBack(candidate, failure),
+    until,
+  });
+  return { state: { ...state, rollout: { ...rollout, pace: 'Overdue' } }, wakeAt };
+}
+
+/** Rolling or Baking → Comparing. */
+export function beginTrial(view: ActiveView, failure: Failure): StepResult {
+  const { rollout, candidate, now } = view;
+  if (!hasWayBack(view)) return failWave(view, failure);
+  const comparing = withRollout(view, enter(rollout, { kind: 'Comparing', since: now }));
+  const reason: Reason = { reason: 'ComparingPods', revision: candidate, text: failure.message };
+  return keepWaiting(comparing, { waitsFor: [reason], until: now });
+}
+
+export function withFailure(view: ActiveView, failed: Failure): ActiveView {
+  return withRollout(view, { ...view.rollout, failed });
+}
+
+function sayNoWayBack(candidate: Revision, failure: Failure): readonly Reason[] {
+  return [reasonOfFailure(candidate, failure), { reason: 'NoWayBack' }];
+}

@@ -1,0 +1,105 @@
+/**
+ * Judges a gate that has fixed limits: a metrics query (`values`), HTTP requests (`answers`) or a Job.
+ *
+ * A "fault" is one bad measurement. A gate fails after `failures` faults in a row, and a Job after
+ * one. With `failures: 2`, "bad, good, bad" waits, and "bad, unknown, bad" fails.
+ */
+
+import type {
+  Gate,
+  GateVerdict,
+  Measurement,
+  Situation,
+  TargetPod,
+} from '../../../lib/model/situation.ts';
+import { sentence } from '../../../lib/model/words.ts';
+import { allowedFailures } from '../pods/shares.ts';
+import type { View } from '../snapshot.ts';
+import { unjudged } from './comparing-gates.ts';
+import { canaryPods, hasNoValues } from './measurements.ts';
+
+/** In a larger wave, a sample of this many pods is enough. */
+const SAMPLE_SIZE = 256;
+
+export function judgeFaults(
+  view: View,
+  gate: Exclude<Gate, { kind: 'errors' }>,
+  measurements: readonly Measurement[],
+  last: Measurement,
+): GateVerdict {
+  // An unknown measurement does not end a row of failures.
+  const faults = measurements
+    .filter(({ kind }) => kind !== 'unknown')
+    .map((measurement) => faultIn(gate, measurement, view));
+  const fault = faults.at(-1) ?? null;
+  if (fault === null && hasNoValues(last))
+    return unjudged(gate, 'not judged: its query has no data');
+  if (fault === null) {
+    const missing = whyIncomplete(last, canaryPods(view));
+    return missing === null ? verdictOf(gate, 'pass', 'passed') : verdictOf(gate, 'wait', missing);
+  }
+  if (gate.kind === 'values' && gate.noData === 'Pause' && hasNoValues(last))
+    return verdictOf(gate, 'pause', `${fault}: fix the gate, promote or abort`);
+  const consecutiveFaults = faults.length - 1 - faults.lastIndexOf(null);
+  const faultsToFail = gate.kind === 'job' ? 1 : gate.failures;
+  return consecutiveFaults >= faultsToFail
+    ? verdictOf(gate, 'fail', fault)
+    : verdictOf(gate, 'wait', 'its last measurement did not hold');
+}
+
+/** Why the measurement fails the gate. Null if it passes, or is unknown. */
+export function faultIn(
+  gate: Gate,
+  measurement: Measurement,
+  { policy }: Pick<Situation, 'policy'>,
+): string | null {
+  switch (measurement.kind) {
+    case 'unknown':
+      return null;
+    case 'compared':
+      return ['suspect', 'certain'].includes(measurement.state) ? measurement.message : null;
+    case 'job':
+      return measurement.state === 'failed' ? `its Job failed: ${measurement.words}` : null;
+    case 'answers': {
+      const { wrong, asked } = measurement;
+      // `maxFailures` allows some wrong answers. If all are wrong, nothing is proved.
+      const max = Math.min(
+        allowedFailures(policy.maxFailures, asked.length),
+        Math.max(0, asked.length - 1),
+      );
+      return wrong.length > max ? sentence(wrong.map(({ message }) => message)) : null;
+    }
+    case 'values':
+      return gate.kind === 'values' ? faultInValues(gate, measurement.values) : null;
+  }
+}
+
+function faultInValues(
+  { min, max, noData }: Gate & { readonly kind: 'values' },
+  values: readonly number[],
+): string | null {
+  if (values.length === 0) return noData === 'Pass' ? null : 'its query has no data';
+  const above = max === null ? undefined : values.find((value) => value > max);
+  if (above !== undefined) return `${above} is above ${max}`;
+  const below = min === null ? undefined : values.find((value) => value < min);
+  return below === undefined ? null : `${below} is below ${min}`;
+}
+
+/**
+ * Why a gate without a fault cannot pass yet: its Job still runs, or some pods were not asked. Null
+ * if it can pass.
+ */
+function whyIncomplete(last: Measurement, canary: readonly TargetPod[]): string | null {
+  if (last.kind === 'job') return last.state === 'succeeded' ? null : 'its Job runs';
+  if (last.kind !== 'answers') return null;
+  const asked = new Set(last.asked);
+  const isSample = asked.size < canary.length && asked.size >= SAMPLE_SIZE;
+  const unasked = canary.filter(({ uid }) => !asked.has(uid));
+  return isSample || unasked.length === 0
+    ? null
+    : `yet to ask ${sentence(unasked.map(({ name }) => name))}`;
+}
+
+export function verdictOf({ name }: Gate, kind: GateVerdict['kind'], message: string): GateVerdict {
+  return { gate: name, kind, message };
+}

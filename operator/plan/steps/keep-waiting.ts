@@ -1,0 +1,31 @@
+/** Ends a step in which the rollout does not move. While its `pace` is Held, its deadline rests. */
+
+import { joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
+import type { Millis, Reason } from '../../../lib/model/situation.ts';
+import { earliest } from '../../../lib/model/words.ts';
+import type { ActiveView, StepResult } from '../snapshot.ts';
+import { currentHold, queuedRevision } from './holds.ts';
+
+type WaitOptions = { readonly waitsFor?: readonly Reason[]; readonly until?: Millis | null };
+
+/**
+ * The rollout stays where it is. Its reasons name the hold, what it waits for, and the next
+ * revision.
+ */
+export function keepWaiting(
+  view: ActiveView,
+  { waitsFor = [], until = null }: WaitOptions = {},
+): StepResult {
+  const hold = currentHold(view);
+  const next = queuedRevision(view, hold);
+  const reasons = joinReasons(hold?.reasons, waitsFor, next?.reasons);
+  const pace = isHeldBy(reasons) ? 'Held' : 'Moving';
+  return {
+    state: { ...view.state, rollout: { ...view.rollout, pace }, reasons },
+    wakeAt: earliest([hold?.until ?? null, until, next?.until ?? null]),
+  };
+}
+
+export function isHeldBy(reasons: readonly Reason[]): boolean {
+  return phaseOf(reasons) !== 'Progressing';
+}

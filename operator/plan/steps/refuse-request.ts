@@ -1,0 +1,69 @@
+/** Checks a person's request for a retry or an undo. Each `why…` returns the refusal, or null. */
+
+import { sayReasons } from '../../../lib/model/reasons.ts';
+import type { RevisionRequest } from '../../../lib/model/situation.ts';
+import { currentRestart } from '../causes.ts';
+import { wasStable } from '../earlier-targets.ts';
+import { NO_ROLLOUT } from '../rollout.ts';
+import {
+  type ActiveView,
+  hasCandidate,
+  hasExpiredCertificate,
+  pendingEdit,
+  type View,
+} from '../snapshot.ts';
+import { holdsOnlyTheEdit } from './fault-holds.ts';
+
+export function whyRefused(view: View, request: RevisionRequest): string | null {
+  const { source } = view;
+  if (source.kind === 'held' && !holdsOnlyTheEdit(source)) return source.message;
+  return request.kind === 'retry' ? whyNoRetry(view, request) : whyNoUndo(view, request);
+}
+
+function whyNoRetry(view: View, request: RevisionRequest): string | null {
+  const { quarantined, rollout } = view;
+  if (waitsForDecision(view, request)) return whyStopped(view);
+  if (quarantined.some((it) => it.rollout === request.rollout)) return null;
+  return `nothing that failed in rollout ${request.rollout} is in quarantine; the present one is ${rollout.number}`;
+}
+
+function whyNoUndo(view: View, { revision, missing }: RevisionRequest): string | null {
+  const { stable, candidate, quarantined } = view;
+  if (missing !== null) return missing;
+  if (hasExpiredCertificate(view, revision))
+    return `${revision} has a certificate that has expired`;
+  if (stable === null)
+    return 'the policy needs a stable revision before it can go to another revision';
+  if (revision === stable) {
+    const hasSomethingToUndo = isChangingTarget(view) || pendingEdit(view) !== null;
+    return hasSomethingToUndo ? null : `${revision} is stable already`;
+  }
+  if (revision === candidate) return `${revision} is rolling out already`;
+  const failed = quarantined.find((entry) => entry.revision === revision);
+  if (failed !== undefined) {
+    const advice =
+      failed.rollout === NO_ROLLOUT ? '' : `. Retry it on the Reload of rollout ${failed.rollout}`;
+    return `${revision} is in quarantine: ${failed.message}${advice}`;
+  }
+  // Nothing holds the way back to what was stable.
+  return wasStable(view, revision) ? null : whyStopped(view);
+}
+
+/**
+ * A request needs no open window. A paused policy or a freeze refuses it: a person has to lift
+ * these.
+ */
+export function whyStopped({ policy, freeze }: View): string | null {
+  return policy.paused ? sayReasons([{ reason: 'PolicyPaused' }]) : freeze;
+}
+
+/** A rollout is active, and is not just a restart. */
+export function isChangingTarget(view: View): view is ActiveView {
+  return hasCandidate(view) && currentRestart(view.rollout) === null;
+}
+
+/** The request's rollout has failed, and `onFailure: Pause` leaves the decision to a person. */
+export function waitsForDecision(view: View, request: RevisionRequest): boolean {
+  const hasFailed = isChangingTarget(view) && view.rollout.failed !== null;
+  return hasFailed && request.rollout === view.rollout.number;
+}

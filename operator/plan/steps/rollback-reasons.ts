@@ -1,0 +1,72 @@
+/** Gives the status reasons of a rollback. await-return.ts decides when the rollback ends. */
+
+import { joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
+import type { Reason, Revision, TargetPod } from '../../../lib/model/situation.ts';
+import { isFailing } from '../pods/pod-health.ts';
+import { runsStable } from '../pods/pod-revision.ts';
+import { findAwaitedSuccessors } from '../pods/replacement-budget.ts';
+import { whyReplacementsWait } from '../pods/stuck.ts';
+import { lastFailure, type State } from '../rollout.ts';
+import { pendingEdit, type View } from '../snapshot.ts';
+import { recallFailure } from './quarantine.ts';
+
+/** Each reconcile adds these reasons again while they apply. */
+const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set([
+  'RevisionComesNext',
+  'PodsWait',
+  'BudgetExhausted',
+]);
+
+/** Why the pods are going back, what stops them, and which revision begins afterwards. */
+export function sayWaiting(
+  view: View,
+  stable: Revision,
+  awaited: readonly TargetPod[],
+): readonly Reason[] {
+  const { state, source } = view;
+  const stuck = whyReplacementsWait(view, { outside: sayFailingSuccessors(view), next: awaited });
+  const next = pendingEdit(view);
+  return joinReasons(
+    source.kind === 'present' ? whyGoingBack(state, stable) : state.reasons,
+    stuck === null ? [] : [stuck],
+    next === null ? [] : [{ reason: 'RevisionComesNext', revision: next }],
+  );
+}
+
+/** A detached pod serves until its successor is Ready, and no deadline ends that wait. */
+function sayFailingSuccessors(view: View): readonly string[] {
+  return view.owners
+    .flatMap((owner) => findAwaitedSuccessors(view, owner))
+    .filter((pod) => runsStable(pod, view) && isFailing(pod, view))
+    .map(({ name }) => `the rollback waits until ${name} is Ready on stable, or for a fix`);
+}
+
+/**
+ * The reasons with which the rollout ended. They are built again if a fault of the sources has
+ * replaced them in the meantime.
+ */
+export function whyGoingBack(state: State, stable: Revision): readonly Reason[] {
+  const reasons = state.reasons.filter(({ reason }) => !TRANSIENT_REASONS.has(reason));
+  // Of the reasons that are left, only a fault of the sources has the phase Paused.
+  const wereReplacedByFault = phaseOf(reasons) === 'Paused';
+  if (!wereReplacedByFault) return reasons;
+  return sayLastFailure(state) ?? [{ reason: 'GoingBack', revision: stable }];
+}
+
+export function sayLastFailure(state: State): readonly Reason[] | null {
+  const last = lastFailure(state);
+  return last === undefined ? null : [recallFailure(state, last)];
+}
+
+/** Only a person can take a refused change of `env` or `args` out of a StatefulSet or DaemonSet. */
+export function sayStranded(view: View): readonly string[] {
+  const hasOnlyTemplateFailed = lastFailure(view)?.revision === view.stable;
+  if (!hasOnlyTemplateFailed) return [];
+  const refused = view.releases
+    .filter(({ stage, driver }) => stage === 'waiting' && !driver.keepsOldTemplate)
+    .filter(({ template, from }) => template.inlineConfig !== from.inlineConfig)
+    .map(({ template }) => template.name);
+  return view.pods
+    .filter(({ template = '' }) => refused.includes(template))
+    .map(({ name }) => `${name} keeps the refused env or args`);
+}

@@ -1,0 +1,67 @@
+/**
+ * A failure may prove nothing against the edit, for example if a database was down. The edit then
+ * gets a second try. With a first bake of 60 s, that begins when the pods have been Ready for 60 s.
+ */
+
+import type { Millis } from '../../../lib/model/situation.ts';
+import { wasUnhealthyBefore } from '../pods/evidence.ts';
+import { findLostNodeFailure } from '../pods/lost.ts';
+import { findOtherCause } from '../pods/other-cause.ts';
+import { isServing, UNREADY_MS } from '../pods/pod-health.ts';
+import { startedPods } from '../pods/state.ts';
+import { lastFailure, type State } from '../rollout.ts';
+import type { Snapshot } from '../snapshot.ts';
+import { findPersistingFailure } from './before-and-after.ts';
+import { addToQuarantine, cutFailure, reasonOfFailure } from './quarantine.ts';
+
+/**
+ * A pod that is not Ready for this long, while most others are Ready, has a problem of its own. It
+ * no longer delays the second try.
+ */
+const MAX_WAIT_FOR_POD_MS: Millis = 600_000;
+
+/**
+ * Changes the last failure to `Undecided` if pods on stable turn out to be unhealthy, too. The
+ * target is then tried once more when they are healthy. Null for no change.
+ */
+export function reconsiderFailure(snapshot: Snapshot): State | null {
+  const otherCause =
+    findOtherCause(snapshot) ?? findPersistingFailure(snapshot) ?? findLostNodeFailure(snapshot);
+  const last = lastFailure(snapshot);
+  if (otherCause === null || last === undefined) return null;
+  const failure = cutFailure({ ...otherCause, reason: 'Undecided' });
+  return {
+    ...addToQuarantine({ now: last.at }, snapshot.state, last, failure),
+    reasons: [reasonOfFailure(last.revision, failure)],
+  };
+}
+
+/** When the pods will have been healthy for long enough. Null while half of them are not Ready. */
+export function secondTryAt(snapshot: Snapshot): Millis | null {
+  const since = healthySince(snapshot);
+  if (since === null) return null;
+  // The second canary is compared with the pod that went back, so the two must be of about the same
+  // age.
+  if (snapshot.quarantined.at(-1)?.reason === 'Suspected') return since;
+  return since + Math.max(UNREADY_MS, snapshot.policy.waves[0]?.bakeMs ?? 0);
+}
+
+/**
+ * The time from which all pods count as healthy. Null if at least half of them are not Ready. Pods
+ * that were unhealthy before the rollout, such as standbys, do not count.
+ */
+function healthySince({ pods: allPods, rollout, quarantined }: Snapshot): Millis | null {
+  const pods = startedPods(allPods).filter(
+    (pod) => !wasUnhealthyBefore(pod, rollout.startedAt ?? 0),
+  );
+  const unhealthy = pods.filter((pod) => !isServing(pod));
+  if (unhealthy.length > 0 && unhealthy.length >= pods.length / 2) return null;
+  const settledTimes = pods.map((pod) => {
+    const { pin, readySince = 0, unreadySince, bornAt } = pod;
+    return unhealthy.includes(pod)
+      ? (unreadySince ?? bornAt) + MAX_WAIT_FOR_POD_MS
+      : (pin?.readyAt ?? readySince);
+  });
+  const failedAt = quarantined.at(-1)?.at ?? 0;
+  return settledTimes.reduce((last, at) => Math.max(last, at), failedAt);
+}
