@@ -13,6 +13,10 @@ FROM --platform=${BUILDPLATFORM} ${NODE_IMAGE} AS build
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
+# Without an entry in /etc/passwd, our user would be in the group root.
+RUN mkdir /accounts \
+  && printf 'root:x:0:0:root:/:/sbin/nologin\nnonroot:x:65532:65532::/tmp:/sbin/nologin\n' >/accounts/passwd \
+  && printf 'root:x:0:\nnonroot:x:65532:\n' >/accounts/group
 COPY . .
 RUN node hack/images/write-bundles.ts /out
 
@@ -21,6 +25,7 @@ FROM ${NODE_IMAGE} AS nodejs
 FROM ${BASE_IMAGE} AS runtime
 # Mode 711 hides the sidecar's token and memory from other containers of its pod. See SECURITY.md.
 COPY --from=nodejs --chmod=711 /usr/local/bin/node /usr/bin/node
+COPY --from=build /accounts/ /etc/
 ENV NODE_ENV=production
 
 # `make generate` writes the rest of this file from hack/images/programs.ts.
