@@ -69,8 +69,9 @@ function placeInRelease(snapshot: Snapshot, pod: TargetPod, release: Release): T
       // The controller is about to remove an old pod, so that pod need not catch up with stable.
       const isOld = pod.template !== release.template.name;
       const wouldCatchUp = candidate === null && pod.running?.revision !== stable;
-      // But a StatefulSet waits for a failing pod, and stable may be its cure.
-      const blocksController = release.owner.kind === 'StatefulSet' && isFailing(pod, snapshot);
+      // But a StatefulSet waits for an unready pod, which may need stable to start or to recover.
+      const needsStable = pod.phase === 'booting' || isFailing(pod, snapshot);
+      const blocksController = release.owner.kind === 'StatefulSet' && needsStable;
       return isOld && wouldCatchUp && !blocksController ? { ...pod, role: 'ignored' } : pod;
     }
   }
