@@ -9,8 +9,8 @@ import { isUnproved, joinReasons, type ReasonCode } from '../../lib/model/reason
 import type { NoWaves, Progress, Reason } from '../../lib/model/situation.ts';
 import { firstNames } from '../../lib/model/words.ts';
 import { currentRestart } from './causes.ts';
-import { isUnbounded, waitingReleases } from './releases/find-releases.ts';
-import { liveRevision, type View } from './snapshot.ts';
+import { blockingReleases, isUnbounded, waitingReleases } from './releases/find-releases.ts';
+import { hasCandidate, liveRevision, type Release, type View } from './snapshot.ts';
 import { hasOtherTemplate } from './steps/another-try.ts';
 import { reportIdle } from './steps/between-rollouts.ts';
 import { NO_WAVES } from './way-back.ts';
@@ -69,16 +69,26 @@ function sayNoWaves({ rollout, candidate, releases }: View): readonly Reason[] {
 }
 
 /**
- * Names a workload that is stuck on a refused template. A template rolls out together with the
- * sources' revision, so it keeps waiting while that revision is in quarantine.
+ * A template rolls out together with the sources' revision. So it keeps waiting while that revision
+ * is in quarantine, or is being undone by a rollout that the template blocks.
  */
-function sayRefusedTemplates(view: View): readonly Reason[] {
-  const { rollout, quarantined, source, pods } = view;
-  const failure = quarantined.find(({ revision }) => revision === liveRevision(source));
-  const refused = waitingReleases(view).find((it) => !isUnbounded(it, rollout));
-  if (refused === undefined || failure === undefined) return [];
+function findRefusedRelease(view: View): Release | undefined {
+  const { rollout, quarantined, source } = view;
+  const live = liveRevision(source);
+  const failure = quarantined.find(({ revision }) => revision === live);
+  if (failure === undefined) {
+    const isBeingUndone = hasCandidate(view) && live !== null && view.rollout.undone === live;
+    return isBeingUndone ? blockingReleases(view)[0] : undefined;
+  }
   const isTriedAgain = isUnproved(failure.reason) || hasOtherTemplate(view, failure);
-  if (isTriedAgain) return [];
+  return isTriedAgain ? undefined : waitingReleases(view).find((it) => !isUnbounded(it, rollout));
+}
+
+/** Names a workload that is stuck on a refused template. */
+function sayRefusedTemplates(view: View): readonly Reason[] {
+  const { pods } = view;
+  const refused = findRefusedRelease(view);
+  if (refused === undefined) return [];
 
   const { owner, driver, template, isSameSpec } = refused;
   // A StatefulSet or DaemonSet cannot create pods of its old spec, so its new pods are stranded.

@@ -136,6 +136,15 @@ export function waitingReleases({ releases }: Snapshot): readonly Release[] {
   return releases.filter(({ stage }) => stage === 'waiting');
 }
 
+/** The waiting templates that keep us from replacing pods, whose successors would come back on them. */
+export function blockingReleases(snapshot: Snapshot): readonly Release[] {
+  const blocked = snapshot.pods.filter(({ pin }) => pin?.blocked != null);
+  const owners = new Set(blocked.map(({ owner }) => owner));
+  return waitingReleases(snapshot).filter(
+    ({ owner, driver }) => !driver.keepsOldTemplate && owners.has(owner.name),
+  );
+}
+
 /** False if the workload went back to the template that serves, or if that template is gone. */
 export function hasTwoTemplates({ from, template }: NewRelease): boolean {
   return from.name !== template.name;

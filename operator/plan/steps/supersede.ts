@@ -17,7 +17,7 @@ import { causeOf } from '../causes.ts';
 import { wasStable } from '../earlier-targets.ts';
 import { unreportedPods } from '../pods/sidecar-reports.ts';
 import { startedPods } from '../pods/state.ts';
-import { waitingReleases } from '../releases/find-releases.ts';
+import { blockingReleases, waitingReleases } from '../releases/find-releases.ts';
 import { MAX_RELEASES, recordOpened } from '../releases/release-records.ts';
 import { rollsOutWith } from '../renewals.ts';
 import { type State, withoutBake } from '../rollout.ts';
@@ -52,14 +52,14 @@ export function followDuringRollout(view: ActiveView, live: Revision): State | n
  * or DaemonSet would come back on it. Then the template gets its try now.
  */
 function followTemplateInUndo(view: ActiveView, live: Revision): State | null {
-  const isBlockedBy = ({ owner, driver }: Release) =>
-    !driver.keepsOldTemplate &&
-    view.pods.some((pod) => pod.owner === owner.name && pod.pin?.blocked != null);
-  if (!waitingReleases(view).some(isBlockedBy)) return null;
-  const deservesAnotherTry = view.quarantined.some(
-    (it) => it.revision === live && hasOtherTemplate(view, it),
-  );
-  return deservesAnotherTry ? startIfAllowed(view, live) : null;
+  const blocking = blockingReleases(view);
+  if (blocking.length === 0) return null;
+  const failure = view.quarantined.find(({ revision }) => revision === live);
+  // Content that has not failed enters the quarantine only when the undo ends.
+  const cameAfterUndo = ({ template }: Release) => template.since > (view.rollout.startedAt ?? 0);
+  const deservesTry =
+    failure === undefined ? blocking.some(cameAfterUndo) : hasOtherTemplate(view, failure);
+  return deservesTry ? startIfAllowed(view, live) : null;
 }
 
 /** The rollout was only for a template, which is no longer wanted. */
