@@ -97,11 +97,12 @@ async function perform(
       fleet.templates = fleet.templates.filter(({ size }) => size !== 0);
       return;
     case 'gate': {
-      // `gate fails`, in the present bake.
+      // `gate fails` or `gate waits`, in the present bake.
       assert.ok(fleet.progress?.bakeStartedAt);
       const { rollout, wave, bakeStartedAt: since } = fleet.progress;
       const failed = { kind: 'job', at: fleet.now, state: 'failed', words: 'no orders' } as const;
       fleet.policy = { ...fleet.policy, gates: [{ kind: 'job', name: 'smoke' }] };
+      if (rest === 'waits') return;
       fleet.measured = { rollout, wave, since, measurements: new Map([['smoke', [failed]]]) };
       return;
     }

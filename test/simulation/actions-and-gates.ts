@@ -231,8 +231,18 @@ export function playActionsAndGates(
     const addsNoPod = isBakeMeasured && reachOf(before.wave) <= reachOf(measured.wave);
     const wasCompared = isComparing && addsNoPod && isLastResultPass;
     const hasGatePassed = isMeasured ? isLastResultPass : cannotCompare || wasCompared;
+    // After a wave has passed, the last bake does not hold the pipeline. Its next release may come
+    // before the gate has a result, and the status has to say so.
+    const isOvertaken =
+      !isMeasured &&
+      before.waves.some(({ passedAt }) => passedAt !== null) &&
+      isEndedByTemplate(fleet, before, after) &&
+      fleet.message.includes('the next change came before gate');
     if (endsWave)
-      promise(hasGatePassed, 'a wave ends only after its gate passed, or by a promotion');
+      promise(
+        hasGatePassed || isOvertaken,
+        'a wave ends only after its gate passed, or by a promotion',
+      );
     if (endsWave && isComparing && !cannotCompare)
       promise(
         situation.now - situation.leaderSince >= Math.min(...policy.waves.map((it) => it.bakeMs)),

@@ -12,6 +12,7 @@ import { bakingSince, endAs, type State } from '../rollout.ts';
 import type { ActiveView } from '../snapshot.ts';
 import { NO_WAVES } from '../way-back.ts';
 import { findPromoter } from './accepted-actions.ts';
+import { judgeGates } from './measured-gates.ts';
 import { quarantineUndone } from './roll-back.ts';
 
 export function succeed(view: ActiveView): State {
@@ -74,7 +75,20 @@ function sayChecked(view: ActiveView): string {
 
   const elapsedSeconds = Math.floor((now - (bakingSince(rollout) ?? now)) / 1000);
   const baked = formatDuration(Math.min(openBakeMs(view), elapsedSeconds * 1000));
-  return [`${pods} stayed Ready for ${baked}`, ...sayGatesOfWaves(rollout.waves)].join('; ');
+  return [
+    `${pods} stayed Ready for ${baked}`,
+    ...sayGatesOfWaves(rollout.waves),
+    ...sayUnfinishedGates(view),
+  ].join('; ');
+}
+
+/** The next template may end the last bake before its gates have a result: see early-success.ts. */
+function sayUnfinishedGates(view: ActiveView): readonly string[] {
+  const { rollout } = view;
+  if (rollout.kind !== 'Baking') return [];
+  return judgeGates(view)
+    .filter(({ kind }) => kind === 'wait')
+    .map(({ gate }) => `the next change came before gate ${gate} had judged the last wave`);
 }
 
 /** Pods that serve the candidate leave the wave when their workload gets its next template. */
