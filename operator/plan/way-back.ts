@@ -2,6 +2,7 @@
  * Decides whether a failed rollout is rolled back. If not, its pods stay, as they would without us.
  * There is no way back:
  * - from a restart, which does not change the target.
+ * - to a stable target on which no pod has served since before the rollout, while other pods serve.
  * - to a certificate that has expired.
  * - to a pod spec that is gone, while only the new one serves.
  * - if the rollback would make a failed release look successful to Helm.
@@ -10,7 +11,10 @@
 
 import type { Failure, NoWaves, TargetPod } from '../../lib/model/situation.ts';
 import { currentRestart } from './causes.ts';
-import { isServing } from './pods/pod-health.ts';
+import { wasUnhealthyBefore } from './pods/evidence.ts';
+import { isFailing, isServing } from './pods/pod-health.ts';
+import { runsStable } from './pods/pod-revision.ts';
+import { startedPods } from './pods/state.ts';
 import { isActive } from './rollout.ts';
 import { hasExpiredCertificate, type Release, type Snapshot } from './snapshot.ts';
 import { digestSpecs } from './targets.ts';
@@ -32,6 +36,26 @@ export const NO_WAVES = {
 } as const satisfies Record<NoWaves, object>;
 
 export function hasWayBack(snapshot: Snapshot): boolean {
+  return canRestoreStable(snapshot) && !wouldCrashAllPods(snapshot);
+}
+
+/**
+ * Pods that reload all go back at once. That would stop the last ones that serve, if stable was
+ * crashing before the rollout and still is. A pod that is replaced waits for its budget instead.
+ */
+function wouldCrashAllPods(snapshot: Snapshot): boolean {
+  const { driver, pods, rollout } = snapshot;
+  if (driver.replacesPods || !pods.some(isServing)) return false;
+  const onStable = startedPods(pods).filter((pod) => runsStable(pod, snapshot));
+  if (onStable.some(isServing)) return false;
+  // A pod that is away, or that the candidate has not cured, may have a problem of its own.
+  return onStable
+    .filter(({ link, isUncured }) => link.kind === 'connected' && !isUncured)
+    .some((pod) => isFailing(pod, snapshot) && wasUnhealthyBefore(pod, rollout.startedAt ?? 0));
+}
+
+/** Whether the pods can get the stable target again, however well it works now. */
+export function canRestoreStable(snapshot: Snapshot): boolean {
   const { rollout, releases } = snapshot;
   if (currentRestart(rollout) !== null) return false;
   if (hasExpiredCertificate(snapshot, snapshot.stable)) return false;

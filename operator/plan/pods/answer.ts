@@ -7,7 +7,7 @@
 import type { Millis, Pin, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { awaitsPerson } from '../next-start.ts';
 import type { PodAnswer, Snapshot } from '../snapshot.ts';
-import { hasWayBack } from '../way-back.ts';
+import { canRestoreStable } from '../way-back.ts';
 import { hasLostReadiness, UNREADY_MS } from './pod-health.ts';
 import { failedAnswer, readSidecarAnswer } from './reload-answer.ts';
 import { reloadsInPlace, timeoutMs } from './state.ts';
@@ -42,7 +42,7 @@ function isReplaced(pod: TargetPod): pod is ReplacedPod {
 /** If the rollout cannot be rolled back, one restart must not stop it for ever. */
 function forgetOldRestarts(snapshot: Snapshot, pod: TargetPod): TargetPod {
   const isRecent = (at: Millis) => at > snapshot.now - FORGET_RESTART_MS;
-  if (pod.startedAt.every(isRecent) || !pod.ready || hasWayBack(snapshot)) return pod;
+  if (pod.startedAt.every(isRecent) || !pod.ready || canRestoreStable(snapshot)) return pod;
   return { ...pod, startedAt: pod.startedAt.filter(isRecent) };
 }
 

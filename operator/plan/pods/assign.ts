@@ -7,7 +7,7 @@
 
 import type { Assignment, TargetPod } from '../../../lib/model/situation.ts';
 import { doAllStartOnCandidate } from '../drivers/new-pods.ts';
-import type { Release, View } from '../snapshot.ts';
+import { hasCandidate, type Release, type View } from '../snapshot.ts';
 import { type Admission, admitNobody, admitPods } from './admit-pods.ts';
 import { createAssignment, needsSending } from './attempts.ts';
 import { isFailing } from './pod-health.ts';
@@ -25,19 +25,25 @@ export function assignRevisions(view: View): readonly Assignment[] {
 }
 
 /**
- * A pod that serves on a superseded edit does not reload stable if stable may break it: all pods on
- * stable crash, or the pod's spec is newer than stable.
+ * A pod that serves on an earlier revision does not reload stable if stable may break it: all pods
+ * on stable crash, or the pod's spec is newer than stable.
  */
-function podsThatSkipStable(view: View): readonly TargetPod[] {
-  if (view.candidate === null || view.driver.replacesPods) return [];
+export function podsThatSkipStable(view: View): readonly TargetPod[] {
+  if (view.driver.replacesPods) return [];
   const superseded = view.pods.filter((pod) => pod.ready && isOnSuperseded(pod, view));
   if (superseded.length === 0) return [];
-  const onStable = view.pods.filter((pod) => runsStable(pod, view));
-  const isStableBroken = onStable.length > 0 && onStable.every((pod) => isFailing(pod, view));
-  const newer = new Set(view.releases.flatMap(findNewerTemplates));
+  const isStableBroken = doAllCrashOnStable(view);
+  const newer = new Set(view.candidate === null ? [] : view.releases.flatMap(findNewerTemplates));
   return superseded
     .filter(({ template = '' }) => isStableBroken || newer.has(template))
     .filter((pod) => !returnsAtOnce(pod, view));
+}
+
+function doAllCrashOnStable(view: View): boolean {
+  const onStable = view.pods.filter((pod) => runsStable(pod, view));
+  if (onStable.length > 0) return onStable.every((pod) => isFailing(pod, view));
+  // Crashing pods get the candidate first, so they may all have left stable.
+  return hasCandidate(view) && view.rollout.unhealthy.length > 0;
 }
 
 /** The templates that came after the stable one, and have another pod spec. */

@@ -12,6 +12,7 @@ import type {
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { earliest, firstNames } from '../../../lib/model/words.ts';
+import { podsThatSkipStable } from '../pods/assign.ts';
 import { isMidReload, settleDeadlines, whyReloadsWait } from '../pods/reload-budget.ts';
 import { isCutOff } from '../pods/sidecar-reports.ts';
 import { reloadsInPlace, startedPods } from '../pods/state.ts';
@@ -43,7 +44,12 @@ function describePodsBehind(view: View, stable: Revision): readonly string[] {
     ({ running }) => running !== null && running.revision !== stable,
   );
   const mayReload = currentStop(view) === null && whyReloadsWait(view, behind) === null;
-  const described = behind.flatMap((pod) => whyBehind(view, pod, mayReload) ?? []);
+  const skipping = new Set(podsThatSkipStable(view));
+  const described = behind.flatMap((pod) =>
+    skipping.has(pod)
+      ? `${pod.name} waits while the pods on stable crash`
+      : (whyBehind(view, pod, mayReload) ?? []),
+  );
   return [...described, ...describeDepartedOffStable(view, stable)];
 }
 
