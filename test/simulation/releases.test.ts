@@ -17,8 +17,16 @@ import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
  * - 100041: the next template comes in the last bake of a frozen rollout.
  * - 100179: drained pods of a StatefulSet have the candidate in earlier pod specs.
  * - 9120091: with `onFailure: Pause`, the pods on stable never recover.
+ * - 283858786: the next release ends the last bake before its gate has a result.
+ * - 385418050: the only Ready pod is behind a stable revision that crashes.
+ * - 596282612: the only Ready pod fails a gate while stable crashes.
+ * - 596283057: a StatefulSet's failed template blocks an undo.
+ * - 1065864666: a pod is waiting for its first files when the next template passes.
  */
-const REGRESSIONS = [100000, 100005, 100017, 100041, 100179, 9120091];
+const REGRESSIONS = [
+  100000, 100005, 100017, 100041, 100179, 9120091, 283858786, 385418050, 596282612, 596283057,
+  1065864666,
+];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'releases', variant, seeds });
 
