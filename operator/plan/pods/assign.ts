@@ -7,6 +7,7 @@
 
 import type { Assignment, TargetPod } from '../../../lib/model/situation.ts';
 import { doAllStartOnCandidate } from '../drivers/new-pods.ts';
+import { isUnbounded } from '../releases/find-releases.ts';
 import { hasCandidate, type Release, type View } from '../snapshot.ts';
 import { type Admission, admitNobody, admitPods } from './admit-pods.ts';
 import { createAssignment, needsSending } from './attempts.ts';
@@ -25,18 +26,26 @@ export function assignRevisions(view: View): readonly Assignment[] {
 }
 
 /**
- * A pod that serves on an earlier revision does not reload stable if stable may break it: all pods
+ * A pod that serves on another revision does not reload stable if stable may break it: all pods
  * on stable crash, or the pod's spec is newer than stable.
  */
 export function podsThatSkipStable(view: View): readonly TargetPod[] {
   if (view.driver.replacesPods) return [];
-  const superseded = view.pods.filter((pod) => pod.ready && isOnSuperseded(pod, view));
-  if (superseded.length === 0) return [];
+  const serving = view.pods.filter(
+    (pod) => pod.ready && (isOnSuperseded(pod, view) || isOldCanaryWithoutWaves(pod, view)),
+  );
+  if (serving.length === 0) return [];
   const isStableBroken = doAllCrashOnStable(view);
   const newer = new Set(view.candidate === null ? [] : view.releases.flatMap(findNewerTemplates));
-  return superseded
+  return serving
     .filter(({ template = '' }) => isStableBroken || newer.has(template))
     .filter((pod) => !returnsAtOnce(pod, view));
+}
+
+/** In waves, an old canary has to go back, because the new template needs its slot. */
+function isOldCanaryWithoutWaves(pod: TargetPod, view: View): boolean {
+  if (!isOldCanary(pod, view)) return false;
+  return view.releases.some((it) => it.owner.name === pod.owner && isUnbounded(it, view.rollout));
 }
 
 function doAllCrashOnStable(view: View): boolean {
