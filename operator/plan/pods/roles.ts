@@ -59,22 +59,34 @@ function withPinnedRevision({ candidate, stable }: Snapshot, pod: TargetPod): Ta
 }
 
 function placeInRelease(snapshot: Snapshot, pod: TargetPod, release: Release): TargetPod {
-  const { rollout, candidate, stable } = snapshot;
+  const { rollout } = snapshot;
   switch (release.stage) {
     case 'waiting':
       return isUnbounded(release, rollout) ? pod : placeInWaitingRelease(snapshot, pod, release);
     case 'open':
       return placeInOpenRelease(snapshot, pod, release);
-    case 'passed': {
-      // The controller is about to remove an old pod, so that pod need not catch up with stable.
-      const isOld = pod.template !== release.template.name;
-      const wouldCatchUp = candidate === null && pod.running?.revision !== stable;
-      // But a StatefulSet waits for an unready pod, which may need stable to start or to recover.
-      const needsStable = pod.phase === 'booting' || isFailing(pod, snapshot);
-      const blocksController = release.owner.kind === 'StatefulSet' && needsStable;
-      return isOld && wouldCatchUp && !blocksController ? { ...pod, role: 'ignored' } : pod;
-    }
+    case 'passed':
+      return placeInPassedRelease(snapshot, pod, release);
   }
+}
+
+/** The controller is about to remove an old pod, so that pod need not get stable. */
+function placeInPassedRelease(
+  snapshot: Snapshot,
+  pod: TargetPod,
+  { owner, template }: Release,
+): TargetPod {
+  const { candidate, stable } = snapshot;
+  const revision = pod.running?.revision;
+  if (pod.template === template.name || revision === stable) return pod;
+  // But a StatefulSet waits for an unready pod, which may need stable to start or to recover.
+  const needsStable = pod.phase === 'booting' || isFailing(pod, snapshot);
+  if (owner.kind === 'StatefulSet' && needsStable) return pod;
+  const isUndone = snapshot.quarantined.some(
+    (it) => it.revision === revision && it.reason === 'ReleaseUndone',
+  );
+  const wouldGetStable = candidate === null || (isUndone && reloadsInPlace(pod));
+  return wouldGetStable ? { ...pod, role: 'ignored' } : pod;
 }
 
 function placeInOpenRelease(

@@ -53,7 +53,7 @@ function findRelease(
   const isNew = isCapped(template) || (hasOlderPods && countReady(pods, template) === 0);
   if (record === undefined && !isNew) return null;
 
-  const release = describeRelease(facts, owner, template, past);
+  const release = describeRelease(facts, owner, template, { ...past, record });
   if (unfinished && isInRollout(unfinished, template, facts.rollout)) {
     return { ...release, stage: 'open', noWaves: unfinished.noWaves };
   }
@@ -71,10 +71,13 @@ function describeRelease(
   facts: Facts,
   owner: Owner,
   template: Template,
-  { pods, unfinished }: WorkloadPast,
+  { pods, unfinished, record }: WorkloadPast & { readonly record: ReleaseRecord | undefined },
 ): NewRelease {
-  const from = unfinished
-    ? owner.templates.find(({ name }) => name === unfinished.from)
+  // The template of an undone release never became stable, however many of its pods still serve.
+  const isBackOnStable = record?.template === template.name && record.from === template.name;
+  const recorded = isBackOnStable ? record : unfinished;
+  const from = recorded
+    ? owner.templates.find(({ name }) => name === recorded.from)
     : busiestOlderTemplate(facts, owner, pods);
   return {
     owner,

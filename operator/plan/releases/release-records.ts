@@ -47,11 +47,12 @@ export function recordOpened(
   releases: readonly Release[],
 ): readonly ReleaseRecord[] {
   const opened = releases.map((it) => toRecord(it, candidate.revision, number));
+  const others = records.filter(({ owner }) => !opened.some((it) => it.owner === owner));
   // Passed records make room here. `refreshRecords` writes those again that are still needed.
-  const others = records.filter(
-    ({ owner, isPassed }) => !isPassed && !opened.some((it) => it.owner === owner),
-  );
-  return [...others, ...opened].slice(0, MAX_RELEASES);
+  const unfinished = others.filter(({ isPassed }) => !isPassed);
+  // But only its record tells that a workload has gone back to its stable template.
+  const returned = others.filter(({ isPassed, template, from }) => isPassed && template === from);
+  return [...unfinished, ...opened, ...returned].slice(0, MAX_RELEASES);
 }
 
 /** The records of the templates that the present rollout brings. */

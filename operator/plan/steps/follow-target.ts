@@ -68,7 +68,9 @@ function mayInterruptRollback(view: View, revision: Revision): boolean {
 
 /** A pod that fails on stable can block a rollback for ever. The waiting edit may be its fix. */
 function mayCureStable(view: View): boolean {
-  if (!view.driver.replacesPods || pendingEdit(view) === null) return false;
+  // Even where pods reload, those of a release go back by being replaced.
+  const needsNewPods = view.driver.replacesPods || view.releases.length > 0;
+  if (!needsNewPods || pendingEdit(view) === null) return false;
   return view.pods.some((pod) => runsStable(pod, view) && isFailing(pod, view));
 }
 
