@@ -243,7 +243,8 @@ export function playActionsAndGates(
         hasGatePassed || isOvertaken,
         'a wave ends only after its gate passed, or by a promotion',
       );
-    if (endsWave && isComparing && !cannotCompare)
+    // If the next template ends the bake, all replicas have the candidate, and none can be compared.
+    if (endsWave && isComparing && !cannotCompare && !isEndedByTemplate(fleet, before, after))
       promise(
         situation.now - situation.leaderSince >= Math.min(...policy.waves.map((it) => it.bakeMs)),
         'a new leader compares the pods for a whole bake',
