@@ -21,11 +21,13 @@ import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
  * - 385418050: the only Ready pod is behind a stable revision that crashes.
  * - 596282612: the only Ready pod fails a gate while stable crashes.
  * - 596283057: a StatefulSet's failed template blocks an undo.
+ * - 720000120: an edit crashes the only pod of a template that has passed.
+ * - 720000977: the next template ends the last bake just after a leader change.
  * - 1065864666: a pod is waiting for its first files when the next template passes.
  */
 const REGRESSIONS = [
   100000, 100005, 100017, 100041, 100179, 9120091, 283858786, 385418050, 596282612, 596283057,
-  1065864666,
+  720000120, 720000977, 1065864666,
 ];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'releases', variant, seeds });

@@ -43,16 +43,18 @@ function findRecord(state: State, { owner }: Release): ReleaseRecord | undefined
 /** Returns the records after the releases have joined the rollout. */
 export function recordOpened(
   records: readonly ReleaseRecord[],
-  { candidate, number }: ActiveRollout,
+  { candidate, number, undone }: ActiveRollout,
   releases: readonly Release[],
 ): readonly ReleaseRecord[] {
   const opened = releases.map((it) => toRecord(it, candidate.revision, number));
   const others = records.filter(({ owner }) => !opened.some((it) => it.owner === owner));
-  // Passed records make room here. `refreshRecords` writes those again that are still needed.
   const unfinished = others.filter(({ isPassed }) => !isPassed);
-  // But only its record tells that a workload has gone back to its stable template.
-  const returned = others.filter(({ isPassed, template, from }) => isPassed && template === from);
-  return [...unfinished, ...opened, ...returned].slice(0, MAX_RELEASES);
+  // A template that has passed is not decided again for this edit, even if the edit crashes its pods.
+  const inSources = undone ?? candidate.revision;
+  const passed = others
+    .filter(({ isPassed }) => isPassed)
+    .map((it) => ({ ...it, revision: inSources }));
+  return [...unfinished, ...opened, ...passed].slice(0, MAX_RELEASES);
 }
 
 /** The records of the templates that the present rollout brings. */
