@@ -27,7 +27,32 @@ export const TWIN: readonly KnownFailure[] = [
 ];
 
 /** Seeds and stories of `test/simulation`. */
-export const SIMULATIONS: readonly KnownFailure[] = [];
+export const SIMULATIONS: readonly KnownFailure[] = [
+  ...[730000030, 730001280].map((seed) => ({
+    name: `releases with actions, seed ${seed}`,
+    breaks: ['no Ready pod is taken while too few serve (I15)'],
+    fault: 'A canary reloads a bad edit while other pods are still starting, so too few serve.',
+  })),
+  {
+    name: 'releases without actions, seed 730000055',
+    breaks: ['no Ready pod is taken while too few serve (I15)'],
+    fault: 'When an edit supersedes a release, we evict a pod and shrink a ReplicaSet at once.',
+  },
+  {
+    name: 'releases with actions, seed 730000584',
+    breaks: ['no Ready pod is taken while too few serve (I15)'],
+    fault:
+      'A crashing canary is promoted and then drained. Two more pods reload before either crashes.',
+  },
+  ...[730000847, 730001336].map((seed) => ({
+    name: `releases with actions, seed ${seed}`,
+    breaks: [
+      'a rollout that is paused, frozen or failed gives the candidate to no further pod (I10)',
+    ],
+    fault:
+      'A pause and the next template come together in the last bake. One old pod starts again.',
+  })),
+];
 
 /** Files of `make attack`, such as `windows`. They can break `delay` and `stall`. */
 export const ATTACKS: readonly KnownFailure[] = [];

@@ -29,7 +29,12 @@ const REGRESSIONS = [
   100000, 100005, 100017, 100041, 100179, 9120091, 283858786, 385418050, 596282612, 596283057,
   720000120, 720000977, 1065864666,
 ];
-const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24), REGRESSIONS);
+/** These still fail: see test/known-failures.ts. */
+const KNOWN_FAILURES = [730000030, 730000055, 730000584, 730000847, 730001280, 730001336];
+const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24), [
+  ...REGRESSIONS,
+  ...KNOWN_FAILURES,
+]);
 const stories = (variant: string) => ({ simulation: 'releases', variant, seeds });
 
 const HAPPENINGS = [
