@@ -52,6 +52,36 @@ export const SIMULATIONS: readonly KnownFailure[] = [
     fault:
       'A pause and the next template come together in the last bake. One old pod starts again.',
   })),
+  {
+    name: 'restarts of a StatefulSet, seed 740000014',
+    breaks: ['every rollout ends (I14)'],
+    fault: 'A rollout of 20 slow pods is still moving when the simulation stops waiting.',
+  },
+  {
+    name: 'restarts with actions, seed 740000015',
+    breaks: ['every rollout ends (I14)'],
+    fault: 'An edit with a renewal waits for approval, and the status changes in each reconcile.',
+  },
+  {
+    name: 'restarts of a StatefulSet, seed 740000315',
+    breaks: ['every rollout ends (I14)'],
+    fault: 'The pod that tests the webhook returns on a broken stable, and blocks the fix.',
+  },
+  {
+    name: 'restarts with actions, seed 740000479',
+    breaks: ['a gate that fails stops the rollout'],
+    fault: 'With onFailure: Pause, a failed gate is not reported while all pods are down.',
+  },
+  {
+    name: 'restarts of a Deployment without a surge, seed 740000775',
+    breaks: ['every rollout ends (I14)'],
+    fault: 'An only pod fails on stable and on a renewal, which is tried again without end.',
+  },
+  {
+    name: 'restarts with actions, seed 740000788',
+    breaks: ['every rollout ends (I14)'],
+    fault: 'A forgiven canary uses up the budget, so no pod tests whether the webhook is back.',
+  },
 ];
 
 /** Files of `make attack`, such as `windows`. They can break `delay` and `stall`. */

@@ -68,7 +68,12 @@ const WAVES = [
  * - 9101022, 9120009: a retry began beside a detached canary that was not Ready.
  */
 const REGRESSIONS = [66, 95, 70023, 70024, 70041, 9100122, 9101022, 9120009];
-const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
+/** These still fail: see test/known-failures.ts. */
+const KNOWN_FAILURES = [740000014, 740000015, 740000315, 740000479, 740000775, 740000788];
+const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), [
+  ...REGRESSIONS,
+  ...KNOWN_FAILURES,
+]);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
 
 for (const kind of KINDS)
