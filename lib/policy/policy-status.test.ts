@@ -67,7 +67,7 @@ test('the memory accepts unknown fields, truncates long texts, and omits initial
 
 test('a condition has the public reason, and status.reasons has the detail code', () => {
   const progress: Progress = { ...INITIAL_PROGRESS, reasons: [{ reason: 'AwaitingQuiet' }] };
-  const { conditions, reasons } = buildStatus({ ...nobody, progress }, undefined, {
+  const { conditions, reasons } = buildStatus({ ...EMPTY_FACTS, progress }, undefined, {
     conditions: [{ type: 'Ready', status: 'False', reason: 'AwaitingQuiet', message: '' }],
   });
   assert.deepEqual([conditions?.[0]?.reason, reasons?.[0]?.reason], ['Pending', 'AwaitingQuiet']);
