@@ -28,6 +28,26 @@ export const TWIN: readonly KnownFailure[] = [
 
 /** Seeds and stories of `test/simulation`. */
 export const SIMULATIONS: readonly KnownFailure[] = [
+  {
+    name: 'releases with actions, seed 283858786',
+    breaks: ['a wave ends only after its gate passed, or by a promotion'],
+    fault: 'The next release ends the last bake before its gate has a result. The status says so.',
+  },
+  {
+    name: 'releases with actions, seed 720000977',
+    breaks: ['a new leader compares the pods for a whole bake'],
+    fault: 'The next template ends the last bake just after a leader change.',
+  },
+  {
+    name: 'releases with actions, seed 385418050',
+    breaks: ['no Ready pod is taken while too few serve (I15)'],
+    fault: 'A Ready pod reloads a bad edit beside pods that were down before the rollout.',
+  },
+  {
+    name: 'releases with actions, seed 596282612',
+    breaks: ['no Ready pod is taken while too few serve (I15)'],
+    fault: 'An abort or undo reloads a Ready pod to a stable revision that crashes.',
+  },
   ...[730000030, 730001280].map((seed) => ({
     name: `releases with actions, seed ${seed}`,
     breaks: ['no Ready pod is taken while too few serve (I15)'],

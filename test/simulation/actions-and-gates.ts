@@ -231,20 +231,9 @@ export function playActionsAndGates(
     const addsNoPod = isBakeMeasured && reachOf(before.wave) <= reachOf(measured.wave);
     const wasCompared = isComparing && addsNoPod && isLastResultPass;
     const hasGatePassed = isMeasured ? isLastResultPass : cannotCompare || wasCompared;
-    // After a wave has passed, the last bake does not hold the pipeline. Its next release may come
-    // before the gate has a result, and the status has to say so.
-    const isOvertaken =
-      !isMeasured &&
-      before.waves.some(({ passedAt }) => passedAt !== null) &&
-      isEndedByTemplate(fleet, before, after) &&
-      fleet.message.includes('the next change came before gate');
     if (endsWave)
-      promise(
-        hasGatePassed || isOvertaken,
-        'a wave ends only after its gate passed, or by a promotion',
-      );
-    // If the next template ends the bake, all replicas have the candidate, and none can be compared.
-    if (endsWave && isComparing && !cannotCompare && !isEndedByTemplate(fleet, before, after))
+      promise(hasGatePassed, 'a wave ends only after its gate passed, or by a promotion');
+    if (endsWave && isComparing && !cannotCompare)
       promise(
         situation.now - situation.leaderSince >= Math.min(...policy.waves.map((it) => it.bakeMs)),
         'a new leader compares the pods for a whole bake',

@@ -89,30 +89,6 @@ function trackPredecessors(fleet: Fleet) {
   };
 }
 
-function hasReloaded(fleet: Fleet, pod: Pod, revision: string | null | undefined): boolean {
-  const isThere = fleet.pods.some(({ uid, terminating }) => uid === pod.uid && !terminating);
-  return fleet.onlyReloads && isThere && fleet.revisionOf(pod) === revision;
-}
-
-/** Nothing holds an abort or an undo (I18), even if the app crashes on stable. */
-function isSentBackByPerson(fleet: Fleet, pod: Pod): boolean {
-  const { progress } = fleet;
-  if (progress?.candidate !== null || !isStableBroken(fleet)) return false;
-  const isOrdered = progress.quarantined.some(
-    ({ rollout, reason }) => rollout === progress.rollout && ['Aborted', 'Undone'].includes(reason),
-  );
-  return isOrdered && hasReloaded(fleet, pod, progress.stable);
-}
-
-/** Pods that were down before the rollout, and failed on the candidate too, leave room for one canary (I1). */
-function countUncured(fleet: Fleet, [canary, ...others]: readonly Pod[]): number {
-  const { progress, pods } = fleet;
-  if (canary === undefined || others.length > 0) return 0;
-  if (!hasReloaded(fleet, canary, progress?.candidate)) return 0;
-  const down = pods.filter(({ uid, readySince }) => uid !== canary.uid && readySince === undefined);
-  return down.filter(({ name }) => progress?.uncured.includes(name)).length;
-}
-
 export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => void {
   let before = fleet.serving;
   /** The rollout in which a pod began to crash, while it still does. */
@@ -132,11 +108,9 @@ export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => v
     if (crashed.length === 0) crashedIn = undefined;
     if (crashed.some(({ uid }) => lost.some((pod) => pod.uid === uid)))
       crashedIn = progress?.rollout;
-    const taken = lost
-      .filter(({ uid }) => !fleet.drained.has(uid) && !excused.includes(uid))
-      .filter((pod) => !isSentBackByPerson(fleet, pod));
+    const taken = lost.filter(({ uid }) => !fleet.drained.has(uid) && !excused.includes(uid));
     // A reload that goes wrong costs its one pod, whatever the strategy allows.
-    const allowed = workload.unavailable + Number(fleet.onlyReloads) + countUncured(fleet, taken);
+    const allowed = workload.unavailable + Number(fleet.onlyReloads);
     promise(
       taken.length === 0 || serving.length >= workload.wanted - allowed,
       'no Ready pod is taken while too few serve (I15)',
