@@ -51,7 +51,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AwaitingApproval:
     'Check the pods that have the edit. Then run `kubectl reload approve POLICY`, or `abort`.',
   NoWayBack:
-    'No earlier state is known to be better. Read the log of a failing pod, and fix the cause.',
+    'No earlier state is known to be better. Read the log of a failing pod, and fix the cause. If the pods on the stable revision were already crashing, the rollback waits until one of them is Ready. `kubectl reload abort` goes back at once.',
   BringsBackUndone:
     'Remove that change from the source. If you want the change, run `kubectl reload approve POLICY`.',
   AwaitingDecision:
