@@ -8,7 +8,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test, type TestContext } from 'node:test';
-import pLimit from 'p-limit';
 import { COMPLETE } from '../../hack/release/packages.ts';
 import { createCluster } from '../support/cluster.ts';
 import { importImage, kubectl, onCluster } from '../support/kubectl.ts';
@@ -28,7 +27,6 @@ const TYPOS = {
   'nginx-3': /unknown directive "keepalive_timeot"/,
 };
 
-const limitInstalls = pLimit(1);
 const folder = mkdtempSync(join(tmpdir(), 'on-call-'));
 const cluster = await createCluster();
 const upstreams = await startUpstreams(cluster.signal);
@@ -196,10 +194,7 @@ async function install(
       return output;
     },
   };
-  await limitInstalls(() => app.upgrade({}));
-  // On a busy machine, a pod can start before its workload has a policy.
-  const { status } = await plugin([...WAIT.split(' '), '-n', namespace]);
-  if (status === 5) await app.expect('pin --all', 0);
+  await app.upgrade({});
   await app.expect(WAIT, 0);
   return app;
 }
