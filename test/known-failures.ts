@@ -29,6 +29,11 @@ export const TWIN: readonly KnownFailure[] = [
 /** Seeds and stories of `test/simulation`. */
 export const SIMULATIONS: readonly KnownFailure[] = [
   {
+    name: 'restarts with actions, seed 9100122',
+    breaks: ['every rollout ends (I14)'],
+    fault: 'A rollback to a broken stable waits for a fix, which the story never sends.',
+  },
+  {
     name: 'releases with actions, seed 283858786',
     breaks: ['a wave ends only after its gate passed, or by a promotion'],
     fault: 'The next release ends the last bake before its gate has a result. The status says so.',

@@ -64,12 +64,11 @@ const WAVES = [
  * - 70023: a pod that one renewal had not cured was left out of the next one.
  * - 70024: a policy without a status adopted an edit on which no pod was ever Ready.
  * - 70041: failing pods blocked the replacement that tests whether the webhook is back.
- * - 9100122: a rollback to a broken stable waited for a fix.
  * - 9101022, 9120009: a retry began beside a detached canary that was not Ready.
  */
-const REGRESSIONS = [66, 95, 70023, 70024, 70041, 9100122, 9101022, 9120009];
+const REGRESSIONS = [66, 95, 70023, 70024, 70041, 9101022, 9120009];
 /** These still fail: see test/known-failures.ts. */
-const KNOWN_FAILURES = [740000014, 740000015, 740000315, 740000479, 740000775, 740000788];
+const KNOWN_FAILURES = [9100122, 740000014, 740000015, 740000315, 740000479, 740000775, 740000788];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), [
   ...REGRESSIONS,
   ...KNOWN_FAILURES,
@@ -352,9 +351,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     await settle(fleet);
   }
   // Bad config can become stable at zero replicas. A renewal is then tried again until it is mended.
-  // A rollback to such config cannot end either, and the status asks for a fix.
-  const asksForFix = fleet.message.includes('is Ready on stable, or for a fix');
-  if (isStableBroken(fleet) && (asksForFix || !haveAllLastSecret(fleet))) {
+  if (isStableBroken(fleet) && !haveAllLastSecret(fleet)) {
     gateResult = 'pass';
     actions?.calmDown(gateResult);
     Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
