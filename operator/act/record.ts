@@ -233,7 +233,7 @@ function countsOf({ pods, failedPods, conditions, memory }: ReloadPolicyStatus =
 
 /** The status without the fields that cause no write by themselves: counts, measurements, the epoch, and the time of the last progress. */
 function urgentFields(status: ReloadPolicyStatus | undefined) {
-  const { pods: _pods, failedPods: _offenders, message: _message, ...uncounted } = status ?? {};
+  const { pods: _pods, failedPods: _failedPods, message: _message, ...uncounted } = status ?? {};
   const {
     reasons = [],
     conditions = [],
