@@ -50,19 +50,19 @@ simulate: ## Simulate rollouts with new seeds (ONLY=restarts, SEED=…)
 	@hack/make/simulate.sh
 
 fuzz: ## Fuzz the protocol between sidecar and operator (FRAMES=…, SEED=…)
-	@FRAMES=$${FRAMES:-1000000} SEED=$${SEED:-$$(date +%s)} hack/make/npm.sh node --test --test-concurrency=2 'test/fuzz/*.test.ts'
+	@FRAMES=$${FRAMES:-1000000} SEED=$${SEED:-$$(date +%s)} hack/make/npm.sh node --test --test-concurrency=2 'test/node-only/fuzz/*.test.ts'
 
 mutants: ## Check that the tests notice small changes of the planner (ONLY=order)
-	@ONLY='$(ONLY)' hack/make/npm.sh hack/locked-tool.sh test/mutants stryker run test/mutants/stryker.config.mjs
+	@ONLY='$(ONLY)' hack/make/npm.sh hack/locked-tool.sh test/node-only/mutants stryker run test/node-only/mutants/stryker.config.mjs
 
 outages: ## Simulate eight large outages that config caused
-	@hack/make/npm.sh node test/outages/main.ts
+	@hack/make/npm.sh node test/node-only/outages/main.ts
 
 judge: ## Score the gate `errors` on recordings of real programs (RECORDS=name)
-	@hack/make/npm.sh node test/judge/main.ts $(RECORDS)
+	@hack/make/npm.sh node test/third-party/judge/main.ts $(RECORDS)
 
 coverage: ## Count the pods of real charts that a policy can manage (PODS=file)
-	@hack/make/npm.sh node test/coverage/main.ts $(PODS)
+	@hack/make/npm.sh node test/node-only/coverage/main.ts $(PODS)
 
 ##@ Develop on Debian, as root
 

@@ -1,7 +1,7 @@
 version: 2
 updates:
   - package-ecosystem: npm
-    directories: [/, /hack/site, /test/mutants]
+    directories: [/, /hack/site, /test/node-only/mutants]
     schedule: { interval: weekly }
     cooldown: { default-days: 7 }
     commit-message: { prefix: build, include: scope }

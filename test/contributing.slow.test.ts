@@ -27,7 +27,7 @@ const COPIED = [
   'hack/images',
   'docs',
   'charts',
-  'test/fleet',
+  'test/node-only/fleet',
   'test/support',
   'test/known-failures.ts',
   'package.json',

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { cover, type Shape } from './coverage/coverage.ts';
+import { cover, type Shape } from './node-only/coverage/coverage.ts';
 
-const shapes = JSON.parse(readFileSync('test/coverage/pods.json', 'utf8')) as readonly Shape[];
+const shapes = JSON.parse(
+  readFileSync('test/node-only/coverage/pods.json', 'utf8'),
+) as readonly Shape[];
 
 test('at least 95% of the pods of real charts are managed by a policy with only targets', async () => {
   const covered = await Promise.all(shapes.map(cover));

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { anchorsOf, pages, wordsOf } from './support/pages.ts';
 
-/** Matches `plan.ts`, `decide/` and `test/api`, each in backticks. */
+/** Matches `plan.ts`, `decide/` and `test/on-cluster/api`, each in backticks. */
 const PATH_IN_CODE = /`([\w./-]+(?:\.ts|\.sh|\/)|(?:docs|hack|test)\/[\w./-]+)`/g;
 const DEVELOPER_PAGES = [
   'ARCHITECTURE.md',

@@ -26,7 +26,7 @@ export const TWIN: readonly KnownFailure[] = [
   },
 ];
 
-/** Seeds and stories of `test/simulation`. */
+/** Seeds and stories of `test/node-only/simulation`. */
 export const SIMULATIONS: readonly KnownFailure[] = [
   {
     name: 'restarts with actions, seed 9100122',

@@ -17,7 +17,7 @@ test(
   'the oldest Kubernetes that we support accepts our definitions and the objects of the chart',
   options,
   () => {
-    assert.equal(refusals([...DEFINITIONS, 'test/integration/charts/default.yaml']), '');
+    assert.equal(refusals([...DEFINITIONS, 'test/on-cluster/integration/charts/default.yaml']), '');
   },
 );
 

@@ -6,7 +6,7 @@ import { type Deployment, parseOperator } from './operators.ts';
 
 test('of what the chart installs one is the operator, and everything is found that a doctor asks for', () => {
   const documents = parseAllDocuments(
-    readFileSync('test/integration/charts/default.yaml', 'utf8'),
+    readFileSync('test/on-cluster/integration/charts/default.yaml', 'utf8'),
   ).map((it) => it.toJS() as object);
   const deployments = documents.filter(
     (it): it is Deployment => 'kind' in it && it.kind === 'Deployment',

@@ -21,7 +21,7 @@ const stat = (mzxid: number, children: number) =>
     int(mzxid),
   ]);
 
-/** A fake ZooKeeper. Calling `news` fires a watch. `test/partners` uses a real server. */
+/** A fake ZooKeeper. Calling `news` fires a watch. `test/third-party/partners` uses a real server. */
 async function aZooKeeper(
   t: TestContext,
   nodes: Readonly<Record<string, { data: string; at: number; children?: readonly string[] }>>,

@@ -43,7 +43,7 @@ type Traits = {
   readonly advertised?: string;
 };
 
-/** One broker with the topic config: `test/partners` has the real one. It says each of the batches, and then nothing. */
+/** One broker with the topic config: `test/third-party/partners` has the real one. It says each of the batches, and then nothing. */
 export async function aKafka(t: TestContext, batches: readonly Buffer[], traits: Traits = {}) {
   const {
     brokers = 1,

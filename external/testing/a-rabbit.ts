@@ -30,7 +30,7 @@ export const message = (words: string) =>
   ]);
 export const close = (code: number) => method(0, [10, 50], short(code), word('?'), int(0));
 
-/** By what it is asked: `test/partners` has the real one. `0.0` is the first word of a client. */
+/** By what it is asked: `test/third-party/partners` has the real one. `0.0` is the first word of a client. */
 export const ANSWERS: Readonly<Record<string, Buffer>> = {
   '0.0': method(0, [10, 10], Buffer.of(0, 9), int(0), long('PLAIN'), long('en_US')),
   '10.11': method(0, [10, 30], short(2047), int(131_072), short(60)),

@@ -1,6 +1,11 @@
 import { createHmac } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { consulAt, etcdAt, startServer, startSpringConfig } from '../../test/partners/servers.ts';
+import {
+  consulAt,
+  etcdAt,
+  startServer,
+  startSpringConfig,
+} from '../../test/third-party/partners/servers.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
 import { machine } from '../../test/support/machine.ts';
 import { applyOperator, SYSTEM } from '../../test/support/operator.ts';

@@ -9,7 +9,7 @@ import {
   type Fleet,
   join,
   refuse,
-} from '../../test/fleet/index.ts';
+} from '../../test/node-only/fleet/index.ts';
 import { type Findings, median } from './findings.ts';
 
 const PODS = 10_000;

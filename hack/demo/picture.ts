@@ -2,8 +2,8 @@
 
 import { writeFileSync } from 'node:fs';
 import { blocksOf } from '../../test/support/pages.ts';
-import { aFleet, aPolicy, change } from '../../test/fleet/index.ts';
-import { trace } from '../../test/fleet/trace.ts';
+import { aFleet, aPolicy, change } from '../../test/node-only/fleet/index.ts';
+import { trace } from '../../test/node-only/fleet/trace.ts';
 import type { Span } from '../../operator/report/traces/spans.ts';
 
 const PAGE = 'docs/tutorials/quickstart.md';

@@ -12,5 +12,5 @@ if [ "${PROFILES:-}" = none ]; then
   empty=$(basename -s .yaml profiles/*.yaml | sed 's/.*/{name: &}/' | paste -sd, -)
   "$KUBECTL" patch reloadclass default --type=merge -p "spec: {profiles: [$empty]}"
 fi
-node test/apps/main.ts
-[ -n "${ONLY:-}${PROFILES:-}" ] || node test/apps/on-call.ts
+node test/third-party/apps/main.ts
+[ -n "${ONLY:-}${PROFILES:-}" ] || node test/third-party/apps/on-call.ts

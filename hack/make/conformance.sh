@@ -1,5 +1,5 @@
 #!/bin/bash
-# conformance.sh: Kubernetes' own tests without us and with us, on a cluster of its own (KEEP=1 keeps it). test/conformance/README.md has the variables.
+# conformance.sh: Kubernetes' own tests without us and with us, on a cluster of its own (KEEP=1 keeps it). test/third-party/conformance/README.md has the variables.
 . "$(dirname "$0")/lib.sh"
 needs go
 alone conformance
@@ -14,4 +14,4 @@ NODES=1 cluster_fresh conform
 progress 'the stand-in images' test/cluster/images.sh --name conform conformance-{httpd,httpd-new,agnhost,pause}
 NODES=${NODES:-3} progress 'more nodes' add_nodes conform
 unset OPERATOR
-node test/conformance/main.ts
+node test/third-party/conformance/main.ts

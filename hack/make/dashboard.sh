@@ -6,6 +6,6 @@ alone dashboard
 packages
 cd "$ROOT"
 hack/make/chromium.sh
-node --test --test-timeout=300000 test/dashboard/page.test.ts
+node --test --test-timeout=300000 test/third-party/dashboard/page.test.ts
 cluster_fresh dash
-node --test --test-timeout=600000 test/dashboard/real-cluster.test.ts
+node --test --test-timeout=600000 test/third-party/dashboard/real-cluster.test.ts

@@ -5,7 +5,7 @@ needs go
 alone gitops
 packages
 cd "$ROOT"
-. test/gitops/lib.sh
+. test/third-party/gitops/lib.sh
 gitops_tools
 three_clusters
-node test/gitops/demo.ts 8>&-
+node test/third-party/gitops/demo.ts 8>&-

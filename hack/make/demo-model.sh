@@ -4,6 +4,6 @@
 needs cluster
 alone demo-model
 packages
-progress 'Triton, once on this machine' "$ROOT/test/models/install.sh" triton
+progress 'Triton, once on this machine' "$ROOT/test/third-party/models/install.sh" triton
 cluster_fresh model
-node "$ROOT/hack/demo/model/main.ts" "$("$ROOT/test/models/install.sh" triton)"
+node "$ROOT/hack/demo/model/main.ts" "$("$ROOT/test/third-party/models/install.sh" triton)"

@@ -6,14 +6,14 @@ alone gitops
 packages
 cd "$ROOT"
 . hack/make/tiers.sh
-. test/gitops/lib.sh
+. test/third-party/gitops/lib.sh
 gitops_tools
 begin_tests
 if [ "${ONLY:-}" != many-clusters ]; then
   cluster_fresh gitops
-  node_test 45 --test-concurrency=1 "test/gitops/${ONLY:-!(many-clusters)}.test.ts"
+  node_test 45 --test-concurrency=1 "test/third-party/gitops/${ONLY:-!(many-clusters)}.test.ts"
   [ -z "${ONLY:-}" ] || exit 0
   cluster_down gitops
 fi
 three_clusters
-node_test 60 test/gitops/many-clusters.test.ts
+node_test 60 test/third-party/gitops/many-clusters.test.ts

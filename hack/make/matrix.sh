@@ -1,5 +1,5 @@
 #!/bin/bash
-# matrix.sh: test/matrix on a cluster of its own (KEEP=1 keeps it).
+# matrix.sh: test/on-cluster/matrix on a cluster of its own (KEEP=1 keeps it).
 # ONLY="kustomize crashes" picks cells by their words. AT_ONCE=4 runs fewer cells side by side.
 . "$(dirname "$0")/lib.sh"
 needs cluster
@@ -8,4 +8,4 @@ packages
 cd "$ROOT"
 cluster_fresh matrix
 progress 'installing the operator' node test/support/install-shared.ts
-OPERATOR=shared node --test --test-reporter=spec test/matrix/matrix.test.ts
+OPERATOR=shared node --test --test-reporter=spec test/on-cluster/matrix/matrix.test.ts

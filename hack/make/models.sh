@@ -4,5 +4,5 @@
 needs packages
 packages
 cd "$ROOT"
-for server in triton mlserver; do progress "$server" test/models/install.sh $server; done
-node --test --test-concurrency=1 test/models/*.test.ts
+for server in triton mlserver; do progress "$server" test/third-party/models/install.sh $server; done
+node --test --test-concurrency=1 test/third-party/models/*.test.ts

@@ -1,16 +1,16 @@
 #!/bin/bash
-# neighbours.sh: test/neighbours on a cluster of its own (KEEP=1 keeps it). ONLY=Reloader picks stories by a regular expression.
+# neighbours.sh: test/third-party/neighbours on a cluster of its own (KEEP=1 keeps it). ONLY=Reloader picks stories by a regular expression.
 . "$(dirname "$0")/lib.sh"
 needs go
 alone neighbours
 packages
 cd "$ROOT"
 . hack/make/tiers.sh
-progress 'building kube-router, Reloader, cert-manager and External Secrets' test/neighbours/build.sh
-tools=$(test/neighbours/build.sh | tail -n 1)
+progress 'building kube-router, Reloader, cert-manager and External Secrets' test/third-party/neighbours/build.sh
+tools=$(test/third-party/neighbours/build.sh | tail -n 1)
 begin_tests
 trade_memory_for_cpu
 cluster_fresh neighbours
-progress 'starting the neighbours' test/neighbours/start.sh "$tools"
+progress 'starting the neighbours' test/third-party/neighbours/start.sh "$tools"
 progress 'installing the operator' node test/support/install-shared.ts
-OPERATOR=shared node_test 15 --test-concurrency=3 --test-name-pattern="${ONLY:-.}" 'test/neighbours/*.test.ts'
+OPERATOR=shared node_test 15 --test-concurrency=3 --test-name-pattern="${ONLY:-.}" 'test/third-party/neighbours/*.test.ts'

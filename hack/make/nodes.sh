@@ -1,5 +1,5 @@
 #!/bin/bash
-# nodes.sh: test/nodes on a cluster of its own, with three nodes that can fail (KEEP=1 keeps it). ONLY=drained picks stories by their titles.
+# nodes.sh: test/on-cluster/nodes on a cluster of its own, with three nodes that can fail (KEEP=1 keeps it). ONLY=drained picks stories by their titles.
 . "$(dirname "$0")/lib.sh"
 needs cluster
 alone nodes
@@ -12,4 +12,4 @@ NODES=4 cluster_fresh nodes
 "$KUBECTL" taint node node-1 node-role.kubernetes.io/control-plane:NoSchedule
 unset OPERATOR
 progress 'installing the operator' node test/support/install-shared.ts
-node --test --test-reporter=spec --test-name-pattern="${ONLY:-.}" test/nodes/nodes.test.ts
+node --test --test-reporter=spec --test-name-pattern="${ONLY:-.}" test/on-cluster/nodes/nodes.test.ts

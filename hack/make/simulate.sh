@@ -1,5 +1,5 @@
 #!/bin/bash
-# simulate.sh: the simulations of test/simulation, with new seeds each time.
+# simulate.sh: the simulations of test/node-only/simulation, with new seeds each time.
 #   ONLY=reloads, restarts or releases   picks one simulation
 #   STORIES=200                          how many seeds each simulation plays
 #   FROM=…                               the first seed, to repeat a run
@@ -11,7 +11,7 @@ packages
 cd "$ROOT"
 . hack/make/tiers.sh
 
-files=(test/simulation/"${ONLY:-}"*.test.ts)
+files=(test/node-only/simulation/"${ONLY:-}"*.test.ts)
 if [ ! -f "${files[0]}" ]; then
   echo "There is no simulation $ONLY. ONLY takes reloads, restarts or releases." >&2
   exit 2

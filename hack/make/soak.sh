@@ -5,14 +5,14 @@ needs cluster
 alone soak
 packages
 cd "$ROOT"
-files=(test/soak/*.test.ts)
+files=(test/on-cluster/soak/*.test.ts)
 [ -z "${ONLY:-}" ] || {
   read -ra files <<<"$ONLY"
-  files=("${files[@]/#/test/soak/}")
+  files=("${files[@]/#/test/on-cluster/soak/}")
   files=("${files[@]/%/.test.ts}")
 }
 for file in "${files[@]}"; do [ -f "$file" ] || {
-  echo "There is no $file: ONLY names files of test/soak, such as fifty-apps." >&2
+  echo "There is no $file: ONLY names files of test/on-cluster/soak, such as fifty-apps." >&2
   exit 2
 }; done
 cluster_fresh soak

@@ -78,7 +78,8 @@ PROGRAMS_WITH_TESTS='crds,lib,operator,sidecar,external,cli,hack'
 # Most unit tests take less time than a process needs to start, so many files share a process. Many tests wait, so each core gets two processes.
 units() {
   local shards=$((2 * JOBS)) shard pids=() failed=0 name='!(*.memory|*.slow).test.ts'
-  select_files "{$PROGRAMS_WITH_TESTS}/**/$name" "test/$name" "test/{apps,fleet,old-sidecars,outages,scenarios,support,twin}/**/$name"
+  select_files "{$PROGRAMS_WITH_TESTS}/**/$name" "test/$name" \
+    "test/node-only/{fleet,old-sidecars,outages,scenarios}/**/$name" "test/{support,on-cluster/twin,third-party/apps}/**/$name"
   for shard in $(seq $shards); do
     node_test 10 --test-isolation=none --test-shard="$shard/$shards" "${FILES[@]}" 8>&- &
     pids+=($!)
@@ -89,32 +90,32 @@ units() {
 # The simulations create short-lived objects all the time, which a large young heap makes cheap.
 SIMULATION_HEAP=(--min-semi-space-size=64 --max-semi-space-size=64)
 # All files start at once, so that no long one is left alone at the end.
-simulations() { node_test 15 "${SIMULATION_HEAP[@]}" --test-concurrency=8 'test/simulation/*.test.ts'; }
+simulations() { node_test 15 "${SIMULATION_HEAP[@]}" --test-concurrency=8 'test/node-only/simulation/*.test.ts'; }
 # These keep a core busy, measure memory or take 10 s and more: each file has a process of its own.
 fuzz() {
-  select_files 'test/fuzz/*.test.ts'
+  select_files 'test/node-only/fuzz/*.test.ts'
   node_test 10 --test-concurrency="$JOBS" "${FILES[@]}"
 }
 slow() { node_test 15 --test-concurrency="$JOBS" "{$PROGRAMS_WITH_TESTS,test}/**/*.{slow,memory}.test.ts"; }
 
 # The tiers below need a cluster. `api` needs one without our chart.
 SIDE_BY_SIDE=--test-concurrency=$((JOBS + 1))
-api() { node_test 10 $SIDE_BY_SIDE 'test/api/**/*.test.ts'; }
+api() { node_test 10 $SIDE_BY_SIDE 'test/on-cluster/api/**/*.test.ts'; }
 # These stories share one install of the operator. OPERATOR=shared makes each attempt to change or kill it an error.
-promises() { OPERATOR=shared node_test 15 $SIDE_BY_SIDE 'test/promises/**/*.test.ts'; }
-e2e() { OPERATOR=shared node_test 40 --test-concurrency=$((2 * JOBS)) 'test/e2e/**/*.test.ts'; }
-matrix() { OPERATOR=shared node_test 45 test/matrix/matrix.test.ts; }
+promises() { OPERATOR=shared node_test 15 $SIDE_BY_SIDE 'test/on-cluster/promises/**/*.test.ts'; }
+e2e() { OPERATOR=shared node_test 40 --test-concurrency=$((2 * JOBS)) 'test/on-cluster/e2e/**/*.test.ts'; }
+matrix() { OPERATOR=shared node_test 45 test/on-cluster/matrix/matrix.test.ts; }
 # `account` installs the chart's admission policies for all namespaces, so it runs alone.
 integration() {
   local failed=0
-  node_test 15 $SIDE_BY_SIDE 'test/integration/!(account).test.ts' || failed=1
-  node_test 5 test/integration/account.test.ts && return $failed
+  node_test 15 $SIDE_BY_SIDE 'test/on-cluster/integration/!(account).test.ts' || failed=1
+  node_test 5 test/on-cluster/integration/account.test.ts && return $failed
 }
-disruptive() { node_test 60 --test-concurrency=1 'test/disruptive/**/*.test.ts'; }
+disruptive() { node_test 60 --test-concurrency=1 'test/on-cluster/disruptive/**/*.test.ts'; }
 # Promise I7 is about a new operator, so its one story cannot run beside others.
-new_operator() { OPERATOR=shared node_test 5 test/disruptive/new-operator.test.ts; }
+new_operator() { OPERATOR=shared node_test 5 test/on-cluster/disruptive/new-operator.test.ts; }
 # This story installs the operator and stops it, so it needs a cluster of its own.
 # That cluster ends with the story, because even an idle one takes CPU time from the other tiers.
-readme() { node_test 12 test/readme/readme.test.ts && cluster_end readme; }
+readme() { node_test 12 test/on-cluster/readme/readme.test.ts && cluster_end readme; }
 # These look through all that the stories before them have left on the cluster.
-hygiene() { node_test 10 --test-concurrency=1 'test/hygiene/**/*.test.ts'; }
+hygiene() { node_test 10 --test-concurrency=1 'test/on-cluster/hygiene/**/*.test.ts'; }

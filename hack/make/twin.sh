@@ -1,12 +1,12 @@
 #!/bin/bash
-# twin.sh: test/twin on a cluster of its own (KEEP=1 keeps it). test/twin/README.md has the variables.
+# twin.sh: test/on-cluster/twin on a cluster of its own (KEEP=1 keeps it). test/on-cluster/twin/README.md has the variables.
 . "$(dirname "$0")/lib.sh"
 needs packages
 packages
 cd "$ROOT"
-[ -z "${PRINT:-}" ] || exec node test/twin/main.ts
+[ -z "${PRINT:-}" ] || exec node test/on-cluster/twin/main.ts
 # A mistake in a story shows before the cluster starts.
-PRINT=1 node test/twin/main.ts >/dev/null
+PRINT=1 node test/on-cluster/twin/main.ts >/dev/null
 needs cluster
 alone twin
 # Our webhook may hold a controller's worker for seconds, which must not delay the other stories.
@@ -17,4 +17,4 @@ trade_memory_for_cpu
 cluster_fresh twin
 unset OPERATOR
 progress 'installing the operator' node test/support/install-shared.ts
-OWN_CLUSTER=1 node test/twin/main.ts
+OWN_CLUSTER=1 node test/on-cluster/twin/main.ts

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Progress, Quarantined } from '../../lib/model/progress.ts';
-import { aFleet } from '../../test/fleet/index.ts';
+import { aFleet } from '../../test/node-only/fleet/index.ts';
 import { plan } from './plan.ts';
 
 /** Stable was r1, the sources have r2, and a new workload has the pod spec `specs`. */

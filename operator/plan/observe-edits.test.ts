@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aPolicy } from '../../test/fleet/index.ts';
+import { aPolicy } from '../../test/node-only/fleet/index.ts';
 import { observeEdits } from './observe-edits.ts';
 import { INITIAL_PROGRESS, type Progress } from '../../lib/model/progress.ts';
 import type { TargetPod, Pin } from '../../lib/model/situation.ts';

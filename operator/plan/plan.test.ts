@@ -11,7 +11,7 @@ import {
   join,
   refuse,
   aRestartingFleet,
-} from '../../test/fleet/index.ts';
+} from '../../test/node-only/fleet/index.ts';
 import { plan } from './plan.ts';
 import type { Policy, Share, Situation } from '../../lib/model/situation.ts';
 import { allowedUnavailable, countReached } from './pods/shares.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testRenewals } from '../../test/support/renewal-stories.ts';
-import { createRestartingFleet, type Fleet } from '../../test/fleet/index.ts';
+import { createRestartingFleet, type Fleet } from '../../test/node-only/fleet/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 5_000, approval: false, spread: null },

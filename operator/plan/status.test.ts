@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { judgeStatus } from './status.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import type { Progress, Situation } from '../../lib/model/situation.ts';
-import { aRestartingFleet } from '../../test/fleet/index.ts';
+import { aRestartingFleet } from '../../test/node-only/fleet/index.ts';
 import type { StatusInput } from './protection-gaps.ts';
 
 const NOW = 1_000_000;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aRestartingFleet } from '../../test/fleet/index.ts';
+import { aFleet, aRestartingFleet } from '../../test/node-only/fleet/index.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import { createView } from './view.ts';
 import { MAX_MISSING } from './pods/missing.ts';

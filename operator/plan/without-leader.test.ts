@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
-import { aRestartingFleet } from '../../test/fleet/index.ts';
+import { aRestartingFleet } from '../../test/node-only/fleet/index.ts';
 import { startWithoutLeader } from './without-leader.ts';
 
 const AT_REST = { progress: INITIAL_PROGRESS, isLiveRefused: false, podSpecs: ['a'] };

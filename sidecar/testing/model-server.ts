@@ -8,7 +8,7 @@ import { json } from 'node:stream/consumers';
 export type Versions = Readonly<Record<string, number | null | 'silent'>>;
 
 /**
- * A stand-in for a server with the documented V2 repository API, and Triton's load call that brings a config. test/e2e has the real ones.
+ * A stand-in for a server with the documented V2 repository API, and Triton's load call that brings a config. test/on-cluster/e2e has the real ones.
  * `asked`: each request that changes something or infers, such as `load fraud-2`.
  */
 export async function modelServer(

@@ -9,7 +9,7 @@ export function isShared(): boolean {
 export function assertOwnCluster(action: string): void {
   assert.ok(
     !isShared(),
-    `This story runs beside others, so it must not ${action}. Move it to test/disruptive.`,
+    `This story runs beside others, so it must not ${action}. Move it to test/on-cluster/disruptive.`,
   );
 }
 

@@ -11,10 +11,10 @@ export type Fits = (written: string, renewed: string) => boolean;
  */
 type Change = (written: string, renewed: string) => Promise<readonly string[]> | readonly string[];
 
-const FOLDER = new URL('../scenarios/renewals/', import.meta.url);
+const FOLDER = new URL('../node-only/scenarios/renewals/', import.meta.url);
 
 /**
- * What goes out next, when people write A and B, and a machine renews P: a test for each file in test/scenarios/renewals. Lines that start with '>' are what happens:
+ * What goes out next, when people write A and B, and a machine renews P: a test for each file in test/node-only/scenarios/renewals. Lines that start with '>' are what happens:
  * new versions, or what apps do with them. The indented lines are what pods got. `UPDATE=1` rewrites those.
  */
 export function testRenewals(title: string, open: (fits: Fits) => Change | Promise<Change>): void {

@@ -20,7 +20,7 @@ export type Stage = {
   readonly t: TestContext;
 };
 
-/** `values` are for the chart, as `--set` takes them. Only stories in test/disruptive can have values. */
+/** `values` are for the chart, as `--set` takes them. Only stories in test/on-cluster/disruptive can have values. */
 export type StoryOptions = { readonly values?: readonly string[] };
 
 /** If the story fails, its error also has the state of the namespace and the operator's last lines. */

@@ -9,7 +9,7 @@ import { hash } from 'node:crypto';
 import { createServer } from 'node:https';
 import { API_VERSION } from '../../../crds/kind.ts';
 import { testCa } from '../../../sidecar/testing/certificate.ts';
-import { tritonFiles } from '../../../test/models/servers.ts';
+import { tritonFiles } from '../../../test/third-party/models/servers.ts';
 
 export const NAMESPACE = 'scoring';
 export const PORT = 8000;
@@ -55,7 +55,7 @@ export function policyFor(address: string, { ca }: Host): readonly object[] {
   ];
 }
 
-/** `tritonFolder`: the folder that test/models/install.sh prints. Its server needs this machine's Python and libraries. */
+/** `tritonFolder`: the folder that test/third-party/models/install.sh prints. Its server needs this machine's Python and libraries. */
 export function servers(tritonFolder: string, replicas: number): readonly object[] {
   const [python = ''] = readdirSync(join(tritonFolder, 'lib'));
   const server = `/triton/lib/${python}/site-packages/pytriton/tritonserver`;

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createRestartingFleet, type Fleet } from '../../../test/fleet/index.ts';
+import { createRestartingFleet, type Fleet } from '../../../test/node-only/fleet/index.ts';
 import { replacesNow } from './choose-driver.ts';
 
 const starts = new Map([

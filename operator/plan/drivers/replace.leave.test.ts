@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet, type Fleet } from '../../../test/fleet/index.ts';
+import { aRestartingFleet, type Fleet } from '../../../test/node-only/fleet/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 10_000, approval: false, spread: null },

@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet } from '../../../test/fleet/index.ts';
+import { aRestartingFleet } from '../../../test/node-only/fleet/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 5_000, approval: false, spread: null },

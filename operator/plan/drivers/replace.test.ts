@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet, runControllers, runKubelet } from '../../../test/fleet/index.ts';
+import {
+  aRestartingFleet,
+  runControllers,
+  runKubelet,
+} from '../../../test/node-only/fleet/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 5_000, approval: false, spread: null },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, aRestartingFleet, change } from '../../../test/fleet/index.ts';
+import { aFleet, aPolicy, aRestartingFleet, change } from '../../../test/node-only/fleet/index.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { readAnswer } from './answer.ts';
 import type { PodAnswer } from '../snapshot.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, apply, askedPods, refuse } from '../../../test/fleet/index.ts';
+import { aFleet, aPolicy, apply, askedPods, refuse } from '../../../test/node-only/fleet/index.ts';
 
 test('a pod that is waiting to retry keeps the assignment that it refused', () => {
   const fleet = aFleet(3, aPolicy({ retries: 1 }));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet } from '../../../test/fleet/index.ts';
+import { aFleet } from '../../../test/node-only/fleet/index.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { needsSending } from './attempts.ts';
 

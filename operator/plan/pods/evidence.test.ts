@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet, type Fleet } from '../../../test/fleet/index.ts';
+import { aRestartingFleet, type Fleet } from '../../../test/node-only/fleet/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 60_000, approval: false, spread: null },

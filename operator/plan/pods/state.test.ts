@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, change } from '../../../test/fleet/index.ts';
+import { aFleet, aPolicy, change } from '../../../test/node-only/fleet/index.ts';
 import { areAllPodsDown, startDeadlines } from './state.ts';
 
 const T = 1_000_000;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy } from '../../../test/fleet/index.ts';
+import { aFleet, aPolicy } from '../../../test/node-only/fleet/index.ts';
 import { openBakeMs } from './waves.ts';
 import { viewOf } from '../plan.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, type Fleet } from '../../../test/fleet/index.ts';
+import { aFleet, aPolicy, type Fleet } from '../../../test/node-only/fleet/index.ts';
 import type { Actions } from '../../../lib/model/situation.ts';
 
 const NOTHING: Actions = { abort: null, pause: null, promote: null, approve: null };

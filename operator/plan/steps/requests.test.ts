@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, type Fleet } from '../../../test/fleet/index.ts';
+import { aFleet, type Fleet } from '../../../test/node-only/fleet/index.ts';
 import { plan } from '../plan.ts';
 import type { RevisionRequest } from '../../../lib/model/situation.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as status from '../../../crds/kind.ts';
-import { aFleet, apply, askedPods, refuse } from '../../../test/fleet/index.ts';
+import { aFleet, apply, askedPods, refuse } from '../../../test/node-only/fleet/index.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { MESSAGE_MAX, LISTED_MESSAGE_MAX } from './quarantine.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';

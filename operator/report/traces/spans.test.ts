@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, change, type Fleet } from '../../../test/fleet/index.ts';
-import { trace } from '../../../test/fleet/trace.ts';
+import { aFleet, aPolicy, change, type Fleet } from '../../../test/node-only/fleet/index.ts';
+import { trace } from '../../../test/node-only/fleet/trace.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import type { Span } from './spans.ts';
 

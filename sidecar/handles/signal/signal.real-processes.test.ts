@@ -1,6 +1,6 @@
 /**
  * Tests the choice of a signal's target among real processes with unique names. Cases that need
- * containers are in test/integration/sidecar.test.ts.
+ * containers are in test/on-cluster/integration/sidecar.test.ts.
  */
 
 import assert from 'node:assert/strict';

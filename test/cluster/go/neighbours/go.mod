@@ -4,7 +4,7 @@ go 1.26.8
 
 tool github.com/stakater/Reloader
 
-// test/neighbours/build.sh makes this copy.
+// test/third-party/neighbours/build.sh makes this copy.
 replace github.com/external-secrets/external-secrets => ./copy
 
 require (

@@ -1,0 +1,352 @@
+import type { Pod } from '../../../lib/kube/pods.ts';
+import type { Template, Workload } from '../../../lib/kube/workloads.ts';
+import { type Burst, burstOf } from '../../../operator/observe/edits.ts';
+import { plan } from '../../../operator/plan/plan.ts';
+import { sayReasons } from '../../../lib/model/reasons.ts';
+import type {
+  Assignment,
+  TargetPod,
+  Plan,
+  Policy,
+  Progress,
+  Revision,
+  Situation,
+  Source,
+  Actions,
+} from '../../../lib/model/situation.ts';
+import { createSlots } from '../../../operator/webhook/slots/slots.ts';
+import {
+  digestOf,
+  type RevisionContent,
+  revisionOf,
+  type SourceContent,
+} from '../../../lib/sources/content.ts';
+import { App, aTemplate, Cluster } from './settings.ts';
+import { renewalFirst } from '../../../operator/observe/renewal-first.ts';
+
+/** How the pods get config: `scripted-pods.ts` or `replaced-pods.ts`. A driver has no state of its own. */
+export type Driver = {
+  /** What the planner sees of pods and workloads. */
+  readonly observe: (
+    fleet: Fleet,
+  ) => Pick<Situation, 'pods' | 'driver' | 'workloads' | 'departed' | 'kept' | 'budgets'> &
+    Partial<Situation>;
+  /** Carries the plan out. Returns the assignments that were sent to a sidecar. */
+  readonly act: (fleet: Fleet, situation: Situation, plan: Plan) => readonly Assignment[];
+  /** All that happens in one second of `Fleet.runs`. */
+  readonly playSecond: (fleet: Fleet) => Promise<void> | void;
+};
+
+type Content = RevisionContent & { readonly text: string; readonly secret: string | null };
+
+const KEY = Buffer.alloc(32, 7);
+
+/** One policy and its pods in memory, around the real planner. Time passes only when a test says so. */
+export class Fleet {
+  readonly driver: Driver;
+  now = 1_000_000;
+
+  policy: Policy;
+  /** `handle.restartOn`, `mode: Leave` and `mode: Pin`. */
+  hasRestartOn = false;
+  /** With `hasRestartOn`: the pods have no pin, as with a handle that only reloads. */
+  onlyReloads = false;
+  isLeaving = false;
+  isPinning = false;
+  repin: Situation['repin'];
+  isGenerated = false;
+  progress: Progress | null = null;
+  last: Plan | null = null;
+  /** What the last plan was made from. Null: the next reconcile is due in any case. */
+  reconciledInputs: readonly unknown[] | null = null;
+  readonly told: { readonly at: number; readonly what: string }[] = [];
+
+  leaderSince = 0;
+  isCaughtUp = false;
+  isWebhookAway = false;
+  slots = createSlots({ now: () => this.now });
+
+  source: Source = { kind: 'present', revision: 'r1' };
+  edited: Burst | null = null;
+  bootable: Revision | null = null;
+  readonly expiries = new Map<Revision, number>();
+  /** Revisions that were made from a `text`. Scripted pods need only a name, such as `r2`. */
+  readonly contents = new Map<Revision, Content>();
+  private live: Content | null = null;
+  private textEditedAt = 0;
+
+  actions: Actions | null = null;
+  requests: Situation['requests'] = [];
+  freeze: string | null = null;
+  window: Situation['window'] = { open: true, changesAt: null };
+  measured: Situation['measured'] = null;
+
+  workload: Workload;
+  /** The newest template is the last. */
+  templates: Template[];
+
+  /** Scripted pods, by name. */
+  readonly scriptedPods = new Map<string, TargetPod>();
+  /** With `restartOn`, by revision: the part that scripted pods read only as they start. */
+  readonly starts = new Map<Revision, string>();
+
+  /** The pods that `kubernetes.ts` makes and runs. */
+  pods: Pod[] = [];
+  /** The uids that `drain` was called with. */
+  readonly drained = new Set<string>();
+  readonly cluster = new Cluster();
+  readonly app = new App();
+  /** The controller's memory: how many pods it has made, and those that are yet to appear. */
+  readonly controller = { made: 0, coming: [] as { readonly pod: Pod; readonly at: number }[] };
+  /** By uid: the revision of the pod's files, the text with which its app started, and the Secret when the pod was made. */
+  readonly files = new Map<
+    string,
+    { readonly revision: Revision; readonly at: number; readonly proof: 'Booted' | 'Confirmed' }
+  >();
+  readonly startedOn = new Map<string, string>();
+  readonly startedWith = new Map<string, string | null>();
+
+  /** A test's assertions: `check` after each second of `runs`, `checkPlan` after each reconcile. */
+  check = (): void => {};
+  checkPlan = (_situation: Situation, _plan: Plan, _podsBefore: readonly Pod[]): void => {};
+
+  constructor(driver: Driver, policy: Policy, workload: Workload) {
+    this.driver = driver;
+    this.policy = policy;
+    this.workload = workload;
+    this.templates = [aTemplate(workload.owner, 'v1', 1)];
+  }
+
+  situation(): Situation {
+    const { now, policy, isLeaving, isPinning, progress, leaderSince, isCaughtUp, isWebhookAway } =
+      this;
+    const { source, edited, bootable, actions, requests, freeze, window, measured } = this;
+    const operator = {
+      now,
+      policy,
+      isLeaving,
+      isPinning,
+      progress,
+      leaderSince,
+      isCaughtUp,
+      isWebhookAway,
+      turn: null,
+      isGenerated: this.isGenerated,
+      expiries: this.expiries,
+      repin: this.repin,
+    };
+    return {
+      ...operator,
+      source,
+      edited,
+      bootable,
+      actions,
+      requests,
+      freeze,
+      window,
+      measured,
+      ...this.driver.observe(this),
+    };
+  }
+
+  /** Plans, records the progress, and acts, as operator/runtime/reconcile.ts does. `dies`: the operator ends after the record. */
+  reconcile(dies = false): Plan & { readonly news: readonly Assignment[] } {
+    const { progress: before, message, pods } = this;
+    this.noteEdit();
+    const situation = this.situation();
+    const planned = plan(situation);
+    const { progress, answer } = planned;
+    this.last = planned;
+    this.reconciledInputs = null;
+    this.progress = progress;
+    if (message !== this.message) this.tell(`${progress.phase}: ${this.message}`);
+    // A new rollout has a new Reload, without actions.
+    if (progress.rollout !== before?.rollout) this.actions = null;
+    if (!dies) this.requests = this.requests.filter(({ reload }) => reload !== answer?.reload);
+    // With `restartOn`, only the next reconcile knows whether a new revision reloads pods or replaces them.
+    const isTurning =
+      this.hasRestartOn &&
+      (before?.stable !== progress.stable || before.candidate !== progress.candidate);
+    const news = dies || isTurning ? [] : this.driver.act(this, situation, planned);
+    this.checkPlan(situation, planned, pods);
+    return { ...planned, news, restarts: isTurning ? null : planned.restarts };
+  }
+
+  /** Plays so many seconds. Returns true as soon as `isDone`. */
+  async runs(seconds: number, isDone: () => boolean = () => false): Promise<boolean> {
+    for (let i = 0; i < seconds; i++, this.now += 1_000) {
+      await this.driver.playSecond(this);
+      this.check();
+      if (isDone()) return true;
+    }
+    return false;
+  }
+
+  /** Another leader begins. It knows only the status and the pods, until sidecars report and gates are measured again. */
+  takeOver(isCaughtUp = false): void {
+    this.leaderSince = this.now;
+    this.isCaughtUp = isCaughtUp;
+    this.slots = createSlots({ now: () => this.now });
+    this.measured = null;
+    this.reconciledInputs = null;
+    for (const [name, pod] of this.scriptedPods)
+      this.scriptedPods.set(name, {
+        ...pod,
+        link: { kind: 'unreported' },
+        running: null,
+        asked: null,
+        refused: null,
+      });
+  }
+
+  /** The operator sees the sources: in each reconcile, or at once if a test calls this. */
+  noteEdit(): void {
+    this.readRenewal();
+    if (this.source.kind === 'present')
+      this.edited = burstOf(this.edited, this.source.revision, this.progress, this.now);
+  }
+
+  /** Writes actions on the Reload of the present rollout. Null takes one back. */
+  say(actions: Partial<Actions>): void {
+    this.actions = {
+      abort: null,
+      pause: null,
+      promote: null,
+      approve: null,
+      ...this.actions,
+      ...actions,
+    };
+  }
+
+  /**
+   * The workload gets another template, or goes back to one. The containers of `v2 needs 2` start only on config with a 2. `v1#a` has the pod spec
+   * of `v1`, and another checksum. The webhook holds a Deployment's set at its size.
+   */
+  release(hash: string): void {
+    const { owner } = this.workload;
+    const fresh = aTemplate(owner, hash, (this.templates.at(-1)?.number ?? 0) + 1);
+    const before = this.templates.find(({ name }) => name === fresh.name);
+    const isHeld =
+      owner.kind === 'Deployment' &&
+      this.isBounding &&
+      !['stable', 'rest'].includes(before?.bound?.role ?? '');
+    const held = isHeld && { bound: { role: 'candidate', pods: before?.size ?? 0 } as const };
+    const next = {
+      ...fresh,
+      ...before,
+      number: fresh.number,
+      isBack: before !== undefined,
+      since: this.now,
+      ...held,
+    };
+    this.templates = [...this.templates.filter((it) => it !== before), next];
+  }
+
+  get isBounding(): boolean {
+    return this.policy.releases !== 'None' && !this.isLeaving && this.cluster.webhook === 'answers';
+  }
+
+  /** The content of ConfigMap web. In `good 1, port 80` the second part is listen.conf, which apps read only as they start. */
+  get text(): string {
+    return this.live?.text ?? '';
+  }
+
+  set text(text: string) {
+    this.textEditedAt = this.now;
+    this.write(text, this.secret);
+  }
+
+  /** The content of Secret db, which a machine renews and apps read as they start. Null: they read none. */
+  get secret(): string | null {
+    return this.live?.secret ?? null;
+  }
+
+  set secret(secret: string | null) {
+    this.write(this.text, secret);
+  }
+
+  private write(text: string, secret: string | null): void {
+    const files = text
+      .split(', ')
+      .map((part, i) => ({ key: i === 0 ? 'app.conf' : 'listen.conf', bytes: Buffer.from(part) }));
+    const sources: SourceContent[] = [
+      { kind: 'ConfigMap', name: 'web', digest: digestOf(files, KEY), files },
+    ];
+    if (secret !== null) {
+      const password = [{ key: 'password', bytes: Buffer.from(secret) }];
+      sources.push({
+        kind: 'Secret',
+        name: 'db',
+        digest: digestOf(password, KEY),
+        files: password,
+      });
+    }
+    this.live = { ...revisionOf(sources), text, secret };
+    this.contents.set(this.live.name, this.live);
+    this.source = { kind: 'present', revision: this.live.name };
+  }
+
+  /** Puts a renewal before an edit, as the operator does when it reads the sources. */
+  private readRenewal(): void {
+    const { live, progress, contents, now } = this;
+    if (live?.secret == null || this.source.kind !== 'present') return;
+    const stable = contents.get(progress?.stable ?? '');
+    const { revision, ...traits } = renewalFirst({
+      live,
+      renewed: live.sources.filter(({ kind }) => kind === 'Secret'),
+      contents: stable === undefined ? [] : [stable],
+      editedAt: new Map([['ConfigMap/web', this.textEditedAt]]),
+      sourcesOf: (name) => contents.get(name)?.sources,
+      workloads: this.templates.length > 1 ? this.driver.observe(this).workloads : [],
+      progress,
+      now,
+    });
+    if (!contents.has(revision.name))
+      contents.set(revision.name, { ...revision, text: stable?.text ?? '', secret: live.secret });
+    this.source = { kind: 'present', revision: revision.name, ...traits };
+  }
+
+  /** `live`: the pod has no revision, and reads the ConfigMap itself. */
+  textOf({ uid }: Pod): string {
+    return this.contents.get(this.files.get(uid)?.revision ?? '')?.text ?? 'live';
+  }
+
+  /** How many pods have that text and are not terminating. */
+  with(text: string): number {
+    return this.pods.filter((pod) => this.textOf(pod) === text && !pod.terminating).length;
+  }
+
+  /** Undefined for a pod that reads the sources itself. Two revisions may differ only in the Secret. */
+  revisionOf({ uid }: Pod): Revision | undefined {
+    return this.files.get(uid)?.revision;
+  }
+
+  /** How many pods have that revision and are not terminating. */
+  countOn(revision: Revision | null): number {
+    return this.pods.filter((pod) => this.revisionOf(pod) === revision && !pod.terminating).length;
+  }
+
+  get serving(): readonly Pod[] {
+    return this.pods.filter(
+      ({ readySince, terminating }) => readySince !== undefined && !terminating,
+    );
+  }
+
+  get message(): string {
+    return sayReasons(this.progress?.reasons ?? []);
+  }
+
+  change(uid: string, changes: Partial<Pod>): void {
+    this.pods = this.pods.map((pod) => (pod.uid === uid ? { ...pod, ...changes } : pod));
+  }
+
+  /** Somebody else takes the pod away. */
+  drain(uid: string): void {
+    this.drained.add(uid);
+    this.change(uid, { terminating: true });
+  }
+
+  tell(what: string): void {
+    this.told.push({ at: this.now, what });
+  }
+}

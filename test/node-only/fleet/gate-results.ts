@@ -1,0 +1,38 @@
+import type { Gate, Measurement } from '../../../lib/model/situation.ts';
+import type { Fleet } from './fleet.ts';
+
+/** Adds a result of that gate to the present bake. The results of an earlier bake are dropped. */
+export function recordMeasurement(fleet: Fleet, gate: string, measurement: Measurement): void {
+  const { rollout = 0, wave = 0, bakeStartedAt } = fleet.progress ?? {};
+  const since = fleet.last?.measure?.since ?? bakeStartedAt ?? 0;
+  const { measured } = fleet;
+  const isSameBake =
+    measured?.rollout === rollout && measured.wave === wave && measured.since === since;
+  const measurements = new Map(isSameBake ? measured.measurements : []);
+  measurements.set(gate, [...(measurements.get(gate) ?? []), measurement].slice(-10));
+  fleet.measured = { rollout, wave, since, measurements };
+}
+
+/** Measures each gate once, if the last plan asks for it. A query gives 1, or `wrongValue` if a pod of the canary `isWrong`. */
+export function measureGates(
+  fleet: Fleet,
+  isWrong: (uid: string) => boolean = () => false,
+  wrongValue = 2,
+): void {
+  const asked = fleet.last?.measure?.canary;
+  if (asked === undefined) return;
+  const at = fleet.now;
+  const wrong = asked.filter(isWrong).map((pod) => ({ pod, message: `${pod} answered 500` }));
+  const results: Record<Gate['kind'], Measurement> = {
+    answers: { kind: 'answers', at, asked, wrong },
+    values: { kind: 'values', at, values: [wrong.length > 0 ? wrongValue : 1] },
+    errors: {
+      kind: 'compared',
+      at,
+      state: wrong.length > 0 ? 'certain' : 'alike',
+      message: `${wrong.length} pods fail requests`,
+    },
+    job: { kind: 'job', at, state: wrong.length > 0 ? 'failed' : 'succeeded', words: '' },
+  };
+  for (const { name, kind } of fleet.policy.gates) recordMeasurement(fleet, name, results[kind]);
+}

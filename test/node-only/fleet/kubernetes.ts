@@ -1,0 +1,274 @@
+/** The workload's controller, our webhook and the kubelet, as far as the planner can notice them. */
+
+import type { Pod } from '../../../lib/kube/pods.ts';
+import { type Template, templateName } from '../../../lib/kube/workloads.ts';
+import { pinnedName } from '../../../lib/sources/revisions.ts';
+import type { Fleet } from './fleet.ts';
+
+/** Kubernetes writes times in whole seconds. */
+const toStamp = (at: number) => Math.floor(at / 1000) * 1000;
+
+/** Terminating pods go, and the controller makes as many pods as it wants. */
+export async function runControllers(fleet: Fleet): Promise<void> {
+  const { cluster, controller, workload, now } = fleet;
+  const appeared = controller.coming.filter(({ at }) => now >= at).map(({ pod }) => pod);
+  controller.coming = controller.coming.filter(({ at }) => now < at);
+  fleet.pods = [
+    ...fleet.pods.filter(({ uid, terminating }) => !terminating || cluster.lingering.has(uid)),
+    ...appeared,
+  ];
+  await (workload.owner.kind === 'StatefulSet' ? runStatefulSet(fleet) : runDeployment(fleet));
+}
+
+const hashOf = ({ name, owner }: Template) =>
+  owner === null ? name : name.slice(templateName(owner, '').length);
+const sizeOf = ({ size = 0 }: Template) => size;
+
+export function hasRoom({ cluster, pods }: Fleet): boolean {
+  return !cluster.quota && pods.length < cluster.maxPods;
+}
+
+/** It deletes pods by their numbers. It updates the highest old pod when all are Ready, unless our webhook refuses that. */
+async function runStatefulSet(fleet: Fleet): Promise<void> {
+  const { workload, controller, templates, last } = fleet;
+  const newest = hashOf(templates.at(-1) as Template);
+  const ordinalOf = ({ name }: Pod) => Number(name.slice(4));
+  for (const pod of fleet.pods)
+    if (ordinalOf(pod) >= workload.wanted) fleet.change(pod.uid, { terminating: true });
+  const own = fleet.pods.filter((pod) => ordinalOf(pod) < workload.wanted);
+  for (let i = own.length + controller.coming.length; i < workload.wanted && hasRoom(fleet); i++)
+    await makePod(fleet, newest);
+  const [old] = own
+    .filter((pod) => pod.templateHash !== newest)
+    .toSorted((a, b) => ordinalOf(b) - ordinalOf(a));
+  const isHeld = fleet.isBounding && last?.deletions.get(old?.name ?? '') !== 'allowed';
+  if (old !== undefined && !isHeld && fleet.serving.length >= workload.wanted)
+    fleet.change(old.uid, { terminating: true });
+}
+
+/** A ReplicaSet deletes pods that are not Ready first, and then the youngest. */
+async function runDeployment(fleet: Fleet): Promise<void> {
+  syncDeployment(fleet);
+  for (const set of fleet.templates) {
+    const own = fleet.pods.filter(
+      (pod) => !pod.isDetached && !pod.terminating && pod.templateHash === hashOf(set),
+    );
+    const keptFirst = own.toSorted(
+      (a, b) => Number(a.readySince === undefined) - Number(b.readySince === undefined),
+    );
+    for (const { uid } of keptFirst.slice(sizeOf(set))) fleet.change(uid, { terminating: true });
+    const coming = fleet.controller.coming.filter(({ pod }) => pod.templateHash === hashOf(set));
+    for (let i = own.length + coming.length; i < sizeOf(set) && hasRoom(fleet); i++)
+      await makePod(fleet, hashOf(set));
+  }
+}
+
+/** Writes a set's size through our webhook, which bounds it. */
+export function writeSet(
+  fleet: Fleet,
+  name: string,
+  wish: number,
+  changes: Pick<Template, 'bound'> | null = null,
+): void {
+  const { wanted } = fleet.workload;
+  fleet.templates = fleet.templates.map((before) => {
+    if (before.name !== name) return before;
+    const { bound: _, ...unbounded } = before;
+    const set = changes === null ? before : { ...unbounded, ...changes };
+    const bound = fleet.cluster.webhook === 'answers' ? set.bound : undefined;
+    const isCap = bound?.role === 'candidate' || bound?.role === 'refused';
+    const size =
+      bound === undefined
+        ? wish
+        : isCap
+          ? Math.min(wish, bound.pods)
+          : Math.max(wish, wanted - bound.pods);
+    return { ...set, size, desired: wanted };
+  });
+}
+
+/** One sync of the Deployment's controller, in the order of pkg/controller/deployment. Like that one, it counts a bounded write as done. */
+function syncDeployment(fleet: Fleet): void {
+  const { templates, workload } = fleet;
+  const { wanted, surge, unavailable, ownPace } = workload;
+  const newest = templates.at(-1) as Template;
+  const active = templates.filter((set) => sizeOf(set) > 0);
+  const total = active.reduce((sum, set) => sum + sizeOf(set), 0);
+  if (active.some(({ desired }) => desired !== wanted)) {
+    const shareOf = (set: Template) =>
+      active.length === 1 ? wanted : Math.round((sizeOf(set) * (wanted && wanted + surge)) / total);
+    for (const set of active) writeSet(fleet, set.name, shareOf(set));
+    return;
+  }
+  const olds = active.filter((set) => set !== newest);
+  // While it is paused, the largest of several sets gets what is left of the surge.
+  const [largest] = active.toSorted((a, b) => sizeOf(b) - sizeOf(a));
+  if (workload.isPaused && largest)
+    return writeSet(
+      fleet,
+      largest.name,
+      active.length > 1 ? sizeOf(largest) + wanted + surge - total : wanted,
+    );
+  if (ownPace === 'Recreate') {
+    for (const set of olds) writeSet(fleet, set.name, 0);
+    if (olds.length === 0 && fleet.pods.every((pod) => pod.templateHash === hashOf(newest)))
+      writeSet(fleet, newest.name, wanted);
+    return;
+  }
+  const raised = Math.min(wanted, sizeOf(newest) + Math.max(0, wanted + surge - total));
+  if (raised !== sizeOf(newest)) return writeSet(fleet, newest.name, raised);
+  const countReady = (set: Template) =>
+    Math.min(
+      sizeOf(set),
+      fleet.serving.filter((pod) => !pod.isDetached && pod.templateHash === hashOf(set)).length,
+    );
+  let removable = total - (wanted - unavailable) - (sizeOf(newest) - countReady(newest));
+  let spare = active.reduce((sum, set) => sum + countReady(set), 0) - (wanted - unavailable);
+  if (removable <= 0) return;
+  for (const set of olds) {
+    const unready = Math.min(removable, sizeOf(set) - countReady(set));
+    const ready = Math.max(0, Math.min(spare, countReady(set)));
+    [removable, spare] = [removable - unready, spare - ready];
+    writeSet(fleet, set.name, sizeOf(set) - unready - ready);
+  }
+}
+
+/** The webhook pins the new pod to the revision that the real `slots` gives it. */
+async function makePod(fleet: Fleet, spec: string): Promise<void> {
+  const { cluster, controller, workload, slots, secret, now } = fleet;
+  const uid = `web-${++controller.made}`;
+  const taken = new Set(
+    [...fleet.pods, ...controller.coming.map(({ pod }) => pod)].map(({ name }) => name),
+  );
+  const ordinal = Array.from({ length: workload.wanted }, (_, i) => `web-${i}`).find(
+    (it) => !taken.has(it),
+  );
+  const template = templateName(workload.owner, spec);
+  // No reconcile runs while this pod is being made, so the webhook does not wait for one.
+  const pin =
+    cluster.webhook === 'answers' && !fleet.onlyReloads
+      ? await slots.take('web', { template, isHurried: true })
+      : null;
+  fleet.startedWith.set(uid, fleet.contents.get(pin?.revision ?? '')?.secret ?? secret);
+  if (pin !== null && !fleet.hasRestartOn)
+    fleet.files.set(uid, { revision: pin.revision, at: now, proof: 'Booted' });
+  const pod: Pod = {
+    uid,
+    name: workload.owner.kind === 'StatefulSet' ? (ordinal ?? uid) : uid,
+    namespace: 'shop',
+    labels: { app: 'web' },
+    phase: 'Pending',
+    terminating: false,
+    bornAt: toStamp(now + cluster.serverAheadMs),
+    unreadySince: toStamp(now + cluster.nodesAheadMs),
+    node: null,
+    ip: null,
+    owner: workload.owner,
+    templateHash: spec,
+    managed: false,
+    containers: [],
+    refersTo: [
+      `ConfigMap/${pin === null ? 'web' : pinnedName('web', pin.sources[0]?.digest)}`,
+      ...(secret === null
+        ? []
+        : [`Secret/${pin === null ? 'db' : pinnedName('db', pin.sources[1]?.digest)}`]),
+    ],
+    ...(pin !== null && { slot: pin.slot }),
+    ...(cluster.webhook === 'refuses' && { unpinnable: 'it reads other keys' }),
+  };
+  if (cluster.lateMs > 0) controller.coming.push({ pod, at: now + cluster.lateMs });
+  else fleet.pods = [...fleet.pods, pod];
+}
+
+/** Containers start. They end or become Ready, depending on the config that they read. */
+export function runKubelet(fleet: Fleet): void {
+  fleet.pods = fleet.pods.map((before) => {
+    if (before.lostAt !== undefined) return before;
+    const pod = runPod(fleet, before, toStamp(fleet.now + fleet.cluster.nodesAheadMs));
+    const { uid, begunAt, readySince, containers } = pod;
+    if (begunAt === undefined) return pod;
+    if (before.begunAt === undefined) fleet.startedOn.set(uid, fleet.textOf(pod));
+    if (!fleet.hasRestartOn || pod.trouble !== undefined) return pod;
+    if (pod === before && containers[0]?.ready === (readySince !== undefined)) return pod;
+    const starts = containers[0]?.starts ?? [begunAt];
+    return {
+      ...pod,
+      containers: [
+        { name: 'app', ready: readySince !== undefined, id: uid, starts, endedAt: null },
+      ],
+    };
+  });
+}
+
+function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
+  const { cluster, app } = fleet;
+  // A sidecar lets the app start when it has the files.
+  if (fleet.hasRestartOn && !fleet.files.has(pod.uid)) return pod;
+  if (pod.begunAt === undefined && (!cluster.node || cluster.unschedulable.has(pod.name)))
+    return {
+      ...pod,
+      trouble: { cause: 'outside', message: 'no node takes it (Unschedulable)', words: null },
+    };
+  if (pod.begunAt === undefined && fleet.pods.filter((it) => it.begunAt).length >= cluster.places)
+    return {
+      ...pod,
+      trouble: {
+        cause: 'outside',
+        message: 'no node takes it',
+        words: null,
+        isUnschedulable: true,
+      },
+    };
+  if (pod.templateHash?.includes('no image'))
+    return {
+      ...pod,
+      trouble: { cause: 'outside', message: 'its image is not there', words: null },
+    };
+  const pinned = fleet.textOf(pod);
+  const text = pinned === 'live' ? fleet.text : pinned;
+  if (!text.includes(/ needs ([^#]*)/.exec(pod.templateHash ?? '')?.[1] ?? '')) return pod;
+  const isRefused = text.includes('bad') || !app.fits(text, fleet.startedWith.get(pod.uid) ?? null);
+  const crashes =
+    isRefused ||
+    (app.endsAlone && !app.dependency) ||
+    (pod.containers[0]?.starts.length ?? 0) < app.failedStarts;
+  const failsProbe =
+    text.includes('slow') ||
+    !app.dependency ||
+    app.stuck.has(pod.uid) ||
+    pinned === app.poison ||
+    !text.includes(app.needs.get(pod.name) ?? '');
+  // Most pods just stay Ready, and the same object is quick to compare.
+  const wasWell = pod.readySince !== undefined && pod.firstReadyAt !== undefined && !pod.trouble;
+  if (wasWell && !crashes && !failsProbe) return pod;
+
+  const { trouble: _, readySince, ...rest } = pod;
+  const started = { ...rest, phase: 'Running' as const, begunAt: pod.begunAt ?? now };
+  const unready = readySince === undefined ? started : { ...started, unreadySince: now };
+  if (crashes) return crash(unready, now);
+  const isBooting = readySince === undefined && now < started.begunAt + app.startsInMs;
+  if (failsProbe || isBooting) return unready;
+  return {
+    ...started,
+    unreadySince: null,
+    readySince: readySince ?? now,
+    firstReadyAt: pod.firstReadyAt ?? now,
+  };
+}
+
+/** The kubelet starts the container again, and waits longer each time. */
+function crash(pod: Pod, now: number): Pod {
+  const before = pod.containers[0]?.starts ?? [pod.begunAt ?? now];
+  const starts =
+    now > (before.at(-1) ?? 0) + 5_000 * (before.length - 1) ? [...before, now] : before;
+  const trouble = {
+    cause: 'ended',
+    message: 'container app ended with exit code 1',
+    words: 'bad',
+  } as const;
+  return {
+    ...pod,
+    containers: [{ name: 'app', ready: false, id: null, endedAt: starts.at(-1) ?? now, starts }],
+    trouble,
+  };
+}

@@ -1,0 +1,259 @@
+/**
+ * Pods that the operator replaces, seen through its real observing code. With `hasRestartOn` they also have sidecars,
+ * which reload app.conf at once. Then only a change of listen.conf replaces pods.
+ */
+
+import assert from 'node:assert/strict';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import { observeOwners, templateOfPod } from '../../../operator/observe/observe-workloads.ts';
+import { budgetsOver, isTargetPod, sidecarPod } from '../../../operator/observe/selected-pods.ts';
+import type {
+  Assignment,
+  TargetPod,
+  Plan,
+  Policy,
+  Restarts,
+  Situation,
+} from '../../../lib/model/situation.ts';
+import {
+  departedPods,
+  leavingPod,
+  type PodInput,
+  podOfRelease,
+  reloadedPod,
+  restartingPod,
+  withOwner,
+} from '../../../operator/observe/restarting-pods.ts';
+import { isReplacedNow } from '../../../operator/observe/observe-pods.ts';
+import { type Driver, Fleet } from './fleet.ts';
+import { hasRoom, runControllers, runKubelet, writeSet } from './kubernetes.ts';
+import { isSameData } from './same-data.ts';
+import { aPolicy, aWorkload, type WorkloadKind } from './settings.ts';
+import { isReleased } from '../../../operator/plan/releases/release-records.ts';
+import { findUnwantedPods } from '../../../operator/observe/unwanted-pods.ts';
+
+const RESTART_ON = { keys: ['listen.*'], variables: false, timeout: '1m' };
+/** How long sidecars take to report to a new leader. */
+const REPORT_MS = 15_000;
+
+/** No pod exists yet. */
+export function createRestartingFleet(
+  replicas: number,
+  text = 'good 1',
+  kind: WorkloadKind = 'Deployment',
+  changes: Partial<Policy> = {},
+) {
+  const policy = aPolicy({ maxUnavailable: '25%', timeoutMs: 60_000, ...changes });
+  const fleet = new Fleet({ observe, act, playSecond }, policy, aWorkload(kind, replicas));
+  fleet.text = text;
+  return fleet;
+}
+
+/** All pods are Ready on stable. */
+export async function aRestartingFleet(
+  ...args: Parameters<typeof createRestartingFleet>
+): Promise<Fleet> {
+  const fleet = createRestartingFleet(...args);
+  fleet.reconcile();
+  await fleet.runs(3);
+  return fleet;
+}
+
+async function playSecond(fleet: Fleet): Promise<void> {
+  reconcileIfDue(fleet);
+  await runControllers(fleet);
+  reconcileIfDue(fleet);
+  runKubelet(fleet);
+}
+
+/** As the operator does: only after a change, or when the last plan's timer is due. */
+function reconcileIfDue(fleet: Fleet): void {
+  const inputs = watchedInputs(fleet);
+  const isTimerDue = fleet.now >= (fleet.last?.wakeAt ?? Number.POSITIVE_INFINITY);
+  if (!isTimerDue && isSameData(inputs, fleet.reconciledInputs)) {
+    // The next comparison then finds the very same objects.
+    fleet.reconciledInputs = inputs;
+    return;
+  }
+  const { news } = fleet.reconcile();
+  // The ack of a sidecar starts another reconcile.
+  if (news.length === 0) fleet.reconciledInputs = inputs;
+}
+
+/** All that a situation is made of, except the time and the files of sidecars. */
+function watchedInputs(fleet: Fleet): readonly unknown[] {
+  const { cluster } = fleet;
+  return [
+    [fleet.measured, fleet.progress, fleet.pods, fleet.templates, fleet.workload],
+    [fleet.policy, fleet.isLeaving, fleet.isPinning, fleet.repin, fleet.isGenerated],
+    [fleet.hasRestartOn, fleet.onlyReloads, fleet.hasRestartOn && hasReports(fleet)],
+    [fleet.leaderSince, fleet.isCaughtUp, fleet.isWebhookAway],
+    [fleet.source, fleet.edited, fleet.bootable, ...fleet.expiries],
+    [fleet.actions, fleet.requests, fleet.freeze, fleet.window],
+    [cluster.quota, cluster.maxPods, cluster.minAvailable, ...cluster.unreplaced],
+  ];
+}
+
+function observe(fleet: Fleet): ReturnType<Driver['observe']> {
+  const { pods, templates, progress, cluster } = fleet;
+  // The operator keeps only the revisions that are in use.
+  const earlier = (progress?.earlier ?? []).map(({ revision }) => revision);
+  const inUse = [
+    progress?.stable,
+    progress?.candidate,
+    fleet.edited?.revision,
+    ...earlier,
+    ...pods.map(({ uid }) => fleet.files.get(uid)?.revision),
+  ];
+  const contents = [...fleet.contents.values()].filter(({ name }) => inUse.includes(name));
+  const lacksPods =
+    templates.reduce((sum, { size = 0 }) => sum + size, 0) > pods.filter(isTargetPod).length;
+  const looking: PodInput = {
+    contents,
+    isLabelled: true,
+    editedAt: new Map(),
+    stable: progress?.stable ?? null,
+    workloadOf: () => ({
+      ...fleet.workload,
+      stuck: cluster.quota || (!hasRoom(fleet) && lacksPods) ? 'exceeded quota' : null,
+    }),
+    newestTemplateOf: () => templates.at(-1)?.name,
+    topologyOf: () => ({}),
+    unreplaced: cluster.unreplaced,
+    now: fleet.now,
+  };
+  const targetPods = pods.filter(isTargetPod);
+  const running = () => targetPods.flatMap((pod) => reportedFiles(fleet, pod)?.revision ?? []);
+  const isReplacing =
+    !fleet.hasRestartOn ||
+    isReplacedNow(RESTART_ON, { contents, progress, selected: pods, running: running() });
+  const isStarted = (pod: Pod) => isReplacing || isReleased(progress, templateOfPod(pod));
+  const left = Math.max(0, fleet.serving.length - (cluster.minAvailable ?? 0));
+  const budget = { name: 'web', namespace: 'shop', selector: { matchLabels: {} }, left };
+  return {
+    pods: targetPods.map((pod) =>
+      withOwner(isStarted(pod) ? asReplaced(fleet, pod, looking) : asReloading(fleet, pod), pod),
+    ),
+    departed: departedPods(
+      pods,
+      (pod) => (fleet.hasRestartOn ? reportedFiles(fleet, pod)?.revision : undefined),
+      looking,
+    ),
+    driver: isReplacing ? 'replace' : 'reload',
+    workloads: observeOwners(pods, templates, {
+      ...looking,
+      isBounded: () => fleet.policy.releases !== 'None' && !fleet.isLeaving,
+    }),
+    unwanted: findUnwantedPods({ ...looking, selected: pods, templates }, () => undefined),
+    kept: contents.map(({ name }) => name),
+    budgets: budgetsOver(targetPods, isReplacing && cluster.minAvailable !== null ? [budget] : []),
+    isChanging: fleet.workload.isChanging === true,
+  };
+}
+
+function asReplaced(fleet: Fleet, pod: Pod, looking: PodInput): TargetPod {
+  if (fleet.isLeaving) return leavingPod(pod, pod.slot !== undefined, looking);
+  if (!fleet.hasRestartOn) return restartingPod(pod, looking);
+  const startedAt = fleet.progress?.startedAt ?? null;
+  return (fleet.onlyReloads ? podOfRelease : reloadedPod)(
+    pod,
+    { hasSidecar: true, running: reportedFiles(fleet, pod)?.revision, startedAt },
+    looking,
+  );
+}
+
+function asReloading(fleet: Fleet, pod: Pod): TargetPod {
+  const files = reportedFiles(fleet, pod);
+  const running =
+    files === undefined
+      ? null
+      : { ...files, content: fleet.contents.get(files.revision)?.content ?? '' };
+  const report = {
+    link: { kind: 'connected' },
+    booted: pod.begunAt !== undefined,
+    running,
+    asked: null,
+    refused: null,
+  } as const;
+  return sidecarPod(
+    pod,
+    true,
+    hasReports(fleet) ? report : undefined,
+    {},
+    () => files?.revision,
+    undefined,
+  );
+}
+
+const hasReports = ({ now, leaderSince }: Fleet) => now >= leaderSince + REPORT_MS;
+const reportedFiles = (fleet: Fleet, { uid }: Pod) =>
+  hasReports(fleet) ? fleet.files.get(uid) : undefined;
+
+function act(
+  fleet: Fleet,
+  situation: Situation,
+  { progress, restarts, forSidecars, sets }: Plan,
+): readonly Assignment[] {
+  if (restarts !== null) offerPlaces(fleet, { ...situation, progress }, restarts);
+  assert.ok(
+    sets.every(({ size }) => size >= 0),
+    'the API server refuses negative replicas',
+  );
+  for (const { template, bound, size } of sets)
+    writeSet(fleet, template, size, bound === null ? {} : { bound });
+  for (const { uid, way } of restarts?.replace ?? [])
+    if (!fleet.cluster.unreplaced.has(uid)) takePod(fleet, way, uid);
+  for (const uid of restarts?.deleteDetached ?? []) takePod(fleet, 'end', uid);
+  for (const uid of restarts?.evictDetached ?? []) takePod(fleet, 'end', uid);
+  for (const uid of restarts?.reattach ?? []) reattach(fleet, uid);
+  if (!fleet.hasRestartOn) return [];
+  const news = forSidecars.filter(
+    ({ uid, revision }) => fleet.files.get(uid)?.revision !== revision,
+  );
+  for (const { uid, revision } of news) {
+    const hasBegun = fleet.pods.some((pod) => pod.uid === uid && pod.begunAt !== undefined);
+    if (hasBegun) fleet.tell(`reload ${uid}`);
+    fleet.files.set(uid, { revision, at: fleet.now, proof: hasBegun ? 'Confirmed' : 'Booted' });
+  }
+  return news;
+}
+
+function reattach(fleet: Fleet, uid: string): void {
+  fleet.tell(`reattach ${uid}`);
+  const attached = (pod: Pod): Pod => {
+    const { isDetached: _, ...rest } = pod;
+    return rest;
+  };
+  fleet.pods = fleet.pods.map((pod) => (pod.uid === uid ? attached(pod) : pod));
+}
+
+function takePod(fleet: Fleet, way: string, uid: string): void {
+  fleet.tell(`${way} ${uid}`);
+  fleet.change(uid, way === 'detach' ? { isDetached: true } : { terminating: true });
+}
+
+function offerPlaces(
+  { slots, contents, templates, pods }: Fleet,
+  snapshot: Situation & Pick<Plan, 'progress'>,
+  { slots: room, startsOn }: Restarts,
+): void {
+  const [stable = null, candidate = null] = [
+    snapshot.progress.stable,
+    snapshot.progress.candidate,
+  ].map((revision) => {
+    const content = contents.get(revision ?? '');
+    return content && { revision: content.name, sources: content.sources };
+  });
+  const rules = new Map(
+    templates.map(({ name }) => [name, startsOn.get(name) ?? ('waves' as const)]),
+  );
+  const seen = new Set(pods.flatMap(({ slot }) => slot ?? []));
+  slots.offer('web', {
+    stable,
+    candidate,
+    freeSlots: room,
+    known: null,
+    templates: rules,
+    seen,
+  });
+}

@@ -1,0 +1,104 @@
+import { type Template, templateName, type Workload } from '../../../lib/kube/workloads.ts';
+import type { Policy } from '../../../lib/model/situation.ts';
+import { type WorkloadId, workloadId } from '../../../lib/kube/workload-id.ts';
+
+export const aPolicy = (changes: Partial<Policy> = {}): Policy => ({
+  waves: ([1, '50%', '100%'] as const).map((upTo) => ({
+    upTo,
+    bakeMs: 30_000,
+    approval: false,
+    spread: null,
+  })),
+  timeoutMs: 20_000,
+  retries: 0,
+  restarts: 0,
+  maxUnavailable: '100%',
+  maxFailures: 0,
+  paused: false,
+  trigger: { quietMs: 0, maxWaitMs: 0, minIntervalMs: 0, renewalIntervalMs: 600_000 },
+  deadlineMs: 3_600_000,
+  onFailure: 'Rollback',
+  onNewRevision: 'Supersede',
+  releases: 'WithConfig',
+  gates: [],
+  ...changes,
+});
+
+export type WorkloadKind = 'Deployment' | 'StatefulSet';
+
+export function aWorkload(kind: WorkloadKind, wanted: number): Workload {
+  const strategy =
+    kind === 'Deployment'
+      ? { surge: Math.max(1, Math.ceil(wanted / 4)), unavailable: 0 }
+      : { surge: 0, unavailable: 1 };
+  return {
+    namespace: 'shop',
+    owner: workloadId(kind, 'web'),
+    wanted,
+    ...strategy,
+    firstOrdinal: 0,
+    minReadyMs: 0,
+    stuck: null,
+  };
+}
+
+export function aTemplate(owner: WorkloadId, hash: string, number: number): Template {
+  const [spec = '', annotation] = hash.split('#');
+  const restart = annotation === 'restarted' && { restartedAt: 'now' };
+  return {
+    namespace: 'shop',
+    name: templateName(owner, hash),
+    owner,
+    labels: {},
+    number,
+    spec,
+    isBack: false,
+    since: 0,
+    ...restart,
+  };
+}
+
+/** How Kubernetes behaves in `kubernetes.ts`. All is healthy until a test changes a field. */
+export class Cluster {
+  /** How many pods the nodes can run, as with one pod to a node. */
+  places = Infinity;
+  /** How far the clocks of the nodes, and of the API server, are ahead of the operator's. Negative: behind. */
+  nodesAheadMs = 0;
+  serverAheadMs = 0;
+  /** How long a new pod takes to appear. */
+  lateMs = 0;
+  webhook: 'answers' | 'refuses' | 'unreachable' = 'answers';
+  /** A quota forbids new pods. */
+  quota = false;
+  /** False: no node takes a new pod. */
+  node = true;
+  /** Names of pods that no node takes. */
+  readonly unschedulable = new Set<string>();
+  /** Uids of pods that do not end when they are deleted: their node is away. */
+  readonly lingering = new Set<string>();
+  /** By uid: why an admission webhook refuses to let the pod go. */
+  readonly unreplaced = new Map<string, string>();
+  /** The PodDisruptionBudget's minAvailable, or null without a budget. */
+  minAvailable: number | null = null;
+  /** A quota allows so many pods. */
+  maxPods = Number.POSITIVE_INFINITY;
+}
+
+/** How the app behaves in `kubernetes.ts`. It also ends on config that says `bad`, and never gets Ready on config that says `slow`. */
+export class App {
+  /** Whether the app runs with that config and that Secret. */
+  fits = (_text: string, _secret: string | null): boolean => true;
+  /** Config with which no pod is Ready any more. */
+  poison: string | null = null;
+  /** Uids of pods that are not Ready until they are made again. */
+  readonly stuck = new Set<string>();
+  /** By the name of a pod: it is Ready only on config that has this text. */
+  readonly needs = new Map<string, string>();
+  /** How often the app ends before it runs. */
+  failedStarts = 0;
+  /** From the start of the container until it is Ready. */
+  startsInMs = 0;
+  /** False: something that all pods need is down, such as a database. They are not Ready, and with `endsAlone` they end. */
+  dependency = true;
+  endsAlone = false;
+}

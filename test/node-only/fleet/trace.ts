@@ -1,0 +1,46 @@
+import type { TargetPod } from '../../../lib/model/situation.ts';
+import {
+  rolloutSpans,
+  type Stage,
+  stageOf,
+  type Span,
+} from '../../../operator/report/traces/spans.ts';
+import type { Fleet } from './fleet.ts';
+import { measureGates } from './gate-results.ts';
+import { apply, askedPods, refuse } from './scripted-pods.ts';
+
+type Happenings = {
+  /** Why the pod refuses its assignment, or undefined if it applies it. */
+  readonly refusalOf?: (pod: TargetPod, second: number) => string | undefined;
+  readonly happen?: (second: number) => void;
+};
+
+const POLICY = { uid: 'u', namespace: 'shop', name: 'web' };
+
+/**
+ * Runs one reconcile a second, and returns the spans. Assigned pods answer before the next
+ * reconcile, and all gates pass.
+ */
+export function trace(
+  fleet: Fleet,
+  seconds: number,
+  { refusalOf = () => undefined, happen = () => {} }: Happenings = {},
+): readonly Span[] {
+  const spans: Span[] = [];
+  let stage: Stage | null = null;
+  for (let second = 0; second < seconds; second++) {
+    happen(second);
+    measureGates(fleet);
+    const situation = fleet.situation();
+    const { progress: after } = fleet.reconcile();
+    spans.push(...rolloutSpans({ policy: POLICY, situation, after, stage }));
+    stage = stageOf(after, stage, fleet.now);
+    for (const targetPod of askedPods(fleet)) {
+      const refusal = refusalOf(targetPod, second);
+      if (refusal === undefined) apply(fleet, targetPod);
+      else refuse(fleet, targetPod, refusal);
+    }
+    fleet.now += 1_000;
+  }
+  return spans;
+}

@@ -1,0 +1,77 @@
+/**
+ * A sidecar lives as long as its pod: months. The frames in `0.1.0.json` were recorded when it was made, and are never edited. If a test fails here,
+ * pods with that sidecar would lose their stream, or refuse every edit: keep the field, or let PROTOCOL_VERSION grow and say so in the changelog.
+ * A new version adds its own file.
+ */
+
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { ReloadPolicySpec } from '../../../crds/reload-policy.ts';
+import { aLink, anAssignment } from '../../../operator/link/testing/a-link.ts';
+import { parseFrame } from '../../../operator/link/sidecar-frames.ts';
+import { handleOf } from '../../../operator/act/publish.ts';
+import type { GateAnswer, Assign, Hello, GateQuestion } from '../../../lib/protocol/protocol.ts';
+
+type Recorded = {
+  /** Frames that the sidecar sent, and that the operator accepted. */
+  readonly says: readonly object[];
+  /** Frames that it received after its first hello, for this test's assignment and question. */
+  readonly hears: readonly object[];
+  /** Policy handles, each with the form in which the sidecar received it. */
+  readonly handles: readonly { readonly policy: object; readonly told: object }[];
+};
+
+for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
+  const version = file.replace('.json', '');
+  const { says, hears, handles } = JSON.parse(
+    readFileSync(`${import.meta.dirname}/${file}`, 'utf8'),
+  ) as Recorded;
+
+  test(`the operator accepts every frame of sidecar ${version}`, () => {
+    for (const frame of says)
+      assert.deepEqual(parseFrame(Buffer.from(JSON.stringify(frame))), { kind: 'frame', frame });
+  });
+
+  test(`sidecar ${version} receives every field that it needs`, async (t) => {
+    const { link, join } = await aLink();
+    t.after(() => link.close());
+    link.lead(7);
+    link.trust('a CA');
+    const conf = Buffer.from('listen 8080;');
+    const assignment = anAssignment(
+      'r2',
+      { conf },
+      { enclosed: { [sha256Of('r2', conf)]: conf.toString('base64') } },
+    );
+    link.assign('1', assignment, () => conf);
+    const sidecar = await join('1', says[0] as Partial<Hello>);
+    const ended = sidecar.closed.then(({ says: because }) =>
+      assert.fail(`the operator ended the stream: ${because}`),
+    );
+    const next = async () => (await Promise.race([sidecar.next(), ended])) as object;
+    const heard = [await next(), await next()];
+    const { access } = hears[2] as GateQuestion;
+    const asking = link.ask('1', { port: 9090, path: '/health', access, timeoutMs: 5_000 });
+    const question = (await next()) as GateQuestion;
+    sidecar.say({ ...(says.at(-1) as GateAnswer), id: question.id });
+    await asking;
+    assert.partialDeepStrictEqual([...heard, question], hears);
+  });
+
+  test(`sidecar ${version} receives every handle in fields that it knows`, () => {
+    const sources = [{ configMap: { name: 'web' } }];
+    const targets = { selector: { matchLabels: { app: 'web' } } };
+    for (const { policy, told } of handles)
+      assert.partialDeepStrictEqual(
+        handleOf(
+          ReloadPolicySpec.parse({ sources, targets, waves: [{ upTo: '100%' }], handle: policy }),
+        ),
+        told,
+      );
+  });
+}
+
+function sha256Of(revision: string, conf: Buffer): string {
+  return (anAssignment(revision, { conf }).files as Assign['files'])[0]?.sha256 ?? '';
+}

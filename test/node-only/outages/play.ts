@@ -1,0 +1,93 @@
+import { parse } from 'yaml';
+import { ReloadPolicySpec } from '../../../crds/reload-policy.ts';
+import { toPlannerPolicy } from '../../../lib/policy/planned-policy.ts';
+import type { TargetPod } from '../../../lib/model/situation.ts';
+import { sayReasons } from '../../../lib/model/reasons.ts';
+import { compareWithStable } from '../../../lib/preflight/content-faults.ts';
+import { aFleet, apply, askedPods, change, type Fleet, measureGates } from '../fleet/index.ts';
+
+/** What the edit does to a pod that has it for so long. */
+export type Harm = {
+  readonly afterMinutes: number;
+  /** `crashes`: containers end. `serves badly`: probes stay green, no request fails, and only a gate that the user wrote can see it. */
+  readonly kind: 'crashes' | 'fails requests' | 'serves badly';
+  /** What a gate on metrics measures then. */
+  readonly measured?: number;
+};
+
+/** One edit of a file. `harm` is null where the edit is for another fleet. */
+export type Edit = { readonly before: string; readonly after: string; readonly harm: Harm | null };
+
+export type Played = {
+  /** How many pods ever had the edit. */
+  readonly had: number;
+  readonly isStopped: boolean;
+  /** The operator's own words. */
+  readonly message: string;
+};
+
+export const PODS = 20;
+const STEP_MS = 15_000;
+
+/** The real preflight and the real planner, on twenty pods in memory. `settings`: the policy's spec beside its selector, in YAML. */
+export function play({ before, after, harm }: Edit, settings = ''): Played {
+  const spec = ReloadPolicySpec.parse({
+    targets: { selector: { matchLabels: { app: 'web' } } },
+    ...parse(settings),
+  });
+  const policy = toPlannerPolicy(spec);
+  const gates = policy.gates.filter(
+    ({ kind }) => kind !== 'errors' || harm?.kind === 'fails requests',
+  );
+  const fleet = aFleet(PODS, { ...policy, gates });
+  fleet.source = { kind: 'present', revision: 'good' };
+  runFor(fleet, 1, null);
+
+  const held = compareWithStable([sourceOf(before)], [sourceOf(after)], spec.preflight);
+  if (held !== null) fleet.source = { kind: 'held', reason: 'PreflightFailed', message: held };
+  else if (before !== after) fleet.source = { kind: 'present', revision: 'edit' };
+  const had = runFor(fleet, 24, harm);
+  return {
+    had,
+    isStopped: harm !== null && had < PODS,
+    message: sayReasons(fleet.progress?.reasons ?? []),
+  };
+}
+
+/** Answers how many pods had the edit in that time. */
+function runFor(fleet: Fleet, hours: number, harm: Harm | null): number {
+  const had = new Set<string>();
+  for (const end = fleet.now + hours * 3_600_000; fleet.now < end; fleet.now += STEP_MS) {
+    fleet.reconcile();
+    for (const pod of askedPods(fleet)) apply(fleet, pod);
+    const isHarmed = (pod?: TargetPod) =>
+      pod !== undefined && harm !== null && suffers(pod, harm, fleet.now);
+    for (const pod of fleet.scriptedPods.values()) {
+      if (pod.running?.revision === 'edit') had.add(pod.name);
+      const isDown = harm?.kind === 'crashes' && isHarmed(pod);
+      if (isDown && pod.ready)
+        change(fleet, pod.name, { ready: false, unreadySince: fleet.now, endedAt: [fleet.now] });
+      if (!isDown && !pod.ready)
+        change(fleet, pod.name, {
+          ready: true,
+          unreadySince: null,
+          startedAt: [...pod.startedAt, fleet.now],
+          endedAt: [],
+        });
+    }
+    measureGates(fleet, (uid) => isHarmed(fleet.scriptedPods.get(uid)), harm?.measured ?? 1);
+  }
+  return had.size;
+}
+
+function suffers({ running }: TargetPod, { afterMinutes }: Harm, now: number): boolean {
+  return running?.revision === 'edit' && now - running.at >= afterMinutes * 60_000;
+}
+
+function sourceOf(text: string) {
+  return {
+    kind: 'ConfigMap' as const,
+    name: 'web',
+    files: [{ key: 'config', bytes: Buffer.from(text) }],
+  };
+}

@@ -1,0 +1,265 @@
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { codeOf } from '../../../lib/model/reasons.ts';
+import { aPolicy, createRestartingFleet, type Fleet } from '../fleet/index.ts';
+import { policyOf, requestOf, measurementOf } from './settings.ts';
+import { asLost } from '../../../lib/kube/pods.ts';
+
+// These stories run with the workload's controller. README.md explains their verbs and output.
+const here = new URL('releases/', import.meta.url);
+for (const file of readdirSync(here)) {
+  test(file, async () => {
+    const script = readFileSync(new URL(file, here), 'utf8');
+    const told = await retell(script);
+    if (process.env['UPDATE']) writeFileSync(new URL(file, here), told);
+    else assert.equal(told, script);
+  });
+}
+
+async function retell(script: string): Promise<string> {
+  let fleet = createRestartingFleet(0);
+  const told: string[] = [];
+  for (const line of script.split('\n').filter((it) => !it.startsWith('  '))) {
+    told.push(line);
+    const [mark, action, ...args] = line.split(' ');
+    if (mark !== '>') continue;
+    if (action === 'Deployment' || action === 'StatefulSet')
+      fleet = await createFleet(action, args);
+    else told.push(...((await perform(fleet, action ?? '', args)) ?? []));
+  }
+  return told.join('\n');
+}
+
+/** Such as `Deployment 4 reloads surge=0 unavailable=1`. Without settings, the strategy is Kubernetes' default. */
+async function createFleet(
+  kind: 'Deployment' | 'StatefulSet',
+  [replicas = '', ...settings]: readonly string[],
+): Promise<Fleet> {
+  const wanted = Number(replicas);
+  const fleet = createRestartingFleet(
+    wanted,
+    'good 1',
+    kind,
+    policyOf(['waves=1,50%,100%', 'bake=20s'], aPolicy({ maxUnavailable: '25%' })),
+  );
+  const given = new Map(settings.map((it) => it.split('=') as [string, string]));
+  const strategy = {
+    surge: Number(given.get('surge') ?? Math.ceil(wanted / 4)),
+    unavailable: Number(given.get('unavailable') ?? Math.floor(wanted / 4)),
+  };
+  if (kind === 'Deployment') fleet.workload = { ...fleet.workload, ...strategy };
+  if (given.has('Recreate'))
+    fleet.workload = { ...fleet.workload, surge: 0, unavailable: wanted, ownPace: 'Recreate' };
+  if (given.has('can-run-twice')) fleet.workload = { ...fleet.workload, canRunTwice: true };
+  if (given.has('Flagger')) fleet.workload = { ...fleet.workload, ownPace: 'Driven' };
+  fleet.hasRestartOn = fleet.onlyReloads = given.has('reloads');
+  if (given.has('secret')) fleet.secret = 'first';
+  fleet.isGenerated = given.has('label');
+  if (given.has('fits'))
+    fleet.policy = { ...fleet.policy, releaseBudgetMs: Number(given.get('fits')) * 1000 };
+  fleet.app.startsInMs = Number(given.get('start') ?? 2) * 1000;
+  fleet.reconcile();
+  await fleet.runs(10);
+  return fleet;
+}
+
+async function perform(
+  fleet: Fleet,
+  action: string,
+  args: readonly string[],
+): Promise<readonly string[] | undefined> {
+  const rest = args.join(' ');
+  switch (action) {
+    case 'run':
+      return await run(fleet, Number(rest));
+    case 'message':
+      return [
+        `  ${[...fleet.contents.values()].reduce((text, { name, text: content }) => text.replaceAll(name, `"${content}"`), fleet.message)}`,
+      ];
+    case 'pods':
+      return [`  ${describePods(fleet)}`];
+    case 'ages':
+      return [`  oldest first: ${fleet.pods.map(({ name }) => name).join(', ')}`];
+    case 'started':
+      return [`  ${fleet.controller.made} pods were made in all`];
+    case 'policy':
+      fleet.policy = policyOf(args, fleet.policy);
+      return;
+    case 'config':
+      fleet.text = rest;
+      return;
+    case 'template':
+      fleet.release(rest);
+      return;
+    case 'history':
+      // `history 0`: Kubernetes deletes the ReplicaSets without pods.
+      fleet.templates = fleet.templates.filter(({ size }) => size !== 0);
+      return;
+    case 'gate': {
+      // `gate fails` or `gate waits`, in the present bake.
+      assert.ok(fleet.progress?.bakeStartedAt);
+      const { rollout, wave, bakeStartedAt: since } = fleet.progress;
+      const failed = { kind: 'job', at: fleet.now, state: 'failed', words: 'no orders' } as const;
+      fleet.policy = { ...fleet.policy, gates: [{ kind: 'job', name: 'smoke' }] };
+      if (rest === 'waits') return;
+      fleet.measured = { rollout, wave, since, measurements: new Map([['smoke', [failed]]]) };
+      return;
+    }
+    case 'worse': {
+      // The gate `errors` finds the pods far worse than before, in the present bake or after a rollback.
+      fleet.policy = {
+        ...fleet.policy,
+        gates: [{ kind: 'errors', name: 'errors', dryRun: false }],
+      };
+      fleet.reconcile();
+      const { rollout, wave, since } = fleet.last?.measure ?? assert.fail('nothing is measured');
+      const found = measurementOf(rest === 'no more' ? 'alike' : 'worse', ['all fail'], fleet.now);
+      fleet.measured = { rollout, wave, since, measurements: new Map([['errors', [found]]]) };
+      return;
+    }
+    case 'scale':
+      fleet.workload = { ...fleet.workload, wanted: Number(rest) };
+      return;
+    case 'pause':
+      fleet.workload = { ...fleet.workload, isPaused: true };
+      return;
+    case 'nodes':
+      fleet.cluster.node = rest !== 'full';
+      return;
+    case 'places':
+      fleet.cluster.places = Number(rest);
+      return;
+    case 'unavailable':
+      fleet.workload = { ...fleet.workload, unavailable: Number(rest) };
+      return;
+    case 'quota':
+      fleet.cluster.maxPods = Number(rest);
+      return;
+    case 'budget':
+      fleet.cluster.minAvailable = Number(rest);
+      return;
+    case 'clocks':
+      // `clocks -30`: the clocks of the nodes and of the API server are 30 s behind the operator's.
+      fleet.cluster.nodesAheadMs = fleet.cluster.serverAheadMs = Number(rest) * 1000;
+      return;
+    case 'days':
+      fleet.now += Number(rest) * 86_400_000;
+      return;
+    case 'crash':
+      // Pods with that config begin to crash, as if its password had been revoked.
+      fleet.app.fits = (text) => text !== rest;
+      return;
+    case 'abort':
+      fleet.say({ abort: { by: 'alice', reason: null } });
+      return;
+    case 'secret':
+      // A machine renews the Secret. Pods that start with `rubbish` crash.
+      fleet.secret = rest;
+      fleet.app.fits = (_, secret) => secret !== 'rubbish';
+      return;
+    case 'webhook':
+      // The operator knows if the webhook is `down`. `away` is a fault of the network.
+      fleet.cluster.webhook = ['away', 'down'].includes(rest) ? 'unreachable' : 'answers';
+      fleet.isWebhookAway = rest === 'down';
+      return;
+    case 'database':
+      // Apps crash while it is away.
+      Object.assign(fleet.app, { dependency: rest !== 'away', endsAlone: true });
+      return;
+    case 'status-lost':
+      fleet.bootable = fleet.progress?.stable ?? null;
+      fleet.progress = null;
+      return;
+    case 'pin':
+      fleet.isPinning = true;
+      return;
+    case 'repin':
+      fleet.repin = rest === 'never' ? undefined : { since: -Infinity, hasTurn: rest !== 'waits' };
+      return;
+    case 'cold-start':
+      fleet.pods = [];
+      return;
+    case 'poison':
+      fleet.app.poison = rest;
+      return;
+    case 'needs':
+      // `needs web-1 2`: the pod is not Ready unless its config has a 2.
+      fleet.app.needs.set(args[0] ?? '', args[1] ?? '');
+      return;
+    case 'drain':
+      fleet.change(fleet.pods.find((pod) => fleet.textOf(pod) === rest)?.uid ?? '', {
+        terminating: true,
+      });
+      return;
+    case 'lose': {
+      // `lose good 2`: the node of a pod with that config dies.
+      const lost = fleet.pods.find((pod) => fleet.textOf(pod) === rest && !pod.lostAt);
+      fleet.pods = fleet.pods.map((pod) =>
+        pod === lost ? asLost({ ...pod, node: 'n2' }, fleet.now) : pod,
+      );
+      return;
+    }
+    case 'evict':
+      fleet.change(fleet.pods.find((pod) => fleet.textOf(pod) === rest)?.uid ?? '', {
+        terminating: true,
+        phase: 'ended',
+        isEvicted: true,
+      });
+      return;
+    case 'freeze':
+      fleet.freeze = rest || null;
+      return;
+    case 'approve':
+      fleet.say({ approve: { by: 'alice', reason: null, wave: Number(rest) } });
+      return;
+    case 'promote':
+      fleet.say({ promote: { by: 'alice', reason: null, wave: Number(rest) || null } });
+      return;
+    case 'reconcile':
+      fleet.reconcile();
+      return;
+    case 'leader':
+      fleet.takeOver();
+      return;
+    case 'undo': {
+      // `undo good 1`: kubectl reload undo, to the revision with that config.
+      const revision = [...fleet.contents.values()].find(({ text }) => text === rest)?.name ?? '';
+      const said = { by: 'alice', reason: 'it is wrong', reload: 'undo' };
+      fleet.requests = [{ ...said, kind: 'goTo', revision, rollout: null, missing: null }];
+      return;
+    }
+    case 'request':
+      fleet.requests = [requestOf(args)];
+      return;
+    default:
+      throw new Error(`unknown line: ${action}`);
+  }
+}
+
+async function run(fleet: Fleet, seconds: number): Promise<readonly string[]> {
+  const lines: string[] = [];
+  let last = '';
+  const began = fleet.now;
+  fleet.check = () => {
+    const { progress } = fleet;
+    const outcome =
+      progress?.candidate === null && progress.outcome !== null ? `, ${progress.outcome}` : '';
+    const state = `${progress?.phase} (${codeOf(progress?.reasons ?? [])}${outcome}): ${describePods(fleet)}`;
+    if (state !== last) lines.push(`  ${(fleet.now - began) / 1000}s ${state}`);
+    last = state;
+  };
+  await fleet.runs(seconds);
+  return lines;
+}
+
+function describePods(fleet: Fleet): string {
+  const names = fleet.pods.flatMap((pod) => {
+    const name = `${pod.templateHash} + ${fleet.textOf(pod)}`;
+    return pod.terminating ? [] : pod.readySince === undefined ? `[${name}]` : name;
+  });
+  const counted = [...Map.groupBy(names.toSorted(), (name) => name)].map(
+    ([name, { length }]) => `${length} × ${name}`,
+  );
+  return counted.join(', ') || 'no pod';
+}

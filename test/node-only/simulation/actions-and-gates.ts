@@ -1,0 +1,312 @@
+/** Random actions and gate results for the simulations on test/node-only/fleet, and the promises about them. These are checked after each reconcile. */
+
+import assert from 'node:assert/strict';
+import type {
+  Gate,
+  Plan,
+  Progress,
+  RevisionRequest,
+  Revision,
+  Situation,
+} from '../../../lib/model/situation.ts';
+import { countReached } from '../../../operator/plan/pods/shares.ts';
+import { runsCandidate } from '../../../operator/plan/pods/pod-revision.ts';
+import { type Fleet, measureGates, recordMeasurement } from '../fleet/index.ts';
+import type { AssertPromise } from './fleet-report.ts';
+import type { Random } from './random.ts';
+import { causeOf } from '../../../operator/plan/causes.ts';
+import { viewOf } from '../../../operator/plan/plan.ts';
+
+const GATES: readonly Gate[] = [
+  { kind: 'job', name: 'job' },
+  { kind: 'answers', name: 'health', failures: 1 },
+  {
+    kind: 'values',
+    name: 'errors',
+    min: null,
+    max: 1,
+    failures: 1,
+    noData: 'Pause',
+    dryRun: false,
+    comparesControl: false,
+  },
+  { kind: 'errors', name: 'errors', dryRun: false },
+];
+const RESULTS = ['pass', 'pass', 'fail', 'no answer'] as const;
+const ACTIONS = [
+  'pause',
+  'resume',
+  'resume',
+  'approve',
+  'approve',
+  'promote',
+  'promote fully',
+  'abort',
+  'retry',
+  'retry',
+  'undo',
+] as const;
+type Action = (typeof ACTIONS)[number];
+
+/** A reconcile takes up one action or request before it judges the wave, so a failed gate may wait for a few of them. */
+const MAX_RECONCILES_AFTER_FAILURE = 8;
+
+/** How often the stories came to each state, such as `abort accepted`. */
+export type Reached = Map<string, number>;
+
+export function assertReached(reached: Reached, states: readonly string[]): void {
+  const missed = states.filter((state) => !reached.has(state));
+  assert.deepEqual(
+    missed,
+    [],
+    `no story came to these states. Reached: ${JSON.stringify([...reached])}`,
+  );
+}
+
+/** Gives the fleet's policy a gate. Then it adds a person, gate results and promises to the fleet's `check` and `checkPlan`. */
+export function playActionsAndGates(
+  fleet: Fleet,
+  random: Random,
+  promise: AssertPromise,
+  reached: Reached,
+) {
+  const { check, checkPlan } = fleet;
+  const onFailure = random.chance(0.4) ? 'Pause' : 'Rollback';
+  fleet.policy = { ...fleet.policy, gates: [random.pick(GATES)], onFailure, deadlineMs: 90_000 };
+  const isComparing = fleet.policy.gates[0]?.kind === 'errors';
+  const stables = new Set<Revision>();
+  /** Aborted revisions for which nobody has asked a retry since. */
+  const aborted = new Set<Revision>();
+  let result: (typeof RESULTS)[number] = 'pass';
+  let isLastResultPass = false;
+  let reconcilesAfterFailure = 0;
+  /** The time of the last reconcile, if that one ignored a failed gate. */
+  let ignoredAt: number | null = null;
+  let isCalm = false;
+
+  function countIgnoredFailure(): void {
+    promise(
+      ++reconcilesAfterFailure <= MAX_RECONCILES_AFTER_FAILURE,
+      'a gate that fails stops the rollout',
+    );
+  }
+
+  function act(action: Action): void {
+    const { rollout = 0, waves = [], quarantined = [] } = fleet.progress ?? {};
+    const said = { by: 'alice', reason: `at ${fleet.now}` };
+    const ask = (kind: RevisionRequest['kind'], revision: Revision, of: number | null) => {
+      fleet.requests = [
+        ...fleet.requests,
+        { ...said, reload: `${kind} ${fleet.now}`, kind, revision, rollout: of, missing: null },
+      ];
+    };
+    fleet.tell(`alice: ${action}`);
+    switch (action) {
+      case 'pause':
+      case 'abort':
+        return fleet.say({ [action]: said });
+      case 'resume':
+        return fleet.say({ pause: null });
+      case 'approve':
+      case 'promote':
+        return fleet.say({ [action]: { ...said, wave: waves.length + 1 } });
+      case 'promote fully':
+        return fleet.say({ promote: { ...said, wave: null } });
+      case 'retry':
+        for (const it of quarantined) if (it.rollout === rollout) aborted.delete(it.revision);
+        return ask('retry', '', rollout);
+      case 'undo':
+        if (stables.size > 0) ask('goTo', random.pick([...stables]), null);
+    }
+  }
+
+  fleet.check = () => {
+    check();
+    // A second without a reconcile counts as one, or a planner that sleeps would pass.
+    if (ignoredAt !== null && ignoredAt < fleet.now) countIgnoredFailure();
+    const { progress } = fleet;
+    if (progress === null) return;
+    if (progress.stable !== null) stables.add(progress.stable);
+    if (isCalm) {
+      // The person does only what the status asks for (I14).
+      if (hasReason(progress, 'RolloutPaused')) act('resume');
+      if (hasReason(progress, 'AwaitingApproval')) act('approve');
+      const arePodsWell =
+        fleet.serving.length >= fleet.workload.wanted || /\bgate \w+:/.test(fleet.message);
+      if (hasReason(progress, 'NoWayBack') && arePodsWell) act('promote fully');
+      if (hasReason(progress, 'AwaitingDecision')) act('abort');
+    } else {
+      if (random.chance(progress.candidate === null ? 0.02 : 0.06)) act(random.pick(ACTIONS));
+      if (random.chance(0.03)) result = random.pick(RESULTS);
+    }
+    if (!fleet.last?.measure?.canary.length) return;
+    if (result !== 'no answer') {
+      isLastResultPass = result === 'pass';
+      measureGates(fleet, () => !isLastResultPass);
+    } else if (isComparing) {
+      // This gate always reports. An app without logs and counters passes, as documented.
+      isLastResultPass = true;
+      recordMeasurement(fleet, 'errors', {
+        kind: 'unknown',
+        at: fleet.now,
+        message: 'no data',
+        mistake: false,
+      });
+    }
+  };
+
+  fleet.checkPlan = (situation, plan, pods) => {
+    checkPlan(situation, plan, pods);
+    ignoredAt = null;
+    const { progress: before, actions, measured, policy } = situation;
+    const after = plan.progress;
+    // A policy that lost its status has forgotten the quarantine.
+    if (before === null) return aborted.clear();
+    for (const state of findStates(situation, plan, result))
+      reached.set(state, (reached.get(state) ?? 0) + 1);
+    // `kubectl rollout undo` asks for the config that the template had, as a retry does. A new pod spec tries it again, too.
+    if (after.startedBy?.kind === 'Rollback' || after.startedBy?.kind === 'Release')
+      aborted.delete(after.candidate ?? '');
+    promise(
+      after.candidate === null || !aborted.has(after.candidate),
+      'an aborted revision does not roll out again without a retry',
+    );
+    const isSameRollout = after.rollout === before.rollout;
+    const opened = isSameRollout ? before.waves.length : 0;
+    const isPromoted =
+      isSameRollout &&
+      actions?.promote != null &&
+      (actions.promote.wave ?? Number.POSITIVE_INFINITY) > opened;
+    const newWave = after.waves[opened];
+    const isBack = after.noWaves === 'GoingBack';
+    const needsApproval = after.noWaves === null && after.startedBy?.kind !== 'Renewal';
+    if (
+      needsApproval &&
+      policy.waves.some(({ upTo, approval }) => approval && upTo === newWave?.upTo)
+    )
+      promise(
+        isPromoted || (isSameRollout && actions?.approve?.wave === opened + 1),
+        'a wave that needs approval does not open without one',
+      );
+
+    if (before.candidate === null) return;
+    if (actions?.abort != null && causeOf(before).restart === null) {
+      promise(
+        after.candidate === null && after.stable === before.stable,
+        'an abort ends the rollout at once',
+      );
+      // If the rollout had only a new template, its content is stable and stays good.
+      if (before.candidate !== before.stable) aborted.add(before.candidate);
+    }
+    const isSuspected = after.quarantined.some(
+      ({ rollout, reason }) => rollout === before.rollout && reason === 'Suspected',
+    );
+    promise(
+      !isSuspected || before.startedBy?.kind !== 'SecondTry',
+      'a second suspicion refuses the edit',
+    );
+    if (!isSameRollout) return;
+    const isForward = newWave !== undefined || after.outcome === 'Succeeded';
+    if (actions?.pause != null || (situation.freeze !== null && !isBack) || after.failed !== null)
+      promise(
+        (!isForward || isEndedByTemplate(fleet, before, after)) && plan.restarts?.slots === 0,
+        'a rollout that is paused, frozen or failed gives the candidate to no further pod (I10)',
+      );
+    const isBakeMeasured =
+      measured?.rollout === before.rollout && measured.since === before.bakeStartedAt;
+    const isMeasured = isBakeMeasured && measured.wave === before.wave;
+    // At zero replicas no pod needs protection, and no gate can be measured.
+    const needsGate = after.noWaves === null && !isPromoted && fleet.workload.wanted > 0;
+    const endsWave = isForward && opened > 0 && needsGate;
+    // A comparison needs a bake, which a cure skips, and a pod without the candidate.
+    // It also needs a canary that serves. A promotion may have forgiven that none does.
+    const hasNoCanary =
+      after.forgiven > 0 &&
+      !fleet.serving.some((pod) => fleet.revisionOf(pod) === before.candidate);
+    const cannotCompare =
+      isComparing && (after.isCure || hasNoCanary || isOnAllPods(situation, before));
+    // A wave that adds no pod continues the bake, whose pods were compared already.
+    const reachOf = (wave: number) =>
+      countReached(before.waves[wave]?.upTo ?? 0, fleet.workload.wanted);
+    const addsNoPod = isBakeMeasured && reachOf(before.wave) <= reachOf(measured.wave);
+    const wasCompared = isComparing && addsNoPod && isLastResultPass;
+    const hasGatePassed = isMeasured ? isLastResultPass : cannotCompare || wasCompared;
+    if (endsWave)
+      promise(hasGatePassed, 'a wave ends only after its gate passed, or by a promotion');
+    if (endsWave && isComparing && !cannotCompare)
+      promise(
+        situation.now - situation.leaderSince >= Math.min(...policy.waves.map((it) => it.bakeMs)),
+        'a new leader compares the pods for a whole bake',
+      );
+    const isIgnored =
+      isMeasured &&
+      !hasReason(after, 'AwaitingReports') &&
+      !isLastResultPass &&
+      !isPromoted &&
+      fleet.workload.wanted > 0 &&
+      after.candidate !== null &&
+      after.failed === null;
+    ignoredAt = isIgnored ? fleet.now : null;
+    if (isIgnored) countIgnoredFailure();
+    else reconcilesAfterFailure = 0;
+  };
+
+  return {
+    /** No random action follows, and the gate keeps this result. */
+    calmDown(lastResult: typeof result): void {
+      isCalm = true;
+      result = lastResult;
+    },
+  };
+}
+
+/** The next template came when all replicas served the candidate, so no further pod gets it. */
+function isEndedByTemplate(fleet: Fleet, before: Progress, after: Progress): boolean {
+  const { name, since = 0 } = fleet.templates.at(-1) ?? {};
+  const isInRollout = before.releases.some(
+    ({ template, rollout }) => template === name && rollout === before.rollout,
+  );
+  const hasNextTemplate = !isInRollout && since > (before.startedAt ?? 0);
+  const onCandidate = fleet.serving.filter((pod) => fleet.revisionOf(pod) === before.candidate);
+  const isOnAllReplicas = onCandidate.length >= fleet.workload.wanted;
+  const wasBakingWell = before.bakeStartedAt !== null && before.failed === null;
+  return after.outcome === 'Succeeded' && hasNextTemplate && isOnAllReplicas && wasBakingWell;
+}
+
+function isOnAllPods(situation: Situation, progress: Progress): boolean {
+  const view = viewOf(situation, progress);
+  return view.pods.every((pod) => runsCandidate(pod, view));
+}
+
+function hasReason({ reasons }: Progress, code: string): boolean {
+  return reasons.some(({ reason }) => reason === code);
+}
+
+/** The states to which this reconcile has brought the rollout. */
+function findStates(
+  { progress: before, requests }: Situation,
+  { progress: after, answer }: Plan,
+  result: string,
+): readonly string[] {
+  if (before === null) return [];
+  const isNew = (code: string) => hasReason(after, code) && !hasReason(before, code);
+  const opened = after.rollout === before.rollout ? after.waves[before.waves.length] : undefined;
+  return [
+    ...after.heard
+      .filter((it) => !before.heard.includes(it))
+      .map(({ verb, refused }) => `${verb} ${refused === null ? 'accepted' : 'refused'}`),
+    answer !== null && `${requests[0]?.kind} ${answer.refused === null ? 'accepted' : 'refused'}`,
+    hasReason(before, 'RolloutPaused') &&
+      after.candidate === before.candidate &&
+      !after.heard.some(({ verb }) => verb === 'pause') &&
+      'resumed',
+    opened?.approvedBy != null && 'a person opened a wave',
+    opened?.approvedBy === null && 'a gate passed',
+    isNew('GateFailed') &&
+      (after.failed === null ? 'a gate failed' : 'a gate failed, and a person has to decide'),
+    isNew('DeadlineExceeded') &&
+      result === 'no answer' &&
+      before.bakeStartedAt !== null &&
+      'a gate did not answer until the deadline',
+  ].filter((state) => state !== false);
+}

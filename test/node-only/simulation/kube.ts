@@ -1,0 +1,223 @@
+import { isDeepStrictEqual } from 'node:util';
+import { Reload } from '../../../crds/reload.ts';
+import { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import type { CallOptions } from '../../../lib/kube/client.ts';
+import { KubeError } from '../../../lib/kube/errors.ts';
+import type { Context as OperatorContext } from '../../../operator/runtime/context.ts';
+import { type ConfigMap, metadataIn, NAMESPACE, put } from './api.ts';
+import type { Answer, Operator } from './operator.ts';
+import type { Context } from './world.ts';
+
+type Kube = OperatorContext['kube'];
+
+/** The API server, as one operator speaks to it: what is read comes at once; how a write ends, the story says. */
+export function kubeOf(context: Context, self: () => Operator): Kube {
+  const { api } = context;
+  return {
+    server: '',
+    namespace: NAMESPACE,
+    get: async <T>(path: string) => {
+      const { plural, name } = placeOf(path);
+      answered(context, `GET ${path}`);
+      return (tableOf(context, plural).get(name ?? '') ?? null) as T | null;
+    },
+    list: async <T>(path: string, options?: CallOptions) => {
+      const { plural } = placeOf(path);
+      answered(context, `LIST ${path}`);
+      return {
+        metadata: { resourceVersion: String(api.version) },
+        items: list(context, plural, options?.query?.['fieldSelector']) as readonly T[],
+      };
+    },
+    create: async <T>(path: string, body: object) => {
+      const { plural } = placeOf(path);
+      context.promises.speaks(self(), body, plural);
+      if (plural === 'events') return body as T;
+      return (await ask(self(), `create ${plural}`, () =>
+        create(context, self(), plural, copyOf(body)),
+      )) as T;
+    },
+    replace: async <T>(path: string, body: object) => {
+      const { plural } = placeOf(path);
+      context.promises.speaks(self(), body, plural);
+      return (await ask(self(), `replace ${plural}`, () => replace(context, copyOf(body)))) as T;
+    },
+    patch: async <T>(path: string, body: object) => {
+      const { plural, name } = placeOf(path);
+      context.promises.speaks(self(), body, plural);
+      if (plural === 'reloadpolicies')
+        return (await ask(self(), 'record', () =>
+          record(context, self(), name ?? '', copyOf(body) as readonly Operation[]),
+        )) as T;
+      return (await ask(self(), `patch ${plural}`, () =>
+        patchReload(context, self(), name ?? '', copyOf(body)),
+      )) as T;
+    },
+    remove: (path) => {
+      const { plural, name } = placeOf(path);
+      return ask(self(), `remove ${plural}`, () => {
+        if (!tableOf(context, plural).has(name ?? '')) return false;
+        context.promises.removes(self(), plural, name ?? '');
+        put(api, plural === 'reloads' ? 'reloads' : 'configmaps', name ?? '', null);
+        return true;
+      });
+    },
+    watch: never,
+    close: never,
+  };
+}
+
+/** A write. `lost`: it is done, and the answer does not come. */
+export function ask<T>(operator: Operator, what: string, run: () => T): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const end = (how: Answer) => {
+      try {
+        const done = how === 'outage' ? null : run();
+        if (how === 'ok') resolve(done as T);
+        else reject(new KubeError(`${what}: no answer`, { status: null, reason: 'NoAnswer' }));
+      } catch (error) {
+        reject(error);
+      }
+    };
+    operator.calls.push({ what, end });
+  });
+}
+
+/** A Reload is listed by its name, and revisions by their label. Pods are listed for what they mount, which is nothing here. */
+function list({ api }: Context, plural: string, fieldSelector: unknown): readonly object[] {
+  if (plural === 'reloads')
+    return [...api.tables.reloads.values()].filter(
+      ({ metadata }) => fieldSelector === `metadata.name=${metadata.name}`,
+    );
+  if (plural !== 'configmaps') return [];
+  return [...api.tables.configmaps.values()].filter(
+    ({ metadata }) => metadata.labels?.['fleetreload.dev/copy'] === 'revision',
+  );
+}
+
+function create(context: Context, operator: Operator, plural: string, body: object): object {
+  const { api } = context;
+  const { metadata } = body as { metadata: { name: string } };
+  const { name } = metadata;
+  if (tableOf(context, plural).has(name))
+    throw refused(`${plural} ${name} exists`, 409, 'AlreadyExists');
+  const made = {
+    ...body,
+    metadata: { ...metadata, namespace: NAMESPACE, ...metadataIn(api, context.wall()) },
+  };
+  if (plural === 'reloads') {
+    const reload = Reload.parse(made);
+    put(api, 'reloads', name, reload);
+    context.promises.created(operator, reload);
+  } else put(api, 'configmaps', name, made as unknown as ConfigMap);
+  return made;
+}
+
+type Operation = { readonly op: 'test' | 'add'; readonly path: string; readonly value?: unknown };
+
+/** A JSON patch of a policy's status: what it tests has to be so, and what the CRD does not allow is refused. */
+function record(
+  context: Context,
+  operator: Operator,
+  name: string,
+  operations: readonly Operation[],
+): object {
+  const { api } = context;
+  const before = api.tables.policies.get(name);
+  if (before === undefined) throw refused(`${name} is not there`, 404, 'NotFound');
+  const valueAt = (path: string) =>
+    path
+      .split('/')
+      .slice(1)
+      .reduce((value: unknown, key) => (value as Record<string, unknown>)?.[key], before);
+  for (const { op, path, value } of operations)
+    if (
+      op === 'test' &&
+      !isDeepStrictEqual(copyOf({ value: valueAt(path) ?? null }), { value: value ?? null })
+    )
+      throw refused(`${name} was changed meanwhile: ${path}`, 409, 'Conflict');
+  const status = operations.find(({ op }) => op === 'add')?.value;
+  const written = {
+    ...before,
+    metadata: { ...before.metadata, resourceVersion: String(++api.version) },
+    // The spec was parsed when it was written.
+    status: ReloadPolicy.shape.status.parse(status),
+  };
+  put(api, 'policies', name, written);
+  context.promises.recorded(operator, before, written);
+  operator.wrote = written;
+  operator.observed = { ...operator.observed, policy: written };
+  return written;
+}
+
+/** PUT of a ConfigMap: a compare-and-swap. */
+function replace({ api }: Context, body: object): object {
+  const { metadata } = body as { metadata: { name: string; resourceVersion: string } };
+  const before = api.tables.configmaps.get(metadata.name);
+  if (before === undefined) throw refused(`${metadata.name} is not there`, 404, 'NotFound');
+  if (metadata.resourceVersion !== before.metadata.resourceVersion)
+    throw refused(`${metadata.name} was changed meanwhile`, 409, 'Conflict');
+  const resourceVersion = String(++api.version);
+  const written = {
+    ...body,
+    metadata: { ...before.metadata, ...metadata, resourceVersion },
+  } as unknown as ConfigMap;
+  put(api, 'configmaps', metadata.name, written);
+  return written;
+}
+
+function patchReload(context: Context, operator: Operator, name: string, body: object): object {
+  const { api } = context;
+  const before = api.tables.reloads.get(name);
+  if (before === undefined) throw refused(`${name} is not there`, 404, 'NotFound');
+  const { status, metadata: tested } = body as Partial<Reload>;
+  if (tested !== undefined && tested.resourceVersion !== before.metadata.resourceVersion)
+    throw refused(`${name} was changed meanwhile`, 409, 'Conflict');
+  const metadata = { ...before.metadata, resourceVersion: String(++api.version) };
+  // A merge patch: what it does not name stays.
+  const after = Reload.parse({ ...before, metadata, status: { ...before.status, ...status } });
+  put(api, 'reloads', name, after);
+  context.promises.answered(operator, before, after);
+  return after;
+}
+
+/** `/api/v1/namespaces/shop/configmaps/web`, `/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloads/web-1/status`, `/api/v1/configmaps`. */
+function placeOf(path: string): {
+  readonly plural: string;
+  readonly name: string | undefined;
+  readonly subresource: string | undefined;
+} {
+  const [plural = '', name, subresource] =
+    path.split(/^\/apis?\/(?:[^/]+\/)?v1(?:alpha1)?\/(?:namespaces\/[^/]+\/)?/)[1]?.split('/') ??
+    [];
+  return { plural, name, subresource };
+}
+
+function tableOf({ api }: Context, plural: string): ReadonlyMap<string, object> {
+  switch (plural) {
+    case 'configmaps':
+      return api.tables.configmaps;
+    case 'reloads':
+      return api.tables.reloads;
+    case 'reloadpolicies':
+      return api.tables.policies;
+  }
+  return new Map();
+}
+
+function answered({ api }: Context, what: string): void {
+  if (!api.readable)
+    throw new KubeError(`${what}: no answer`, { status: null, reason: 'NoAnswer' });
+}
+
+function refused(message: string, status: number, reason: string): KubeError {
+  return new KubeError(message, { status, reason });
+}
+
+function copyOf(body: object): object {
+  return JSON.parse(JSON.stringify(body)) as object;
+}
+
+export const never = (): never => {
+  throw new Error('not in the simulation');
+};

@@ -1,0 +1,205 @@
+import type { Gates } from '../../../operator/gates/measuring.ts';
+import { KubeError } from '../../../lib/kube/errors.ts';
+import type { Log } from '../../../lib/process/process.ts';
+import type { Report } from '../../../operator/link/report.ts';
+import { freezeIn, freezeOf } from '../../../lib/policy/planned-policy.ts';
+import {
+  createLeaderCache,
+  type Context as OperatorContext,
+} from '../../../operator/runtime/context.ts';
+import { createSlots } from '../../../operator/webhook/slots/slots.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../../../operator/observe/rights.ts';
+import { sourceReader, type SourceReader } from '../../../lib/sources/read.ts';
+import { createRevisions } from '../../../lib/sources/revisions.ts';
+import { createStables } from '../../../lib/sources/stable.ts';
+import { POLICY, SYSTEM } from './api.ts';
+import { DIGEST_KEY, textOfBytes } from './content.ts';
+import { ask, kubeOf } from './kube.ts';
+import type { Operator } from './operator.ts';
+import type { Context } from './world.ts';
+
+export const RAISE = 'raise the Lease';
+
+/** All that a reconcile may touch, made of the little that there is. */
+export function contextOf(
+  context: Context,
+  self: () => Operator,
+  gates: Gates,
+): OperatorContext & { readonly sources: Pick<SourceReader, 'forget'> } {
+  const kube = kubeOf(context, self);
+  const versionOf = (kind: string, _: string, name: string) =>
+    kind === 'ConfigMap'
+      ? (self().watches.configmaps.known.get(name)?.metadata.resourceVersion ?? null)
+      : null;
+  const freezes = {
+    get: (name: string) => freezeIn(self().watches.namespaces.known.get(name)?.annotations),
+  };
+  const reader = sourceReader(kube, versionOf, DIGEST_KEY);
+
+  return {
+    kube,
+    workloadOf: () => undefined,
+    scales: { workloadFor: async () => null },
+    refusals: { withStuckReason: async (workload) => workload },
+    templatesOf: () => [],
+    isLabelled: () => true,
+    bindingClassIn: () => null,
+    shapeOf: () => undefined,
+    classOf: () => undefined,
+    discovery: { stateOf: async () => 'config', sourcesFor: async () => [] },
+    slots: createSlots({ now: context.wall }),
+    namespace: SYSTEM,
+    rights: ALL_RIGHTS,
+    sees: SEES_ALL,
+    policies: {
+      get: () => {
+        const policy = newest(self());
+        self().observed = { ...self().observed, policy };
+        const known = self().watches.policies.known.get(POLICY);
+        return known && { kind: 'policy', policy: known };
+      },
+      list: () =>
+        [...self().watches.policies.known.values()].map((policy) => ({ kind: 'policy', policy })),
+    },
+    reloads: {
+      get: (key) => self().watches.reloads.known.get(key.split('/')[1] ?? ''),
+      list: () => [...self().watches.reloads.known.values()],
+    },
+    pods: {
+      get: (key) =>
+        [...self().watches.pods.known.values()].find(({ name }) => name === key.split('/')[1]),
+      list: () => {
+        look(context, self(), freezes.get);
+        return [...self().watches.pods.known.values()];
+      },
+    },
+    freezes,
+    nodes: {
+      get: (name) => self().watches.nodes.known.get(name),
+      list: () => [...self().watches.nodes.known.values()],
+      lostAt: () => null,
+    },
+    budgets: { list: () => [] },
+    limitRanges: { list: () => [] },
+    webhookPods: { areDown: () => false },
+    checks: { verdictOn: () => ({ kind: 'passed' }) },
+    gates: {
+      keep: gates.keep,
+      keepBaseline: gates.keepBaseline,
+      measured: (uid) => {
+        const measured = gates.measured(uid);
+        self().observed = { ...self().observed, measured };
+        return measured;
+      },
+    },
+    link: {
+      report: (uid) => self().roster.report(uid),
+      assign: (uid, assignment, bytes) => {
+        context.promises.assigns(self(), assignment);
+        self().isPublishing = true;
+        self().roster.assign(uid, assignment, bytes);
+        self().isPublishing = false;
+      },
+      withdraw: (uid) => self().roster.withdraw(uid),
+    },
+    sources: {
+      forget: reader.forget,
+      read: async (namespace, sources) => {
+        const reading = await reader.read(namespace, sources);
+        const text =
+          reading.kind === 'present'
+            ? textOfBytes(reading.revision.sources[0]?.files[0]?.bytes)
+            : null;
+        self().observed = { ...self().observed, text, isGone: reading.kind === 'held' };
+        context.promises.reads(self(), text);
+        return reading;
+      },
+    },
+    revisions: {
+      ...createRevisions(
+        kube,
+        DIGEST_KEY,
+        (kind, namespace, name) => versionOf(kind, namespace, name) !== null,
+        context.wall,
+      ),
+      ...createStables(kube, DIGEST_KEY, versionOf),
+    },
+    cache: createLeaderCache(context.wall),
+    receiversFor: () => [],
+    traces: { add() {} },
+    publishCa: async () => null,
+    metrics: {
+      setPolicy() {},
+      rolledOut() {},
+      acknowledged() {},
+    } as unknown as OperatorContext['metrics'],
+    log: logOf(context, self) as unknown as OperatorContext['log'],
+    now: context.wall,
+    // A reconcile that yields by the clock of this machine would make another story of the same seed.
+    get lead() {
+      return {
+        transitions: () => self().epoch,
+        since: self().since,
+        hasCaughtUp: () => false,
+        isLeading: () => !self().hasNoticed,
+        raiseAbove,
+      };
+    },
+  };
+
+  /** By compare-and-swap, so that one who has lost the Lease cannot. */
+  async function raiseAbove(seen: number): Promise<void> {
+    const operator = self();
+    if (seen < operator.epoch) return;
+    operator.epoch = await ask(operator, RAISE, () => {
+      if (context.leader !== operator)
+        throw new KubeError('the Lease is held by another', { status: 409, reason: 'Conflict' });
+      context.transitions = Math.max(context.transitions, seen) + 1;
+      return context.transitions;
+    });
+    operator.roster.lead(operator.epoch);
+  }
+}
+
+/** All that it says goes into a log that people read. */
+export function logOf(context: Context, self: () => Operator): Log {
+  const say = (fields: object, message: string) =>
+    context.promises.speaks(self(), { ...fields, message }, 'log');
+  return { debug: say, info: say, warn: say, error: say };
+}
+
+/** The reconcile takes the newer one of what the watch says and what it wrote. */
+function newest({ watches, wrote }: Operator): NonNullable<Operator['wrote']> | null {
+  const known = watches.policies.known.get(POLICY);
+  if (known === undefined || wrote === null || wrote.metadata.uid !== known.metadata.uid)
+    return known ?? null;
+  return Number(wrote.metadata.resourceVersion) > Number(known.metadata.resourceVersion)
+    ? wrote
+    : known;
+}
+
+/** Taken together with the pods: between these looks nothing happens. */
+function look(
+  context: Context,
+  operator: Operator,
+  frozenBy: (name: string) => string | null,
+): void {
+  const { watches, roster, observed } = operator;
+  const selected = [...watches.pods.known.values()];
+  const pods = selected.filter(({ terminating }) => !terminating);
+  operator.observed = {
+    ...observed,
+    selected,
+    pods,
+    reports: new Map(
+      pods.flatMap(({ uid }) => [[uid, roster.report(uid)] as const]).filter(isReported),
+    ),
+    reloads: new Map(watches.reloads.known),
+    freeze: freezeOf('shop', SYSTEM, frozenBy),
+    at: context.wall(),
+  };
+}
+
+function isReported(entry: readonly [string, Report | undefined]): entry is [string, Report] {
+  return entry[1] !== undefined;
+}

@@ -1,0 +1,238 @@
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import type { Gates } from '../../../operator/gates/measuring.ts';
+import { KubeError } from '../../../lib/kube/errors.ts';
+import { NO_COUNTERS } from '../../../operator/link/counters.ts';
+import { createRoster, type Roster } from '../../../operator/link/roster.ts';
+import { createSession } from '../../../operator/link/pod-stream.ts';
+import { reconcile } from '../../../operator/runtime/reconcile.ts';
+import { collectRevisions } from '../../../operator/report/history/collect.ts';
+import { type Objects, POLICY, NAMESPACE, type Table } from './api.ts';
+import { gatesOf, type Asking } from './gates.ts';
+import { never } from './kube.ts';
+import { nothingObserved, type Observed } from './observed.ts';
+import { logOf, RAISE, contextOf } from './operator-context.ts';
+import type { Pod } from './pod.ts';
+import { sayHello } from './sidecar.ts';
+import { asWebSocket, openStream } from './stream.ts';
+import {
+  goBack,
+  listAgain,
+  nextChange,
+  createWatches,
+  type Told,
+  type Watches,
+} from './watches.ts';
+import type { Context } from './world.ts';
+
+/** One operator process: the real pass, the real roster, the real rounds of gates. It sees what its watches have told it, and waits for answers. */
+export type Operator = {
+  /** The epoch's first number. */
+  epoch: number;
+  readonly since: number;
+  readonly roster: Roster;
+  readonly gates: Gates;
+  readonly context: ReturnType<typeof contextOf>;
+  watches: Watches;
+  /** Writes under way; the story says how each ends. */
+  readonly calls: Call[];
+  /** Measurements under way. */
+  readonly asking: Asking[];
+  /** False: another has the Lease, and this one has not noticed; `hasNoticed`: it has. */
+  leads: boolean;
+  hasNoticed: boolean;
+  isTouched: boolean;
+  /** By the machine's monotonic clock, as timers are. */
+  wakeAt: number | null;
+  notBefore: number;
+  isPassing: boolean;
+  isCollecting: boolean;
+  isPublishing: boolean;
+  /** What the reconcile under way, or the last one, looked at; the policy is the newest that it knows to be recorded. */
+  observed: Observed;
+  /** By the reconcile under way, or since the last one: revisions that it named, and the content that it asked of pods. */
+  readonly stated: Set<string>;
+  readonly asked: Map<string, string>;
+  /** What it wrote last. */
+  wrote: ReloadPolicy | null;
+};
+
+export type Call = { readonly what: string; readonly end: (how: Answer) => void };
+/** `lost`: it is done, and the answer does not come. */
+export type Answer = 'ok' | 'outage' | 'lost';
+
+export const KEY = `${NAMESPACE}/${POLICY}`;
+const BACKOFF_MS = 1_000;
+
+/** A process that takes the Lease: its first lists are whole and fresh. */
+export function createOperator(context: Context, epoch: number): Operator {
+  const touch = () => {
+    operator.isTouched = true;
+    // As lead.ts does it: an epoch above ours was seen, since the Lease was deleted or restored.
+    const seen = pods.outrankedBy();
+    if (seen !== null && !operator.calls.some(({ what }) => what === RAISE))
+      operator.context.lead.raiseAbove(seen[0]).catch(touch);
+  };
+  const self = () => operator;
+  const pods = createRoster({
+    clock: { now: context.wall },
+    log: logOf(context, self),
+    onChange: touch,
+  });
+  const gates = gatesOf(context, self);
+  const operator: Operator = {
+    epoch,
+    since: context.wall(),
+    roster: pods,
+    gates,
+    watches: createWatches(context.api),
+    calls: [],
+    asking: [],
+    leads: true,
+    hasNoticed: false,
+    isTouched: true,
+    wakeAt: null,
+    notBefore: 0,
+    isPassing: false,
+    isCollecting: false,
+    isPublishing: false,
+    observed: nothingObserved(context.wall()),
+    stated: new Set(),
+    asked: new Map(),
+    wrote: null,
+    context: contextOf(context, self, gates),
+  };
+  pods.lead(epoch);
+  return operator;
+}
+
+/** Starts a reconcile. It goes on with each answer of the API server. */
+export function reconcileOnce(context: Context, operator: Operator): void {
+  if (!isReconcileDue(context, operator)) return;
+  operator.isTouched = false;
+  operator.isPassing = true;
+  operator.wakeAt = null;
+  context.promises.passes(operator);
+  void reconcile(KEY, operator.context)
+    .then((wakeAt) => {
+      if (wakeAt !== null)
+        operator.wakeAt = context.time.now() + Math.max(0, wakeAt - context.wall());
+    })
+    .catch((error: unknown) => {
+      if (!(error instanceof KubeError)) context.failed(error);
+      operator.isTouched = true;
+      operator.notBefore = context.time.now() + BACKOFF_MS;
+    })
+    .finally(() => {
+      operator.isPassing = false;
+    });
+}
+
+export function isReconcileDue(
+  { time }: Context,
+  { isPassing, isTouched, wakeAt, notBefore }: Operator,
+): boolean {
+  return (
+    !isPassing &&
+    time.now() >= notBefore &&
+    (isTouched || (wakeAt !== null && time.now() >= wakeAt))
+  );
+}
+
+/** Revisions that nothing names any more go, in a loop of its own. */
+export function collect(context: Context, operator: Operator): void {
+  if (operator.isCollecting) return;
+  operator.isCollecting = true;
+  void collectRevisions(operator.context)
+    .catch((error: unknown) => {
+      if (!(error instanceof KubeError)) context.failed(error);
+    })
+    .finally(() => {
+      operator.isCollecting = false;
+    });
+}
+
+/** A sidecar is let in: its pod must be in our own copy. */
+export function accept(context: Context, operator: Operator, pod: Pod): void {
+  if (!operator.watches.pods.known.has(pod.uid) || pod.sidecar === null) return;
+  const stream = openStream(pod.name, operator);
+  pod.stream = stream;
+  context.streams.push(stream);
+  const its = { uid: pod.uid, namespace: NAMESPACE, name: pod.name };
+  operator.roster.welcome(its, (told) => {
+    const session = createSession({
+      pod: its,
+      countFrame: () => null,
+      stream: asWebSocket(stream),
+      clock: { now: context.wall, after: context.time.after, every: never },
+      log: logOf(context, () => operator),
+      counters: NO_COUNTERS,
+      turn: async () => () => {},
+      listOf: () => null,
+      answer: () => {},
+      ...told,
+    });
+    return {
+      ...session,
+      sendAssign: (assign, since, bytes) => {
+        context.promises.sends(operator, pod, assign);
+        return session.sendAssign(assign, since, bytes);
+      },
+    };
+  });
+  sayHello(context, pod);
+}
+
+/** Its watch tells of the next change in that table, of all there are, lists again, or is told old ones once more. */
+export function show({ api }: Context, operator: Operator, table: Table, how: string): void {
+  const { watches } = operator;
+  if (how === 'again') return goBack(watches, table, countRepeatable(api, operator, table));
+  if (how === 'anew')
+    return listAgain(api, watches, table).forEach((change) => hear(operator, change));
+  for (
+    let change = nextChange(api, watches, table);
+    change !== null;
+    change = how === 'all' ? nextChange(api, watches, table) : null
+  )
+    hear(operator, change);
+}
+
+/**
+ * A real watch goes back only if etcd is restored, and the leader must follow it then. So a watch that has shown the leader's last status repeats nothing
+ * older than that.
+ */
+function countRepeatable(api: Context['api'], { watches, wrote }: Operator, table: Table): number {
+  const max = 3;
+  if (table !== 'policies' || wrote === null) return max;
+  const shown =
+    watches.policies.seen - api.changes.policies.findLastIndex((it) => it.object === wrote);
+  return shown < 0 ? max : Math.min(max, shown);
+}
+
+/** As lead.ts does it. */
+function hear(operator: Operator, { table, before, object }: Told): void {
+  operator.isTouched = true;
+  if (table === 'policies')
+    policyTold(
+      operator,
+      before as Objects['policies'] | undefined,
+      object as Objects['policies'] | null,
+    );
+  if (table === 'pods') {
+    const pod = object as Objects['pods'] | null;
+    const uid = pod?.uid ?? (before as Objects['pods'] | undefined)?.uid;
+    if (uid !== undefined && (pod === null || pod.terminating)) operator.roster.forget(uid);
+  }
+}
+
+function policyTold(
+  operator: Operator,
+  before: ReloadPolicy | undefined,
+  after: ReloadPolicy | null,
+): void {
+  if (before === undefined || before.metadata.uid === after?.metadata.uid) return;
+  operator.context.cache.forget(before.metadata.uid);
+  operator.gates.forget(before.metadata.uid);
+  operator.context.sources.forget(KEY);
+  if (after === null)
+    for (const { uid } of operator.watches.pods.known.values()) operator.roster.forget(uid);
+}

@@ -1,0 +1,64 @@
+import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.ts';
+import { windowOf } from '../../../../lib/policy/planned-policy.ts';
+import type { Observed } from '../observed.ts';
+import { accepted, frameOf } from './facts.ts';
+import type { Hooks } from './hooks.ts';
+import type { Judge } from './judge.ts';
+import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
+
+/**
+ * I10: after a freeze, no new forward signal anywhere; nor while the policy or a person holds it, outside of its windows, where its source is gone, or while it waits for a
+ * person to say what becomes of a failure. What is on its way may arrive, and going back is never held.
+ */
+export function holdsHold(judge: Judge): Partial<Hooks> {
+  const { check } = judge;
+  return {
+    sends: (operator, pod, assign) => {
+      const frame = frameOf(judge, operator, pod, assign);
+      if (frame === null || frame.isLate || !frame.isForward || !(frame.isNew || frame.isAgain))
+        return;
+      const hold = holdIn(
+        operator.observed,
+        frame.status,
+        assign.revision === frame.status.candidateRevision,
+      );
+      check(
+        'what is held sends nothing new forward (I10)',
+        hold === null,
+        () => `${pod.name} is assigned ${assign.revision}, and ${hold}`,
+      );
+    },
+    recorded: ({ observed }, { status: before = {} }, { status: after = {} }) => {
+      const isBegun = after.rollout !== before.rollout;
+      const isOpening = (after.waves?.length ?? 0) > (isBegun ? 0 : (before.waves?.length ?? 0));
+      if (!isOpening) return;
+      const progress = { ...after.memory?.progress, failed: null, ...(isBegun && { heard: [] }) };
+      const hold = holdIn(observed, { ...after, memory: { progress } }, true);
+      check(
+        'what is held opens no wave (I10)',
+        hold === null,
+        () => `wave ${after.waves?.length} opens, and ${hold}`,
+      );
+    },
+  };
+}
+
+function holdIn(
+  observed: Observed,
+  status: ReloadPolicyStatus,
+  isCandidate: boolean,
+): string | null {
+  const { policy, freeze, at, isGone } = observed;
+  // Only a pause of the rollout itself holds the way back to what was stable (I18).
+  if (isCandidate && rememberedIn(status).noWaves === 'GoingBack')
+    return accepted(status, 'pause') ? 'somebody paused it' : null;
+  if (policy === null || policy.spec.paused) return 'the policy is paused';
+  if (freeze !== null) return freeze;
+  if (isCandidate && accepted(status, 'pause') !== undefined) return 'somebody paused it';
+  if (isCandidate && rememberedIn(status).failed !== null)
+    return 'it failed, and waits for a person';
+  if (isCandidate && isGone) return 'its source is gone';
+  const windows = windowOf(policy.spec.windows, at);
+  const isWished = isCandidate && rememberedIn(status).request !== null;
+  return !('mistake' in windows) && !windows.open && !isWished ? 'no window is open' : null;
+}

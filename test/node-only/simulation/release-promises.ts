@@ -1,0 +1,120 @@
+/**
+ * Reach (I1) and availability (I15) in releases. Each function returns a check for after each
+ * second. A check judges what changed in that second, so it also holds after a drain or a scaling.
+ */
+
+import type { Pod } from '../../../lib/kube/pods.ts';
+import type { Fleet } from '../fleet/index.ts';
+import { isPromoted, isStableBroken } from './broken-stable.ts';
+import type { AssertPromise } from './fleet-report.ts';
+import { templateOfPod } from '../../../operator/observe/observe-workloads.ts';
+import { countReached } from '../../../operator/plan/pods/shares.ts';
+
+export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
+  const textsByUid = () => new Map(fleet.pods.map((pod) => [pod.uid, fleet.textOf(pod)]));
+  let before = textsByUid();
+  const stables = new Set<string | undefined>();
+  let mayStepAside = false;
+  const predecessors = trackPredecessors(fleet);
+  return () => {
+    predecessors.update();
+    const { progress, workload } = fleet;
+    const changed = fleet.pods.filter((pod) => fleet.textOf(pod) !== before.get(pod.uid));
+    const booted = changed.filter(({ uid }) => (before.get(uid) ?? 'live') === 'live');
+    before = textsByUid();
+    // A new pod spec never gets older content, and a StatefulSet cannot make pods of its old one.
+    const onNewSpec = booted.filter((pod) => isOnNewSpecOfStatefulSet(fleet, pod));
+    const forced = onNewSpec.filter(
+      (pod) => predecessors.of(pod) === undefined && fleet.revisionOf(pod) === progress?.candidate,
+    );
+    const stable = fleet.contents.get(progress?.stable ?? '')?.text;
+    const candidate = fleet.contents.get(progress?.candidate ?? '')?.text;
+    const reach = countReached(progress?.waves.at(-1)?.upTo ?? 0, workload.wanted);
+    // Where nothing serves, all pods get the change at once, as without us.
+    const noWaves = progress?.noWaves ?? progress?.releases.find((it) => !it.isPassed)?.noWaves;
+    if (progress?.candidate == null) mayStepAside = false;
+    mayStepAside ||= fleet.serving.length === 0 || isStableBroken(fleet);
+    stables.add(stable);
+    // Nothing holds the way back (I18), even to config that became stable at zero replicas.
+    const goesBack = noWaves === 'GoingBack' && stables.has(candidate);
+    const stepsAside = mayStepAside && noWaves != null;
+    for (const pod of changed) {
+      const text = fleet.textOf(pod);
+      if (text === stable || (text === candidate && stepsAside) || forced.includes(pod)) continue;
+      const withText = fleet.pods.filter(
+        (it) => fleet.textOf(it) === text && !it.terminating && !forced.includes(it),
+      );
+      const replaced = predecessors.of(pod);
+      const hadText = replaced !== undefined && fleet.textOf(replaced) === text;
+      // Canaries of an earlier pod spec are on another target, and only a sidecar takes them back.
+      const leavesCanaries = (onNewSpec.includes(pod) || hadText) && !fleet.onlyReloads;
+      const count = withText.filter(
+        (it) => !leavesCanaries || it.templateHash === pod.templateHash,
+      ).length;
+      // The last wave reaches all pods, including those of a surge.
+      if (text === candidate && progress?.waves.at(-1)?.upTo !== '100%')
+        promise(count <= reach, 'no pod gets the candidate beyond the open wave (I1)', text);
+      const refusing = hadText ? count : withText.length;
+      // A promotion ignores a failure. Only a pod that is replaced still waits for the first one (I15).
+      const isOrdered =
+        text === candidate && (goesBack || (isPromoted(fleet) && !booted.includes(pod)));
+      if (text.startsWith('bad') && !isOrdered)
+        promise(refusing <= 1, 'a revision that every pod refuses reaches one (I1)', text);
+    }
+  };
+}
+
+function isOnNewSpecOfStatefulSet({ workload, templates, progress }: Fleet, pod: Pod): boolean {
+  const release = progress?.releases.find(({ isPassed }) => !isPassed);
+  if (workload.owner.kind !== 'StatefulSet' || release === undefined) return false;
+  const specOf = (name: string | null) => templates.find((it) => it.name === name)?.spec;
+  return specOf(pod.templateHash) !== specOf(release.from);
+}
+
+/** The pod of the same name that a rollout has replaced. A pod has none after a drain or a scaling. */
+function trackPredecessors(fleet: Fleet) {
+  const byName = new Map(fleet.pods.map((pod) => [pod.name, pod]));
+  const bySuccessor = new Map<string, Pod>();
+  return {
+    of: ({ uid }: Pod) => bySuccessor.get(uid),
+    update(): void {
+      for (const pod of fleet.pods) {
+        const last = byName.get(pod.name) ?? pod;
+        if (last.uid !== pod.uid && !fleet.drained.has(last.uid)) bySuccessor.set(pod.uid, last);
+        byName.set(pod.name, pod);
+      }
+      for (const name of byName.keys())
+        if (Number(name.slice('web-'.length)) >= fleet.workload.wanted) byName.delete(name);
+    },
+  };
+}
+
+export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => void {
+  let before = fleet.serving;
+  /** The rollout in which a pod began to crash, while it still does. */
+  let crashedIn: number | undefined;
+  return () => {
+    const { serving, workload, progress } = fleet;
+    const lost = before.filter(({ uid }) => !serving.some((pod) => pod.uid === uid));
+    // A pod may get Ready after its ReplicaSet was scaled to zero. It was not taken while Ready.
+    const isUnwanted = (pod: Pod) =>
+      !pod.isDetached &&
+      fleet.templates.some(({ name, size }) => name === templateOfPod(pod) && size === 0);
+    before = serving.filter((pod) => before.some(({ uid }) => uid === pod.uid) || !isUnwanted(pod));
+    // A promotion skips the bake, so the next pod may reload before the first one has crashed.
+    const crashed = fleet.pods.filter((pod) => !pod.terminating && pod.trouble !== undefined);
+    const excused =
+      isPromoted(fleet) && crashedIn !== progress?.rollout ? crashed.map(({ uid }) => uid) : [];
+    if (crashed.length === 0) crashedIn = undefined;
+    if (crashed.some(({ uid }) => lost.some((pod) => pod.uid === uid)))
+      crashedIn = progress?.rollout;
+    const taken = lost.filter(({ uid }) => !fleet.drained.has(uid) && !excused.includes(uid));
+    // A reload that goes wrong costs its one pod, whatever the strategy allows.
+    const allowed = workload.unavailable + Number(fleet.onlyReloads);
+    promise(
+      taken.length === 0 || serving.length >= workload.wanted - allowed,
+      'no Ready pod is taken while too few serve (I15)',
+      `taken: ${taken.map(({ name }) => name).join(', ')}`,
+    );
+  };
+}

@@ -1,0 +1,496 @@
+/** Pods that are replaced in waves, and whatever may happen to them. The promises are those of docs/design/promises.md. */
+
+import { test } from 'node:test';
+import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
+import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
+import { checkBrokenStable, isStableBroken } from './broken-stable.ts';
+import { promisesOf } from './fleet-report.ts';
+import { seeded } from './random.ts';
+import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
+import type { Pod } from '../../../lib/kube/pods.ts';
+import { isTargetPod } from '../../../operator/observe/selected-pods.ts';
+import type { Progress, Situation } from '../../../lib/model/situation.ts';
+import { timeoutMs } from '../../../operator/plan/pods/state.ts';
+import { judgeStatus } from '../../../operator/plan/status.ts';
+import { allowedUnavailable, countReached } from '../../../operator/plan/pods/shares.ts';
+
+const HAPPENINGS = [
+  'edit',
+  'edit',
+  'bad',
+  'slow',
+  'back',
+  'kill',
+  'scale',
+  'die',
+  'leader',
+  'webhook',
+  'quota',
+  'node',
+  'dependency',
+  'dependency',
+  'budget',
+  'renew',
+  'rubbish',
+  'applied again',
+  'freeze',
+  'waves',
+  'autoscaler',
+  'wait',
+  'wait',
+  'wait',
+] as const;
+
+const KINDS = ['Deployment', 'Deployment without a surge', 'StatefulSet'] as const;
+type Kind = (typeof KINDS)[number];
+
+const wave = (upTo: number | `${number}%`) => ({
+  upTo,
+  bakeMs: 3_000,
+  approval: false,
+  spread: null,
+});
+const WAVES = [
+  [wave(1), wave('50%'), wave('100%')],
+  [wave('25%'), wave('100%')],
+  [wave('100%')],
+  [wave(1), wave(2), wave(3), wave('100%')],
+];
+
+/**
+ * These once found a fault.
+ * - 66: a detached pod had the candidate from an earlier rollout.
+ * - 95: an edit and a renewal waited for each other.
+ * - 70023: a pod that one renewal had not cured was left out of the next one.
+ * - 70024: a policy without a status adopted an edit on which no pod was ever Ready.
+ * - 70041: failing pods blocked the replacement that tests whether the webhook is back.
+ * - 9101022, 9120009: a retry began beside a detached canary that was not Ready.
+ */
+const REGRESSIONS = [66, 95, 70023, 70024, 70041, 9101022, 9120009];
+/** These still fail: see test/known-failures.ts. */
+const KNOWN_FAILURES = [9100122, 740000014, 740000015, 740000315, 740000479, 740000775, 740000788];
+const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), [
+  ...REGRESSIONS,
+  ...KNOWN_FAILURES,
+]);
+const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
+
+for (const kind of KINDS)
+  test(`pods of a ${kind} that restart in waves keep every promise`, (t) =>
+    playSeeds(t, stories(`of a ${kind}`), (seed) => tell(seed, kind, null)));
+
+test('pods that restart in waves keep every promise with actions and gate results', async (t) => {
+  const reached: Reached = new Map();
+  await playSeeds(t, stories('with actions'), (seed) =>
+    tell(seed, KINDS[seed % KINDS.length] ?? 'Deployment', reached),
+  );
+  // Other seeds may miss a rare state by chance.
+  if (!areSeedsFixed) return;
+  assertReached(reached, [
+    ...['pause', 'approve', 'promote', 'abort', 'retry', 'goTo'].flatMap((action) => [
+      `${action} accepted`,
+      `${action} refused`,
+    ]),
+    'resumed',
+    'a person opened a wave',
+    'a gate passed',
+    'a gate failed',
+    'a gate failed, and a person has to decide',
+    'a gate did not answer until the deadline',
+  ]);
+});
+
+/** `reached` is null for a story without actions and gates. */
+async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<void> {
+  const { below: chance } = seeded(seed);
+  // Of its own, so that each seed still tells the story that it told before.
+  const { below: another } = seeded(seed + 1_000_000);
+  const acting = seeded(seed + 2_000_000);
+  const withApprovals = (list: (typeof WAVES)[number] = []) =>
+    list.map((it) => ({ ...it, approval: reached !== null && acting.chance(0.3) }));
+  const waves = withApprovals(WAVES[0]);
+  const policy = { waves, maxUnavailable: `${1 + chance(99)}%`, timeoutMs: 10_000 } as const;
+  const fleet = createRestartingFleet(
+    1 + chance(8),
+    'good 0',
+    kind === 'StatefulSet' ? kind : 'Deployment',
+    policy,
+  );
+  if (kind === 'Deployment without a surge')
+    fleet.workload = { ...fleet.workload, surge: 0, unavailable: 1 + chance(4) };
+  fleet.app.endsAlone = chance(2) === 0;
+  if (chance(3) === 0) fleet.workload = { ...fleet.workload, minReadyMs: 1_000 * chance(20) };
+  // Kubernetes tells times in whole seconds, and nodes have clocks of their own.
+  fleet.now += chance(1_000);
+  if (chance(2) === 0) fleet.cluster.nodesAheadMs = chance(60_000) - 30_000;
+  if (chance(2) === 0) fleet.cluster.serverAheadMs = chance(60_000) - 30_000;
+  // A machine renews a Secret that the apps read as they start.
+  if (chance(2) === 0) fleet.secret = 'p0';
+  fleet.policy = {
+    ...fleet.policy,
+    trigger: { ...fleet.policy.trigger, renewalIntervalMs: 20_000 },
+  };
+  fleet.app.fits = (_, secret) => secret?.includes('rubbish') !== true;
+  const promise = promisesOf(fleet);
+
+  let edits = 0;
+  /** Somebody but us takes pods away. */
+  let isDisturbed = false;
+  let isWebhookAway = false;
+  let wentAtOnce = false;
+  let isScaling = false;
+  /** Revisions that became stable at zero replicas. They go to all new pods, as without us. */
+  const unguarded = new Set<string | null>();
+  const seen = new Set<string>();
+  let servedBefore = fleet.workload.wanted;
+  const checkStable = checkBrokenStable(fleet, promise);
+  fleet.check = () => {
+    checkStable();
+    const { progress, pods, workload } = fleet;
+    if (progress === null) return;
+    const { candidate, stable } = progress;
+    const upTo = progress.waves.at(-1)?.upTo;
+    // New ones: who has it keeps it when the fleet shrinks.
+    const fresh = pods.filter(({ uid }) => !seen.has(uid));
+    for (const { uid } of fresh) seen.add(uid);
+    // The last wave reaches all pods, so a detached one may still serve beside its successor.
+    const inWave = pods.filter((pod) => !pod.terminating && !(pod.isDetached && upTo === '100%'));
+    if (candidate !== stable && fresh.some((pod) => fleet.revisionOf(pod) === candidate))
+      promise(
+        inWave.filter((pod) => fleet.revisionOf(pod) === candidate).length <=
+          (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
+        'no pod gets the candidate beyond the open wave (I1)',
+      );
+    if (workload.wanted === 0) unguarded.add(progress.stable);
+    const isRefused = (pod: Pod) =>
+      fleet.textOf(pod).startsWith('bad') || fleet.startedWith.get(pod.uid)?.includes('rubbish');
+    const bad = pods
+      .filter(isRefused)
+      .flatMap((pod) => fleet.revisionOf(pod) ?? [])
+      .filter((revision) => !unguarded.has(revision))
+      .map((revision) => fleet.countOn(revision));
+    // Without the webhook new pods have no pin, and read the edit itself.
+    // If no pod has ever been Ready, an edit goes to all at once.
+    wentAtOnce ||= progress.noWaves === 'NeverReady';
+    if (!isWebhookAway && !wentAtOnce)
+      promise(Math.max(0, ...bad) <= 1, 'a revision that every pod refuses reaches one (I1)');
+    const startedWith = fleet.pods.flatMap(({ uid, terminating }) =>
+      terminating ? [] : [fleet.startedWith.get(uid) ?? ''],
+    );
+    const spoilt = Object.groupBy(
+      startedWith.filter((secret) => secret.includes('rubbish')),
+      (secret) => secret,
+    );
+    if (!isDisturbed) {
+      const max = Math.max(0, ...Object.values(spoilt).map((pods = []) => pods.length));
+      promise(max <= 1, 'each time a machine renews something to rubbish, this reaches one pod');
+      const away =
+        kind === 'StatefulSet'
+          ? 1
+          : allowedUnavailable(fleet.policy.maxUnavailable, workload.wanted);
+      const serving = fleet.serving.length;
+      // A tighter limit cannot bring back the pods that are away already.
+      promise(serving >= Math.min(workload.wanted - away, servedBefore), 'enough pods serve (I1)');
+      servedBefore = serving;
+    }
+  };
+
+  /** When the operator took a Ready pod away, each time. A detached pod still serves. */
+  const taken: number[] = [];
+  const countRelieved = trackDetached(fleet);
+  fleet.checkPlan = (situation, { progress }, podsBefore) => {
+    const lie = findLie(fleet, situation, progress, podsBefore);
+    promise(lie === null, 'the status is true (I13)', lie ?? '');
+    const lost =
+      podsBefore.filter(({ readySince, terminating }) => readySince !== undefined && !terminating)
+        .length - fleet.serving.length;
+    const relieved = countRelieved();
+    if (lost === 0) return;
+    taken.push(
+      ...Array<number>(lost).fill(
+        Math.floor((fleet.now + fleet.cluster.serverAheadMs) / 1000) * 1000,
+      ),
+    );
+    // A rollback ends a detached pod when its successor serves, even beside broken pods.
+    if (progress.candidate === null && lost === relieved) return;
+    const away = countWithoutSuccessor(taken, fleet);
+    const { wanted, owner } = fleet.workload;
+    const max =
+      owner.kind === 'StatefulSet' ? 1 : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
+    promise(
+      away <= max || fleet.serving.length >= wanted - max,
+      'the operator takes no more Ready pods than allowed (I15)',
+      `it has taken ${away}`,
+    );
+  };
+
+  fleet.reconcile();
+  await fleet.runs(5);
+  const actions = reached && playActionsAndGates(fleet, acting, promise, reached);
+  fleet.app.startsInMs = 1_000 * chance(9);
+  for (let step = 0; step < 25; step++) {
+    // Actions and gates need rollouts that come as far as a bake, so their stories have fewer faults.
+    const isQuiet = actions !== null && acting.chance(0.6);
+    const happening = isQuiet
+      ? acting.pick(['edit', 'wait', 'wait'] as const)
+      : (HAPPENINGS[chance(HAPPENINGS.length)] ?? 'wait');
+    fleet.tell(`> ${happening}`);
+    switch (happening) {
+      case 'edit':
+        fleet.text = `good ${++edits}`;
+        break;
+      case 'bad':
+      case 'slow':
+        fleet.text = `${happening} ${++edits}`;
+        break;
+      case 'back':
+        fleet.text = 'good 0';
+        break;
+      case 'renew':
+      case 'rubbish':
+        if (fleet.secret !== null) fleet.secret = `${happening} ${++edits}`;
+        break;
+      case 'applied again':
+        // The policy has no status, and what its pods start on is still there.
+        fleet.bootable = fleet.progress?.stable ?? null;
+        fleet.progress = null;
+        fleet.takeOver();
+        break;
+      case 'kill': {
+        const pod = fleet.pods[chance(fleet.pods.length)];
+        isDisturbed = true;
+        if (pod) fleet.change(pod.uid, { terminating: true });
+        break;
+      }
+      case 'scale':
+        isDisturbed = true;
+        fleet.workload = { ...fleet.workload, wanted: chance(9) };
+        break;
+      case 'die':
+        fleet.reconcile(true);
+        fleet.takeOver(another(2) === 0);
+        break;
+      case 'leader':
+        // The last pods that the leader gave slots are yet to appear.
+        fleet.cluster.lateMs = 1_000 * another(5);
+        await fleet.runs(another(4));
+        fleet.takeOver(another(2) === 0);
+        fleet.cluster.lateMs = 0;
+        break;
+      case 'webhook':
+        isDisturbed = true;
+        isWebhookAway = true;
+        fleet.cluster.webhook = fleet.cluster.webhook === 'answers' ? 'unreachable' : 'answers';
+        break;
+      case 'quota':
+        fleet.cluster.quota = !fleet.cluster.quota;
+        isDisturbed = true;
+        break;
+      case 'node':
+        fleet.cluster.node = !fleet.cluster.node;
+        isDisturbed = true;
+        break;
+      case 'dependency':
+        isDisturbed = true;
+        fleet.app.dependency = !fleet.app.dependency;
+        break;
+      case 'budget':
+        fleet.cluster.minAvailable = fleet.cluster.minAvailable === null ? chance(9) : null;
+        break;
+      case 'waves':
+        fleet.policy = {
+          ...fleet.policy,
+          waves: withApprovals(WAVES[chance(WAVES.length)]),
+          maxUnavailable: `${1 + chance(99)}%`,
+        };
+        break;
+      case 'autoscaler':
+        isDisturbed = true;
+        isScaling = !isScaling;
+        break;
+      case 'freeze':
+        fleet.freeze = fleet.freeze === null ? 'the namespace is frozen' : null;
+        break;
+      case 'wait':
+        break;
+    }
+    for (let seconds = 1 + chance(25); seconds > 0; seconds -= 5) {
+      if (isScaling)
+        fleet.workload = {
+          ...fleet.workload,
+          wanted: Math.max(1, fleet.workload.wanted + chance(3) - 1),
+        };
+      await fleet.runs(Math.min(5, seconds));
+    }
+  }
+
+  fleet.tell('> rest');
+  let gateResult = actions ? acting.pick(['pass', 'fail', 'no answer'] as const) : 'pass';
+  actions?.calmDown(gateResult);
+  const isUndoOpen = fleet.requests.some(({ kind }) => kind === 'goTo');
+  if (fleet.secret !== null) fleet.secret = 'last';
+  Object.assign(fleet.cluster, {
+    webhook: 'answers',
+    quota: false,
+    node: true,
+    minAvailable: null,
+  });
+  fleet.app.dependency = true;
+  fleet.freeze = null;
+  if (fleet.workload.wanted === 0) fleet.workload = { ...fleet.workload, wanted: 2 };
+  // Who came without a pin gets one: a rollout sees to that by itself, and else `kubectl reload pin`.
+  fleet.isPinning = true;
+  await settle(fleet);
+  // A rollout that has lost its canaries, or has no way back, says that it waits for a person. The person mends the config.
+  if (
+    fleet.progress?.candidate != null &&
+    fleet.progress.phase === 'Degraded' &&
+    /waits for a person|after a fix/.test(fleet.message)
+  ) {
+    fleet.text = 'good again';
+    await settle(fleet);
+  }
+  // Bad config can become stable at zero replicas. A renewal is then tried again until it is mended.
+  if (isStableBroken(fleet) && !haveAllLastSecret(fleet)) {
+    gateResult = 'pass';
+    actions?.calmDown(gateResult);
+    Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
+    fleet.text = 'good and mended';
+    await settle(fleet);
+  }
+  promise(fleet.requests.length === 0, 'every request is answered');
+  const { progress } = fleet;
+  promise(
+    progress !== null &&
+      progress.candidate === null &&
+      (progress.rollout === 0 || progress.outcome !== null),
+    'every rollout ends (I14)',
+  );
+  promise(
+    fleet.countOn(progress?.stable ?? null) === fleet.workload.wanted,
+    'all are on stable (I5)',
+  );
+  promise(fleet.pods.length === fleet.workload.wanted, 'nobody is left behind (I5)');
+  // A renewal is judged like an edit.
+  const fairReasons = [
+    ...(gateResult === 'fail' ? ['GateFailed'] : []),
+    ...(gateResult === 'no answer' ? ['DeadlineExceeded'] : []),
+    ...(seemsToStartLate(fleet) ? ['PodNotReady'] : []),
+  ];
+  // With `onFailure: Pause`, the person aborts after such a failure.
+  if (fairReasons.length > 0 && fleet.policy.onFailure === 'Pause') fairReasons.push('Aborted');
+  if (isUndoOpen) fairReasons.push('Undone');
+  const refusals = findRefusalsOfLastSecret(fleet);
+  promise(
+    haveAllLastSecret(fleet) || refusals.some((reason) => fairReasons.includes(reason)),
+    'all started with what was renewed last',
+    refusals.join(),
+  );
+  const replaced = fleet.told.length;
+  fleet.takeOver();
+  await fleet.runs(60);
+  promise(fleet.told.length === replaced, 'another leader replaces no pod (I7)');
+  Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
+  actions?.calmDown('pass');
+  fleet.text = 'good at last';
+  const hasReachedAll = () =>
+    fleet.with(fleet.text) === fleet.workload.wanted && haveAllLastSecret(fleet);
+  await fleet.runs(900, () => fleet.progress?.outcome !== null && hasReachedAll());
+  promise(hasReachedAll(), 'in a calm fleet a good edit reaches all, with the last Secret');
+}
+
+function haveAllLastSecret({ pods, startedWith, secret }: Fleet): boolean {
+  return pods.every(({ uid }) => startedWith.get(uid) === secret);
+}
+
+function findRefusalsOfLastSecret({ progress, contents, secret }: Fleet): readonly string[] {
+  if (progress === null || progress.phase === 'Healthy') return [];
+  return progress.quarantined
+    .filter(({ revision }) => contents.get(revision)?.secret === secret)
+    .map(({ reason }) => reason);
+}
+
+/** If both clocks are behind the operator's, a new pod seems to have used up its timeout. */
+function seemsToStartLate({ cluster, app, policy }: Fleet): boolean {
+  const lostMs = -Math.max(cluster.nodesAheadMs, cluster.serverAheadMs);
+  const roundingMs = 1_000;
+  return lostMs + roundingMs + app.startsInMs >= timeoutMs(policy);
+}
+
+/** Longer than any pod needs to start, and than any clock is ahead. */
+const QUIET_MS = 60_000;
+
+/** Plays until nothing happens any more: no change for a minute, and no timer of the planner. */
+async function settle(fleet: Fleet): Promise<void> {
+  const startedAt = fleet.now;
+  await fleet.runs(1_200, () => {
+    const changedAt = Math.max(startedAt, fleet.told.at(-1)?.at ?? 0);
+    return fleet.now > changedAt + QUIET_MS && fleet.last?.wakeAt === null;
+  });
+}
+
+/** Compares the public status with what the apps of all Ready pods started on, whether these pods are detached or terminating. */
+function findLie(
+  fleet: Fleet,
+  situation: Situation,
+  progress: Progress,
+  pods: readonly Pod[],
+): string | null {
+  const serving = pods.filter((pod) => pod.readySince !== undefined || isTargetPod(pod));
+  const guarded = new Set(serving.flatMap(({ uid, slot }) => (slot === undefined ? [] : uid)));
+  const sight = { serving, guarded, whyLeftOut: () => null, jobs: 0, unseen: [], restless: [] };
+  const { phase, conditions } = judgeStatus(situation, progress, sight);
+  const isProtected = conditions.some(
+    ({ type, status }) => type === 'Protected' && status === 'True',
+  );
+  if (isProtected && serving.some((pod) => isTargetPod(pod) && pod.slot === undefined))
+    return 'it is Protected with a pod without a pin';
+  // This fleet does not tell when a source was edited. So the planner cannot doubt a pod without a pin, and Protected is False instead.
+  const ready = serving.filter(
+    ({ readySince, slot }) => readySince !== undefined && slot !== undefined,
+  );
+  const stable = fleet.contents.get(progress.stable ?? '')?.text;
+  const other = ready.find((pod) => fleet.revisionOf(pod) !== progress.stable);
+  if (phase === 'Healthy' && other !== undefined)
+    return `it is Healthy while ${other.name} serves ${fleet.revisionOf(other)}`;
+  if (phase === 'Healthy' && fleet.text !== stable)
+    return `it is Healthy on ${stable}, and the source says ${fleet.text}`;
+  const failed = progress.quarantined.findLast(
+    ({ rollout }) => rollout === progress.rollout,
+  )?.revision;
+  const hasReturned = progress.outcome === 'RolledBack' && situation.progress?.outcome === null;
+  const left = ready.find((pod) => failed !== progress.stable && fleet.revisionOf(pod) === failed);
+  return hasReturned && left !== undefined
+    ? `it is RolledBack while ${left.name} serves ${failed}`
+    : null;
+}
+
+/** How many of the pods that were taken away at these times have no Ready successor yet. */
+function countWithoutSuccessor(taken: readonly number[], { serving }: Fleet): number {
+  const successors = serving.map(({ bornAt }) => bornAt).toSorted((a, b) => b - a);
+  return taken.toReversed().filter((at) => {
+    const isReplaced = (successors[0] ?? 0) >= at;
+    if (isReplaced) successors.shift();
+    return !isReplaced;
+  }).length;
+}
+
+/** Returns a function for after each reconcile. It counts the detached pods that have just ended, each with a Ready successor of its own. */
+function trackDetached(fleet: Fleet): () => number {
+  /** By detached pod: the pods that cannot be its successor. */
+  const excluded = new Map<string, Set<string>>();
+  return () => {
+    let relieved = 0;
+    for (const { uid, terminating } of fleet.pods.filter(({ isDetached }) => isDetached)) {
+      const others = excluded.get(uid);
+      if (!terminating && !others) excluded.set(uid, new Set(fleet.pods.map((pod) => pod.uid)));
+      if (!terminating || !others) continue;
+      excluded.delete(uid);
+      const successor = fleet.serving.find((pod) => !others.has(pod.uid));
+      if (successor === undefined) continue;
+      for (const uids of excluded.values()) uids.add(successor.uid);
+      relieved++;
+    }
+    return relieved;
+  };
+}

@@ -1,0 +1,83 @@
+/**
+ * Which seeds a simulation plays, and how their results are judged.
+ *
+ * `make unit` plays fixed seeds, so that only a change of the code can fail it. `make simulate`
+ * sets FROM to a new number each time. SEED replays one seed.
+ */
+
+import assert from 'node:assert/strict';
+import { appendFileSync } from 'node:fs';
+import type { TestContext } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { inspect } from 'node:util';
+import { SIMULATIONS } from '../../known-failures.ts';
+import { compareWithKnown } from '../../support/expected-failures.ts';
+
+const { SEED, FROM, FAILED_SEEDS } = process.env;
+const PROGRESS_MS = 5_000;
+
+export const areSeedsFixed = SEED === undefined && FROM === undefined;
+
+/** `count` seeds in a row. The fixed ones also have `regressions`, which once found a fault. */
+export function chooseSeeds(count: number, regressions: readonly number[] = []): readonly number[] {
+  const first = Number(SEED ?? FROM ?? 1);
+  assert.ok(Number.isInteger(first), 'SEED and FROM must be whole numbers');
+  assert.ok(count >= 1, 'a simulation needs at least one story');
+  if (SEED !== undefined) return [first];
+  const seeds = Array.from({ length: count }, (_, i) => first + i);
+  return areSeedsFixed ? [...new Set([...seeds, ...regressions])] : seeds;
+}
+
+/** Ends a story. */
+export class BrokenPromise extends Error {
+  readonly rule: string;
+
+  constructor(rule: string, report: readonly string[]) {
+    super(report.filter((line) => line !== '').join('\n'));
+    this.rule = rule;
+  }
+}
+
+type Stories = {
+  /** The start of the test file's name, which is what ONLY takes. */
+  readonly simulation: string;
+  /** A story is named like `restarts with actions, seed 7`. This is `with actions`. */
+  readonly variant: string;
+  readonly seeds: readonly number[];
+};
+
+/** Plays all seeds, also after a failure. Each one that fails is a subtest. */
+export async function playSeeds(
+  t: TestContext,
+  { simulation, variant, seeds }: Stories,
+  play: (seed: number) => Promise<void>,
+): Promise<void> {
+  let reportedAt = performance.now();
+  for (const [index, seed] of seeds.entries()) {
+    const name = `${simulation} ${variant}, seed ${seed}`;
+    if (!areSeedsFixed && performance.now() > reportedAt + PROGRESS_MS) {
+      console.log(`${name} (${index + 1} of ${seeds.length})`);
+      reportedAt = performance.now();
+    }
+    // A story never yields to the event loop, which has to write the output.
+    await setImmediate();
+    const broken = await play(seed).then(() => null, asBrokenPromise);
+    const verdict = compareWithKnown(SIMULATIONS, name, broken === null ? [] : [broken.rule]);
+    if (verdict.kind === 'known') {
+      t.diagnostic(`known failure: ${name}: ${verdict.message}`);
+      if (SEED !== undefined) console.log(broken?.message);
+    }
+    if (verdict.kind === 'failed') {
+      const replay = `Replay: ONLY=${simulation} SEED=${seed} make simulate`;
+      // `make simulate` prints this file last.
+      if (FAILED_SEEDS) appendFileSync(FAILED_SEEDS, `${verdict.message}. ${replay}\n`);
+      await t.test(name, () => assert.fail([verdict.message, broken?.message, replay].join('\n')));
+    }
+  }
+  if (!areSeedsFixed) t.diagnostic(`${seeds.length} seeds from ${seeds[0]} to ${seeds.at(-1)}`);
+}
+
+function asBrokenPromise(error: unknown): BrokenPromise {
+  if (error instanceof BrokenPromise) return error;
+  return new BrokenPromise('nothing throws', [inspect(error)]);
+}

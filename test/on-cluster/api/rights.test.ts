@@ -1,0 +1,125 @@
+/**
+ * The permissions of the chart's accounts in each mode, as the API server lists them. Only the RBAC
+ * objects are installed.
+ */
+
+import { after, before, test } from 'node:test';
+import { parseAllDocuments } from 'yaml';
+import { existsSync, readFileSync } from 'node:fs';
+import { isGolden } from '../../support/golden.ts';
+import { kubectl, onCluster } from '../../support/kubectl.ts';
+
+const OWN = 'rights-system';
+const [SHOP, BLOG] = ['rights-shop', 'rights-blog'];
+const TEST = 'rights-fleet-reload-test';
+const NAMESPACES = [OWN, SHOP, BLOG];
+
+const MODES: Readonly<Record<string, readonly string[]>> = {
+  cluster: ['secrets.enabled=false'],
+  'cluster-and-its-secrets': [],
+  'cluster-and-secrets-of-shop': [`secrets.namespaces={${SHOP}}`],
+  shop: [`namespaces={${SHOP}}`, 'secrets.enabled=false'],
+  'shop-and-its-secrets': [`namespaces={${SHOP}}`],
+};
+
+before(async () => {
+  for (const name of NAMESPACES) await kubectl(['create', 'namespace', name]);
+});
+after(async () => {
+  await kubectl(['delete', 'namespace', ...NAMESPACES, TEST, '--ignore-not-found', '--wait=false']);
+});
+
+for (const [mode, values] of Object.entries(MODES))
+  test(`the operator of ${mode} may do what may/${mode}.txt lists, and no more`, async () => {
+    const roles = await rolesOf(values);
+    await kubectl(['apply', '-f', '-'], roles);
+    try {
+      const listed = () => listOf('rights-fleet-reload', NAMESPACES);
+      await isListed(`${import.meta.dirname}/may/${mode}.txt`, listed);
+    } finally {
+      await kubectl(['delete', '-f', '-', '--ignore-not-found'], roles);
+    }
+  });
+
+test('the webhook may read policies and workloads, remove bounds, and in its own namespace read its keys, and nothing else', async () => {
+  const roles = await rolesOf([]);
+  await kubectl(['apply', '-f', '-'], roles);
+  try {
+    await isListed(`${import.meta.dirname}/may/webhook.txt`, () =>
+      listOf('rights-fleet-reload-webhook', NAMESPACES),
+    );
+  } finally {
+    await kubectl(['delete', '-f', '-', '--ignore-not-found'], roles);
+  }
+});
+
+test('helm test may edit only in its temporary namespace', async () => {
+  const roles = await rolesOf([], true);
+  await kubectl(['apply', '-f', '-'], roles);
+  await isListed(`${import.meta.dirname}/may/helm-test.txt`, () => listOf(TEST, [TEST, OWN, SHOP]));
+});
+
+/**
+ * Renders the chart's accounts and Roles. With `ofTest`, renders those of its hooks and the test
+ * namespace instead.
+ */
+async function rolesOf(values: readonly string[], ofTest = false): Promise<string> {
+  const set = values.flatMap((value) => ['--set', value]);
+  const rendered = await onCluster(
+    'helm',
+    'template',
+    'rights',
+    'charts/fleet-reload',
+    '-n',
+    OWN,
+    ...set,
+  );
+  return parseAllDocuments(rendered)
+    .map((document) => document.toJS() as Rendered | null)
+    .filter((object) => object !== null)
+    .filter(
+      ({ kind, metadata }) =>
+        KINDS.test(kind) && (metadata.annotations?.['helm.sh/hook'] !== undefined) === ofTest,
+    )
+    .map((object) => JSON.stringify(object))
+    .join('\n---\n');
+}
+
+type Rendered = {
+  readonly kind: string;
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
+};
+const KINDS = /^(Namespace|ServiceAccount|(Cluster)?Role(Binding)?)$/;
+
+/**
+ * The output of `kubectl auth can-i --list`, without the permissions of all accounts, which vary by
+ * Kubernetes version.
+ */
+async function listOf(account: string, namespaces: readonly string[]): Promise<string> {
+  const everybodys = new Set(await rowsOf('nobody', OWN));
+  const lists = namespaces.map(async (namespace) => {
+    const told = (await rowsOf(account, namespace)).filter((row) => !everybodys.has(row));
+    return `in ${namespace}\n${told
+      .toSorted((a, b) => (a < b ? -1 : 1))
+      .map((row) => `  ${row}\n`)
+      .join('')}`;
+  });
+  return (await Promise.all(lists)).join('');
+}
+
+async function rowsOf(account: string, namespace: string): Promise<readonly string[]> {
+  const as = `system:serviceaccount:${OWN}:${account}`;
+  const [, ...rows] = (await kubectl(['auth', 'can-i', '--list', '--as', as, '-n', namespace]))
+    .trimEnd()
+    .split('\n');
+  return rows.map((row) => row.replace(/ +/g, ' '));
+}
+
+/** Compares with the golden file. Retries for 5 s, because RBAC changes take a moment to apply. */
+async function isListed(file: string, listed: () => Promise<string>): Promise<void> {
+  const expected = existsSync(file) ? readFileSync(file, 'utf8') : '';
+  const end = performance.now() + 5_000;
+  let answer = await listed();
+  while (answer !== expected && performance.now() < end) answer = await listed();
+  isGolden(file, answer);
+}

@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { until } from '../../support/until.ts';
+import { aPolicy, aSource, attack, residentMb } from './attack.ts';
+import { aDeployment, aTargetPod } from './pods.ts';
+
+const EVENTS = 150;
+/** The Events have 150 MB, and their text and objects together twice as much. */
+const GROWTH_MB = 100;
+
+attack(
+  "a tenant provokes huge API responses through a pod's owner and through Events: the leader reads little of them",
+  async ({ tenant, cluster, operator }) => {
+    const { namespace } = tenant;
+    const before = await residentMb(operator);
+    for (let i = 0; i < EVENTS; i++)
+      await cluster.kube.create(`/api/v1/namespaces/${namespace}/events`, {
+        metadata: { name: `db-${i}` },
+        involvedObject: { kind: 'StatefulSet', name: 'db', namespace },
+        reason: 'FailedCreate',
+        message: 'x'.repeat(1_000_000),
+      });
+    // Its pods are refused, so the leader looks for Events that say why.
+    const { spec } = aDeployment('db') as {
+      readonly spec: { readonly template: { readonly spec: object } };
+    };
+    const template = {
+      ...spec.template,
+      spec: { ...spec.template.spec, serviceAccountName: 'missing' },
+    };
+    const db = {
+      apiVersion: 'apps/v1',
+      kind: 'StatefulSet',
+      metadata: { name: 'db' },
+      spec: { ...spec, template },
+    };
+    const pod = aTargetPod('db') as { readonly metadata: object; readonly spec: object };
+    const ownerReferences = [
+      { apiVersion: 'v1%2Fevents', kind: 'Any', name: 'any', uid: 'any', controller: true },
+    ];
+    const owned = {
+      ...pod,
+      metadata: { ...pod.metadata, ownerReferences },
+      spec: { ...pod.spec, schedulerName: 'nobody' },
+    };
+    await tenant.apply(
+      aSource('db-config', { a: '1' }),
+      aPolicy('db', { handle: { restart: {} } }),
+      db,
+      owned,
+    );
+
+    await until(
+      'the source is adopted',
+      async () => (await tenant.policy('db'))?.status?.stableRevision !== undefined,
+      60_000,
+    );
+    const stable = async () => (await tenant.policy('db'))?.status?.stableRevision;
+    const first = await stable();
+    await tenant.edit('db-config', { a: '2' });
+    // The workload has never had a pod, so the edit becomes stable without a rollout.
+    await until('the leader has seen the edit', async () => (await stable()) !== first, 60_000);
+    const grown = (await residentMb(operator)) - before;
+    assert.ok(grown < GROWTH_MB, `the leader has ${Math.round(grown)} MB more`);
+  },
+);

@@ -1,0 +1,39 @@
+import { until } from '../../support/until.ts';
+import { aPolicy, aSource, attack } from './attack.ts';
+import { anApp } from './pods.ts';
+
+/** A back-tracking engine takes years for it. */
+const MATCHES = '(a|b|ab|ba)*(a|ab)*(b|ba)*x$';
+
+attack(
+  "a tenant runs eight gates that match a slow expression against a long response every second: a neighbour's edits still roll out",
+  async ({ tenant, measure }) => {
+    const http = Array.from({ length: 8 }, (_, i) => ({
+      name: `g${i}`,
+      port: 8080,
+      path: '/',
+      interval: '1s',
+      failures: 10,
+      expect: { matches: MATCHES },
+    }));
+    await tenant.apply(
+      aSource('web-config', { a: '1' }),
+      aPolicy('web', { gates: { http }, waves: [{ upTo: '100%', bake: '10m' }] }),
+    );
+    await tenant.apply(
+      anApp('web', { configMap: { name: 'web-config' } }, `to.end('ab'.repeat(14000) + 'x')`),
+    );
+    await until(
+      'the pod is connected',
+      async () => (await tenant.policy('web'))?.status?.pods?.applied === 1,
+      120_000,
+    );
+    await tenant.edit('web-config', { a: '2' });
+    await until(
+      'the gates are asked',
+      async () => ((await tenant.policy('web'))?.status?.gates ?? []).length > 0,
+      60_000,
+    );
+    await measure(5);
+  },
+);

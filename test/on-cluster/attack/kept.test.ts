@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { kubectl } from '../../support/kubectl.ts';
+import { until } from '../../support/until.ts';
+import { aPolicy, aSource, attack, type Tenant } from './attack.ts';
+
+const KEPT = 'fleetreload.dev/copy';
+const RULES = ['validatingadmissionpolicybinding', 'fleet-reload-kept', 'fleet-reload-kept-ca'];
+
+attack(
+  "a tenant edits the operator's copies to bypass approval: admission refuses it, and without that rule the operator restores them",
+  async ({ tenant }) => {
+    const waves = [{ upTo: 1, approval: 'Required' }, { upTo: '100%' }];
+    await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', { waves }));
+    await until(
+      'what pods start on is kept',
+      async () => (await valueOf(tenant, 'web-config-stable')) === '1',
+    );
+    const [revision = ''] = (
+      await tenant.kubectl(['get', 'configmaps', '-l', `${KEPT}=revision`, '-o', 'name'])
+    )
+      .trim()
+      .split('\n');
+    assert.match(revision, /^configmap\/web-config-[0-9a-f]{16}$/);
+
+    for (const name of [revision, 'configmap/web-config-stable', 'configmap/fleetreload-ca']) {
+      await assert.rejects(
+        tenant.kubectl(['delete', name]),
+        /the operator of Fleet Reload keeps this object/,
+      );
+      await assert.rejects(
+        tenant.kubectl(['annotate', name, 'a=b']),
+        /the operator of Fleet Reload keeps this object/,
+      );
+    }
+
+    // With our label, a tenant could make the operator delete another user's object.
+    await assert.rejects(
+      tenant.kubectl(['label', 'configmap', 'web-config', `${KEPT}=revision`]),
+      /the operator of Fleet Reload keeps this object/,
+    );
+
+    const rules = await kubectl(['get', ...RULES, '-o', 'yaml']);
+    await kubectl(['delete', ...RULES]);
+    try {
+      await until('the rules hold no more', () =>
+        written(tenant, 'web-config-stable', { a: 'evil' }),
+      );
+      await until(
+        'the operator has written again what pods start on',
+        async () => (await valueOf(tenant, 'web-config-stable')) === '1',
+      );
+      await written(tenant, 'fleetreload-ca', { 'ca.crt': 'evil' });
+      const bundle = () =>
+        tenant.kubectl(['get', 'configmap', 'fleetreload-ca', '-o', 'jsonpath={.data}']);
+      await until('the operator has written its CA again', async () =>
+        (await bundle()).includes('BEGIN CERTIFICATE'),
+      );
+    } finally {
+      await kubectl(['create', '-f', '-'], rules);
+    }
+  },
+);
+
+async function valueOf(tenant: Tenant, name: string): Promise<string> {
+  return await tenant.kubectl([
+    'get',
+    'configmap',
+    name,
+    '--ignore-not-found',
+    '-o',
+    'jsonpath={.data.a}',
+  ]);
+}
+
+/** Returns false if the write is refused. */
+async function written(tenant: Tenant, name: string, data: object): Promise<boolean> {
+  return await tenant
+    .kubectl(['patch', 'configmap', name, '--type=merge', '-p', JSON.stringify({ data })])
+    .then(
+      () => true,
+      () => false,
+    );
+}

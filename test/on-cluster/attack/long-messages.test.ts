@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import type { RawPod } from '../../../lib/kube/pods.ts';
+import { until } from '../../support/until.ts';
+import { attack, residentMb } from './attack.ts';
+import { RESTRICTED } from './pods.ts';
+
+const PODS = 150;
+/** One letter beyond Latin-1 makes V8 use two bytes for each: 0.8 MB for a pod, and 120 MB for all. */
+const CLAIM = `€${'x'.repeat(400_000)}`;
+const GROWTH_MB = 80;
+
+attack(
+  'a tenant makes pods about which the scheduler writes very long messages: the operator keeps only their beginnings',
+  async ({ tenant, cluster, operator, say }) => {
+    const before = await residentMb(operator);
+    const pods = `/api/v1/namespaces/${tenant.namespace}/pods`;
+    for (let i = 0; i < PODS; i++) {
+      const volumes = [{ name: 'a', persistentVolumeClaim: { claimName: `${i}${CLAIM}` } }];
+      const spec = {
+        ...RESTRICTED.pod,
+        volumes,
+        containers: [{ ...RESTRICTED.container, name: 'a', image: 'a' }],
+      };
+      await cluster.kube.create(pods, {
+        metadata: { name: `pod-${i}`, labels: { 'fleetreload.dev/inject': 'false' } },
+        spec,
+      });
+      const isQuoted = async () =>
+        JSON.stringify((await cluster.kube.get<RawPod>(`${pods}/pod-${i}`))?.status).length >
+        CLAIM.length;
+      await until('the scheduler has quoted the claim', isQuoted, 60_000);
+    }
+    const grown = Math.round((await residentMb(operator)) - before);
+    say(`the leader has ${grown} MB more after ${PODS} pods`);
+    assert.ok(grown < GROWTH_MB, `${grown} MB`);
+    await cluster.kube.remove(pods, { gracePeriodSeconds: 0 }, { timeoutMs: 120_000 });
+  },
+);

@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { connect, policiesAt } from '../../../lib/kube/client.ts';
+import { appConfig, appFleet } from '../../support/app-fleet.ts';
+import { createCluster } from '../../support/cluster.ts';
+import type { Pod } from '../../support/containers.ts';
+import { createFleet } from '../../support/fleet.ts';
+import { installOperator, USUAL_LEASE } from '../../support/operator.ts';
+import { until } from '../../support/until.ts';
+
+/** Another namespace with one policy and one real pod. Its edits must reach the pod during an attack. */
+export type Neighbour = {
+  /** Edits the source. Resolves with the ms until the pod served the edit. */
+  readonly edit: () => Promise<number>;
+  /** Writes a ConfigMap that no policy names three times, as often as the API server is written before a pod gets an edit. Resolves with the ms. */
+  readonly writeWithoutUs: () => Promise<number>;
+  readonly close: () => Promise<void>;
+};
+
+const NAMESPACE = 'neighbour';
+const FLEET = appFleet({
+  replicas: 1,
+  waves: '[{ upTo: 100%, bake: 0s }]',
+  maxUnavailable: 1,
+  reloadMs: 0,
+  source: 'ConfigMap',
+});
+
+/** The neighbour in the cluster whose kubeconfig is named by that variable. */
+export async function findNeighbour(variable: string): Promise<Neighbour> {
+  const kubeconfig = process.env[variable];
+  assert.ok(kubeconfig, `${variable} is not set: run attacks by make attack`);
+  const kube = await connect({ version: 'e2e', kubeconfig });
+  const at = `/api/v1/namespaces/${NAMESPACE}`;
+  const [pod] = (await kube.list<Pod>(`${at}/pods`)).items;
+  const edit = async () => {
+    const version = randomUUID();
+    const startedAt = performance.now();
+    await kube.patch(`${at}/configmaps/web-config`, FLEET.source(appConfig(version), {}), 'merge');
+    await until(
+      "the neighbour's pod serves its edit",
+      async () => (await FLEET.serves(pod?.status?.podIP ?? '')) === version,
+      60_000,
+    );
+    const tookMs = performance.now() - startedAt;
+    // An edit that arrives during the previous rollout waits five seconds, even without an attack.
+    const policy = () => kube.get<ReloadPolicy>(policiesAt(NAMESPACE, 'web'));
+    await until(
+      "the neighbour's rollout has ended",
+      async () => (await policy())?.status?.phase === 'Healthy',
+      60_000,
+    );
+    return tookMs;
+  };
+  const writeWithoutUs = async () => {
+    const startedAt = performance.now();
+    for (let write = 0; write < 3; write++)
+      await kube.patch(`${at}/configmaps/plain`, { data: { a: randomUUID() } }, 'merge');
+    return performance.now() - startedAt;
+  };
+  await kube.patch(
+    `${at}/configmaps/plain`,
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'plain' } },
+    'apply',
+  );
+  return { edit, writeWithoutUs, close: () => kube.close() };
+}
+
+// As a program: installs the operator and the neighbour, once for all attacks.
+if (import.meta.main) {
+  const cluster = await createCluster();
+  await createFleet(NAMESPACE, FLEET, cluster, await installOperator(cluster, USUAL_LEASE));
+  await cluster.close();
+}

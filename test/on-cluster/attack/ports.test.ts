@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { until } from '../../support/until.ts';
+import { aPolicy, aSource, attack, type Tenant } from './attack.ts';
+import { anApp } from './pods.ts';
+
+attack(
+  "a tenant uses a metrics gate to scan the operator's own ports and to request cloud credentials: the results reveal nothing",
+  async ({ tenant, operator }) => {
+    await tenant.apply(aSource('web-config', { a: '0' }));
+    await tenant.apply(
+      aPolicy('web', {}),
+      anApp('web', { configMap: { name: 'web-config' } }, 'to.end()'),
+    );
+    await until(
+      'the pod is connected',
+      async () => (await tenant.policy('web'))?.status?.pods?.applied === 1,
+      120_000,
+    );
+    for (const host of ['127.0.0.1', '[fd00:ec2::254]'])
+      assert.match(
+        await answerOf(tenant, host, 9090),
+        /loopback, link-local, unspecified or cloud metadata address/,
+      );
+    const host = operator.leader().status?.podIP ?? '';
+    const open = await answerOf(tenant, host, 9091);
+    assert.match(open, /gives no answer that can be read/);
+    assert.equal(await answerOf(tenant, host, 9), open);
+  },
+);
+
+let asked = 0;
+
+/** Returns the policy's message for a gate with this address, with the port masked. */
+async function answerOf(tenant: Tenant, host: string, port: number): Promise<string> {
+  const name = `asks-${++asked}`;
+  const prometheus = { address: `http://${host}:${port}`, query: 'up' };
+  await tenant.apply(
+    aPolicy('web', { gates: { metrics: [{ name, prometheus, min: 1, interval: '1s' }] } }),
+  );
+  await tenant.apply(aSource('web-config', { a: name }));
+  let message = '';
+  const isHeld = async () => {
+    message = (await tenant.policy('web'))?.status?.message ?? '';
+    // A message that only lists the gate means that it has not been measured yet.
+    return message.includes(name) && !message.includes('these gates have to hold');
+  };
+  await until(`the gate on ${host}:${port} answers`, isHeld, 60_000);
+  return message.replaceAll(name, 'NAME').replaceAll(`:${port}`, ':PORT');
+}

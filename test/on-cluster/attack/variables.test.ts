@@ -1,0 +1,47 @@
+import { until } from '../../support/until.ts';
+import { aPolicy, aSource, attack } from './attack.ts';
+import { RESTRICTED } from './pods.ts';
+
+const PODS = 4;
+const VARIABLES = 8_000;
+const KEYS = 4_000;
+/** The tenant edits without a pause until so many edits of the neighbour have reached its pod. */
+const SEEN = 15;
+
+attack(
+  "a tenant creates pods with thousands of variables and a source with thousands of keys: a neighbour's edits still roll out",
+  async ({ tenant, measured, say }) => {
+    const keys = Object.fromEntries(Array.from({ length: KEYS }, (_, i) => [`k${i}`, '1']));
+    const handle = { fileWatch: {}, restartOn: { variables: true } };
+    await tenant.create(aSource('web-config', keys), aPolicy('web', { handle }));
+    for (let pod = 0; pod < PODS; pod++) await tenant.create(aPodWithVariables(pod));
+    await until(
+      'the operator has looked at the policy',
+      async () => (await tenant.policy('web'))?.status?.phase !== undefined,
+      60_000,
+    );
+    const before = measured();
+    let edits = 0;
+    while (measured() < before + SEEN) await tenant.edit('web-config', { k0: `${edits++}` });
+    say(`the tenant edited its source ${edits} times`);
+  },
+);
+
+/** It says that it has a sidecar, and refers to an object as a pinned pod does. Nobody schedules it. */
+function aPodWithVariables(pod: number): object {
+  const env = Array.from({ length: VARIABLES }, (_, i) => ({
+    name: `v${i}`,
+    valueFrom: { configMapKeyRef: { name: 'q-0123456789abcdef', key: `${pod}.${i}` } },
+  }));
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: `web-${pod}`, labels: { app: 'web', 'fleetreload.dev/inject': 'false' } },
+    spec: {
+      ...RESTRICTED.pod,
+      schedulerName: 'nobody',
+      initContainers: [{ ...RESTRICTED.container, name: 'fleet-reload', image: 'a' }],
+      containers: [{ ...RESTRICTED.container, name: 'a', image: 'a', env }],
+    },
+  };
+}

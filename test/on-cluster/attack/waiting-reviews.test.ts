@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { setTimeout } from 'node:timers/promises';
+import { aReview } from '../../../lib/inject/testing/a-review.ts';
+import { aPolicy, aSource, attack } from './attack.ts';
+import { aTargetPod, injects, review } from './pods.ts';
+
+/** By its many values it counts as nearly 4 MiB, and the webhook has memory for four of that size. */
+const HEAVY = Array.from({ length: 62_000 }, () => 0);
+
+attack(
+  'somebody without a token sends heavy reviews that wait for a policy: other pods get their sidecar meanwhile',
+  async ({ tenant, operator }) => {
+    await tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
+    assert.ok(await injects(tenant, aTargetPod('web')));
+    const hosts = operator.webhooks().flatMap(({ status }) => status?.podIP ?? []);
+    for (let round = 0; round < 5; round++) {
+      const sent: Promise<unknown>[] = [];
+      for (let i = 0; i < 4; i++) {
+        const object = {
+          metadata: { name: `made-up-${round}-${i}`, HEAVY },
+          spec: { containers: [] },
+        };
+        sent.push(
+          ...hosts.map((host) => review(host, aReview({ namespace: tenant.namespace, object }))),
+        );
+        // The attacker's pace: each is read before the next one comes, and waits for 3 s if it may.
+        await setTimeout(400);
+      }
+      const object = { ...aTargetPod('web'), padding: HEAVY.slice(0, 10_000) };
+      for (const host of hosts)
+        assert.match(
+          await review(host, aReview({ namespace: tenant.namespace, object })),
+          /"patch"/,
+        );
+      await Promise.all(sent);
+    }
+  },
+);

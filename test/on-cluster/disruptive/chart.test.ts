@@ -1,0 +1,181 @@
+/**
+ * Upgrades, rolls back, uninstalls, reinstalls and tests the chart on a real cluster. None of this
+ * may reload an app.
+ */
+
+import assert from 'node:assert/strict';
+import { each, makeAnew, since } from '../../support/fleet.ts';
+import { isGolden } from '../../support/golden.ts';
+import { kubectl } from '../../support/kubectl.ts';
+import { nginxFleet, page } from '../../support/nginx-fleet.ts';
+import { applyOperator, helm, type Operator, SYSTEM } from '../../support/operator.ts';
+import { storiesOf, story } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+
+const WAVES = [
+  { upTo: 1, bake: '2s' },
+  { upTo: '100%', bake: '0s' },
+];
+const withTwoPods = storiesOf(nginxFleet({ replicas: 2, waves: WAVES, maxUnavailable: 1 }));
+
+withTwoPods(
+  'a release is upgraded, rolled back, uninstalled and installed again over one fleet',
+  async (fleet, t) => {
+    await t.test('an upgrade with the same values reloads no app', async () => {
+      const old = fleet.told();
+      await applyOperator();
+      await fleet.quiet(old);
+    });
+
+    await t.test(
+      'an upgrade during a rollout replaces the replicas, and the rollout finishes with one reload per app',
+      async () => {
+        const old = fleet.told();
+        const rollout = (fleet.status().rollout ?? 0) + 1;
+        await fleet.patch({ waves: [WAVES[0], { ...WAVES[1], approval: 'Required' }] });
+        await fleet.edit(page('v2'));
+        await fleet.until(
+          'the canary has it',
+          (status) => status.rollout === rollout && status.bakeStartTime !== undefined,
+        );
+        await withOtherReplicas(fleet.operator, () => applyOperator(['logLevel=debug']));
+
+        await fleet.until(
+          'it waits for a person',
+          ({ reasons }) => reasons?.[0]?.reason === 'AwaitingApproval',
+        );
+        await kubectl([
+          'patch',
+          'reload',
+          `web-${rollout}`,
+          '-n',
+          fleet.namespace,
+          '--type=merge',
+          '-p',
+          '{"spec":{"approve":{"wave":2}}}',
+        ]);
+        const { spec, status } = await fleet.ended(rollout);
+        assert.equal(status?.outcome, 'Succeeded');
+        await fleet.until(
+          'the edit is stable',
+          ({ stableRevision }) => stableRevision === spec.revision,
+        );
+        await fleet.serves('v2');
+        assert.deepEqual(since(old, fleet.told()), each(old, 1));
+      },
+    );
+
+    await t.test(
+      'a rollback of the release reloads no app, and the next edit rolls out',
+      async () => {
+        const old = fleet.told();
+        await withOtherReplicas(fleet.operator, () => helm('rollback', '--wait', '--timeout=2m'));
+        await fleet.whole(2);
+        await fleet.quiet(old);
+
+        await fleet.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
+        assert.equal((await fleet.rollOut(page('v3'))).status?.outcome, 'Succeeded');
+        await fleet.serves('v3');
+        assert.deepEqual(since(old, fleet.told()), each(old, 1));
+      },
+    );
+
+    await t.test(
+      'after an uninstall, apps keep running, a new pod starts on stable, and the policy remains',
+      async () => {
+        const old = fleet.told();
+        await helm('uninstall', '--wait');
+        await until('the operator is gone', () => fleet.operator.pods().length === 0, 60_000);
+        await fleet.serves('v3');
+        await fleet.scale(3);
+        await kubectl([
+          'rollout',
+          'status',
+          'deployment/web',
+          '-n',
+          fleet.namespace,
+          '--timeout=120s',
+        ]);
+        await fleet.serves('v3');
+        await fleet.quiet(old);
+        assert.equal(
+          await kubectl(['get', 'reloadpolicies', '-n', fleet.namespace, '-o', 'name']),
+          'reloadpolicy.fleetreload.dev/web\n',
+        );
+        assert.match(
+          await kubectl(['get', 'reloadpolicies', '-n', fleet.namespace]),
+          /Degraded +Uninstalled/,
+        );
+      },
+    );
+
+    await t.test(
+      'a reinstall adopts the pods without a reload, and the next edit rolls out',
+      async () => {
+        const old = fleet.told();
+        await applyOperator();
+        await fleet.whole(3);
+        await fleet.quiet(old);
+        assert.equal((await fleet.rollOut(page('v4'))).status?.outcome, 'Succeeded');
+        assert.deepEqual(since(old, fleet.told()), each(old, 1));
+      },
+    );
+
+    await t.test(
+      'after an uninstall, the namespaces of the policy and the operator can be deleted',
+      async () => {
+        await helm('uninstall', '--wait');
+        await kubectl(['delete', 'namespace', fleet.namespace, SYSTEM, '--timeout=120s']);
+      },
+    );
+  },
+);
+
+story('helm test does a real rollout, by injected sidecars, and leaves nothing', async () => {
+  await helm('test', '--timeout=3m');
+  const left = await kubectl([
+    'get',
+    'namespaces',
+    '-o',
+    'jsonpath={range .items[?(@.status.phase=="Active")]}{.metadata.name}{"\\n"}{end}',
+  ]);
+  assert.ok(!left.split('\n').includes('fleet-reload-test'), left);
+});
+
+story('an approver has exactly the permissions in may-approver.txt', async ({ namespace }) => {
+  await makeAnew(namespace);
+  await kubectl([
+    'create',
+    'rolebinding',
+    'on-call',
+    '--clusterrole=fleet-reload-approver',
+    '--user=carol',
+    '-n',
+    namespace,
+  ]);
+  isGolden(`${import.meta.dirname}/may-approver.txt`, await may('carol', namespace));
+});
+
+async function withOtherReplicas(
+  { pods }: Operator,
+  change: () => Promise<unknown>,
+): Promise<void> {
+  const before = pods().map(({ metadata }) => metadata.name);
+  await change();
+  await until(
+    'all replicas are new',
+    () => pods().every(({ metadata }) => !before.includes(metadata.name)),
+    60_000,
+  );
+}
+
+/** The output of `kubectl auth can-i --list`, without self-reviews and discovery, which all users have. */
+async function may(user: string, namespace: string): Promise<string> {
+  const [, ...rows] = (await kubectl(['auth', 'can-i', '--list', '--as', user, '-n', namespace]))
+    .trimEnd()
+    .split('\n');
+  const told = rows
+    .filter((row) => /^[a-z]/.test(row) && !row.startsWith('self'))
+    .map((row) => row.replace(/ +/g, ' '));
+  return `${told.toSorted((a, b) => (a < b ? -1 : 1)).join('\n')}\n`;
+}

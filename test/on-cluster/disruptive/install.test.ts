@@ -1,0 +1,86 @@
+/** The operator is installed over a fleet that runs, and then has nothing to do. The API server counts the writes of the whole cluster. */
+
+import assert from 'node:assert/strict';
+import { isDeepStrictEqual } from 'node:util';
+import { kubectl } from '../../support/kubectl.ts';
+import { nginxFleet } from '../../support/nginx-fleet.ts';
+import { applyOperator, SYSTEM } from '../../support/operator.ts';
+import { storiesOf } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+import { writesOf } from '../../support/writes.ts';
+
+const WAVES = [
+  { upTo: 1, bake: '2s' },
+  { upTo: '100%', bake: '0s' },
+];
+const story = storiesOf(nginxFleet({ replicas: 2, waves: WAVES, maxUnavailable: 2 }));
+
+story(
+  'installing the operator and a policy adopts running pods without a reload',
+  async (fleet) => {
+    const { stableRevision } = fleet.status();
+    const old = fleet.told();
+    await kubectl(['delete', 'deployment', 'fleet-reload', '-n', SYSTEM]);
+    await kubectl(['delete', 'reloadpolicy', 'web', '-n', fleet.namespace]);
+    await until('the operator is gone', () => fleet.operator.pods().length === 0);
+    await fleet.serves('v1');
+
+    await fleet.applyPolicy();
+    await applyOperator();
+    await fleet.operator.settle();
+    await fleet.whole(2);
+    const status = await fleet.until(
+      'it is adopted',
+      ({ phase, rollout }) => phase === 'Healthy' && rollout === 0,
+    );
+    assert.equal(status.stableRevision, stableRevision);
+    await fleet.quiet(old);
+  },
+);
+
+story(
+  'an idle fleet causes no writes to the API but the Lease, for twenty seconds',
+  async (fleet) => {
+    // Counts of pods are written some seconds after they changed.
+    await fleet.until('all is said', ({ pods }) => pods?.connected === 2 && pods.applied === 2);
+    // Deleting a namespace causes write requests for every kind.
+    const phases = () => kubectl(['get', 'namespaces', '-o', 'jsonpath={.items[*].status.phase}']);
+    await until(
+      'no namespace is being deleted',
+      async () => !(await phases()).includes('Terminating'),
+      120_000,
+    );
+    const lease = await leaseOf(fleet);
+    // Retry, because other policies may still be settling, and the API server counts a write only
+    // after its watch event.
+    await until(
+      'twenty seconds have no write',
+      async () => {
+        const [before, count, since] = [
+          await writesOf(fleet),
+          fleet.statuses().length,
+          performance.now(),
+        ];
+        await until('twenty seconds are over', () => performance.now() > since + 20_000, 30_000);
+        return (
+          fleet.statuses().length === count && isDeepStrictEqual(await writesOf(fleet), before)
+        );
+      },
+      120_000,
+    );
+    assert.notEqual(await leaseOf(fleet), lease);
+  },
+);
+
+async function leaseOf({
+  cluster,
+}: {
+  readonly cluster: { readonly kube: { get: (path: string) => Promise<unknown> } };
+}): Promise<string> {
+  const lease = (await cluster.kube.get(
+    `/apis/coordination.k8s.io/v1/namespaces/${SYSTEM}/leases/fleet-reload`,
+  )) as {
+    metadata: { resourceVersion: string };
+  };
+  return lease.metadata.resourceVersion;
+}

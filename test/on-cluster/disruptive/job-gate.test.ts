@@ -1,0 +1,106 @@
+/** A smoke test in a Job as a gate. The operator may make Jobs only with the chart's value `jobGate`. */
+
+import assert from 'node:assert/strict';
+import { appConfig } from '../../support/app-fleet.ts';
+import { comesBack, gated, GATED_FLEET } from '../../support/gated-fleet.ts';
+import { kubectl } from '../../support/kubectl.ts';
+import { applyOperator } from '../../support/operator.ts';
+import { storiesOf } from '../../support/story.ts';
+
+const withoutRight = storiesOf(GATED_FLEET);
+const story = storiesOf(GATED_FLEET, { values: ['jobGate=true'] });
+
+withoutRight(
+  'job: without the right to make Jobs the rollout is held and says what to do; with it, the test runs and passes',
+  async (fleet) => {
+    await gated(fleet, { job: smokeTest() });
+    await fleet.edit(appConfig('v2'));
+    const { message } = await fleet.until('the rollout is held', ({ phase }) => phase === 'Paused');
+    assert.match(
+      message ?? '',
+      /^gate job: the operator may not make Jobs here: set jobGate: true in the values of its Helm release; /,
+    );
+    await applyOperator(['jobGate=true']);
+    const { metadata, status, spec } = await fleet.ended(fleet.status().rollout ?? 0);
+    assert.equal(status?.outcome, 'Succeeded');
+    const logs = await kubectl(['logs', '-n', fleet.namespace, `job/${metadata.name}-w1-gate`]);
+    assert.match(logs, new RegExp(`^${spec.revision} of 1: ok\n$`));
+  },
+);
+
+story(
+  'job: a failed smoke test rolls the canary back, with the end of its log as the reason',
+  async (fleet) => {
+    await gated(fleet, { job: smokeTest() });
+    const { message } = await comesBack(fleet, appConfig('v2', { health: 'stale' }));
+    assert.match(message, /^gate job: its Job failed: [0-9a-f]{16} of 1: stale \| expected ok$/);
+  },
+);
+
+story('job: a new leader adopts the running Job and does not create another', async (fleet) => {
+  await gated(fleet, { job: smokeTest('setTimeout(() => {}, 10000)') });
+  const rollout = (fleet.status().rollout ?? 0) + 1;
+  const uid = () =>
+    kubectl([
+      'get',
+      'job',
+      '-n',
+      fleet.namespace,
+      `web-${rollout}-w1-gate`,
+      '-o',
+      'jsonpath={.metadata.uid}',
+      '--ignore-not-found',
+    ]);
+  await fleet.edit(appConfig('v2'));
+  await fleet.until('the smoke test runs', async () => (await uid()) !== '');
+  const first = await uid();
+  const leader = fleet.operator.identity();
+  fleet.operator.killLeader();
+  await fleet.operator.otherLeads(leader);
+  assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
+  assert.equal(await uid(), first);
+});
+
+story('job: a running Job is deleted when its gate is removed from the policy', async (fleet) => {
+  await gated(fleet, { job: smokeTest('setTimeout(() => {}, 3600000)') });
+  const jobs = () => kubectl(['get', 'jobs', '-n', fleet.namespace, '-o', 'name']);
+  const rollout = (fleet.status().rollout ?? 0) + 1;
+  const name = `job.batch/web-${rollout}-w1-gate`;
+  await fleet.edit(appConfig('v2'));
+  await fleet.until('the smoke test runs', async () => (await jobs()).includes(name));
+  await gated(fleet, { readiness: { restarts: 0 } });
+  assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
+  await fleet.until('the Job is gone', async () => !(await jobs()).includes(name));
+});
+
+/** A Job that queries the health endpoint of each canary by default. */
+function smokeTest(script = ASK): object {
+  return {
+    template: {
+      spec: {
+        automountServiceAccountToken: false,
+        securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
+        containers: [
+          {
+            name: 'test',
+            image: 'localhost/node:24',
+            command: ['node', '-e', script],
+            securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+          },
+        ],
+      },
+    },
+    timeout: '60s',
+  };
+}
+
+const ASK = `
+const { FLEET_RELOAD_REVISION: revision, FLEET_RELOAD_CANARY_IPS: ips } = process.env;
+Promise.all(ips.split(',').map(async (ip) => (await (await fetch('http://' + ip + ':8080/health/config')).json()).config)).then((said) => {
+  console.log(revision + ' of ' + said.length + ': ' + said.join());
+  if (said.some((it) => it !== 'ok')) {
+    console.log('expected ok');
+    process.exitCode = 1;
+  }
+});
+`;

@@ -1,0 +1,30 @@
+/** This story runs alone: after the app's timeout, the kubelet has only 5 s to restart the sidecar before the operator gives up on it. */
+
+import { appFleet } from '../../support/app-fleet.ts';
+import { since } from '../../support/fleet.ts';
+import { atRest, canaryIsTold, goesBack, killSidecar } from '../../support/one-rollout.ts';
+import { storiesOf } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+
+const WAVES = '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]';
+const story = storiesOf(
+  appFleet({
+    replicas: 3,
+    waves: WAVES,
+    maxUnavailable: 1,
+    reloadMs: 1000,
+    source: 'ConfigMap',
+    watches: true,
+  }),
+);
+
+story(
+  'the sidecar is killed right after swapping back: the app sees no further swap, and the rollout ends as RolledBack',
+  async (fleet) => {
+    const start = await atRest(fleet);
+    const canary = await canaryIsTold(fleet, start, 'v5', { refuse: 'not this one' });
+    await until('it is swapped back', () => since(start.old, fleet.told())[canary] === 2);
+    await killSidecar(fleet, canary);
+    await goesBack(fleet, start, canary);
+  },
+);

@@ -1,0 +1,308 @@
+/** Notifications, traces and the audit trail of rollouts. */
+
+import assert from 'node:assert/strict';
+import { createHmac } from 'node:crypto';
+import type { Audit } from '../../../cli/show/history.ts';
+import { appConfig, appFleet } from '../../support/app-fleet.ts';
+import { linesOf } from '../../support/containers.ts';
+import { createFleet } from '../../support/fleet.ts';
+import { kubectl } from '../../support/kubectl.ts';
+import { type Heard, type Listener, createListener } from '../../support/listener.ts';
+import { applyOperator, SYSTEM } from '../../support/operator.ts';
+import { plugin } from '../../support/plugin.ts';
+import { type Stage, story } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+
+const KINDS = ['CloudEvents', 'Slack', 'Teams', 'Webhook'] as const;
+const TEMPLATE = '{"title": "{{policy}} {{kind}}", "dedup": "{{id}}"}';
+const KEY = 'a key of this test';
+const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 1s, approval: Required }]';
+
+story('two rollouts are announced, traced and audited', async (stage) => {
+  const { namespace, cluster, operator, t } = stage;
+  const listener = await createListener();
+  // It plays SQS. `make partners` has the real brokers.
+  const queue = await createListener('{"MessageId": "1"}');
+  t.after(() => [listener, queue].forEach((it) => it.close()));
+  await installWithReceivers(stage, listener, queue);
+  const kind = appFleet({
+    replicas: 2,
+    waves: WAVES,
+    maxUnavailable: 1,
+    reloadMs: 0,
+    source: 'ConfigMap',
+  });
+  const fleet = await createFleet(namespace, kind, cluster, operator);
+
+  await t.test(
+    'each receiver gets signed messages in its own format, including the approval request, and the rollout is one trace',
+    async () => {
+      await fleet.edit(appConfig('v2'));
+      await until('it asks for approval', () => told(listener).length === 2, 60_000);
+      assert.equal(
+        told(listener)[1]?.data.command,
+        `kubectl reload approve web -n ${fleet.namespace} --wave 2`,
+      );
+      await kubectl([
+        'patch',
+        'reload',
+        'web-1',
+        '-n',
+        fleet.namespace,
+        '--type=merge',
+        '-p',
+        '{"spec":{"approve":{"wave":2}}}',
+      ]);
+      assert.equal((await fleet.ended(1)).status?.outcome, 'Succeeded');
+      await until(
+        'all have heard the end',
+        () =>
+          KINDS.every((kind) => /succeeded/i.test(listener.heard(`/${kind}`).at(-1)?.body ?? '')),
+        60_000,
+      );
+
+      assert.deepEqual(
+        told(listener).map(({ type }) => type.split('.').at(-1)),
+        ['started', 'awaitingapproval', 'succeeded'],
+      );
+      const [slack, teams, webhook] = ['Slack', 'Teams', 'Webhook'].map(
+        (kind) => listener.heard(`/${kind}`).at(-1)?.body ?? '',
+      );
+      const said = told(listener)[2]?.data.text ?? '';
+      assert.match(said, new RegExp(`^test: ${namespace}/web, rollout 1 succeeded: `));
+      assert.equal(JSON.parse(slack ?? '').text, said);
+      assert.ok(teams?.includes(JSON.stringify(said)));
+      assert.deepEqual(JSON.parse(webhook ?? ''), {
+        title: 'web Succeeded',
+        dedup: told(listener)[2]?.id,
+      });
+      for (const kind of KINDS)
+        for (const message of listener.heard(`/${kind}`)) assertSigned(message);
+
+      const bodies = (heard: readonly Pick<Heard, 'body'>[]) => [
+        ...new Set(heard.map(({ body }) => body)),
+      ];
+      await until('the broker has all three', () => bodies(queued(queue)).length === 3, 60_000);
+      assert.deepEqual(bodies(queued(queue)), bodies(listener.heard('/CloudEvents')));
+      for (const message of queued(queue)) assertSigned(message);
+
+      await until(
+        'the trace is whole',
+        () => spans(listener).some(({ parentSpanId }) => parentSpanId === undefined),
+        30_000,
+      );
+      assert.deepEqual(
+        tree(listener).filter((line) => /rollout|wave|AwaitingApproval/.test(line)),
+        [`rollout ${namespace}/web`, '  wave 1', '    AwaitingApproval', '  wave 2'],
+      );
+    },
+  );
+
+  await t.test(
+    'unreachable receivers do not block a rollout, and get the same message ids later, even from a new leader',
+    async () => {
+      const before = events(listener).length;
+      listener.answers(false);
+      assert.equal(
+        (await fleet.rollOut(appConfig('v3', { refuse: 'unknown key' }))).status?.outcome,
+        'RolledBack',
+      );
+      await until('one message broke off', () => events(listener).length > before);
+      listener.close();
+      const leader = fleet.operator.identity();
+      fleet.operator.killLeader();
+      await fleet.operator.otherLeads(leader);
+      const log = () => linesOf(fleet.operator.leader(), 'operator').join('\n');
+      await until(
+        'the next leader finds nobody there',
+        () => /"a message did not arrive/.test(log()) && log().includes('ECONNREFUSED'),
+      );
+      listener.answers(true);
+      await listener.comeBack();
+      const taken = () =>
+        events(listener)
+          .filter(({ isAnswered }) => isAnswered)
+          .slice(before);
+      await until('all was told', () => taken().length === 2, 60_000);
+      assert.deepEqual(
+        taken().map(({ type }) => type.split('.').at(-1)),
+        ['started', 'rolledback'],
+      );
+      assert.match(taken()[1]?.data.text ?? '', /unknown key/);
+      assert.deepEqual(
+        [
+          ...new Set(
+            events(listener)
+              .slice(before)
+              .map(({ id }) => id),
+          ),
+        ],
+        taken().map(({ id }) => id),
+      );
+    },
+  );
+
+  await t.test(
+    'the audit matches the messages, and detects a changed or deleted record',
+    async () => {
+      const inFleet = ['-n', fleet.namespace];
+      const audit = async () => {
+        const { status, stdout } = await plugin([
+          'history',
+          'web',
+          '--audit',
+          '-o',
+          'json',
+          ...inFleet,
+        ]);
+        return { status, ...(JSON.parse(stdout) as Audit) };
+      };
+      const { status, records, problems } = await audit();
+      assert.deepEqual([status, problems], [0, []]);
+      assert.deepEqual(
+        records.map(({ outcome, seal }) => `${outcome} ${seal}`),
+        ['Succeeded Sealed', 'RolledBack Sealed'],
+      );
+      const [first, second] = records;
+      assert.match(first?.changedBy ?? '', /^kubectl/);
+      assert.deepEqual(
+        [first?.approvals[0]?.by, first?.actions?.[0]?.action],
+        ['field manager kubectl-patch', 'approve'],
+      );
+      assert.deepEqual(
+        first?.pods?.applied,
+        fleet
+          .pods()
+          .map(({ metadata }) => metadata.name)
+          .toSorted(),
+      );
+      assert.deepEqual(
+        [first?.digest, second?.digest],
+        told(listener).flatMap(({ data }) => data.digest ?? []),
+      );
+      assert.equal(second?.previous, first?.digest);
+
+      const finds = async (problem: RegExp) => {
+        const found = await audit();
+        assert.equal(found.status, 1);
+        assert.match(found.problems.join('\n'), problem);
+      };
+      const edit = (step: object) =>
+        kubectl([
+          'patch',
+          'reload',
+          'web-1',
+          ...inFleet,
+          '--subresource=status',
+          '--type=json',
+          '-p',
+          JSON.stringify([step]),
+        ]);
+      await edit({ op: 'replace', path: '/status/actions/0/by', value: 'bob' });
+      await finds(/^rollout 1: its record was changed/);
+      await edit({ op: 'remove', path: '/status/digest' });
+      await finds(/^rollout 1: its record is not the one that rollout 2 came after/m);
+      await kubectl(['delete', 'reload', 'web-1', ...inFleet]);
+      await finds(/^rollout 1: its record is missing/);
+    },
+  );
+});
+
+async function installWithReceivers(
+  { operator, t }: Stage,
+  listener: Listener,
+  queue: Listener,
+): Promise<void> {
+  const bus = {
+    name: 'bus',
+    kind: 'CloudEvents',
+    secret: 'told-bus',
+    broker: { sqs: { queue: queue.url('/1/rollouts'), region: 'us-east-1' } },
+  };
+  const chats = KINDS.map((kind) => ({
+    name: kind.toLowerCase(),
+    kind,
+    secret: `told-${kind.toLowerCase()}`,
+    ...(kind === 'Webhook' && { template: TEMPLATE }),
+  }));
+  const receivers = [...chats, bus];
+  const secrets = receivers.map(({ kind, secret }) => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: secret, namespace: SYSTEM, labels: { told: 'e2e' } },
+    stringData: { url: listener.url(`/${kind}`), key: KEY, accessKeyId: 'a', secretAccessKey: 'b' },
+  }));
+  await kubectl(
+    ['apply', '-f', '-'],
+    JSON.stringify({ apiVersion: 'v1', kind: 'List', items: secrets }),
+  );
+  t.after(() => kubectl(['delete', 'secret', '-n', SYSTEM, '-l', 'told=e2e']));
+  await applyOperator([], {
+    messages: { cluster: 'test', receivers },
+    externalConfig: { enabled: true },
+    env: tracesTo(listener),
+  });
+  await operator.settle();
+}
+
+function tracesTo(listener: Listener): readonly object[] {
+  return [{ name: 'OTEL_EXPORTER_OTLP_ENDPOINT', value: listener.url('') }];
+}
+
+type CloudEvent = {
+  readonly id: string;
+  readonly type: string;
+  readonly data: { readonly text: string; readonly command?: string; readonly digest?: string };
+};
+
+function events(listener: Listener): readonly (CloudEvent & Pick<Heard, 'isAnswered'>)[] {
+  return listener
+    .heard('/CloudEvents')
+    .map(({ body, isAnswered }) => ({ ...JSON.parse(body), isAnswered }));
+}
+
+/** The events without duplicates. A slow response on a busy machine causes a redelivery. */
+function told(listener: Listener): ReturnType<typeof events> {
+  return events(listener).filter(({ id }, i, all) => all.findIndex((it) => it.id === id) === i);
+}
+
+/** As a consumer of the queue gets them. */
+function queued(queue: Listener): readonly Pick<Heard, 'headers' | 'body'>[] {
+  return queue.heard('/').map(({ body }) => {
+    const { MessageBody, MessageAttributes } = JSON.parse(body);
+    const attributes = Object.entries<{ readonly StringValue: string }>(MessageAttributes);
+    return {
+      body: MessageBody,
+      headers: Object.fromEntries(attributes.map(([name, { StringValue }]) => [name, StringValue])),
+    };
+  });
+}
+
+/** Checks the signature as https://www.standardwebhooks.com specifies it. */
+function assertSigned({ headers, body }: Pick<Heard, 'headers' | 'body'>): void {
+  const signed = `${headers['webhook-id']}.${headers['webhook-timestamp']}.${body}`;
+  assert.equal(
+    headers['webhook-signature'],
+    `v1,${createHmac('sha256', KEY).update(signed).digest('base64')}`,
+  );
+}
+
+type Sent = {
+  readonly spanId: string;
+  readonly parentSpanId?: string;
+  readonly name: string;
+  readonly startTimeUnixNano: string;
+};
+
+function spans(listener: Listener): readonly Sent[] {
+  return listener
+    .heard('/v1/traces')
+    .flatMap(({ body }) => JSON.parse(body).resourceSpans[0].scopeSpans[0].spans as Sent[]);
+}
+
+function tree(listener: Listener, above?: string, indent = ''): readonly string[] {
+  return spans(listener)
+    .filter(({ parentSpanId }) => parentSpanId === above)
+    .toSorted((a, b) => (a.startTimeUnixNano < b.startTimeUnixNano ? -1 : 1))
+    .flatMap(({ name, spanId }) => [`${indent}${name}`, ...tree(listener, spanId, `${indent}  `)]);
+}

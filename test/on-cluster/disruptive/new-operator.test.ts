@@ -1,0 +1,29 @@
+/** Promise I7. `make test` runs this story last and alone, on the install that the other stories shared. */
+
+import assert from 'node:assert/strict';
+import { each } from '../../support/fleet.ts';
+import { kubectl } from '../../support/kubectl.ts';
+import { nginxFleet, page } from '../../support/nginx-fleet.ts';
+import { SYSTEM } from '../../support/operator.ts';
+import { storiesOf } from '../../support/story.ts';
+
+const story = storiesOf(
+  nginxFleet({ replicas: 2, waves: [{ upTo: '100%', bake: '0s' }], maxUnavailable: '100%' }),
+);
+
+story('replacing both replicas of the operator reloads no app', async (fleet) => {
+  assert.equal((await fleet.rollOut(page('v2'))).status?.outcome, 'Succeeded');
+  const { operator } = fleet;
+  const leader = operator.identity();
+  await kubectl([
+    'delete',
+    'pod',
+    '-n',
+    SYSTEM,
+    ...operator.pods().map(({ metadata }) => metadata.name),
+  ]);
+  await operator.otherLeads(leader);
+  await fleet.whole(2);
+  await fleet.quiet(each(fleet.told(), 1));
+  assert.equal(fleet.status().rollout, 1);
+});

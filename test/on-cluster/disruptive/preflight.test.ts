@@ -1,0 +1,129 @@
+/** Preflight checks that run the app itself, before any pod gets the edit. */
+
+import assert from 'node:assert/strict';
+import { kubectl } from '../../support/kubectl.ts';
+import { applyOperator } from '../../support/operator.ts';
+import { plugin } from '../../support/plugin.ts';
+import { createStartingFleet, type StartingFleet } from '../../support/starting-fleet.ts';
+import { story } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+
+const REPLICAS = 2;
+const MAY_MAKE_JOBS = ['jobGate=true'];
+const QUICK = [{ upTo: '100%', bake: '0s' }];
+
+function withFleet(
+  title: string,
+  values: readonly string[],
+  act: (fleet: StartingFleet) => Promise<void>,
+): void {
+  const shape = { replicas: REPLICAS, policy: { waves: QUICK } };
+  story(
+    title,
+    async ({ namespace, cluster }) => act(await createStartingFleet(namespace, shape, cluster)),
+    { values },
+  );
+}
+
+withFleet(
+  'without the right to make Jobs, an edit is held and the reason says what to do',
+  [],
+  async (fleet) => {
+    await checks(fleet, { staysUp: '10s', timeout: '1m' });
+    await fleet.edit('2');
+    assert.match(
+      await held(fleet),
+      /the operator may not make Jobs here: set jobGate: true in the values of its Helm release$/,
+    );
+    await applyOperator(MAY_MAKE_JOBS);
+    await runs(fleet, '2');
+  },
+);
+
+withFleet(
+  'a trial start that does not stay up holds the edit, with what the app said, and no pod gets it',
+  MAY_MAKE_JOBS,
+  async (fleet) => {
+    await checks(fleet, { staysUp: '10s', timeout: '1m' });
+    const before = new Set(fleet.seen().keys());
+    await fleet.edit('bad');
+    assert.match(
+      await held(fleet),
+      /^preflight holds the edit: a trial start did not stay up for 10s: no such setting: bad bad bad$/,
+    );
+    assert.deepEqual(await fleet.says(), Array(REPLICAS).fill('1 1 1'));
+    const made = [...fleet.seen().values()].filter(({ metadata }) => !before.has(metadata.uid));
+    assert.deepEqual(
+      made.filter(({ metadata }) => metadata.labels?.['app'] === 'web'),
+      [],
+    );
+    assert.equal(made.length, 1, 'one pod tried it');
+  },
+);
+
+withFleet(
+  "the app's own checker judges the next edit; what passes rolls out, and leaves nothing behind",
+  MAY_MAKE_JOBS,
+  async (fleet) => {
+    const script =
+      "if (require('fs').readFileSync('/config/version', 'utf8') === 'worse') throw 'line 1: worse'";
+    await checks(fleet, { command: ['node', '-e', script] });
+    await fleet.edit('worse');
+    await until(
+      'the checker refuses it',
+      () => /failed: .*line 1: worse/.test(fleet.status().message ?? ''),
+      60_000,
+    );
+    const asked = JSON.stringify({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: 'web-config' },
+      data: { version: '3' },
+    });
+    const plan = (input: string) =>
+      plugin(['plan', 'web', '-n', fleet.namespace, '--with', '-', '--check'], { input });
+    const bad = await plan(asked.replace('"3"', '"worse"'));
+    assert.equal(bad.status, 1, bad.stderr);
+    assert.match(bad.stderr, /preflight would hold this edit: .*line 1: worse/);
+    assert.equal((await plan(asked)).status, 0);
+    await fleet.edit('3');
+    await runs(fleet, '3');
+    const left = () => kubectl(['get', 'jobs,configmaps', '-n', fleet.namespace, '-o', 'name']);
+    await until(
+      'what the checks needed is gone',
+      async () => !/preflight|plan/.test(await left()),
+      60_000,
+    );
+  },
+);
+
+async function checks(fleet: StartingFleet, command: object): Promise<void> {
+  const patch = JSON.stringify([{ op: 'add', path: '/spec/preflight', value: { command } }]);
+  await kubectl([
+    'patch',
+    'reloadpolicy/web',
+    '-n',
+    fleet.namespace,
+    '--type',
+    'json',
+    '-p',
+    patch,
+  ]);
+}
+
+async function held(fleet: StartingFleet): Promise<string> {
+  await fleet.until(
+    'preflight holds it',
+    ({ reasons }) => reasons?.[0]?.reason === 'PreflightFailed',
+  );
+  return fleet.status().message ?? '';
+}
+
+async function runs(fleet: StartingFleet, version: string): Promise<void> {
+  await fleet.until(
+    'it is rolled out',
+    ({ phase, outcome }) => phase === 'Healthy' && outcome === 'Succeeded',
+  );
+  await fleet.whole(REPLICAS);
+  assert.deepEqual(await fleet.says(), Array(REPLICAS).fill(`${version} ${version} ${version}`));
+}

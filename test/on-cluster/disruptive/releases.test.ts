@@ -1,0 +1,239 @@
+/** A release is held, and the operator, the webhook or the whole chart goes away. And a DaemonSet, which needs more nodes. */
+
+import assert from 'node:assert/strict';
+import type { Cluster } from '../../support/cluster.ts';
+import { isReady, type Pod } from '../../support/containers.ts';
+import { kubectl, onCluster } from '../../support/kubectl.ts';
+import { SYSTEM } from '../../support/operator.ts';
+import { plugin } from '../../support/plugin.ts';
+import {
+  APPROVAL,
+  all,
+  createReleasedFleet,
+  ORDERS,
+  type ReleasedFleet,
+} from '../../support/released-fleet.ts';
+import { stays } from '../../support/stays.ts';
+import { story } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+
+async function stop(program: 'fleet-reload' | 'fleet-reload-webhook'): Promise<void> {
+  await kubectl(['scale', '-n', SYSTEM, `deployment/${program}`, '--replicas=0']);
+  await kubectl([
+    'wait',
+    '--for=delete',
+    'pod',
+    '-n',
+    SYSTEM,
+    '-l',
+    `app.kubernetes.io/name=${program}`,
+    '--timeout=60s',
+  ]);
+}
+
+async function aRefusedFleet(namespace: string, cluster: Cluster): Promise<ReleasedFleet> {
+  const fleet = await createReleasedFleet('restart', namespace, { policy: ORDERS }, cluster);
+  await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
+  await fleet.isRefused(...all(2, 'v1 1'));
+  return fleet;
+}
+
+/** A controller writes again only after some change. */
+async function staysHeld(fleet: ReleasedFleet, workload = 'deployment/web'): Promise<void> {
+  const started = fleet.started();
+  await fleet.kubectl('annotate', '--overwrite', workload, `example.com/touched=${Date.now()}`);
+  await stays('no pod is started', () => fleet.started() === started, 8_000);
+}
+
+story(
+  'the leader is killed while a wave waits: the next one goes on',
+  async ({ namespace, cluster, operator }) => {
+    const fleet = await createReleasedFleet('restart', namespace, { policy: APPROVAL }, cluster);
+    await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
+    await fleet.awaitsApproval();
+    operator.killLeader();
+    await staysHeld(fleet);
+    await fleet.approve();
+    await fleet.comesTo(...all(2, 'v2 2'));
+    assert.deepEqual([fleet.started(), fleet.fewestReady()], [4, 2]);
+  },
+);
+
+story(
+  'without a leader, a refused template stays refused, but a fix and a scale from zero go through',
+  async ({ namespace, cluster }) => {
+    const [fixed, scaled] = await Promise.all([
+      aRefusedFleet(namespace, cluster),
+      aRefusedFleet(`${namespace}-zero`, cluster),
+    ]);
+    await stop('fleet-reload');
+    await staysHeld(fixed);
+    await fixed.upgrade({ version: 'v3', config: '1' });
+    await fixed.comesTo(...all(2, 'v3 1'));
+    await scaled.scale(0);
+    await scaled.comesTo();
+    await scaled.scale(2);
+    await scaled.comesTo(...all(2, 'v2 1'));
+  },
+);
+
+story(
+  'without a leader, a StatefulSet that is awaiting approval keeps its pods, and still scales down',
+  async ({ namespace, cluster }) => {
+    const fleet = await createReleasedFleet(
+      'restart',
+      namespace,
+      { values: { kind: 'StatefulSet', replicas: 3 }, policy: APPROVAL },
+      cluster,
+    );
+    await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
+    await fleet.awaitsApproval();
+    await stop('fleet-reload');
+    await fleet.kubectl('label', 'pod', 'web-0', 'example.com/touched=true');
+    await stays('no pod is started', () => fleet.started() === 4, 8_000);
+    await fleet.kubectl('scale', 'statefulset/web', '--replicas=1');
+    await until('one pod is left', () => fleet.pods().length === 1, 120_000);
+  },
+);
+
+story(
+  'with the webhook down, a refused template stays refused, and a healthy rollout continues',
+  async ({ namespace, cluster }) => {
+    const waves = [{ upTo: 1, bake: '1h' }, { upTo: '100%' }];
+    const [refused, baking] = await Promise.all([
+      aRefusedFleet(namespace, cluster),
+      createReleasedFleet('restart', `${namespace}-bakes`, { policy: { waves } }, cluster),
+    ]);
+    await baking.upgrade({ version: 'v2', config: '2' }, { wait: false });
+    await until('the canary serves', async () => (await baking.count('v2 2')) === 1, 180_000);
+    await stop('fleet-reload-webhook');
+    await staysHeld(refused);
+    await baking.comesTo(...all(2, 'v2 2'));
+    await refused.upgrade({ version: 'v3', config: '3' });
+    await refused.comesTo(...all(2, 'v3 3'));
+  },
+);
+
+story(
+  'the chart is uninstalled while a template is refused: Kubernetes goes on alone',
+  async ({ namespace, cluster }) => {
+    const fleet = await aRefusedFleet(namespace, cluster);
+    for (const args of [['leave', 'web', '-n', namespace], ['uninstall']]) {
+      const { stdout, stderr } = await plugin(args);
+      assert.match(
+        stdout + stderr,
+        /undo the release first, since Deployment web would roll out web-\w+, which failed/,
+        args[0],
+      );
+    }
+    await onCluster('helm', 'uninstall', 'fleet-reload', '-n', SYSTEM, '--wait');
+    await fleet.scale(3);
+    await fleet.comesTo(...all(3, 'v2 wrong'));
+  },
+);
+
+story(
+  "a DaemonSet waits at the wave's edge, also with a tainted node, and still leaves a node that no longer fits",
+  async ({ namespace, cluster, t }) => {
+    const nodes = [1, 2, 3, 4].map((n) => `${namespace}-${n}`);
+    t.after(await runMadeUpNodes(cluster, namespace, nodes));
+    const fleet = await createReleasedFleet(
+      'restart',
+      namespace,
+      { values: { kind: 'DaemonSet' }, policy: APPROVAL },
+      cluster,
+    );
+    const versions = () =>
+      fleet
+        .pods()
+        .map((pod) =>
+          isReady(pod) ? pod.metadata.labels?.['pod-template-generation'] : 'not Ready',
+        );
+    const comesTo = (...wanted: readonly string[]) =>
+      until(
+        `the pods have the templates ${wanted.join()}`,
+        () => versions().map(String).toSorted().join() === wanted.join(),
+        120_000,
+      );
+    await comesTo(...all(4, '1'));
+    await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
+    await fleet.awaitsApproval();
+    await staysHeld(fleet, 'daemonset/web');
+    await comesTo('1', '1', '1', '2');
+    const old = fleet
+      .pods()
+      .find(({ metadata }) => metadata.labels?.['pod-template-generation'] === '1');
+    const node = await fleet.kubectl(
+      'get',
+      'pod',
+      old?.metadata.name ?? '',
+      '-o',
+      'jsonpath={.spec.nodeName}',
+    );
+    // The DaemonSet wants one pod less, but keeps all four.
+    await kubectl(['taint', 'node', node, 'leaving=soon:NoSchedule']);
+    await fleet.kubectl('wait', 'daemonset/web', '--for=jsonpath={.status.numberMisscheduled}=1');
+    await staysHeld(fleet, 'daemonset/web');
+    await comesTo('1', '1', '1', '2');
+    await kubectl(['label', 'node', node, 'made-up-']);
+    await comesTo('1', '1', '2');
+    await staysHeld(fleet, 'daemonset/web');
+    await fleet.approve();
+    await comesTo(...all(3, '2'));
+    assert.equal(fleet.started(), 7);
+  },
+);
+
+/** Nodes without a kubelet: the story reports them and their pods Ready. Returns the function that removes them. */
+async function runMadeUpNodes(
+  { kube }: Cluster,
+  namespace: string,
+  names: readonly string[],
+): Promise<() => Promise<void>> {
+  const spec = { taints: [{ key: 'made-up', effect: 'NoSchedule' }] };
+  for (const name of names)
+    await kube.create('/api/v1/nodes', { metadata: { name, labels: { 'made-up': 'true' } }, spec });
+  const report = async () => {
+    const now = new Date().toISOString().replace(/\.\d+/, '');
+    const ready = { type: 'Ready', status: 'True' };
+    const node = {
+      allocatable: { pods: 10, cpu: 10, memory: '1Gi' },
+      conditions: [{ ...ready, lastHeartbeatTime: now }],
+    };
+    for (const name of names)
+      await kube.patch(`/api/v1/nodes/${name}/status`, { status: node }, 'merge');
+    const path = `/api/v1/namespaces/${namespace}/pods`;
+    const { items } = await kube.list<Pod>(path, {
+      query: { fieldSelector: 'status.phase=Pending,spec.nodeName!=' },
+    });
+    for (const { metadata } of items) {
+      // Two reports may overlap. Another start time would look like a restart.
+      const state = {
+        running: {
+          startedAt: (metadata as { readonly creationTimestamp?: string }).creationTimestamp,
+        },
+      };
+      const app = {
+        name: 'app',
+        ready: true,
+        restartCount: 0,
+        image: 'app',
+        imageID: '',
+        containerID: 'made-up://app',
+        state,
+      };
+      const status = {
+        phase: 'Running',
+        conditions: [{ ...ready, lastTransitionTime: now }],
+        containerStatuses: [app],
+      };
+      await kube.patch(`${path}/${metadata.name}/status`, { status }, 'merge');
+    }
+  };
+  // A pod may be gone before its report. The next report follows in a second.
+  const timer = setInterval(() => void report().catch(() => {}), 1_000);
+  return async () => {
+    clearInterval(timer);
+    await kubectl(['delete', 'node', ...names]);
+  };
+}

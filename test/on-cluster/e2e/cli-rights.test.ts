@@ -1,0 +1,169 @@
+/**
+ * Runs `kubectl reload` as users with limited permissions. Each title is the key of a section in
+ * cli-rights.golden.txt.
+ */
+
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after } from 'node:test';
+import { parse, stringify } from 'yaml';
+import { type Fleet, makeAnew } from '../../support/fleet.ts';
+import { kubectl } from '../../support/kubectl.ts';
+import { nginxFleet, page } from '../../support/nginx-fleet.ts';
+import { plugin } from '../../support/plugin.ts';
+import { storiesOf, story } from '../../support/story.ts';
+import { transcript, type Transcript } from '../../support/transcript.ts';
+import { until } from '../../support/until.ts';
+
+const GOLDEN = 'test/on-cluster/e2e/cli-rights.golden.txt';
+const WAVES = [
+  { upTo: 1, bake: '1h', approval: 'Required' },
+  { upTo: '100%', bake: '1h' },
+];
+
+const withTwoPods = storiesOf(nginxFleet({ replicas: 2, waves: WAVES, maxUnavailable: 2 }));
+
+const FOLDER = mkdtempSync(join(tmpdir(), 'users-'));
+after(() => rmSync(FOLDER, { recursive: true }));
+
+type User = (args: string) => Promise<number | null>;
+
+/**
+ * Creates a ServiceAccount with an optional role. Returns a function that runs a command as that
+ * account and records it.
+ */
+async function user(
+  said: Transcript,
+  namespace: string,
+  name: string,
+  role?: string,
+): Promise<User> {
+  await kubectl(['create', 'serviceaccount', name, '-n', namespace]);
+  if (role !== undefined)
+    await kubectl([
+      'create',
+      'rolebinding',
+      name,
+      `--clusterrole=${role}`,
+      `--serviceaccount=${namespace}:${name}`,
+      '-n',
+      namespace,
+    ]);
+  const token = (await kubectl(['create', 'token', name, '-n', namespace])).trim();
+  const { clusters } = parse(await kubectl(['config', 'view', '--raw', '--flatten'])) as {
+    clusters: readonly { name: string }[];
+  };
+  const context = { name, context: { cluster: clusters[0]?.name, user: name, namespace } };
+  const kubeconfig = join(FOLDER, name);
+  const users = [{ name, user: { token } }];
+  writeFileSync(
+    kubeconfig,
+    stringify({
+      apiVersion: 'v1',
+      kind: 'Config',
+      clusters,
+      users,
+      contexts: [context],
+      'current-context': name,
+    }),
+  );
+  // The aggregated roles are put together by a controller.
+  if (role !== undefined)
+    await until(
+      `${name} may look`,
+      async () => (await plugin(['get'], { kubeconfig })).status === 0,
+      30_000,
+    );
+  return async (args) => {
+    const words = [...args.matchAll(/'([^']*)'|(\S+)/g)].map(
+      ([, quoted, word = '']) => quoted ?? word,
+    );
+    const ended = await plugin(words, { kubeconfig });
+    said.add(`kubectl reload ${args}`, ended);
+    return ended.status;
+  };
+}
+
+async function waiting(fleet: Fleet, content: string): Promise<string> {
+  const rollout = (fleet.status().rollout ?? 0) + 1;
+  await fleet.edit(content);
+  await fleet.until(
+    'it waits for approval',
+    (it) => it.rollout === rollout && /waits for approval/.test(it.message ?? ''),
+  );
+  await until('its Reload is there', async () => (await fleet.reload(rollout)) !== null);
+  return fleet.status().candidateRevision ?? '';
+}
+
+withTwoPods('who may only view sees how everything stands, and says no verb', async (fleet, t) => {
+  const { namespace } = fleet;
+  const said = transcript(GOLDEN, namespace);
+  await waiting(fleet, page('v2'));
+  const viewer = await user(said, namespace, 'viewer', 'view');
+  assert.deepEqual(
+    [await viewer('get'), await viewer('get web'), await viewer('history web')],
+    [0, 0, 0],
+  );
+  assert.equal(await viewer('plan web'), 0);
+  assert.equal(await viewer(`doctor ${fleet.pods()[0]?.metadata.name}`), 0);
+  const verbs = [
+    'approve web',
+    'pause web',
+    'promote web',
+    'abort web',
+    "undo web --to 0123456789abcdef --reason 'no'",
+    `freeze ${namespace}`,
+    `unfreeze ${namespace}`,
+  ];
+  for (const verb of verbs) assert.equal(await viewer(verb), 1, verb);
+  said.matches(t.name);
+});
+
+withTwoPods('who approves says every verb to a rollout, and freezes nothing', async (fleet, t) => {
+  const { namespace } = fleet;
+  const said = transcript(GOLDEN, namespace);
+  await waiting(fleet, page('v2'));
+  const approver = await user(said, namespace, 'approver', 'fleet-reload-approver');
+  assert.equal(await approver('get web'), 0);
+  assert.equal(await approver('plan web'), 1);
+  assert.equal(await approver("pause web --reason 'we look'"), 0);
+  assert.equal(await approver('resume web'), 0);
+  assert.equal(await approver("approve web --reason 'it looks good'"), 0);
+  await fleet.until(
+    'the canary bakes',
+    ({ wave, bakeStartTime }) => wave === 1 && bakeStartTime !== undefined,
+  );
+  assert.equal(await approver('promote web'), 0);
+  assert.equal(await approver("abort web --reason 'wrong day'"), 0);
+  const { quarantined } = await fleet.until(
+    'it is aborted',
+    ({ outcome }) => outcome === 'Aborted',
+  );
+  assert.equal(
+    await approver(`retry ${quarantined?.at(-1)?.revision} --reason 'the right day'`),
+    0,
+  );
+  assert.equal(await approver(`freeze ${namespace}`), 1);
+  said.matches(t.name);
+});
+
+story('who may do nothing is told so in a sentence', async ({ namespace, t }) => {
+  const said = transcript(GOLDEN, namespace);
+  await makeAnew(namespace);
+  const nobody = await user(said, namespace, 'nobody');
+  for (const command of [
+    'get',
+    'get -A',
+    'get web',
+    'history web',
+    'plan web',
+    'wait web --timeout=1s',
+    'approve web',
+    'freeze shop',
+  ])
+    assert.equal(await nobody(command), 1, command);
+  assert.equal(await nobody('doctor'), 0);
+  said.matches(t.name);
+});

@@ -1,0 +1,171 @@
+/** Edits that keep the probes green, and make requests fail. The policies have no gate but the default one, or the one that the docs advise. */
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { before, suite } from 'node:test';
+import { parse } from 'yaml';
+import { appConfig, appFleet } from '../../support/app-fleet.ts';
+import type { Fleet } from '../../support/fleet.ts';
+import { gated, GATED_FLEET } from '../../support/gated-fleet.ts';
+import { importImage, kubectl } from '../../support/kubectl.ts';
+import { prometheus } from '../../support/prometheus.ts';
+import { ask } from '../../support/starting-fleet.ts';
+import { storiesOf } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+
+before(() => importImage('prometheus'));
+
+const story = storiesOf(GATED_FLEET);
+
+const waves = (bake: string) => ({
+  waves: [
+    { upTo: 1, bake },
+    { upTo: '100%', bake: '1s' },
+  ],
+});
+
+/** Sends each pod 20 requests a second, until it is disposed. */
+function sendOrders(fleet: Fleet, path = () => '/orders'): Disposable {
+  return setInterval(
+    () => fleet.pods().forEach(({ status }) => void ask(`http://${status?.podIP}:8080${path()}`)),
+    50,
+  );
+}
+
+/** Makes a bad edit, and returns the message of its rollback. */
+async function refusal(fleet: Fleet, fault: object = { failing: 0.5 }): Promise<string> {
+  const before = fleet.statuses().length;
+  await fleet.edit(appConfig('v2', fault));
+  await until(
+    'the edit is refused',
+    () => fleet.status().phase === 'Degraded' && fleet.status().outcome === 'RolledBack',
+    300_000,
+  );
+  assert.ok(
+    fleet
+      .statuses()
+      .slice(before)
+      .every(({ wave = 1, candidateRevision }) => wave === 1 || !candidateRevision),
+    'no second wave opened',
+  );
+  return fleet.status().message ?? '';
+}
+
+story(
+  'with no gate written, an edit that fails requests is stopped by the access log, although its bake is short',
+  async (fleet) => {
+    using _ = sendOrders(fleet);
+    await fleet.patch(waves('45s'));
+    const message = await refusal(fleet);
+    assert.match(
+      message,
+      /gate errors: web-\S+ failed \d+ of \d+ requests \(\d+ %\); 1 pod on stable failed 0 of \d+, by the access log/,
+    );
+    assert.ok(
+      fleet.statuses().some(({ gates }) => (gates?.[0]?.rates?.canary.length ?? 0) > 1),
+      'the status showed the rates',
+    );
+  },
+);
+
+story(
+  'the metrics gate of docs/guides/rollouts.md lets an app without errors pass, and stops an edit with errors',
+  async (fleet) => {
+    const [advised] = parse(
+      /^apiVersion[^`]*/m.exec(readFileSync('docs/guides/rollouts.md', 'utf8'))?.[0] ?? '',
+    ).spec.gates.metrics;
+    const address = await prometheus(fleet.namespace);
+    await gated(fleet, {
+      errors: { mode: 'Disabled' },
+      metrics: [{ ...advised, prometheus: { ...advised.prometheus, address }, interval: '2s' }],
+    });
+    using _ = sendOrders(fleet);
+    await fleet.patch(waves('20s'));
+    assert.equal((await fleet.rollOut(appConfig('v3'))).status?.outcome, 'Succeeded');
+    assert.match(
+      await refusal(fleet),
+      /gate failed-orders: web-\S+ failed \d+ of \d+ requests .* by prometheus\.errors/,
+    );
+  },
+);
+
+const fleetOf = (replicas: number, bakes: string) =>
+  storiesOf(
+    appFleet({ replicas, waves: bakes, maxUnavailable: 2, reloadMs: 0, source: 'ConfigMap' }),
+  );
+const onlyPodStory = fleetOf(1, '[{ upTo: 100%, bake: 40s }]');
+const twoWaveStory = fleetOf(2, '[{ upTo: 1, bake: 30s }, { upTo: 100%, bake: 30s }]');
+
+function hasServed({ namespace }: Fleet): Promise<unknown> {
+  const readLog = () => kubectl(['logs', '-n', namespace, 'deployment/web', '-c', 'app']);
+  return until('the log has requests', async () => (await readLog()).split('/orders').length > 100);
+}
+
+function says(fleet: Fleet, words: RegExp): Promise<unknown> {
+  return until(`the status says ${words}`, () => words.test(fleet.status().message ?? ''), 300_000);
+}
+
+suite('signals and baselines', { concurrency: true }, () => {
+  twoWaveStory('a canary that answers 400 goes back after two intervals', async (fleet) => {
+    using _ = sendOrders(fleet);
+    assert.match(
+      await refusal(fleet, { status: 400 }),
+      /answered 400 to \d+ of \d+ requests \(100 %\)/,
+    );
+    const ofFirstTry = fleet.statuses().filter(({ rollout }) => rollout === 1);
+    assert.ok(
+      ofFirstTry.every(({ gates }) => gates?.[0]?.rates === undefined),
+      'no third interval',
+    );
+  });
+
+  twoWaveStory('a canary that answers slowly is refused', async (fleet) => {
+    using _ = sendOrders(fleet);
+    assert.match(await refusal(fleet, { delayMs: 900 }), /answered slowly to/);
+  });
+
+  twoWaveStory('a good edit says what each wave saw', async (fleet) => {
+    using _ = sendOrders(fleet);
+    await fleet.edit(appConfig('v2'));
+    await says(
+      fleet,
+      /wave 1, .* requests; errors and latency like stable.*wave 2, .* like before/,
+    );
+  });
+
+  twoWaveStory('an idle canary is reported, and an idle workload goes back', async (fleet) => {
+    const counter = { errors: 'errors_total', requests: 'requests_total', port: 8080 };
+    await gated(fleet, { errors: { counter } });
+    const orderFromStable = async (ip = '') => {
+      if ((await GATED_FLEET.serves(ip)) === 'v1') await ask(`http://${ip}:8080/orders`);
+    };
+    using _ = setInterval(
+      () => fleet.pods().forEach(({ status }) => void orderFromStable(status?.podIP)),
+      200,
+    );
+    await fleet.edit(appConfig('v2'));
+    await says(
+      fleet,
+      /^gate errors: 2 pods did almost no work: 0, against [\d,]+ before the change/,
+    );
+    assert.match(fleet.status().waves?.[0]?.gates ?? '', /not judged: web-\S+ did almost no work/);
+    await until('the pods are back', () => fleet.status().outcome === 'RolledBack');
+  });
+
+  onlyPodStory('an only pod that is far worse than before goes back', async (fleet) => {
+    using _ = sendOrders(fleet);
+    await hasServed(fleet);
+    assert.match(await refusal(fleet, { failing: 1 }), /\(100 %\); before the change it was 0 %/);
+  });
+
+  onlyPodStory('an outage that begins with an edit is not blamed on it', async (fleet) => {
+    let path = '/orders';
+    using _ = sendOrders(fleet, () => path);
+    await hasServed(fleet);
+    await fleet.edit(appConfig('v2'));
+    await until('the bake has begun', () => fleet.status().bakeStartTime !== undefined);
+    path = '/orders?outage';
+    await says(fleet, /the rollback did not help/);
+    await says(fleet, /is stable: .*not judged: .* failed/);
+  });
+});

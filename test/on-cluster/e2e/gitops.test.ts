@@ -1,0 +1,492 @@
+/**
+ * Tests the scripts in charts/argo-cd: the health that GitOps tools report in each phase, and Argo
+ * CD's actions.
+ */
+
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { parse, parseAllDocuments } from 'yaml';
+import type { Reload } from '../../../crds/reload.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { ARGO_CD_FILE } from '../../../hack/generate/charts.ts';
+import { appConfig, appFleet } from '../../support/app-fleet.ts';
+import { type Fleet, makeAnew } from '../../support/fleet.ts';
+import { action, enabled, type Parameters, type Seen, seen } from '../../support/gitops.ts';
+import { kubectl, onCluster } from '../../support/kubectl.ts';
+import { SYSTEM } from '../../support/operator.ts';
+import { stays } from '../../support/stays.ts';
+import { storiesOf, story } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+
+const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s, approval: Required }]';
+
+const fleetOf = (replicas: number) =>
+  appFleet({ replicas, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'ConfigMap' });
+const withoutPods = storiesOf(fleetOf(0));
+const withOnePod = storiesOf(fleetOf(1));
+const withTwoPods = storiesOf(fleetOf(2));
+
+withoutPods('a policy whose spec has not been reconciled yet is in progress', async (fleet) => {
+  const { apiVersion, kind, spec } = await policyOf(fleet);
+  const made = { apiVersion, kind, metadata: { name: 'new' }, spec };
+  const created = await kubectl(
+    ['create', '-n', fleet.namespace, '--dry-run=server', '-o', 'json', '-f', '-'],
+    JSON.stringify(made),
+  );
+  await assertHealth(
+    JSON.parse(created),
+    { argoCd: 'Progressing', kstatus: 'InProgress' },
+    /^the operator has not looked at it yet$/,
+  );
+
+  const { metadata, ...rest } = await policyOf(fleet);
+  const ahead = {
+    ...rest,
+    metadata: { ...metadata, generation: (metadata.generation ?? 0) + 1 },
+  };
+  await assertHealth(
+    ahead,
+    { argoCd: 'Progressing', kstatus: 'InProgress' },
+    /^the operator has not looked at it yet$/,
+  );
+});
+
+withOnePod('a stable policy is healthy for Argo CD, kstatus and kubectl wait', async (fleet) => {
+  const policy = await policyOf(fleet);
+  await assertHealth(policy, { argoCd: 'Healthy', kstatus: 'Current' }, /^the sources say /);
+  assert.deepEqual(await enabled(policy), ['pause']);
+  await assertCondition(fleet, 'Ready');
+});
+
+withTwoPods(
+  'during a bake, the policy and the Reload that it owns are in progress',
+  async (fleet) => {
+    await fleet.patch({ waves: waves('1h') });
+    const rollout = await startRollout(fleet, 'v2', /bakes/);
+    const policy = await policyOf(fleet);
+    await assertHealth(policy, { argoCd: 'Progressing', kstatus: 'InProgress' }, /bakes/);
+    const reload = await reloadOf(fleet, rollout);
+    await assertHealth(reload, { argoCd: 'Progressing' }, /^the sources changed$/);
+    assert.deepEqual(await enabled(reload), ['abort', 'approve', 'pause', 'promote', 'retry']);
+    const owners = (
+      reload.metadata as unknown as {
+        readonly ownerReferences: readonly { readonly uid: string }[];
+      }
+    ).ownerReferences;
+    assert.ok(owners.some(({ uid }) => uid === policy.metadata.uid));
+  },
+);
+
+withTwoPods(
+  'the pause action suspends a rollout, and the resume action continues it',
+  async (fleet) => {
+    await fleet.patch({ waves: waves('1h') });
+    const rollout = await startRollout(fleet, 'v2', /bakes/);
+    await act(fleet, rollout, 'pause', { reason: 'we look at errors' });
+    await fleet.until('it is paused', ({ phase }) => phase === 'Paused');
+    await assertHealth(
+      await policyOf(fleet),
+      { argoCd: 'Suspended', kstatus: 'InProgress' },
+      /paused by field manager \S+: we look at errors/,
+    );
+    await until(
+      'its Reload says so',
+      async () => (await reloadOf(fleet, rollout)).status?.actions !== undefined,
+    );
+    const reload = await reloadOf(fleet, rollout);
+    await assertHealth(
+      reload,
+      { argoCd: 'Suspended' },
+      /paused by field manager \S+: we look at errors/,
+    );
+    assert.ok(
+      (await enabled(reload)).includes('resume') && !(await enabled(reload)).includes('pause'),
+    );
+    await act(fleet, rollout, 'resume');
+    await fleet.until('it goes on', ({ phase }) => phase === 'Progressing');
+  },
+);
+
+withTwoPods(
+  'a wave that waits for approval is suspended; the action approves no wave but the one that is named',
+  async (fleet) => {
+    const rollout = await startRollout(fleet, 'v2', /waits for approval/);
+    await assertHealth(
+      await policyOf(fleet),
+      { argoCd: 'Suspended', kstatus: 'InProgress' },
+      /wave 2 of 2 waits for approval/,
+    );
+    await assert.rejects(act(fleet, rollout, 'approve'), /say which wave may open/);
+    await act(fleet, rollout, 'approve', { wave: '2', reason: 'the canary looks good' });
+    const { status } = await fleet.ended(rollout);
+    assert.equal(status?.outcome, 'Succeeded', status?.message);
+    await assertHealth(
+      await policyOf(fleet),
+      { argoCd: 'Healthy', kstatus: 'Current' },
+      /is stable: 2 pods stayed Ready/,
+    );
+    const reload = await reloadOf(fleet, rollout);
+    await assertHealth(reload, { argoCd: 'Healthy' }, /./);
+    assert.deepEqual(await enabled(reload), []);
+  },
+);
+
+withTwoPods(
+  'the promote action finishes a rollout, overriding an earlier promotion by another user',
+  async (fleet) => {
+    await fleet.patch({ waves: waves('1h') });
+    const rollout = await startRollout(fleet, 'v2', /bakes/);
+    const said = JSON.stringify({ spec: { promote: { wave: 1, by: 'kubernetes-admin' } } });
+    await kubectl([
+      'patch',
+      'rl',
+      `web-${rollout}`,
+      '-n',
+      fleet.namespace,
+      '--type=merge',
+      '--as=kubernetes-admin',
+      '--as-group=system:masters',
+      '-p',
+      said,
+    ]);
+    await act(fleet, rollout, 'promote');
+    const { status } = await fleet.ended(rollout);
+    assert.equal(status?.outcome, 'Succeeded', status?.message);
+    await fleet.serves('v2');
+  },
+);
+
+withOnePod(
+  'a refused edit is degraded, and the retry action retries it without writing to the source',
+  async (fleet) => {
+    const refused = await fleet.rollOut(appConfig('v2', { refuse: 'no such backend' }));
+    const rollout = refused.spec.rollout ?? 0;
+    await assertHealth(
+      await policyOf(fleet),
+      { argoCd: 'Degraded', kstatus: 'Failed' },
+      /no such backend/,
+    );
+    await assertCondition(fleet, 'Stalled');
+    await assertHealth(refused, { argoCd: 'Degraded' }, /no such backend/);
+    assert.deepEqual(await enabled(refused), ['retry']);
+    await act(fleet, rollout, 'retry', { reason: 'it is there now' });
+    assert.equal(
+      (await fleet.ended(rollout + 1)).spec.reason.replace(/field manager [^ :]+/, 'somebody'),
+      'retried by somebody: it is there now',
+    );
+    const source = JSON.parse(
+      await kubectl([
+        'get',
+        'configmap',
+        'web-config',
+        '-n',
+        fleet.namespace,
+        '-o',
+        'json',
+        '--show-managed-fields',
+      ]),
+    );
+    const managers = (source.metadata.managedFields as readonly { readonly manager: string }[]).map(
+      ({ manager }) => manager,
+    );
+    assert.deepEqual([...new Set(managers)], ['kubectl-client-side-apply']);
+  },
+);
+
+withTwoPods('the abort action rolls back and leaves the policy degraded', async (fleet) => {
+  await fleet.patch({ waves: waves('1h') });
+  const rollout = await startRollout(fleet, 'v2', /bakes/);
+  await act(fleet, rollout, 'abort', { reason: 'wrong cluster' });
+  const aborted = await fleet.ended(rollout);
+  assert.equal(aborted.status?.outcome, 'Aborted');
+  await assertHealth(aborted, { argoCd: 'Degraded' }, /wrong cluster/);
+  await assertHealth(
+    await policyOf(fleet),
+    { argoCd: 'Degraded', kstatus: 'Failed' },
+    /wrong cluster/,
+  );
+  await fleet.serves('v1');
+});
+
+withOnePod('a frozen or paused policy with a pending edit is suspended', async (fleet) => {
+  await kubectl(['annotate', 'ns', fleet.namespace, 'fleetreload.dev/freeze=the audit is on']);
+  await fleet.edit(appConfig('v2'));
+  await fleet.until('it is frozen', ({ message }) => /the audit is on/.test(message ?? ''));
+  await assertHealth(
+    await policyOf(fleet),
+    { argoCd: 'Suspended', kstatus: 'InProgress' },
+    /frozen: the audit is on/,
+  );
+
+  await patched('rp', 'web', fleet, await action('pause', await policyOf(fleet)));
+  await kubectl(['annotate', 'ns', fleet.namespace, 'fleetreload.dev/freeze-']);
+  await fleet.until('it is paused', ({ message }) => /the policy is paused/.test(message ?? ''));
+  const paused = await policyOf(fleet);
+  await assertHealth(
+    paused,
+    { argoCd: 'Suspended', kstatus: 'InProgress' },
+    /the policy is paused/,
+  );
+  assert.deepEqual(await enabled(paused), ['resume']);
+  await fleet.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
+  const next = (fleet.status().rollout ?? 0) + 1;
+  await patched('rp', 'web', fleet, await action('resume', await policyOf(fleet)));
+  assert.equal((await fleet.ended(next)).status?.outcome, 'Succeeded');
+});
+
+withOnePod('a misconfigured policy is degraded', async (fleet) => {
+  await fleet.patch({
+    windows: [{ cron: '0 2 31 2 *', duration: '1h', timeZone: 'Europe/Nowhere' }],
+  });
+  await fleet.edit(appConfig('v2'));
+  await fleet.until('it is stalled', ({ phase }) => phase === 'Degraded');
+  await assertHealth(
+    await policyOf(fleet),
+    { argoCd: 'Degraded', kstatus: 'Failed' },
+    /Europe\/Nowhere/,
+  );
+});
+
+withoutPods('a refused request is degraded, and offers no actions', async (fleet) => {
+  const spec = { policy: 'web', revision: '0123456789abcdef', reason: 'just so' };
+  const request = JSON.stringify({
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'Reload',
+    metadata: { name: 'a-wish' },
+    spec,
+  });
+  await kubectl(['create', '-n', fleet.namespace, '-f', '-'], request);
+  await kubectl([
+    'wait',
+    '-n',
+    fleet.namespace,
+    'rl/a-wish',
+    '--for=jsonpath={.status.outcome}=Aborted',
+    '--timeout=30s',
+  ]);
+  const refused = JSON.parse(
+    await kubectl(['get', 'rl', 'a-wish', '-n', fleet.namespace, '-o', 'json']),
+  ) as Reload;
+  await assertHealth(refused, { argoCd: 'Degraded' }, /^refused: /);
+  assert.deepEqual(await enabled(refused), []);
+});
+
+test("a repeated action gets a new reason so that it takes effect, and clears the previous user's name", async () => {
+  const said = (verb: object) => ({ kind: 'Reload', spec: { rollout: 1, ...verb } });
+  const retried = { retry: { reason: 'retried in Argo CD' } };
+  assert.deepEqual(await action('retry', said(retried)), {
+    spec: { retry: { reason: 'retried in Argo CD, again' } },
+  });
+  const approved = { approve: { wave: 2, by: 'alice', reason: 'it looks good' } };
+  assert.deepEqual(await action('approve', said(approved), { wave: '3' }), {
+    spec: { approve: { wave: 3, by: null, reason: 'approved in Argo CD' } },
+  });
+  await assert.rejects(action('promote', said({}), { wave: 'two' }), /a wave is a number/);
+});
+
+story(
+  'helm --wait succeeds once a policy is stable, and fails for a misconfigured policy',
+  async ({ namespace }) => {
+    await makeAnew(namespace);
+    const chart = mkdtempSync(join(tmpdir(), 'a-chart-'));
+    const helm = (verb: string, ...args: readonly string[]) =>
+      onCluster('helm', verb, 'shop', chart, '-n', namespace, '--wait', ...args);
+    try {
+      mkdirSync(join(chart, 'templates'));
+      writeFileSync(join(chart, 'Chart.yaml'), 'apiVersion: v2\nname: shop\nversion: 0.1.0\n');
+      writeFileSync(join(chart, 'templates/shop.yaml'), SHOP);
+      await helm('install', '--timeout=60s');
+      await kubectl(['wait', '-n', namespace, 'rp/shop', '--for=condition=Ready', '--timeout=1s']);
+      await assert.rejects(
+        helm('upgrade', '--timeout=10s', '--set', 'version=v2,zone=Europe/Nowhere'),
+        /shop.*(Failed|Europe\/Nowhere)/s,
+      );
+    } finally {
+      rmSync(chart, { recursive: true });
+    }
+  },
+);
+
+story(
+  'the API server stores each object of our chart as it was rendered, so Argo CD finds no difference',
+  async () => {
+    const manifest = await onCluster('helm', 'get', 'manifest', 'fleet-reload', '-n', SYSTEM);
+    const rendered = parseAllDocuments(manifest).flatMap(
+      (document) => (document.toJS() as object | null) ?? [],
+    );
+    const { items } = JSON.parse(await kubectl(['get', '-f', '-', '-o', 'json'], manifest)) as {
+      readonly items: readonly object[];
+    };
+    assert.ok(rendered.length > 10);
+    assert.deepEqual(
+      rendered.flatMap((object, i) => differences(object, items[i], `${i}`)),
+      [],
+    );
+  },
+);
+
+/** The paths at which `stored` lacks a field of `rendered`, or has another value. */
+function differences(rendered: unknown, stored: unknown, path: string): readonly string[] {
+  if (typeof rendered !== 'object' || rendered === null) return rendered === stored ? [] : [path];
+  if (typeof stored !== 'object' || stored === null) return [path];
+  return Object.entries(rendered).flatMap(([key, value]) =>
+    differences(value, (stored as Record<string, unknown>)[key], `${path}.${key}`),
+  );
+}
+
+story('the documented command adds the scripts to argocd-cm', async ({ namespace }) => {
+  await makeAnew(namespace);
+  await kubectl([
+    'create',
+    'configmap',
+    'argocd-cm',
+    '-n',
+    namespace,
+    '--from-literal=url=https://argocd.example.com',
+  ]);
+  await kubectl(['patch', 'configmap', 'argocd-cm', '-n', namespace, '--patch-file', ARGO_CD_FILE]);
+  const { data } = JSON.parse(
+    await kubectl(['get', 'configmap', 'argocd-cm', '-n', namespace, '-o', 'json']),
+  ) as { readonly data: object };
+  assert.deepEqual(data, {
+    ...(parse(readFileSync(ARGO_CD_FILE, 'utf8')) as { readonly data: object }).data,
+    url: 'https://argocd.example.com',
+  });
+});
+
+withOnePod('Reloads survive when their policy is pruned', async (fleet) => {
+  await fleet.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
+  for (const version of ['v2', 'v3']) await fleet.rollOut(appConfig(version));
+  const names = async () =>
+    (await kubectl(['get', 'rl', '-n', fleet.namespace, '-o', 'name'])).trim().split('\n');
+  const before = await names();
+  const uid = (await policyOf(fleet)).metadata.uid;
+  await kubectl([
+    'delete',
+    'rp',
+    'web',
+    '-n',
+    fleet.namespace,
+    '--cascade=foreground',
+    '--timeout=30s',
+  ]);
+  const owners = 'jsonpath={.items[*].metadata.ownerReferences[*].uid}';
+  await until(
+    'no Reload is owned by it any more',
+    async () => !(await kubectl(['get', 'rl', '-n', fleet.namespace, '-o', owners])).includes(uid),
+    60_000,
+  );
+  await stays('all of them are there', async () => (await names()).length === before.length, 1000);
+});
+
+const SHOP = `
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: shop-config }
+data: { version: {{ .Values.version | default "v1" }} }
+---
+apiVersion: fleetreload.dev/v1alpha1
+kind: ReloadPolicy
+metadata: { name: shop }
+spec:
+  sources: [{ configMap: { name: shop-config } }]
+  targets: { selector: { matchLabels: { app: shop } } }
+  handle: { http: { port: 8080, path: /-/reload } }
+  windows: [{ cron: "0 0 * * *", duration: 24h, timeZone: {{ .Values.zone | default "Europe/Berlin" }} }]
+`;
+
+function waves(bake: string) {
+  return [
+    { upTo: 1, bake },
+    { upTo: '100%', bake: '0s', approval: 'Required' },
+  ];
+}
+
+async function assertHealth(
+  object: { readonly kind: string },
+  expected: Partial<Seen>,
+  message: RegExp,
+): Promise<void> {
+  const { message: said, kstatus, argoCd } = await seen(object);
+  assert.deepEqual({ argoCd, ...(expected.kstatus && { kstatus }) }, expected, said);
+  assert.match(said, message);
+}
+
+/** Asserts with `kubectl wait` that the condition is already true. */
+async function assertCondition({ namespace }: Fleet, condition: string): Promise<void> {
+  await kubectl([
+    'wait',
+    '-n',
+    namespace,
+    'rp/web',
+    `--for=condition=${condition}`,
+    '--timeout=1s',
+  ]);
+}
+
+async function startRollout(fleet: Fleet, version: string, message: RegExp): Promise<number> {
+  const rollout = (fleet.status().rollout ?? 0) + 1;
+  await fleet.edit(appConfig(version));
+  await fleet.until(
+    `rollout ${rollout} says ${message}`,
+    (it) => it.rollout === rollout && message.test(it.message ?? ''),
+  );
+  await until(`web-${rollout} is there`, async () => (await fleet.reload(rollout)) !== null);
+  return rollout;
+}
+
+/** Runs an action as Argo CD does: it sends the script's changes as a merge patch. */
+async function act(
+  fleet: Fleet,
+  rollout: number,
+  name: string,
+  parameters: Parameters = {},
+): Promise<void> {
+  const reload = await reloadOf(fleet, rollout);
+  assert.ok((await enabled(reload)).includes(name), `${name} is in the menu`);
+  await patched('rl', `web-${rollout}`, fleet, await action(name, reload, parameters));
+}
+
+async function patched(
+  kind: string,
+  name: string,
+  { namespace }: Fleet,
+  patch: object,
+): Promise<void> {
+  const manager = '--field-manager=argocd-server';
+  await kubectl([
+    'patch',
+    kind,
+    name,
+    '-n',
+    namespace,
+    '--type=merge',
+    manager,
+    '-p',
+    JSON.stringify(patch),
+  ]);
+}
+
+async function policyOf({ namespace }: Fleet): Promise<ReloadPolicy> {
+  return JSON.parse(
+    await kubectl(['get', 'rp', 'web', '-n', namespace, '-o', 'json', '--show-managed-fields']),
+  ) as ReloadPolicy;
+}
+
+async function reloadOf({ namespace }: Fleet, rollout: number): Promise<Reload> {
+  return JSON.parse(
+    await kubectl([
+      'get',
+      'rl',
+      `web-${rollout}`,
+      '-n',
+      namespace,
+      '-o',
+      'json',
+      '--show-managed-fields',
+    ]),
+  ) as Reload;
+}

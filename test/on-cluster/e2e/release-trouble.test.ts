@@ -1,0 +1,243 @@
+/**
+ * Every deploy passes through our webhook, and these stories look for harm from that. Each workload
+ * must finish, and keep the Ready pods that its strategy requires. test/on-cluster/disruptive/releases.test.ts
+ * covers DaemonSets and outages of the operator, the webhook and the chart.
+ */
+
+import assert from 'node:assert/strict';
+import { suite } from 'node:test';
+import { kubectl } from '../../support/kubectl.ts';
+import {
+  APPROVAL,
+  all,
+  createReleasedFleet,
+  ORDERS,
+  type ReleasedFleet,
+  type Shape,
+} from '../../support/released-fleet.ts';
+import { story } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+
+type Act = (fleet: ReleasedFleet) => Promise<void>;
+
+function release(title: string, shape: Shape, act: Act): void {
+  story(
+    title,
+    async ({ namespace, cluster }) =>
+      await act(await createReleasedFleet('restart', namespace, shape, cluster)),
+  );
+}
+
+/** One pod has version 2 with config 2, and the second wave waits for a person. `next` has more values for that release. */
+function whileWaiting(
+  title: string,
+  { next, ...shape }: Shape & { readonly next?: Shape['values'] },
+  act: Act,
+): void {
+  release(`a wave waits: ${title}`, { policy: APPROVAL, ...shape }, async (fleet) => {
+    await fleet.upgrade({ version: 'v2', config: '2', ...next }, { wait: false });
+    await fleet.awaitsApproval();
+    assert.equal(await fleet.count('v2 2'), 1);
+    await act(fleet);
+  });
+}
+
+function whileRefused(title: string, shape: Shape, act: Act): void {
+  release(`a template is refused: ${title}`, { policy: ORDERS, ...shape }, async (fleet) => {
+    await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
+    await fleet.isRefused(...all(Number(shape.values?.['replicas'] ?? 2), 'v1 1'));
+    await act(fleet);
+  });
+}
+
+async function approveAndEnd(fleet: ReleasedFleet, ...said: readonly string[]): Promise<void> {
+  await fleet.approve();
+  await fleet.comesTo(...said);
+  await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
+}
+
+const evict = ({ namespace }: ReleasedFleet, name: string) =>
+  kubectl(
+    ['create', '--raw', `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, '-f', '-'],
+    JSON.stringify({ apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } }),
+  );
+
+suite('trouble in a release', { concurrency: 2 }, () => {
+  whileWaiting('an autoscaler goes up, down, to zero and back', {}, async (fleet) => {
+    for (const replicas of [4, 2, 0, 2]) {
+      await fleet.scale(replicas);
+      const hasThem = async () =>
+        (await fleet.count('v1 1')) + (await fleet.count('v2 2')) >= replicas;
+      await until(
+        `${replicas} pods serve`,
+        async () => (await hasThem()) && fleet.pods().length <= (replicas && replicas + 1),
+        180_000,
+      );
+      assert.ok((await fleet.count('v2 2')) <= 1);
+    }
+    await approveAndEnd(fleet, ...all(2, 'v2 2'));
+  });
+
+  whileRefused(
+    'an autoscaler goes up, down, to zero and back, and the release is undone',
+    {},
+    async (fleet) => {
+      for (const replicas of [3, 1, 0, 2]) {
+        await fleet.scale(replicas);
+        await fleet.comesTo(...all(replicas, 'v1 1'));
+      }
+      await fleet.kubectl('rollout', 'undo', 'deployment/web');
+      await fleet.kubectl('rollout', 'status', 'deployment/web', '--timeout=1m');
+      await fleet.comesTo(...all(2, 'v1 1'));
+    },
+  );
+
+  whileWaiting(
+    'a second release starts at one pod, and an undo makes the first one the newest again',
+    {},
+    async (fleet) => {
+      await fleet.upgrade({ version: 'v3', config: '3' }, { wait: false });
+      await until(
+        'version 3 has the canary',
+        async () => (await fleet.count('v3 3')) === 1 && (await fleet.count('v2 2')) === 0,
+        180_000,
+      );
+      await fleet.helm('rollback', 'web');
+      await until(
+        'version 2 is back',
+        async () => (await fleet.count('v2 2')) === 1 && (await fleet.count('v3 3')) === 0,
+        180_000,
+      );
+      await approveAndEnd(fleet, ...all(2, 'v2 2'));
+      assert.equal(fleet.fewestReady(), 2);
+    },
+  );
+
+  whileWaiting('kubectl rollout restart, pause and resume, and a drain', {}, async (fleet) => {
+    await fleet.kubectl('rollout', 'restart', 'deployment/web');
+    await until('the restarted canary is there', () => fleet.started() === 4, 180_000);
+    await fleet.awaitsApproval();
+    for (const verb of ['pause', 'resume']) await fleet.kubectl('rollout', verb, 'deployment/web');
+    assert.equal(fleet.fewestReady(), 2);
+    for (const { metadata } of fleet.pods()) await evict(fleet, metadata.name);
+    await until('an old pod is back', async () => (await fleet.count('v1 1')) > 0, 180_000);
+    await approveAndEnd(fleet, ...all(2, 'v2 2'));
+  });
+
+  // The short deadline comes with the release. On a busy machine, the install would miss it.
+  const IMPATIENT = {
+    values: { minReadySeconds: 2 },
+    spec: { revisionHistoryLimit: 0 },
+    next: { 'spec.progressDeadlineSeconds': 5 },
+  };
+  whileWaiting(
+    'the progress deadline passes, with minReadySeconds and no history',
+    IMPATIENT,
+    async (fleet) => {
+      await assert.rejects(
+        fleet.kubectl('rollout', 'status', 'deployment/web', '--timeout=1m'),
+        /exceeded its progress deadline/,
+      );
+      await approveAndEnd(fleet, ...all(2, 'v2 2'));
+      assert.equal(fleet.fewestReady(), 2);
+    },
+  );
+
+  const NO_SURGE = {
+    values: { replicas: 3 },
+    spec: { strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } },
+  };
+  whileRefused('without surge, a fix follows', NO_SURGE, async (fleet) => {
+    await fleet.upgrade({ config: '3' });
+    await fleet.comesTo(...all(3, 'v2 3'));
+    assert.equal(fleet.fewestReady(), 2);
+  });
+
+  whileRefused(
+    'one replica never stops, and goes on when its policy is deleted',
+    { values: { replicas: 1 } },
+    async (fleet) => {
+      await fleet.kubectl('delete', 'reloadpolicy', 'web');
+      await fleet.comesTo('v2 wrong');
+      assert.equal(fleet.fewestReady(), 1);
+      assert.equal(
+        await fleet.kubectl('get', 'replicaset', '-l', 'fleetreload.dev/bound', '-o', 'name'),
+        '',
+      );
+    },
+  );
+
+  release(
+    'with Recreate, the fix for a bad release reaches all pods',
+    { policy: ORDERS, spec: { strategy: { type: 'Recreate' } } },
+    async (fleet) => {
+      await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
+      await fleet.until('it failed', ({ phase }) => phase === 'Degraded');
+      await fleet.upgrade({ version: 'v3', config: '3' });
+      await fleet.comesTo(...all(2, 'v3 3'));
+    },
+  );
+
+  const DEFAULT_STRATEGY = {
+    policy: APPROVAL,
+    values: { replicas: 4 },
+    spec: { strategy: { type: 'RollingUpdate' } },
+  };
+  release(
+    'a quota has no room for one pod more: the canary uses maxUnavailable',
+    DEFAULT_STRATEGY,
+    async (fleet) => {
+      await fleet.kubectl('create', 'quota', 'pods', '--hard=pods=4');
+      await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
+      await fleet.comesTo(...all(3, 'v1 1'), 'v2 2');
+      // After each refusal by the quota, a ReplicaSet waits longer, up to many minutes. So the story does not wait for the other pods.
+      assert.ok(fleet.fewestReady() >= 3);
+    },
+  );
+
+  release(
+    'a release removes a source, and deletes its ConfigMap',
+    { policy: { sources: [] } },
+    async (fleet) => {
+      const volumes = [{ name: 'config', configMap: null, emptyDir: {} }];
+      await fleet.kubectl(
+        'patch',
+        'deployment',
+        'web',
+        '-p',
+        JSON.stringify({ spec: { template: { spec: { volumes } } } }),
+      );
+      await fleet.kubectl('delete', 'configmap', 'web-config');
+      await fleet.comesTo(...all(2, 'v1'));
+      await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
+    },
+  );
+
+  release(
+    'the old pods crash: the hotfix waits for no wave',
+    { policy: APPROVAL },
+    async (fleet) => {
+      await fleet.upgrade({ version: 'bad' }, { wait: false });
+      await until('a pod of the bad version is there', () => fleet.pods().length === 3, 60_000);
+      await fleet.scale(0);
+      await fleet.comesTo();
+      await fleet.scale(2);
+      await fleet.comesTo(...all(2, 'not Ready'));
+      await fleet.until('the pods fail', ({ pods }) => pods?.failing === 2);
+      await fleet.upgrade({ version: 'v3', config: '3' }, { wait: false });
+      await fleet.comesTo(...all(2, 'v3 3'));
+      await fleet.awaitsApproval();
+      await approveAndEnd(fleet, ...all(2, 'v3 3'));
+    },
+  );
+
+  whileWaiting(
+    'a StatefulSet keeps its pods, and still scales down',
+    { values: { kind: 'StatefulSet', replicas: 4 } },
+    async (fleet) => {
+      await fleet.kubectl('scale', 'statefulset/web', '--replicas=2');
+      await until('two pods are left', () => fleet.pods().length === 2, 60_000);
+      await approveAndEnd(fleet, ...all(2, 'v2 2'));
+    },
+  );
+});

@@ -1,0 +1,155 @@
+/** A pod template changes, its config, or both, by Helm. These stories show what docs/guides/releases.md says, for restarts and for hot reload. */
+
+import assert from 'node:assert/strict';
+import { suite } from 'node:test';
+import {
+  APPROVAL,
+  all,
+  createReleasedFleet,
+  ORDERS,
+  type ReleasedFleet,
+  type Shape,
+  type Way,
+} from '../../support/released-fleet.ts';
+import { stays } from '../../support/stays.ts';
+import { story } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+
+function bothWays(title: string, shape: Shape, act: (fleet: ReleasedFleet) => Promise<void>): void {
+  for (const way of ['restart', 'hot'] satisfies Way[])
+    story(
+      `${way}: ${title}`,
+      async ({ namespace, cluster }) =>
+        await act(await createReleasedFleet(way, namespace, shape, cluster)),
+    );
+}
+
+/** Two at once keep a processor busy. More only starve each other. */
+suite('releases', { concurrency: 2 }, () => {
+  bothWays(
+    'a new template with new config goes in waves, and starts each pod once',
+    { policy: APPROVAL },
+    async (fleet) => {
+      await fleet.upgrade({ version: 'v2', config: '2', limits: 'many' }, { wait: false });
+      await fleet.awaitsApproval();
+      assert.equal(await fleet.count('v2 2 many'), 1);
+      assert.match(
+        await fleet.kubectl('rollout', 'status', 'deployment/web', '--watch=false'),
+        /^Waiting/,
+      );
+      const versions = () =>
+        fleet.kubectl(
+          'get',
+          'deployment,replicaset',
+          '-o',
+          'jsonpath={.items[*].metadata.resourceVersion}',
+        );
+      const atRest = await versions();
+      await stays(
+        'nobody writes to a held Deployment',
+        async () => (await versions()) === atRest,
+        3_000,
+      );
+      await fleet.approve();
+      await fleet.kubectl('rollout', 'status', 'deployment/web', '--timeout=3m');
+      await fleet.comesTo(...all(2, 'v2 2 many'));
+      assert.equal(fleet.started(), 4);
+    },
+  );
+
+  bothWays(
+    'a new template without an edit is left to Kubernetes',
+    { policy: APPROVAL },
+    async (fleet) => {
+      await fleet.upgrade({ version: 'v2' });
+      await fleet.comesTo(...all(2, 'v2 1'));
+      assert.equal(fleet.status().rollout, 0, 'no rollout began');
+    },
+  );
+
+  bothWays(
+    'a bad release is on one pod and goes back, the pipeline is red, and a fix follows',
+    { policy: ORDERS },
+    async (fleet) => {
+      await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
+      await fleet.isRefused(...all(2, 'v1 1'));
+      assert.equal(fleet.started(), 3);
+      await assert.rejects(fleet.kubectl('rollout', 'status', 'deployment/web', '--timeout=2s'));
+      await fleet.upgrade({ config: '3' });
+      await fleet.comesTo(...all(2, 'v2 3'));
+      await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
+    },
+  );
+
+  bothWays(
+    'with releases: All, a bad image alone goes back, and helm rollback ends that',
+    { policy: { ...ORDERS, releases: 'All' } },
+    async (fleet) => {
+      await fleet.upgrade({ version: 'wrong' }, { wait: false });
+      await fleet.isRefused(...all(2, 'v1 1'));
+      await fleet.helm('rollback', 'web', '--wait', '--timeout=3m');
+      await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
+      assert.equal(fleet.started(), 3);
+    },
+  );
+
+  bothWays(
+    'a ConfigMap with a new hash is an edit, and old pods outlive the old name',
+    { values: { hashed: true }, policy: ORDERS },
+    async (fleet) => {
+      await fleet.upgrade({ config: 'wrong' }, { wait: false });
+      await fleet.isRefused(...all(2, 'v1 1'));
+      await fleet.kubectl('delete', 'pod', fleet.pods()[0]?.metadata.name ?? '');
+      await fleet.comesTo(...all(2, 'v1 1'));
+      await fleet.upgrade({ config: '3' });
+      await fleet.comesTo(...all(2, 'v1 3'));
+    },
+  );
+
+  bothWays(
+    'the config may come long after its template, whose pod cannot start without it',
+    { values: { checksum: false } },
+    async (fleet) => {
+      await fleet.kubectl(
+        'patch',
+        'deployment',
+        'web',
+        '--type=json',
+        '-p',
+        JSON.stringify(NEEDS_LIMITS),
+      );
+      await until('a pod of the new template is there', () => fleet.pods().length === 3, 60_000);
+      await fleet.kubectl(
+        'patch',
+        'configmap',
+        'web-config',
+        '--type=merge',
+        '-p',
+        '{"data":{"version":"2","limits":"many"}}',
+      );
+      await fleet.kubectl('rollout', 'status', 'deployment/web', '--timeout=3m');
+      await fleet.comesTo(...all(2, 'v2 2 many'));
+    },
+  );
+
+  bothWays(
+    'kubectl rollout undo brings back the config that the old template ran on',
+    { values: { checksum: false } },
+    async (fleet) => {
+      await fleet.upgrade({ version: 'v2', config: '2' });
+      await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
+      await fleet.kubectl('rollout', 'undo', 'deployment/web');
+      await fleet.comesTo(...all(2, 'v1 1'));
+    },
+  );
+});
+
+/** The second version of the app mounts a file that the first one has not. */
+const NEEDS_LIMITS = [
+  { op: 'replace', path: '/spec/template/spec/containers/0/env/0/value', value: 'v2' },
+  {
+    op: 'add',
+    path: '/spec/template/spec/volumes/0/configMap/items/-',
+    value: { key: 'limits', path: 'limits' },
+  },
+];

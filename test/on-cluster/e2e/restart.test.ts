@@ -1,0 +1,289 @@
+/** Apps that read their config only as they start, and restart in waves. Kubernetes' own controllers make and end the pods. */
+
+import assert from 'node:assert/strict';
+import { suite } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { kubectl } from '../../support/kubectl.ts';
+import { plugin } from '../../support/plugin.ts';
+import {
+  ask,
+  createStartingFleet,
+  type Shape,
+  type StartingFleet,
+} from '../../support/starting-fleet.ts';
+import { story } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+
+function withFleet(
+  title: string,
+  shape: Shape,
+  act: (fleet: StartingFleet) => Promise<void>,
+): void {
+  story(title, async ({ namespace, cluster }) =>
+    act(await createStartingFleet(namespace, shape, cluster)),
+  );
+}
+
+/** Two at once: each waits for pods most of the time. */
+suite('restarts', { concurrency: 2 }, () => {
+  withFleet(
+    'an edit reaches files, subPath mounts, and variables: one pod first, then all',
+    { replicas: 4 },
+    async (fleet) => {
+      assert.deepEqual(await fleet.says(), Array(4).fill('1 1 1'));
+      const first = fleet.seen().size;
+      await fleet.edit('2');
+      await until(
+        'one pod has the edit',
+        async () => (await fleet.says()).filter((it) => it === '2 2 2').length === 1,
+        60_000,
+      );
+      await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
+      await fleet.whole(4);
+      assert.deepEqual(await fleet.says(), Array(4).fill('2 2 2'));
+      assert.equal(fleet.seen().size, first + 4, 'each pod is replaced once');
+    },
+  );
+
+  withFleet(
+    'a canary that crashes costs one pod, and its reason is in the status',
+    { replicas: 3 },
+    async (fleet) => {
+      const first = fleet.seen().size;
+      await fleet.edit('bad');
+      await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
+      assert.match(
+        fleet.status().quarantined?.[0]?.message ?? '',
+        /^web-\S+ failed on \w+: container app ended with exit code 3/,
+      );
+      await fleet.whole(3);
+      assert.deepEqual(await fleet.says(), Array(3).fill('1 1 1'));
+      assert.equal(fleet.seen().size, first + 2, 'the canary, and the pod that comes after it');
+    },
+  );
+
+  withFleet(
+    'one replica with minAvailable 1 is replaced without a failed request',
+    { replicas: 1 },
+    async (fleet) => {
+      await fleet.apply({
+        apiVersion: 'policy/v1',
+        kind: 'PodDisruptionBudget',
+        metadata: { name: 'web' },
+        spec: { minAvailable: 1, selector: { matchLabels: { app: 'web' } } },
+      });
+      const ip = await kubectl([
+        'get',
+        'service',
+        'web',
+        '-n',
+        fleet.namespace,
+        '-o',
+        'jsonpath={.spec.clusterIP}',
+      ]);
+      const answers = new Map<string, number>();
+      let isOver = false;
+      const asking = (async () => {
+        while (!isOver) {
+          const answer = await ask(`http://${ip}/`);
+          answers.set(answer, (answers.get(answer) ?? 0) + 1);
+        }
+      })();
+      await fleet.edit('2');
+      await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
+      await fleet.whole(1);
+      await sleep(1_000);
+      isOver = true;
+      await asking;
+      assert.deepEqual(
+        [...answers.keys()].toSorted(),
+        ['1 1 1', '2 2 2'],
+        JSON.stringify([...answers]),
+      );
+    },
+  );
+
+  withFleet(
+    'a StatefulSet never has more than one pod away, and goes from the highest down',
+    {
+      kind: 'StatefulSet',
+      replicas: 3,
+      policy: { maxUnavailable: '100%', waves: [{ upTo: '100%', bake: '0s' }] },
+    },
+    async (fleet) => {
+      const before = [...fleet.seen().keys()];
+      await fleet.edit('2');
+      await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
+      await fleet.whole(3);
+      const came = [...fleet.seen().values()].filter(
+        ({ metadata }) => !before.includes(metadata.uid),
+      );
+      assert.deepEqual(
+        came.map(({ metadata }) => metadata.name),
+        ['web-2', 'web-1', 'web-0'],
+      );
+      assert.deepEqual(await fleet.says(), Array(3).fill('2 2 2'));
+    },
+  );
+
+  withFleet(
+    'pods that were there before their policy are replaced by an edit, and by nothing else',
+    { replicas: 2, adopted: true },
+    async (fleet) => {
+      const first = fleet.seen().size;
+      await sleep(3_000);
+      assert.equal(fleet.seen().size, first);
+      await fleet.edit('2');
+      await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
+      await fleet.whole(2);
+      assert.deepEqual(await fleet.says(), Array(2).fill('2 2 2'));
+    },
+  );
+
+  withFleet(
+    'with restartOn, an edit of a variable replaces pods, and an edit of a file reloads them, in the same waves',
+    {
+      replicas: 3,
+      policy: {
+        handle: {
+          http: { port: 8080, path: '/reload' },
+          restartOn: { variables: true, timeout: '30s' },
+        },
+      },
+    },
+    async (fleet) => {
+      const edit = (version: string, greeting: string) =>
+        fleet.apply({
+          apiVersion: 'v1',
+          kind: 'ConfigMap',
+          metadata: { name: 'web-config' },
+          data: { version, greeting },
+        });
+      const ended = (rollout: number, outcome: string) =>
+        fleet.until(
+          `rollout ${rollout} has ${outcome}`,
+          (it) => it.rollout === rollout && it.outcome === outcome,
+        );
+      const first = [...fleet.seen().keys()];
+      await edit('1', 'hello');
+      await ended(1, 'Succeeded');
+      assert.deepEqual(await fleet.says(), Array(3).fill('1 1 1 hello'));
+      assert.deepEqual([...fleet.seen().keys()], first, 'no pod was replaced');
+
+      await edit('2', 'hi');
+      await until(
+        'one pod has the edit',
+        async () => (await fleet.says()).filter((it) => it === '2 2 2 hi').length === 1,
+        60_000,
+      );
+      await ended(2, 'Succeeded');
+      await fleet.whole(3);
+      assert.deepEqual(await fleet.says(), Array(3).fill('2 2 2 hi'));
+      assert.equal(fleet.seen().size, first.length + 3, 'each pod was replaced once');
+
+      await edit('bad', 'hey');
+      await ended(3, 'RolledBack');
+      await fleet.whole(3);
+      assert.deepEqual(await fleet.says(), Array(3).fill('2 2 2 hi'));
+      assert.equal(
+        fleet.seen().size,
+        first.length + 5,
+        'the canary, and the pod that came after it',
+      );
+    },
+  );
+
+  withFleet(
+    'kubectl reload pin replaces pods that were there before their policy, and then clears spec.mode',
+    { replicas: 2, adopted: true },
+    async (fleet) => {
+      const { status, stdout, stderr } = await plugin(
+        ['pin', 'web', '-n', fleet.namespace, '--timeout=3m'],
+        { maxMs: 200_000 },
+      );
+      assert.deepEqual(
+        [status, stdout],
+        [0, 'every pod of web that takes part has a pin\n'],
+        stderr,
+      );
+      await fleet.whole(2);
+      for (const pod of fleet.pods())
+        assert.match(
+          JSON.stringify(pod),
+          /"name":"web-config-[0-9a-f]{16}"/,
+          `${pod.metadata.name} is pinned`,
+        );
+      assert.deepEqual(await fleet.says(), Array(2).fill('1 1 1'));
+      assert.equal(
+        await kubectl([
+          'get',
+          'reloadpolicy',
+          'web',
+          '-n',
+          fleet.namespace,
+          '-o',
+          'jsonpath={.spec.mode}',
+        ]),
+        '',
+      );
+    },
+  );
+
+  withFleet(
+    'a StatefulSet that is undone while a pod of its new template cannot start recovers by itself',
+    { kind: 'StatefulSet', replicas: 2 },
+    async (fleet) => {
+      const image = [
+        {
+          op: 'replace',
+          path: '/spec/template/spec/containers/0/image',
+          value: 'localhost/none:1',
+        },
+      ];
+      await kubectl([
+        'patch',
+        'statefulset',
+        'web',
+        '-n',
+        fleet.namespace,
+        '--type=json',
+        '-p',
+        JSON.stringify(image),
+      ]);
+      await until(
+        'its last pod cannot start',
+        () => /ErrImage|ImagePullBackOff/.test(JSON.stringify(fleet.pods())),
+        60_000,
+      );
+      await kubectl(['rollout', 'undo', 'statefulset/web', '-n', fleet.namespace]);
+      await fleet.whole(2);
+    },
+  );
+
+  withFleet(
+    'a policy that is deleted while an old pod waits for its successor leaves the fleet whole',
+    { replicas: 2 },
+    async (fleet) => {
+      const old = fleet.pods().map(({ metadata }) => metadata.uid);
+      await fleet.edit('slow');
+      await until('an old pod waits for its successor', () => fleet.pods().length === 3, 60_000);
+      const controllers = () =>
+        fleet.pods().map(({ metadata }) => metadata.ownerReferences?.[0]?.kind);
+      await until(
+        'its Deployment controls the old pod',
+        () => controllers().includes('Deployment'),
+        60_000,
+      );
+      await kubectl(['delete', 'reloadpolicy', 'web', '-n', fleet.namespace]);
+      await fleet.whole(2);
+      const owned = fleet
+        .pods()
+        .filter(({ metadata }) => metadata.ownerReferences?.[0]?.kind === 'ReplicaSet');
+      assert.deepEqual(
+        new Set(owned.map(({ metadata }) => metadata.uid)),
+        new Set(old),
+        'the pods of before, and all of them in their ReplicaSet',
+      );
+    },
+  );
+});

@@ -1,0 +1,98 @@
+/** A policy with `targets` alone, while the policy is renamed or a machine renews a Secret. */
+
+import assert from 'node:assert/strict';
+import { kubectl } from '../../support/kubectl.ts';
+import { createStartingFleet } from '../../support/starting-fleet.ts';
+import { story } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+
+story(
+  'pods keep what they run when their policy is renamed and then names its sources, and the next edit reaches them',
+  async ({ namespace, cluster }) => {
+    const fleet = await createStartingFleet(namespace, { replicas: 2, smallest: true }, cluster);
+    const named = async (sources: readonly object[]) => {
+      const waves = [
+        { upTo: 1, bake: '1s' },
+        { upTo: '100%', bake: '1s' },
+      ];
+      const spec = {
+        targets: { selector: { matchLabels: { app: 'web' } } },
+        waves,
+        ...(sources.length > 0 && { sources }),
+      };
+      await fleet.apply({
+        apiVersion: 'fleetreload.dev/v1alpha1',
+        kind: 'ReloadPolicy',
+        metadata: { name: 'shop' },
+        spec,
+      });
+      await kubectl([
+        'wait',
+        'rp/shop',
+        '-n',
+        fleet.namespace,
+        '--for=jsonpath={.status.phase}=Healthy',
+        '--timeout=60s',
+      ]);
+    };
+    await kubectl(['delete', 'rp', 'web', '-n', fleet.namespace]);
+    await named([]);
+    await named([
+      { configMap: { name: 'web-config' } },
+      { configMap: { name: 'late', optional: true } },
+    ]);
+    await fleet.edit('2');
+    await until(
+      'all pods have the edit',
+      async () => (await fleet.says()).join() === '2 2 2,2 2 2',
+      90_000,
+    );
+    assert.equal(fleet.seen().size, 4, 'each pod was replaced once, for the edit');
+  },
+);
+
+story(
+  'a password that a machine renews reaches all pods while a bad edit is in quarantine',
+  async ({ namespace, cluster }) => {
+    const metadata = { name: 'db', labels: { 'reconcile.external-secrets.io/managed': 'true' } };
+    const secretWith = (password: string) => ({
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata,
+      stringData: { password },
+    });
+    const fleet = await createStartingFleet(
+      namespace,
+      { replicas: 2, smallest: true, secret: secretWith('p1') },
+      cluster,
+    );
+    const startedWith = () =>
+      fleet.pods().map((pod) => /db-[0-9a-f]{16}/.exec(JSON.stringify(pod))?.[0]);
+    const spec = {
+      waves: [
+        { upTo: 1, bake: '2s' },
+        { upTo: '100%', bake: '1s' },
+      ],
+    };
+    await kubectl([
+      'patch',
+      'rp/web',
+      '-n',
+      fleet.namespace,
+      '--type=merge',
+      '-p',
+      JSON.stringify({ spec }),
+    ]);
+    const [before] = startedWith();
+    assert.match(before ?? '', /^db-[0-9a-f]{16}$/);
+    await fleet.edit('bad');
+    await fleet.until('the edit is rolled back', ({ outcome }) => outcome === 'RolledBack');
+    await fleet.apply(secretWith('p2'));
+    await until('no pod has the old password', () => !startedWith().includes(before), 240_000);
+    await until(
+      'all serve with the good config',
+      async () => (await fleet.says()).join() === '1 1 1,1 1 1',
+      120_000,
+    );
+  },
+);

@@ -1,0 +1,126 @@
+/** The status, the history and `kubectl reload wait` say what the pods show. */
+
+import assert from 'node:assert/strict';
+import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
+import { isReady, pidOf, restartsOf } from '../../support/containers.ts';
+import { kubectl } from '../../support/kubectl.ts';
+import { plugin } from '../../support/plugin.ts';
+import { createStartingFleet } from '../../support/starting-fleet.ts';
+import { story } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+
+const conditionsOf = ({ conditions = [] }: ReloadPolicyStatus) =>
+  Object.fromEntries(conditions.map(({ type, status }) => [type, status]));
+const reload = (namespace: string, line: string) => plugin([...line.split(' '), '-n', namespace]);
+
+story(
+  'pods that crash after a success make the policy Degraded, and the history shows the undo',
+  async ({ namespace, cluster }) => {
+    const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
+    await fleet.edit('2');
+    assert.equal((await reload(namespace, 'wait web --timeout=110s')).status, 0);
+    await fleet.whole(2);
+    await fleet.until(
+      'both pods are protected',
+      (it) =>
+        it.pods?.protected === 2 && it.pods.total === 2 && conditionsOf(it)['Protected'] === 'True',
+    );
+
+    const name = fleet.pods()[0]?.metadata.name;
+    const pod = () =>
+      fleet.pods().find(({ metadata }) => metadata.name === name) ?? assert.fail('the pod is gone');
+    process.kill(pidOf(pod(), 'app'), 'SIGKILL');
+    await until('it runs again', () => restartsOf(pod(), 'app') === 1 && isReady(pod()), 60_000);
+    assert.equal(fleet.status().phase, 'Healthy', 'one crash is no failure');
+    process.kill(pidOf(pod(), 'app'), 'SIGKILL');
+    await fleet.until(
+      'the second crash shows',
+      (it) => it.phase === 'Degraded' && conditionsOf(it)['Ready'] === 'False',
+    );
+    assert.match(
+      fleet.status().message ?? '',
+      /^1 of 2 pods fail since revision [0-9a-f]{16} .* kubectl reload undo/,
+    );
+    const [waited, doctor, tree] = await Promise.all(
+      ['wait web', 'doctor', 'get web'].map((line) => reload(namespace, line)),
+    );
+    assert.deepEqual([waited?.status, doctor?.status], [1, 1]);
+    assert.match(tree?.stdout ?? '', new RegExp(`✗ ${name} +\\w+ +fails`));
+    await fleet.until('the crash loop has ended', ({ phase }) => phase === 'Healthy');
+    assert.equal(fleet.seen().size, 4, 'the operator did not act on it');
+
+    await reload(namespace, 'undo web --now');
+    assert.equal(
+      (await reload(namespace, 'wait web --timeout=110s')).status,
+      1,
+      'the pods do not run what the sources say',
+    );
+    await until(
+      'the history says so',
+      async () => /^1 +\S+ +Undone in 2 /m.test((await reload(namespace, 'history web')).stdout),
+      60_000,
+    );
+  },
+);
+
+story(
+  'the Reload keeps the last log lines of a canary that crashed',
+  async ({ namespace, cluster }) => {
+    const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
+    await fleet.edit('bad');
+    assert.equal((await reload(namespace, 'wait web --timeout=110s')).status, 1);
+    await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
+    await kubectl([
+      'wait',
+      'reload/web-1',
+      '-n',
+      namespace,
+      '--for=jsonpath={.status.outcome}=RolledBack',
+    ]);
+    const lines = await kubectl([
+      'get',
+      'reload/web-1',
+      '-n',
+      namespace,
+      '-o',
+      'jsonpath={.status.log.lines}',
+    ]);
+    assert.match(lines, /no such setting: bad bad bad/);
+  },
+);
+
+story(
+  'a pod that started before the last edit is not known to run it, until it is pinned',
+  async ({ namespace, cluster }) => {
+    const fleet = await createStartingFleet(namespace, { replicas: 1, adopted: true }, cluster);
+    assert.deepEqual(
+      [
+        `${fleet.status().pods?.protected}/${fleet.status().pods?.total}`,
+        conditionsOf(fleet.status())['Protected'],
+      ],
+      ['0/1', 'False'],
+    );
+    const policy = await kubectl(['apply', 'view-last-applied', 'rp/web', '-n', namespace]);
+    await kubectl(['delete', 'rp/web', '-n', namespace]);
+    await kubectl([
+      'delete',
+      'configmap',
+      'web-config-stable',
+      '-n',
+      namespace,
+      '--ignore-not-found',
+    ]);
+    await fleet.edit('2');
+    await fleet.apply(policy);
+    await fleet.until(
+      'it is unknown',
+      (it) => it.phase === 'Paused' && conditionsOf(it)['Ready'] === 'Unknown',
+    );
+    const { status, stderr } = await reload(namespace, 'wait web');
+    assert.equal(status, 5);
+    assert.match(stderr, /1 of 1 pods may run older content.*kubectl reload pin/);
+    assert.equal((await reload(namespace, 'pin web --timeout=110s')).status, 0);
+    assert.equal((await reload(namespace, 'wait web --timeout=60s')).status, 0);
+    assert.deepEqual(await fleet.says(), ['2 2 2']);
+  },
+);

@@ -1,0 +1,74 @@
+/** Runs after all other e2e tests, and checks that the canary string in their Secrets has not leaked. */
+
+import assert from 'node:assert/strict';
+import { appConfig, appFleet } from '../../support/app-fleet.ts';
+import { CANARY, hitsIn } from '../../support/canary.ts';
+import { type Fleet, makeAnew } from '../../support/fleet.ts';
+import { kubectl } from '../../support/kubectl.ts';
+import { everythingSaid } from '../../support/said.ts';
+import { storiesOf, story } from '../../support/story.ts';
+
+const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s }]';
+const withSecret = storiesOf(
+  appFleet({ replicas: 2, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'Secret' }),
+);
+
+withSecret(
+  'a good Secret rolls out, and one that the app refuses and quotes is rolled back',
+  rollOutGoodAndBad,
+);
+
+withSecret(
+  'the canary from the Secrets is in no log, object, Event, metric, argument or environment of the run',
+  async (fleet) => {
+    const { namespace, operator } = fleet;
+    await rollOutGoodAndBad(fleet);
+    const said = await everythingSaid(operator);
+    for (const where of [
+      new RegExp(`/podlogs/${namespace}_web-\\S+/fleet-reload/`),
+      /\/podlogs\/fleet-reload-system_fleet-reload-\S+\/operator\//,
+      new RegExp(`^ReloadPolicy ${namespace}/web$`),
+      new RegExp(`^Reload ${namespace}/web-2$`),
+      new RegExp(`^Event ${namespace}/`),
+      /^metrics of fleet-reload-/,
+      /^argv of process/,
+      /^environment of process/,
+    ])
+      assert.ok(
+        said.some((it) => where.test(it.where) && it.text !== ''),
+        `${where} was looked at`,
+      );
+    assert.ok(!said.some(({ where }) => where.startsWith('Secret ')));
+    assert.deepEqual(hitsIn(said), []);
+  },
+);
+
+story(
+  'the search finds a canary planted in a ConfigMap, as text or in base64',
+  async ({ namespace, operator }) => {
+    await makeAnew(namespace);
+    const planted = {
+      'as-it-is': CANARY,
+      encoded: Buffer.from(`user:${CANARY}`).toString('base64'),
+    };
+    for (const [name, text] of Object.entries(planted))
+      await kubectl(['create', 'configmap', name, '-n', namespace, `--from-literal=a=${text}`]);
+    try {
+      const hits = hitsIn(await everythingSaid(operator));
+      assert.deepEqual(
+        hits.toSorted(),
+        Object.keys(planted).map((name) => `ConfigMap ${namespace}/${name}`),
+      );
+    } finally {
+      await kubectl(['delete', 'configmap', '-n', namespace, ...Object.keys(planted)]);
+    }
+  },
+);
+
+async function rollOutGoodAndBad(fleet: Fleet): Promise<void> {
+  const good = await fleet.rollOut(appConfig('v2', { password: CANARY }));
+  assert.equal(good.status?.outcome, 'Succeeded', good.status?.message);
+  const bad = await fleet.rollOut(appConfig('v3', { refuse: `cannot log in with ${CANARY}` }));
+  assert.equal(bad.status?.outcome, 'RolledBack');
+  assert.match(bad.status?.message ?? '', /refused \S+: POST \S+ answered 500; back on /);
+}

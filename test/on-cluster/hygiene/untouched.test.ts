@@ -1,0 +1,155 @@
+/** Runs after all other e2e tests, and checks that we made no undocumented writes to users' objects. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { GENERATED_LABEL } from '../../../lib/kube/pod-marks.ts';
+import { appConfig, appFleet } from '../../support/app-fleet.ts';
+import { kubectl } from '../../support/kubectl.ts';
+import { type Managed, managedBefore, managedIn, type Manager } from '../../support/managers.ts';
+import { storiesOf } from '../../support/story.ts';
+
+const WAVES = '[{ upTo: 100%, bake: 0s }]';
+
+const story = storiesOf(
+  appFleet({ replicas: 1, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'Secret' }),
+);
+
+story("a good and a bad rollout leave the user's objects untouched", async (fleet) => {
+  assert.equal((await fleet.rollOut(appConfig('v2'))).status?.outcome, 'Succeeded');
+  assert.equal(
+    (await fleet.rollOut(appConfig('v3', { refuse: 'no' }))).status?.outcome,
+    'RolledBack',
+  );
+  const all = await managedIn(fleet.namespace);
+  const kinds = new Set(all.filter((it) => !isOurs(it)).map(({ kind }) => kind));
+  for (const kind of [
+    'ConfigMap',
+    'Secret',
+    'Deployment',
+    'ReplicaSet',
+    'Pod',
+    'Namespace',
+    'ReloadPolicy',
+  ])
+    assert.ok(kinds.has(kind), kind);
+  assert.ok(all.some(isOurs));
+  assert.deepEqual(touched(all), []);
+});
+
+test("all earlier stories left the user's objects untouched", () => {
+  assert.deepEqual(touched(managedBefore()), []);
+});
+
+story(
+  'the check detects a write by our field managers to a source or a Namespace',
+  async ({ namespace }) => {
+    const write = ['--overwrite', '-n', namespace, '--field-manager'];
+    await kubectl([
+      'annotate',
+      'secret',
+      'web-config',
+      ...write,
+      'fleet-reload',
+      'example.com/a=b',
+    ]);
+    await kubectl([
+      'annotate',
+      'namespace',
+      namespace,
+      ...write,
+      'kubectl-reload',
+      'fleetreload.dev/freeze=no',
+    ]);
+    assert.deepEqual(touched(await managedIn(namespace)), [
+      `Secret ${namespace}/web-config: fleet-reload`,
+    ]);
+    await kubectl([
+      'annotate',
+      'namespace',
+      namespace,
+      ...write,
+      'kubectl-reload',
+      'example.com/a=b',
+    ]);
+    assert.deepEqual(touched(await managedIn(namespace)).toSorted(), [
+      `Namespace ${namespace}: kubectl-reload`,
+      `Secret ${namespace}/web-config: fleet-reload`,
+    ]);
+    // The next run of this file looks through what this story leaves.
+    await kubectl(['annotate', 'secret', 'web-config', '-n', namespace, 'example.com/a-']);
+    await kubectl([
+      'annotate',
+      'namespace',
+      namespace,
+      'example.com/a-',
+      'fleetreload.dev/freeze-',
+    ]);
+  },
+);
+
+/** The operator, and `kubectl reload`. */
+const OUR_MANAGERS = /^(fleet|kubectl)-reload/;
+/** The kinds that the operator creates. Its copies and generated policies are recognized by a label. */
+const OUR_KINDS = ['Reload', 'Event', 'Lease', 'Job'];
+
+function isOurs({ kind, metadata: { name, labels = {} } }: Managed): boolean {
+  return (
+    OUR_KINDS.includes(kind) ||
+    'fleetreload.dev/copy' in labels ||
+    GENERATED_LABEL in labels ||
+    (kind === 'ConfigMap' && name === 'fleetreload-ca')
+  );
+}
+
+function touched(all: readonly Managed[]): readonly string[] {
+  return all
+    .filter((it) => !isOurs(it))
+    .flatMap((it) =>
+      (it.metadata.managedFields ?? [])
+        .filter((by) => OUR_MANAGERS.test(by.manager) && !isDocumented(it.kind, by))
+        .map(
+          ({ manager }) =>
+            `${it.kind} ${[it.metadata.namespace, it.metadata.name].filter(Boolean).join('/')}: ${manager}`,
+        ),
+    );
+}
+
+/**
+ * The documented writes: a policy's status, detaching a pod, bounding a ReplicaSet, and a freeze
+ * through the plugin.
+ */
+function isDocumented(kind: string, { manager, subresource, fieldsV1 = {} }: Manager): boolean {
+  if (kind === 'ReloadPolicy') return subresource === 'status';
+  if (kind === 'Pod')
+    return (
+      manager === 'fleet-reload' &&
+      leavesOf(fieldsV1).every((leaf) => RELEASE.some((field) => field.test(leaf)))
+    );
+  if (kind === 'ReplicaSet') return leavesOf(fieldsV1).every((leaf) => BOUND.test(leaf));
+  return (
+    kind === 'Namespace' &&
+    manager === 'kubectl-reload' &&
+    leavesOf(fieldsV1).every((leaf) => FREEZE.includes(leaf))
+  );
+}
+
+/** The second entry is the annotations map itself, if the freeze created it. */
+const FREEZE = ['f:metadata f:annotations f:fleetreload.dev/freeze', 'f:metadata f:annotations .'];
+
+/** What docs/operations/security.md lets the operator change in a pod that it replaces. */
+const RELEASE = [
+  /^f:metadata f:labels f:pod-template-hash$/,
+  /^f:metadata f:annotations (\.|f:cluster-autoscaler\.kubernetes\.io\/safe-to-evict)$/,
+  /^f:metadata f:ownerReferences /,
+];
+
+/** What the operator and the webhook change in the ReplicaSets of a release. */
+const BOUND =
+  /^f:spec f:replicas$|^f:metadata f:labels f:fleetreload\.dev\/bound$|^f:metadata f:annotations f:\S+\/(desired|max)-replicas$/;
+
+function leavesOf(fields: object): readonly string[] {
+  return Object.entries(fields).flatMap(([name, below]: [string, object]) => {
+    const leaves = leavesOf(below);
+    return leaves.length === 0 ? [name] : leaves.map((leaf) => `${name} ${leaf}`);
+  });
+}

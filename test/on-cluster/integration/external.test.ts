@@ -1,0 +1,219 @@
+/** ExternalConfigs on a real API server, with the chart's own account for them: what is copied, and what that account may not write. */
+
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { parseAllDocuments } from 'yaml';
+import type { ExternalConfig } from '../../../crds/external-config.ts';
+import { createExternal } from '../../../external/external.ts';
+import { aSource } from '../../../external/testing/a-shop.ts';
+import { connect, connectAs, type Kube } from '../../../lib/kube/client.ts';
+import { findCredentials } from '../../../lib/kube/transport.ts';
+import { eventually } from '../../support/api-user.ts';
+import { applyDefinitions } from '../../support/definitions.ts';
+import { makeAnew } from '../../support/fleet.ts';
+import { kubectl, onCluster } from '../../support/kubectl.ts';
+import { until } from '../../support/until.ts';
+import { configAt } from '../../../external/copy/poll.ts';
+
+const OWN = 'external-system';
+const SHOP = 'external-shop';
+const NAME = 'external-fleet-reload-external';
+const NEEDED = /^(ServiceAccount|(Cluster)?Role(Binding)?|ValidatingAdmissionPolicy(Binding)?)$/;
+const at = (plural: string, name = '') =>
+  `/api/v1/namespaces/${SHOP}/${plural}${name && `/${name}`}`;
+
+type Stored = {
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
+  readonly data?: Readonly<Record<string, string>>;
+};
+let admin: Kube;
+let program: Kube;
+let installed = '';
+
+before(async () => {
+  await applyDefinitions();
+  await Promise.all([OWN, SHOP].map((name) => makeAnew(name)));
+  installed = await partsOfChart();
+  await kubectl(['apply', '-f', '-'], installed);
+  admin = await connect({ version: 'test' });
+  program = await asProgram();
+  const make = () =>
+    program.create(at('configmaps'), { metadata: { name: 'any' } }, { query: { dryRun: 'All' } });
+  await until('the rules hold', () =>
+    make().then(
+      () => false,
+      (error: Error) => /writes only/.test(error.message),
+    ),
+  );
+});
+after(async () => {
+  await program?.close();
+  await admin?.close();
+  await kubectl(['delete', '-f', '-', '--ignore-not-found'], installed);
+  await kubectl(['delete', 'namespace', OWN, SHOP, '--ignore-not-found', '--wait=false']);
+});
+
+test('a file is copied into a ConfigMap and a Secret, kept while the server is away, and gone with its ExternalConfig', async (t) => {
+  const server = await aSource(t);
+  server.answers((_, to) => to.writeHead(200, { etag: '"v1"' }).end('limit: 5'));
+  const ending = new AbortController();
+  const silent = () => {};
+  const external = createExternal({
+    kube: program,
+    log: { debug: silent, info: silent, warn: silent, error: silent },
+    signal: ending.signal,
+    namespaces: [SHOP],
+    allow: [],
+    // Bypass the address rules, which forbid loopback addresses.
+    locate: async (url) => ({
+      origin: url.origin,
+      headers: { host: url.host },
+      servername: '',
+      mayAsk: () => true,
+    }),
+  });
+  t.after(async () => {
+    ending.abort();
+    await external.stop();
+  });
+
+  const http = { address: server.address, file: 'app.yaml' };
+  await apply('app', { from: { http }, to: { configMap: { name: 'app' } }, refresh: '1s' });
+  await apply('hidden', { from: { http }, to: { secret: { name: 'hidden' } } });
+  await until(
+    'both are ready',
+    async () => (await readyOf('app')) === 'Copied' && (await readyOf('hidden')) === 'Copied',
+  );
+  const made = await admin.get<Stored>(at('configmaps', 'app'));
+  assert.deepEqual(made?.data, { 'app.yaml': 'limit: 5' });
+  assert.equal(made?.metadata.annotations?.['fleetreload.dev/version'], 'v1');
+  assert.deepEqual((await admin.get<Stored>(at('secrets', 'hidden')))?.data, {
+    'app.yaml': Buffer.from('limit: 5').toString('base64'),
+  });
+
+  server.answers((_, to) => to.writeHead(404).end());
+  await until('the status says so', async () => (await readyOf('app')) === 'NotFound');
+  assert.deepEqual((await admin.get<Stored>(at('configmaps', 'app')))?.data, {
+    'app.yaml': 'limit: 5',
+  });
+
+  await admin.remove(configAt(SHOP, 'app'));
+  await until(
+    'the ConfigMap is gone',
+    async () => (await admin.get(at('configmaps', 'app'))) === null,
+  );
+});
+
+test('the account can neither write nor adopt a ConfigMap that no ExternalConfig owns', async () => {
+  await admin.create(at('configmaps'), { metadata: { name: 'theirs' }, data: { a: '1' } });
+  const theirs = await admin.get<{ readonly metadata: object }>(at('configmaps', 'theirs'));
+  const owner = {
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'ExternalConfig',
+    name: 'app',
+    uid: 'made-up',
+    controller: true,
+  };
+  const refusal = /this account writes only ConfigMaps and Secrets of ExternalConfigs/;
+  for (const ownerReferences of [[], [owner]]) {
+    const taken = {
+      ...theirs,
+      metadata: { ...theirs?.metadata, ownerReferences },
+      data: { a: '2' },
+    };
+    await assert.rejects(program.replace(at('configmaps', 'theirs'), taken), refusal);
+  }
+  // Our client omits the details of errors about Secrets.
+  await assert.rejects(
+    program.create(at('secrets'), { metadata: { name: 'new' } }),
+    /denied request/,
+  );
+  const annotations = { 'kubernetes.io/service-account.name': 'default' };
+  const token = {
+    metadata: { name: 'token', ownerReferences: [owner], annotations },
+    type: 'kubernetes.io/service-account-token',
+  };
+  await assert.rejects(program.create(at('secrets'), token), /denied request/);
+  await assert.rejects(program.remove(at('configmaps', 'theirs')), /cannot delete/);
+});
+
+test('its account gets tokens only of the listed ServiceAccount, only for STS, and the API server accepts none of them', async () => {
+  for (const name of ['reader', 'other'])
+    await admin.create(at('serviceaccounts'), { metadata: { name } });
+  const requestToken = (name: string, spec: object) =>
+    program.create<{ readonly status: { readonly token: string } }>(
+      `${at('serviceaccounts', name)}/token`,
+      { spec },
+    );
+  const forSts = { audiences: ['sts.amazonaws.com'], expirationSeconds: 600 };
+  const refusal = /gets only tokens for sts\.amazonaws\.com/;
+  await eventually(() =>
+    assert.rejects(requestToken('reader', { expirationSeconds: 600 }), refusal),
+  );
+  await assert.rejects(requestToken('reader', { ...forSts, expirationSeconds: 3600 }), refusal);
+  await assert.rejects(
+    requestToken('other', forSts),
+    /cannot create resource "serviceaccounts\/token"/,
+  );
+  const { status } = await requestToken('reader', forSts);
+  await assert.rejects(
+    kubectl(['get', '--raw=/api', `--token=${status.token}`]),
+    /must be logged in/,
+  );
+});
+
+async function apply(name: string, spec: object): Promise<void> {
+  const object = {
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'ExternalConfig',
+    metadata: { name, namespace: SHOP },
+    spec,
+  };
+  await kubectl(['apply', '-f', '-'], JSON.stringify(object));
+}
+
+/** The reason of the condition Ready. */
+async function readyOf(name: string): Promise<string | undefined> {
+  return (await admin.get<ExternalConfig>(configAt(SHOP, name)))?.status?.conditions?.[0]?.reason;
+}
+
+/** With a token of its ServiceAccount. */
+async function asProgram(): Promise<Kube> {
+  const found = await findCredentials(undefined, process.env);
+  const path = `/api/v1/namespaces/${OWN}/serviceaccounts/${NAME}/token`;
+  const { status } = await admin.create<{ readonly status: { readonly token: string } }>(path, {
+    spec: { expirationSeconds: 3600 },
+  });
+  const read = async () => {
+    const { tls } = await found.read();
+    return {
+      headers: { authorization: `Bearer ${status.token}` },
+      tls: { ...(tls.ca !== undefined && { ca: tls.ca }) },
+    };
+  };
+  return connectAs({ ...found, read }, { version: 'test' });
+}
+
+async function partsOfChart(): Promise<string> {
+  const values = [
+    '--set',
+    'externalConfig.enabled=true,secrets.enabled=true',
+    '--show-only',
+    'templates/external.yaml',
+  ];
+  const role = `--set-json=externalConfig.awsServiceAccounts=${JSON.stringify([{ namespace: SHOP, name: 'reader' }])}`;
+  const rendered = await onCluster(
+    'helm',
+    'template',
+    'external',
+    'charts/fleet-reload',
+    '-n',
+    OWN,
+    ...values,
+    role,
+  );
+  const items = parseAllDocuments(rendered)
+    .map((document) => document.toJS() as { readonly kind: string } | null)
+    .filter((object) => object !== null && NEEDED.test(object.kind));
+  return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
+}

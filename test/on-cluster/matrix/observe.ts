@@ -1,0 +1,66 @@
+/** Polls one cell. Each poll also sends the orders by which the gate `errors` judges the pods. */
+
+import { get } from 'node:http';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { ask } from '../../support/starting-fleet.ts';
+import type { Stage } from '../../support/story.ts';
+import { type Cell, replicasOf } from './cells.ts';
+
+const ORDERS_PER_POLL = 3;
+
+export type Seen = Awaited<ReturnType<typeof observe>>;
+type State = { readonly running?: object; readonly terminated?: { readonly message?: string } };
+type AppPod = {
+  readonly metadata: { readonly uid: string; readonly deletionTimestamp?: string };
+  readonly status: {
+    readonly podIP?: string;
+    readonly containerStatuses?: readonly { ready: boolean; state: State; lastState: State }[];
+  };
+};
+
+/** Reads the status first, and then asks the pods: what the status claims must be true by then. */
+export async function observe({ namespace, cluster: { kube } }: Stage, cell: Cell) {
+  const name = cell.workload === 'statefulset' ? 'statefulset-web' : 'deployment-web';
+  const policy = await kube.get<ReloadPolicy>(
+    `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies/${name}`,
+  );
+  const { status = {}, metadata } = policy ?? {};
+  const { items } = await kube.list<AppPod>(`/api/v1/namespaces/${namespace}/pods`);
+  const pods = await Promise.all(
+    items.filter((pod) => pod.metadata.deletionTimestamp === undefined).map(askPod),
+  );
+  const ready = status.conditions?.find(({ type }) => type === 'Ready');
+  return {
+    status,
+    pods,
+    replicas: replicasOf(cell),
+    isReady: status.observedGeneration === metadata?.generation && ready?.status === 'True',
+  };
+}
+
+/** `config` is what the app runs, or ran when it ended. */
+async function askPod({
+  metadata: { uid },
+  status: { podIP, containerStatuses: [app] = [] },
+}: AppPod) {
+  const answer = app?.state.running ? await ask(`http://${podIP}:8080/`) : 'failed: not running';
+  if (answer.startsWith('failed:'))
+    return {
+      uid,
+      serves: false,
+      config: (app?.state.terminated ?? app?.lastState.terminated)?.message,
+    };
+  for (let i = 0; i < ORDERS_PER_POLL; i++) sendOrder(`http://${podIP}:8080/orders`);
+  return { uid, serves: app?.ready === true, config: answer };
+}
+
+export function allServe({ pods, replicas }: Seen, value: string): boolean {
+  return pods.length === replicas && pods.every(({ serves, config }) => serves && config === value);
+}
+
+/** Unlike `ask`, this reuses connections: all cells together send hundreds of orders a second. */
+function sendOrder(url: string): void {
+  const request = get(url, { timeout: 2_000 }, (response) => response.resume());
+  request.on('timeout', () => request.destroy());
+  request.on('error', () => {});
+}

@@ -1,0 +1,117 @@
+/** Bad edits of one ConfigMap with four nginx pods. Reloads are counted in nginx's own log. */
+
+import assert from 'node:assert/strict';
+import { counts, each, since } from '../../support/fleet.ts';
+import { kubectl } from '../../support/kubectl.ts';
+import { badPage, nginxFleet, page, slowPoison } from '../../support/nginx-fleet.ts';
+import { storiesOf } from '../../support/story.ts';
+
+const WAVES = [
+  { upTo: 1, bake: '1s' },
+  { upTo: '50%', bake: '1s' },
+  { upTo: '100%', bake: '1s' },
+];
+const story = storiesOf(nginxFleet({ replicas: 4, waves: WAVES, maxUnavailable: '50%' }));
+
+story(
+  'a bad edit reaches one pod, is refused with the observed nginx behavior, and is rolled back',
+  async (fleet) => {
+    const before = fleet.told();
+    const served = new Set<string>();
+    const rollout = (fleet.status().rollout ?? 0) + 1;
+    await fleet.edit(badPage('v3'));
+    await fleet.until('the bad edit is rolled back', async () => {
+      for (const version of Object.values(await fleet.serving())) served.add(version);
+      return fleet.status().rollout === rollout && fleet.status().outcome !== undefined;
+    });
+    const reload = await fleet.ended(rollout);
+    // The canary: once for the candidate, and once for the way back.
+    assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 0, 2]);
+    assert.deepEqual([...served], ['v1']);
+    assert.equal(reload.status?.outcome, 'RolledBack');
+    assert.match(
+      reload.status?.message ?? '',
+      /^web-\S+ refused \S+: nginx master \d+ kept its workers [\d, ]+ for 3s after SIGHUP; back on \S+; its log says: \[emerg\] /,
+    );
+    assert.deepEqual(
+      fleet.status().conditions?.map(({ type, status }) => `${type}=${status}`),
+      ['Ready=False', 'Reconciling=False', 'Stalled=True', 'Protected=True'],
+    );
+  },
+);
+
+story(
+  'quarantine refuses bad content that is applied again, with or without a good edit in between',
+  async (fleet) => {
+    assert.equal((await fleet.rollOut(badPage('v3'))).status?.outcome, 'RolledBack');
+    const before = fleet.told();
+    const rollouts = fleet.status().rollout;
+    for (const [content, phase] of [
+      [badPage('v3'), 'Degraded'],
+      [page('v1'), 'Healthy'],
+      [badPage('v3'), 'Degraded'],
+    ] as const) {
+      const version = await fleet.edit(content, { 'example.com/commit': `${Math.random()}` });
+      await fleet.until(
+        `the edit is seen, and the policy is ${phase}`,
+        (status) =>
+          status.observedSources?.[0]?.resourceVersion === version && status.phase === phase,
+      );
+    }
+    await fleet.quiet(before);
+    assert.equal(fleet.status().rollout, rollouts);
+  },
+);
+
+story(
+  'a config that nginx accepts but that fails during the bake reaches only the canary',
+  async (fleet) => {
+    const before = fleet.told();
+    const rollout = (fleet.status().rollout ?? 0) + 1;
+    await fleet.patch({ waves: [{ upTo: 1, bake: '60s' }, { upTo: '100%' }] });
+    await fleet.edit(slowPoison('v4'));
+    await fleet.until(
+      'the canary bakes',
+      (status) => status.rollout === rollout && status.bakeStartTime !== undefined,
+    );
+    // A freeze must not block the rollback.
+    await kubectl([
+      'annotate',
+      'namespace',
+      fleet.namespace,
+      'fleetreload.dev/freeze=we look into it',
+    ]);
+    const reload = await fleet.ended(rollout);
+    assert.equal(reload.status?.outcome, 'RolledBack');
+    assert.match(reload.status?.message ?? '', /^web-\S+ applied \S+, and is not Ready any more$/);
+    assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 0, 2]);
+    await fleet.serves('v1');
+  },
+);
+
+story(
+  'a freeze holds the fix and the policy says why, until the freeze is lifted',
+  async (fleet) => {
+    assert.equal((await fleet.rollOut(badPage('v4'))).status?.outcome, 'RolledBack');
+    await kubectl([
+      'annotate',
+      'namespace',
+      fleet.namespace,
+      'fleetreload.dev/freeze=we look into it',
+    ]);
+    const before = fleet.told();
+    const rollout = (fleet.status().rollout ?? 0) + 1;
+    await fleet.edit(page('v5'));
+    await fleet.until(
+      'it waits',
+      ({ phase, message }) =>
+        phase === 'Paused' && /is frozen: we look into it/.test(message ?? ''),
+    );
+    await fleet.quiet(before);
+    await kubectl(['annotate', 'namespace', fleet.namespace, 'fleetreload.dev/freeze-']);
+    const reload = await fleet.ended(rollout);
+    assert.equal(reload.status?.outcome, 'Succeeded');
+    assert.deepEqual(since(before, fleet.told()), each(before, 1));
+    await fleet.serves('v5');
+  },
+);

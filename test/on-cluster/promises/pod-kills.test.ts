@@ -1,0 +1,54 @@
+/** Apps that reload when their files are swapped, and report their version over HTTP. */
+
+import assert from 'node:assert/strict';
+import { appConfig, appFleet } from '../../support/app-fleet.ts';
+import {
+  atRest,
+  canaryIsTold,
+  goesBack,
+  killSidecar,
+  succeeds,
+} from '../../support/one-rollout.ts';
+import { storiesOf } from '../../support/story.ts';
+
+const WAVES = '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]';
+const APPS = {
+  replicas: 3,
+  waves: WAVES,
+  maxUnavailable: 1,
+  reloadMs: 1000,
+  source: 'ConfigMap',
+  watches: true,
+} as const;
+const story = storiesOf(appFleet(APPS));
+// The rollout must not race against the kubelet, which restarts the sidecar.
+const storyWithoutDeadline = storiesOf(appFleet({ ...APPS, timeout: '1m' }));
+
+story(
+  'apps that watch their files see one swap each, and every ack is Confirmed',
+  async (fleet) => {
+    const start = await atRest(fleet);
+    await fleet.edit(appConfig('v2'));
+    await succeeds(fleet, start, 'v2');
+    assert.equal(fleet.status().pods?.confirmed, 3);
+  },
+);
+
+story(
+  'a canary that keeps its old config is rolled back and verified, and no other pod is affected',
+  async (fleet) => {
+    const start = await atRest(fleet);
+    const canary = await canaryIsTold(fleet, start, 'v3', { refuse: 'not this one' });
+    await goesBack(fleet, start, canary);
+  },
+);
+
+storyWithoutDeadline(
+  'the sidecar of the canary is killed while its app takes the files: it sees one swap, and the rollout goes on',
+  async (fleet) => {
+    const start = await atRest(fleet);
+    const canary = await canaryIsTold(fleet, start, 'v4');
+    await killSidecar(fleet, canary);
+    await succeeds(fleet, start, 'v4');
+  },
+);

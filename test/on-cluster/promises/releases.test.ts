@@ -1,0 +1,56 @@
+/** What a pipeline sees of a change, and of the way back. */
+
+import assert from 'node:assert/strict';
+import { kubectl } from '../../support/kubectl.ts';
+import { createStartingFleet } from '../../support/starting-fleet.ts';
+import { story } from '../../support/story.ts';
+
+story(
+  'a bad edit with a new checksum reaches one pod, and the Deployment is unfinished until the revert',
+  async ({ namespace, cluster }) => {
+    const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
+    const release = async (version: string) => {
+      await fleet.edit(version);
+      const patch = { spec: { template: { metadata: { annotations: { checksum: version } } } } };
+      await kubectl(['patch', 'deployment/web', '-n', namespace, '-p', JSON.stringify(patch)]);
+    };
+    const finishes = (timeout: string) =>
+      kubectl(['rollout', 'status', 'deployment/web', '-n', namespace, `--timeout=${timeout}`]);
+    await release('bad');
+    await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
+    await fleet.whole(2);
+    assert.deepEqual(await fleet.says(), ['1 1 1', '1 1 1']);
+    const refused = fleet.status().quarantined?.[0]?.revision;
+    const reached = [...fleet.seen().values()].filter(
+      ({ metadata }) => metadata.annotations?.['fleetreload.dev/revision'] === refused,
+    );
+    assert.equal(reached.length, 1);
+    await assert.rejects(finishes('2s'), /timed out/);
+
+    await release('1');
+    await finishes('2m');
+  },
+);
+
+story('a revert waits for no bake and no freeze', async ({ namespace, cluster }) => {
+  const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
+  await fleet.edit('2');
+  await fleet.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
+  await kubectl([
+    'patch',
+    'rp/web',
+    '-n',
+    namespace,
+    '--type=merge',
+    '-p',
+    '{"spec":{"waves":[{"upTo":"100%","bake":"1h"}]}}',
+  ]);
+  await kubectl(['annotate', 'namespace', namespace, 'fleetreload.dev/freeze=an outage']);
+  await fleet.edit('1');
+  await fleet.until(
+    'the revert has passed',
+    ({ rollout, outcome }) => rollout === 2 && outcome === 'Succeeded',
+  );
+  await fleet.whole(2);
+  assert.deepEqual(await fleet.says(), ['1 1 1', '1 1 1']);
+});

@@ -1,0 +1,177 @@
+/** Good edits of one ConfigMap with four nginx pods. Reloads are counted in nginx's own log. */
+
+import assert from 'node:assert/strict';
+import { each, type Fleet } from '../../support/fleet.ts';
+import { kubectl } from '../../support/kubectl.ts';
+import { nginxFleet, page } from '../../support/nginx-fleet.ts';
+import { letsNoRootIn } from '../../support/pod-security.ts';
+import { storiesOf } from '../../support/story.ts';
+
+const WAVES = [
+  { upTo: 1, bake: '1s' },
+  { upTo: '50%', bake: '1s' },
+  { upTo: '100%', bake: '1s' },
+];
+const story = storiesOf(nginxFleet({ replicas: 4, waves: WAVES, maxUnavailable: '50%' }));
+
+story(
+  "new pods are adopted on the source's content without a signal, and the policy is Ready",
+  async (fleet) => {
+    assert.deepEqual(fleet.told(), each(fleet.told(), 0));
+    await fleet.serves('v1');
+    await kubectl([
+      'wait',
+      '-n',
+      fleet.namespace,
+      '--for=condition=Ready',
+      'reloadpolicy/web',
+      '--timeout=30s',
+    ]);
+    assert.equal(fleet.status().rollout, 0);
+  },
+);
+
+story('PodSecurity restricted is enforced where the fleet lives', (fleet) =>
+  letsNoRootIn(fleet.namespace),
+);
+
+story(
+  'a good edit goes through the waves, and every pod is signalled exactly once',
+  async (fleet) => {
+    const reload = await fleet.rollOut(page('v2'));
+    assert.deepEqual(fleet.told(), each(fleet.told(), 1));
+    await fleet.serves('v2');
+    assert.equal(reload.status?.outcome, 'Succeeded');
+    assert.deepEqual(
+      reload.status?.waves?.map(({ upTo, pods }) => [upTo, pods]),
+      [
+        ['1', 1],
+        ['50%', 2],
+        ['100%', 4],
+      ],
+    );
+    assert.equal(fleet.status().stableRevision, reload.spec.revision);
+    await kubectl([
+      'wait',
+      '-n',
+      fleet.namespace,
+      '--for=condition=Ready',
+      'reloadpolicy/web',
+      '--timeout=30s',
+    ]);
+    // One when the policy was adopted; then at most one a wave and two more.
+    const events = await fleet.events();
+    assert.ok(events.length <= 1 + 3 + 2, events.map(({ reason }) => reason).join(' '));
+  },
+);
+
+story('an edit of only the annotations is observed, and signals no pod', async (fleet) => {
+  const before = fleet.told();
+  const { rollout } = fleet.status();
+  const version = await fleet.edit(page('v1'), { 'example.com/commit': 'another' });
+  await fleet.until(
+    'the edit is seen',
+    (status) => status.observedSources?.[0]?.resourceVersion === version,
+  );
+  await fleet.quiet(before);
+  assert.deepEqual([fleet.status().phase, fleet.status().rollout], ['Healthy', rollout]);
+});
+
+story(
+  'a deleted source pauses the policy and leaves the pods alone, and restoring it signals no pod',
+  async (fleet) => {
+    const before = fleet.told();
+    const { rollout } = fleet.status();
+    await kubectl(['delete', 'configmap', 'web-config', '-n', fleet.namespace]);
+    await fleet.until('the policy is Paused', ({ phase }) => phase === 'Paused');
+    assert.match(fleet.status().message ?? '', /ConfigMap web-config is not there/);
+    await fleet.serves('v1');
+
+    await fleet.edit(page('v1'));
+    await fleet.until('the policy is Healthy again', ({ phase }) => phase === 'Healthy');
+    await fleet.quiet(before);
+    assert.equal(fleet.status().rollout, rollout);
+  },
+);
+
+story(
+  'the metrics show two live revisions during the canary wave, and one after the rollout',
+  async (fleet) => {
+    await fleet.patch({
+      waves: [
+        { upTo: 1, bake: '0s' },
+        { upTo: '100%', bake: '0s', approval: 'Required' },
+      ],
+    });
+    await fleet.until(
+      'the metrics have the pods',
+      async () => (await measured(fleet))('config_revisions_running') === 1,
+    );
+    const before = await measured(fleet);
+    assert.deepEqual([before('config_revisions_running'), before('config_skew_seconds')], [1, 0]);
+    const rollout = (fleet.status().rollout ?? 0) + 1;
+    await fleet.edit(page('v6'));
+    await fleet.until(
+      'wave 2 waits for approval',
+      (status) => status.rollout === rollout && status.phase === 'Paused',
+    );
+    await fleet.until(
+      'two revisions are alive',
+      async () => (await measured(fleet))('config_revisions_running') === 2,
+    );
+    const canary = await measured(fleet);
+    assert.equal(canary('policy_phase', 'phase="Paused",outcome=""'), 1);
+    assert.ok(canary('config_skew_seconds') > 0);
+    const pods = (metrics: Measured) =>
+      ['total', 'managed', 'connected', 'applied'].map((it) =>
+        metrics('fleet_members', `state="${it}"`),
+      );
+    assert.deepEqual(pods(canary), [4, 4, 4, 1]);
+    const follower = fleet.operator
+      .pods()
+      .find(({ metadata }) => metadata.name !== fleet.operator.leader().metadata.name);
+    const others = await (await fetch(`http://${follower?.status?.podIP}:9090/metrics`)).text();
+    assert.match(others, /^leader 0$/m);
+    assert.doesNotMatch(
+      others,
+      new RegExp(`^(config_|policy_|fleet_|current_).*"${fleet.namespace}"`, 'm'),
+    );
+
+    await kubectl([
+      'patch',
+      'reload',
+      `web-${rollout}`,
+      '-n',
+      fleet.namespace,
+      '--type=merge',
+      '-p',
+      '{"spec":{"approve":{"wave":2}}}',
+    ]);
+    assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
+    await fleet.until(
+      'one revision is alive',
+      async () => (await measured(fleet))('config_revisions_running') === 1,
+    );
+    const after = await measured(fleet);
+    assert.equal(after('config_skew_seconds'), 0);
+    assert.deepEqual(pods(after), [4, 4, 4, 4]);
+    const succeeded = (metrics: Measured) => metrics('rollouts_total', 'outcome="Succeeded"');
+    assert.deepEqual([succeeded(before) || 0, succeeded(after)], [0, 1]);
+  },
+);
+
+/** Reads a metric of the fleet's policy, selected by any further labels. */
+type Measured = (name: string, labels?: string) => number;
+
+async function measured(fleet: Fleet): Promise<Measured> {
+  const text = await fleet.operator.metrics();
+  return (name, labels) => {
+    const series = `${name}{namespace="${fleet.namespace}",policy="web"${labels === undefined ? '' : `,${labels}`}} `;
+    return Number(
+      text
+        .split('\n')
+        .find((line) => line.startsWith(series))
+        ?.slice(series.length) ?? Number.NaN,
+    );
+  };
+}

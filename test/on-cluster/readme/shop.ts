@@ -1,0 +1,69 @@
+/** The README's namespace: the label, an ordinary Helm chart, and clients that send orders. */
+
+import assert from 'node:assert/strict';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import type { KubeObject } from '../../../lib/kube/client.ts';
+import { isReady, type Pod } from '../../support/containers.ts';
+import { makeUnlabelled } from '../../support/fleet.ts';
+import { kubectl, onCluster } from '../../support/kubectl.ts';
+import { ask } from '../../support/starting-fleet.ts';
+import type { Stage } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+
+type Service = KubeObject & { readonly spec: { readonly clusterIP: string } };
+
+const CHART = `${import.meta.dirname}/chart`;
+/** 20 orders a second give each of five pods the 4 with which `make judge` tests the gate. */
+const ORDER_INTERVAL_MS = 50;
+
+/** Resolves when all four pods are protected. */
+export async function createShop(stage: Stage) {
+  const { namespace, cluster } = stage;
+  const helm = (...args: readonly string[]) => onCluster('helm', ...args, '-n', namespace);
+  await makeUnlabelled(namespace);
+  await helm('install', 'web', CHART, '--wait');
+
+  const policies = await cluster.follow<ReloadPolicy>(
+    `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`,
+  );
+  const status = () => policies.get(`${namespace}/deployment-web`)?.status ?? {};
+  await kubectl(['label', 'namespace', namespace, 'fleetreload.dev/protect=true']);
+  await until('the Deployment has a policy', () => status().stableRevision !== undefined, 60_000);
+  await kubectl(['rollout', 'restart', 'deployment', '-n', namespace]);
+  await kubectl(['rollout', 'status', 'deployment/web', '-n', namespace, '--timeout=2m']);
+  const isProtected = () => {
+    const { pods, phase } = status();
+    return pods?.protected === 4 && pods.total === 4 && phase === 'Healthy';
+  };
+  await until('all pods are protected', isProtected, 60_000);
+
+  const everyPod = new Map<string, Pod>();
+  const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`, (pod) =>
+    everyPod.set(pod.metadata.uid, pod),
+  );
+  const firstChecksum = checksumOf(pods.list()[0]);
+  return {
+    status,
+    helm,
+    upgrade: (value: string) => helm('upgrade', 'web', CHART, '--set', value),
+    readyPods: () => pods.list().filter(isReady),
+    /** All pods that were ever created with another config than the first, also deleted ones. */
+    upgradedPods: () => [...everyPod.values()].filter((pod) => checksumOf(pod) !== firstChecksum),
+    answers: await sendOrders(stage),
+  };
+}
+
+/** Sends orders to the Service until the story ends. The result grows by each answer. */
+async function sendOrders({ namespace, cluster, t }: Stage): Promise<readonly string[]> {
+  const service = await cluster.kube.get<Service>(`/api/v1/namespaces/${namespace}/services/web`);
+  assert.ok(service);
+  const answers: string[] = [];
+  const order = async () => answers.push(await ask(`http://${service.spec.clusterIP}/orders`));
+  const timer = setInterval(() => void order(), ORDER_INTERVAL_MS);
+  t.after(() => clearInterval(timer));
+  return answers;
+}
+
+function checksumOf(pod: Pod | undefined): string | undefined {
+  return pod?.metadata.annotations?.['checksum/config'];
+}

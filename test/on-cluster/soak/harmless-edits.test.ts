@@ -1,0 +1,73 @@
+/** Fifty harmless edits of nginx, under uneven load with a background of errors. The gate `errors` judges each of them, and refuses none. */
+
+import assert from 'node:assert/strict';
+import { suite } from 'node:test';
+import pLimit from 'p-limit';
+import { seeded } from '../../node-only/simulation/random.ts';
+import { createFleet, type Fleet } from '../../support/fleet.ts';
+import { nginxFleet, page } from '../../support/nginx-fleet.ts';
+import { ask } from '../../support/starting-fleet.ts';
+import { story } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
+
+const FLEETS = 10;
+const EDITS = 5;
+const WAVES = [
+  { upTo: 1, bake: '80s' },
+  { upTo: '100%', bake: '1s' },
+];
+const TICK_MS = 100;
+
+const config = (version: string) => page(version, 'location = /fails { return 503; }');
+const NGINX = {
+  ...nginxFleet({ replicas: 3, waves: WAVES, maxUnavailable: 1 }),
+  first: config('v1'),
+};
+/** Thirty pods that start at once starve a small machine. */
+const inTurn = pLimit(1);
+
+suite('harmless edits', { concurrency: FLEETS }, () => {
+  for (let seed = 1; seed <= FLEETS; seed++)
+    story(
+      `fleet ${seed}: ${EDITS} rollouts succeed`,
+      async ({ namespace, cluster, operator, t }) => {
+        const fleet = await inTurn(() => createFleet(namespace, NGINX, cluster, operator));
+        using _ = sendRequests(fleet, seed);
+        for (let edit = 2; edit < 2 + EDITS; edit++) {
+          const before = fleet.statuses().length;
+          const { stableRevision } = fleet.status();
+          await fleet.edit(config(`v${edit}`));
+          const hasEnded = () =>
+            fleet.status().stableRevision !== stableRevision || fleet.status().phase === 'Degraded';
+          await until('the rollout ends', hasEnded, 600_000);
+          assert.equal(fleet.status().outcome, 'Succeeded', fleet.status().message);
+          const gates = fleet
+            .statuses()
+            .slice(before)
+            .flatMap(({ gates = [] }) => gates);
+          const judged = gates.findLast(({ rates }) => rates !== undefined);
+          assert.ok(judged, 'the gate has seen requests');
+          t.diagnostic(`rollout ${fleet.status().rollout}: ${judged.message}`);
+        }
+      },
+    );
+});
+
+/**
+ * Each pod gets 2 to 8 requests a second. 1 % of them fail, and 3 % on one pod. For 20 s of every three minutes half of all requests fail, as in an
+ * outage of a shared database.
+ */
+function sendRequests(fleet: Fleet, seed: number): Disposable {
+  const random = seeded(seed);
+  const pods = fleet.pods().map(({ status }, i) => ({
+    ip: status?.podIP,
+    rate: 2 + random.below(7),
+    failing: i === seed % 3 ? 0.03 : 0.01,
+  }));
+  return setInterval(() => {
+    const isOutage = (Date.now() / 1000 + 17 * seed) % 180 < 20;
+    for (const { ip, rate, failing } of pods)
+      if (random.chance((rate * TICK_MS) / 1000))
+        void ask(`http://${ip}:8080/${random.chance(isOutage ? 0.5 : failing) ? 'fails' : ''}`);
+  }, TICK_MS);
+}

@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { TWIN } from '../../known-failures.ts';
+import { pickChecks } from './checks.ts';
+import { findObstacle, parseOptions } from './options.ts';
+import { REGRESSIONS } from './regressions.ts';
+import { judgeCheck } from './results.ts';
+import { endsWell } from './story/commits.ts';
+import { parseStory } from './story/story.ts';
+
+test('ONLY picks regressions and seeds, and refuses other words', () => {
+  const names = pickChecks('full-quota 7 9-10').map(({ name }) => name);
+  assert.deepEqual(names, ['full-quota', 'seed 7', 'seed 9', 'seed 10']);
+  assert.throws(() => pickChecks('ful-quota'), /is not a story/);
+});
+
+test('each regression ends on good objects', () => {
+  for (const { name, story } of pickChecks('regressions')) assert.ok(endsWell(story), name);
+});
+
+test('each known failure of make twin is a regression, so that each run plays it', () => {
+  for (const { name } of TWIN) assert.ok(name in REGRESSIONS, name);
+});
+
+test('a known race must show in one of its copies', () => {
+  const check = { name: 'race', story: parseStory(':'), copies: 2, isRegression: true };
+  const known = [{ name: 'race', breaks: ['wedge'], fault: '' }];
+  const outcome = (rules: string[]) => ({
+    traceFile: '',
+    faults: rules.map((rule) => ({ rule, message: '' })),
+  });
+  const judge = (...copies: string[][]) => judgeCheck(known, check, copies.map(outcome)).verdict;
+  assert.equal(judge([], ['wedge']).kind, 'known');
+  assert.equal(judge([], []).kind, 'failed');
+  assert.equal(judge(['wedge'], ['blast']).kind, 'failed');
+});
+
+test('a story stops the operator only on a cluster that the run owns', () => {
+  const story = parseStory(': operator=0');
+  assert.equal(findObstacle(story, parseOptions({})), 'it needs OWN_CLUSTER=1');
+  assert.equal(findObstacle(story, parseOptions({ OWN_CLUSTER: '1' })), null);
+});

@@ -1,0 +1,92 @@
+/** Follows the pods of a run, and learns from each app which config it has. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { keyOf } from '../../../../lib/kube/cache.ts';
+import type { Kube } from '../../../../lib/kube/client.ts';
+import type { Cluster } from '../../../support/cluster.ts';
+import { until } from '../../../support/until.ts';
+import type { PodView } from '../judge/view.ts';
+import { beginHistory } from '../story/commits.ts';
+import { parseStory } from '../story/story.ts';
+import { apply, isRefusal, manifest, pathTo } from './api.ts';
+import { podSpec, PORT, RUN_LABEL, SHAM_SCHEDULER } from './manifests.ts';
+import { hasSidecar, isReady, type RawPod, viewPod } from './objects.ts';
+import { endShamPod, runShamPod } from './sham-kubelet.ts';
+
+const POLL_MS = 400;
+
+/** Returns a function that lists the pods of a namespace. The namespace `run` must exist. */
+export async function followApps(
+  { kube, follow, signal }: Cluster,
+  run: string,
+  nodes: readonly string[],
+) {
+  const [good, bad] = await Promise.all([
+    startStandIn(kube, run, 'v0'),
+    startStandIn(kube, run, 'bad'),
+  ]);
+  /** The config of each pod, by uid. */
+  const answers = new Map<string, string>();
+  const onConfigRead = (pod: RawPod, value: string) => answers.set(pod.metadata.uid, value);
+  const store = await follow<RawPod>('/api/v1/pods', (pod) => void tend(pod).catch(reportOutage), {
+    labelSelector: `${RUN_LABEL}=${run}`,
+  });
+
+  function isAlive(pod: RawPod): boolean {
+    const now = store.get(keyOf(pod))?.metadata;
+    return !signal.aborted && now?.uid === pod.metadata.uid && !now.deletionTimestamp;
+  }
+
+  async function tend(pod: RawPod): Promise<void> {
+    if (pod.spec.schedulerName !== SHAM_SCHEDULER) return await askRealPod(pod);
+    if (pod.metadata.deletionTimestamp) return await endShamPod(kube, pod);
+    if (answers.has(pod.metadata.uid)) return;
+    onConfigRead(pod, '?');
+    await runShamPod({ kube, standIns: { good, bad }, nodes, isAlive, onConfigRead }, pod);
+  }
+
+  /** A reload changes no object, so a pod with a sidecar is asked until its next event. */
+  async function askRealPod(pod: RawPod): Promise<void> {
+    if (!isReady(pod) || pod.metadata.deletionTimestamp) return;
+    do {
+      const answer = await fetchConfig(pod).catch(() => null);
+      if (answer !== null) onConfigRead(pod, answer);
+      if (answer !== null && !hasSidecar(pod)) return;
+      await sleep(POLL_MS);
+    } while (!signal.aborted && store.get(keyOf(pod)) === pod);
+  }
+
+  return (namespace: string): readonly PodView[] =>
+    store
+      .list(namespace)
+      .filter(({ metadata }) => !metadata.deletionTimestamp)
+      .map((pod) => viewPod(pod, answers.get(pod.metadata.uid)));
+}
+
+/** A refusal is usual: the pod has just been deleted. */
+function reportOutage(error: unknown): void {
+  if (!isRefusal(error)) console.error(`The sham kubelet failed: ${String(error)}`);
+}
+
+async function fetchConfig({ status }: RawPod): Promise<string> {
+  const signal = AbortSignal.timeout(3_000);
+  return await (await fetch(`http://${status.podIP}:${PORT}/`, { signal })).text();
+}
+
+/** Starts a real pod with that config, and returns its address. */
+async function startStandIn(kube: Kube, run: string, value: string): Promise<string> {
+  const [git] = beginHistory(parseStory(`reads=nothing first=${value} :`));
+  const spec = podSpec(git, { run, namespace: run, isSham: false });
+  const pod = manifest('v1', 'Pod', value, { spec });
+  await apply(kube, manifest('v1', 'ServiceAccount', 'default'), run);
+  await apply(kube, pod, run);
+  let address = '';
+  const hasStarted = async () => {
+    await sleep(POLL_MS);
+    const now = await kube.get<RawPod>(pathTo(pod, run));
+    address = now?.status.podIP ?? '';
+    return now !== null && isReady(now);
+  };
+  await until(`the pod ${run}/${value} is Ready`, hasStarted, 180_000);
+  return address;
+}

@@ -1,0 +1,166 @@
+/** The Kubernetes objects of a commit. */
+
+import { API_VERSION } from '../../../../crds/kind.ts';
+import { type Commit, CONFIG_NAME } from '../story/commits.ts';
+import type { Shape } from '../story/shape.ts';
+import { type Manifest, manifest } from './api.ts';
+import { imageName } from './images.ts';
+
+/** Its value names one run, so that several runs can share a cluster. */
+export const RUN_LABEL = 'twin.test/run';
+/** No scheduler has this name, so no kubelet gets the pod. */
+export const SHAM_SCHEDULER = 'sham';
+export const PORT = 8080;
+
+export type Placement = {
+  readonly run: string;
+  readonly namespace: string;
+  readonly isSham: boolean;
+};
+
+const selector = { matchLabels: { app: 'web' } };
+const rolling = (maxSurge: number | string, maxUnavailable: number) => ({
+  type: 'RollingUpdate',
+  rollingUpdate: { maxSurge, maxUnavailable },
+});
+const UPDATE_STRATEGIES = {
+  default: { type: 'RollingUpdate' },
+  Parallel: { type: 'RollingUpdate' },
+  surge0: rolling(0, 1),
+  surge1: rolling(1, 0),
+  both1: rolling(1, 1),
+  surgeAll: rolling('100%', 0),
+  Recreate: { type: 'Recreate' },
+  OnDelete: { type: 'OnDelete' },
+};
+const BUDGETS = {
+  min1: { minAvailable: 1 },
+  max1: { maxUnavailable: 1 },
+  max0: { maxUnavailable: 0 },
+};
+
+/** The DaemonSet of that namespace runs on the nodes with this label. */
+export function nodeLabel(namespace: string): string {
+  return `twin.test/${namespace}`;
+}
+
+export function configMaps({ reads, configName, value, extra }: Commit): readonly Manifest[] {
+  const maps = [];
+  if (reads !== 'nothing') maps.push(manifest('v1', 'ConfigMap', configName, { data: { value } }));
+  if (extra > 0) maps.push(manifest('v1', 'ConfigMap', 'extra', { data: { EXTRA: `${extra}` } }));
+  return maps;
+}
+
+export function workload(git: Commit, placement: Placement): Manifest {
+  const labels = { ...selector.matchLabels, [RUN_LABEL]: placement.run };
+  const annotations = { 'checksum/config': git.checksum };
+  return manifest('apps/v1', git.kind, 'web', {
+    metadata: { labels },
+    spec: {
+      ...fieldsOfKind(git),
+      revisionHistoryLimit: git.history,
+      minReadySeconds: git.minReady,
+      selector,
+      template: { metadata: { labels, annotations }, spec: podSpec(git, placement) },
+    },
+  });
+}
+
+function fieldsOfKind(git: Commit): object {
+  const strategy = UPDATE_STRATEGIES[git.strategy];
+  // Charts leave the field to the autoscaler. An autoscaler leaves a workload at zero alone.
+  const isAutoscaled = git.hpa > 0 && git.replicas > 0;
+  const replicas = isAutoscaled ? undefined : git.replicas;
+  switch (git.kind) {
+    case 'Deployment':
+      return { replicas, strategy };
+    case 'StatefulSet': {
+      const podManagementPolicy = git.strategy === 'Parallel' ? 'Parallel' : 'OrderedReady';
+      return {
+        replicas,
+        updateStrategy: git.strategy === 'OnDelete' ? strategy : undefined,
+        podManagementPolicy,
+      };
+    }
+    case 'DaemonSet':
+      return { updateStrategy: strategy };
+  }
+}
+
+export function podSpec(git: Commit, { namespace, isSham }: Placement): object {
+  const { reads, configName: name } = git;
+  const env: object[] = [{ name: 'BAD', value: git.bad }];
+  const volumes = [];
+  if (reads === 'nothing') env.push({ name: 'VALUE', value: git.value });
+  if (reads === 'env')
+    env.push({ name: 'VALUE', valueFrom: { configMapKeyRef: { name, key: 'value' } } });
+  if (reads === 'volume') volumes.push({ name: 'config', configMap: { name } });
+  if (git.claim > 0) volumes.push({ name: 'data', persistentVolumeClaim: { claimName: 'data' } });
+  const container = {
+    name: 'web',
+    image: imageName(git.image),
+    env,
+    envFrom: git.extra > 0 ? [{ configMapRef: { name: 'extra' } }] : [],
+    // Without a request, a pod gets too little CPU on a busy machine to answer its probe.
+    resources: { requests: { cpu: '10m' } },
+    readinessProbe: { httpGet: { path: '/', port: PORT }, periodSeconds: 2, timeoutSeconds: 5 },
+    volumeMounts: volumes.map((it) => ({ name: it.name, mountPath: `/${it.name}` })),
+  };
+  return {
+    terminationGracePeriodSeconds: 1,
+    automountServiceAccountToken: false,
+    containers: [container],
+    volumes,
+    // A sham pod can run no sidecar. With its node's DNS, the label adds none.
+    ...(isSham && { schedulerName: SHAM_SCHEDULER, dnsPolicy: 'Default' }),
+    ...(git.kind === 'DaemonSet' && {
+      nodeSelector: { [nodeLabel(namespace)]: 'true' },
+      tolerations: [{ operator: 'Exists' }],
+    }),
+  };
+}
+
+/** The objects beside the workload that both twins have from the start. */
+export function surroundings(shape: Shape): readonly Manifest[] {
+  const { pdb, quota, claim, hpa } = shape;
+  const objects = [];
+  if (pdb !== 'none') {
+    const spec = { selector, ...BUDGETS[pdb] };
+    objects.push(manifest('policy/v1', 'PodDisruptionBudget', 'web', { spec }));
+  }
+  if (claim > 0) {
+    const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } };
+    objects.push(manifest('v1', 'PersistentVolumeClaim', 'data', { spec }));
+  }
+  if (quota > 0)
+    objects.push(manifest('v1', 'ResourceQuota', 'web', { spec: { hard: { pods: quota } } }));
+  if (hpa > 0) objects.push(autoscaler(shape));
+  return objects;
+}
+
+/** The cluster has no metrics, so the autoscaler only keeps the workload within its limits. */
+export function autoscaler({ kind, replicas }: Shape, maxReplicas = replicas + 4): Manifest {
+  const scaleTargetRef = { apiVersion: 'apps/v1', kind, name: 'web' };
+  const spec = { scaleTargetRef, minReplicas: Math.max(1, replicas), maxReplicas };
+  return manifest('autoscaling/v2', 'HorizontalPodAutoscaler', 'web', { spec });
+}
+
+export function reloadClass(name: string, { bad, bake }: Shape): Manifest {
+  const waves = [
+    { upTo: 1, bake: `${bake}s` },
+    { upTo: '100%', bake: '3s' },
+  ];
+  const http = [{ name: 'orders', port: PORT, path: '/orders', interval: '1s' }];
+  const spec = { waves, ...(bad === 'gate' && { gates: { http } }) };
+  return manifest(API_VERSION, 'ReloadClass', name, { spec });
+}
+
+export function writtenPolicy(className: string, { kind, policy }: Shape): Manifest {
+  const reload = {
+    sources: [{ configMap: { name: CONFIG_NAME } }],
+    handle: { http: { port: PORT, path: '/cgi-bin/reload' } },
+  };
+  const delivery = policy === 'sidecar' ? reload : { handle: { restart: {} } };
+  const spec = { targets: { workload: { kind, name: 'web' } }, className, ...delivery };
+  return manifest(API_VERSION, 'ReloadPolicy', 'web', { spec });
+}

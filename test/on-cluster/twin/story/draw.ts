@@ -1,0 +1,103 @@
+/** Draws a random day of an ordinary workload. */
+
+import { type Random, seeded } from '../../../node-only/simulation/random.ts';
+import { beginHistory, type Commit, commitStep, isBad, isGood, isOpen } from './commits.ts';
+import { findConflict, needsRealPods, type Shape, STRATEGIES, USUAL_SHAPE } from './shape.ts';
+import { parseStep, type Story } from './story.ts';
+
+const GAPS = ['', '1', '2', '3', '5', '8', '12', 'rest'];
+
+export function drawStory(seed: number): Story {
+  const random = seeded(seed);
+  const length = 4 + random.below(5);
+  const outageAt = random.chance(0.15) ? random.below(length) : null;
+  let story: Story = { shape: drawShape(random), steps: [] };
+  for (let index = 0; index < length; index++) {
+    const step = drawStep(random, story);
+    const words = index === outageAt ? duringOutage(random, step) : [step];
+    story = append(story, ...words, random.pick(GAPS));
+  }
+  for (const step of listOwedSteps(story)) story = append(story, step, '3');
+  return append(story, drawLastStep(random, findHead(story)));
+}
+
+function append(story: Story, ...words: readonly string[]): Story {
+  return { ...story, steps: [...story.steps, ...words.filter(Boolean).map(parseStep)] };
+}
+
+function findHead(story: Story): Commit {
+  return story.steps.reduce(commitStep, beginHistory(story))[0];
+}
+
+function drawShape(random: Random): Shape {
+  const { pick, chance } = random;
+  const kind = pick([
+    'Deployment',
+    'Deployment',
+    'Deployment',
+    'StatefulSet',
+    'DaemonSet',
+  ] as const);
+  const replicas = pick([1, 1, 2, 2, 3, 3, 4]);
+  const shape: Shape = {
+    ...USUAL_SHAPE,
+    kind,
+    replicas,
+    strategy: pick(['default', ...STRATEGIES[kind]]),
+    policy: chance(0.65) ? 'generated' : pick(['restart', 'sidecar']),
+    history: pick([0, 1, 10, 10]),
+    minReady: pick([0, 0, 3]),
+    pdb: pick(['none', 'none', 'min1', 'max1']),
+    hpa: Number(chance(0.2)),
+    quota: chance(0.15) ? replicas + pick([0, 1]) : 0,
+    claim: Number(chance(0.1)),
+    reads: pick(['env', 'volume']),
+    prune: pick([0, 1]),
+    bad: pick(['crash', 'gate']),
+    // A spare pod shows only in a bake that is longer than the tolerance of the rule `twice`.
+    bake: replicas === 1 ? 15 : USUAL_SHAPE.bake,
+    pods: chance(0.05) ? 'real' : 'sham',
+  };
+  // Kubernetes cannot count the pods that a DaemonSet should have, so this budget allows nothing.
+  const hasUselessBudget = kind === 'DaemonSet' && shape.pdb === 'max1';
+  return hasUselessBudget || findConflict(shape) !== null ? drawShape(random) : shape;
+}
+
+function drawStep({ pick, below }: Random, story: Story): string {
+  const { shape } = story;
+  const commits = ['edit', 'edit', 'release', 'rename', 'release+image', 'rename+image'];
+  const changes = [...commits, ...commits.map((it) => `bad-${it}`), 'release+picky-image'];
+  const usual = ['image', 'restart', 'undo', 'revert', `scale=${1 + below(maxReplicas(shape))}`];
+  const common = [...usual, ...usual, 'bad-image', 'scale=0'];
+  const pod = pick(['oldest', 'newest']);
+  const rare = [`delete=${pod}`, `evict=${pod}`, 'recreate', 'replace'];
+  if (shape.policy === 'generated') rare.push('unlabel');
+  if (shape.kind === 'Deployment') rare.push('pause', 'delete-old-sets');
+  const owed = listOwedSteps(story).map((step) => [step]);
+  return pick(pick([changes, changes, common, common, rare, ...owed, ...owed]));
+}
+
+function maxReplicas(shape: Shape): number {
+  const hasOneNode = shape.kind === 'DaemonSet' && needsRealPods(shape);
+  return hasOneNode ? 1 : Math.min(4, shape.quota || 4);
+}
+
+/** The waits are the same for all seeds, so that their stories can share one outage. */
+function duringOutage({ pick }: Random, step: string): readonly string[] {
+  const part = pick(['operator', 'webhook']);
+  return [`${part}=0`, '3', step, '30', `${part}=2`];
+}
+
+function listOwedSteps(story: Story): readonly string[] {
+  const owed = [];
+  if (isOpen(story.steps, 'pause', 'resume')) owed.push('resume');
+  if (isOpen(story.steps, 'unlabel', 'label')) owed.push('label');
+  if (findHead(story).replicas === 0) owed.push(`scale=${story.shape.replicas}`);
+  return owed;
+}
+
+function drawLastStep({ pick }: Random, head: Commit): string {
+  if (isGood(head)) return 'apply';
+  const fix = pick(['edit', 'release', 'rename']);
+  return pick(['revert', isBad(head.image) ? `${fix}+image` : fix]);
+}
