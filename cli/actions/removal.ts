@@ -28,7 +28,7 @@ import { CHART_LABEL, CRDS, DEPLOYMENTS, LEASES, WEBHOOKS } from '../cluster/ope
 /** Steps with the same description are counted together. A step without `run` is a task for the user. */
 export type RemovalStep = { readonly description: string; readonly run?: () => Promise<unknown> };
 
-type Metadata = KubeObject['metadata'] & { readonly finalizers?: readonly string[] };
+type Metadata = KubeObject['metadata'];
 type Listed = { readonly metadata: Metadata };
 type Named = { readonly name: string };
 type ExternalConfig = Listed & {

@@ -1,6 +1,8 @@
 /** The connection of `kubectl reload` to a cluster, and helpers that many commands use: the user's name and rights, and polling. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { V1SelfSubjectAccessReview, V1SelfSubjectReview } from '@kubernetes/client-node';
+import type { ApiJson } from '../../lib/kube/api-types.ts';
 import { BY_MAX } from '../../crds/rollout.ts';
 import { connectAs, type Kube } from '../../lib/kube/client.ts';
 import { findCredentials, loadKubeconfig, readKubeconfig } from '../../lib/kube/transport.ts';
@@ -58,7 +60,7 @@ const SELF_REVIEWS_PATH = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
 export async function readUserField({ kube }: Cluster): Promise<{ readonly by?: string }> {
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
   const answer = await kube
-    .create<{ status?: { userInfo?: { username?: string } } }>(SELF_REVIEWS_PATH, review, {
+    .create<ApiJson<V1SelfSubjectReview>>(SELF_REVIEWS_PATH, review, {
       query: MANAGER,
     })
     .catch(() => null);
@@ -75,7 +77,7 @@ export async function isAllowed(kube: Kube, resourceAttributes: object): Promise
     kind: 'SelfSubjectAccessReview',
     spec: { resourceAttributes },
   };
-  const { status } = await kube.create<{ status?: { allowed?: boolean } }>(
+  const { status } = await kube.create<ApiJson<V1SelfSubjectAccessReview>>(
     ACCESS_REVIEWS_PATH,
     body,
     { query: MANAGER },

@@ -1,5 +1,7 @@
 /** Collects what an engineer needs after a failure: the app's own error, and the way to take the change back. */
 
+import type { CoreV1Event } from '@kubernetes/client-node';
+import type { ApiJson } from '../../lib/kube/api-types.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type Metadata, pathOf } from '../../lib/kube/client.ts';
@@ -69,10 +71,8 @@ async function readAppLog(
   return failing === undefined ? null : await readFailedLog(kube, failing);
 }
 
-type PodEvent = {
+type PodEvent = ApiJson<Required<Pick<CoreV1Event, 'message' | 'lastTimestamp'>>> & {
   readonly involvedObject: { readonly name: string };
-  readonly message: string;
-  readonly lastTimestamp: string;
 };
 
 /** A pod's status does not have this error. Its Event stays for an hour, also after the pod is gone. */
@@ -135,15 +135,7 @@ export function adviseRevert({
   return `revert the edit that this command shows: ${diff}`;
 }
 
-type ManagedObject = {
-  readonly metadata: Pick<Metadata, 'annotations'> & {
-    readonly managedFields?: readonly {
-      readonly manager?: string;
-      readonly time?: string;
-      readonly fieldsV1?: Readonly<Record<string, object>>;
-    }[];
-  };
-};
+type ManagedObject = { readonly metadata: Pick<Metadata, 'annotations' | 'managedFields'> };
 
 async function readChange(
   cluster: Cluster,

@@ -3,6 +3,14 @@
  * A freeze is an annotation on a Namespace that makes its rollouts wait. A freeze of the operator's namespace applies to all namespaces.
  */
 
+import type {
+  V1Container,
+  V1DeploymentSpec,
+  V1DeploymentStatus,
+  V1ObjectMeta,
+  V1PodSpec,
+} from '@kubernetes/client-node';
+import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { type Metadata, pathOf, NAMESPACES, pathIn } from '../../lib/kube/client.ts';
 import { type Cluster, MANAGER } from './cluster.ts';
@@ -65,22 +73,13 @@ export async function findOperatorNamespace(cluster: Cluster): Promise<string> {
   return operator?.namespace ?? DEFAULT_NAMESPACE;
 }
 
-type Container = {
-  readonly name: string;
-  readonly image?: string;
-  readonly args?: readonly string[];
-};
+type Container = ApiJson<V1Container>;
 export type Deployment = {
-  readonly metadata: {
-    readonly name: string;
-    readonly namespace: string;
-    readonly labels?: Readonly<Record<string, string>>;
+  readonly metadata: ApiFields<V1ObjectMeta, 'labels', 'name' | 'namespace'>;
+  readonly spec: ApiFields<V1DeploymentSpec, 'replicas'> & {
+    readonly template: { readonly spec: ApiJson<V1PodSpec> };
   };
-  readonly spec: {
-    readonly replicas?: number;
-    readonly template: { readonly spec: { readonly containers: readonly Container[] } };
-  };
-  readonly status?: { readonly readyReplicas?: number };
+  readonly status?: ApiJson<V1DeploymentStatus>;
 };
 
 /** Returns null for other Deployments with our labels, such as the webhook. The operator's webhook is searched in `deployments`. */

@@ -1,6 +1,8 @@
 // The checks of `kubectl reload doctor` for the installation. A function such as `leaderMissing` or `crdSkew` returns the problem
 // and its remedy as a sentence, or null if all is well.
 
+import type { V1Lease, V1MutatingWebhook, V1ObjectMeta } from '@kubernetes/client-node';
+import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
 import { pathOf, PODS } from '../../lib/kube/client.ts';
@@ -72,7 +74,7 @@ async function checkCoverage(
     ),
     // A pod keeps its sidecar image until the pod is recreated.
     await runCheck(`pods in ${namespace} have the sidecar that pods get now`, async () =>
-      sidecarSkew((await kube.list<WithImages>(pathOf(PODS, { namespace }))).items, operators),
+      sidecarSkew((await kube.list<RawPod>(pathOf(PODS, { namespace }))).items, operators),
     ),
   ];
 }
@@ -131,15 +133,9 @@ function isIn(namespace: string, namespaces: readonly string[] | null): boolean 
   return namespaces === null || namespaces.includes(namespace);
 }
 
-export type Lease = {
-  readonly spec?: {
-    readonly holderIdentity?: string;
-    readonly renewTime?: string;
-    readonly leaseDurationSeconds?: number;
-  };
-};
+export type Lease = ApiJson<V1Lease>;
 export type Webhooks = {
-  readonly webhooks?: readonly { readonly clientConfig: { readonly caBundle?: string } }[];
+  readonly webhooks?: readonly ApiJson<Pick<V1MutatingWebhook, 'clientConfig'>>[];
 };
 
 export function replicasMissing({ namespace, name, ready, replicas }: Operator): string | null {
@@ -176,13 +172,7 @@ export function webhookMissing(
 const CRD_NAMES = ['reloadpolicies.fleetreload.dev', 'reloads.fleetreload.dev'];
 const VERSION_LABEL = 'app.kubernetes.io/version';
 
-type Labelled = {
-  readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> };
-};
-type Containers = readonly { readonly name: string; readonly image?: string }[];
-type WithImages = RawPod & {
-  readonly spec?: { readonly initContainers?: Containers; readonly containers?: Containers };
-};
+type Labelled = { readonly metadata: ApiFields<V1ObjectMeta, 'labels', 'name'> };
 
 export function versionSkew(
   pluginVersion: string,
@@ -213,7 +203,7 @@ export function crdSkew(found: readonly Labelled[], operators: readonly Operator
 }
 
 export function sidecarSkew(
-  pods: readonly WithImages[],
+  pods: readonly RawPod[],
   operators: readonly Operator[],
 ): string | null {
   const currentImages = operators.flatMap(({ sidecarImage }) => sidecarImage ?? []);

@@ -1,6 +1,8 @@
 /** Checks that NetworkPolicies let the sidecars reach the operator, and prints the rules that are missing. */
 
 import { stringify } from 'yaml';
+import type { V1NetworkPolicyPort } from '@kubernetes/client-node';
+import type { ApiJson } from '../../lib/kube/api-types.ts';
 import { type Labels, pathIn, PODS } from '../../lib/kube/client.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
 import { isSidecar } from '../../lib/kube/pod-marks.ts';
@@ -12,11 +14,7 @@ import { CHART_LABEL, findOperatorNamespace, getNamespace } from '../cluster/ope
 import type { Finding } from './checks.ts';
 
 type Peer = { readonly namespaceSelector?: Selector; readonly podSelector?: Selector };
-type Port = {
-  readonly protocol?: string;
-  readonly port?: number | string;
-  readonly endPort?: number;
-};
+type Port = ApiJson<V1NetworkPolicyPort>;
 export type EgressRule = { readonly to?: readonly Peer[]; readonly ports?: readonly Port[] };
 
 export type NetworkPolicy = {

@@ -3,6 +3,8 @@
  * An object that is in no file is no mistake: it may be in the cluster.
  */
 
+import type { V1ConfigMap, V1Secret } from '@kubernetes/client-node';
+import type { ApiFields } from '../../lib/kube/api-types.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf, withoutHash } from '../../crds/source.ts';
 import { isReplacing, replacesPods } from '../../lib/inject/claim.ts';
@@ -161,14 +163,11 @@ function sourceMistakes(policy: ReloadPolicy, sources: readonly Source[]): reado
 }
 
 /** Any object from a file. The fields are those of a ConfigMap or Secret. */
-type Source = {
-  readonly kind: string;
-  readonly metadata?: { readonly name?: string; readonly namespace?: string };
-  readonly data?: object;
-  readonly stringData?: object;
-  readonly binaryData?: object;
-  readonly immutable?: boolean;
-};
+type Source = ApiFields<
+  V1ConfigMap & V1Secret,
+  'metadata' | 'data' | 'stringData' | 'binaryData' | 'immutable',
+  'kind'
+>;
 
 function templateMistakes(
   template: PodTemplateRef,

@@ -4,6 +4,8 @@
  */
 
 import { z } from 'zod';
+import type { V1ObjectMeta, V1TokenRequestStatus } from '@kubernetes/client-node';
+import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
 import type { Ask } from '../../lib/http/ask.ts';
 import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
@@ -40,12 +42,7 @@ const CREDENTIALS_CACHE_MS = 30 * 60_000;
 const STS_TIMEOUT_MS = 10_000;
 const MAX_ANSWER_BYTES = 64 * 1024;
 
-type ServiceAccount = {
-  readonly metadata: {
-    readonly uid: string;
-    readonly annotations?: Readonly<Record<string, string>>;
-  };
-};
+type ServiceAccount = { readonly metadata: ApiFields<V1ObjectMeta, 'annotations', 'uid'> };
 type Session = { readonly until: number; readonly login: Promise<readonly string[] | Refused> };
 
 /**
@@ -101,10 +98,13 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
   ): Session['login'] {
     const { fromWebToken } = await import('@aws-sdk/credential-provider-web-identity');
     const spec = { audiences: [AUDIENCE], expirationSeconds: TOKEN_LIFETIME_S };
-    const { status } = await kube.create<{ readonly status: { readonly token: string } }>(
-      pathOf(SERVICE_ACCOUNTS, { namespace, name, subresource: 'token' }),
-      { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec },
-    );
+    const { status } = await kube.create<{
+      readonly status: ApiJson<Required<V1TokenRequestStatus>>;
+    }>(pathOf(SERVICE_ACCOUNTS, { namespace, name, subresource: 'token' }), {
+      apiVersion: 'authentication.k8s.io/v1',
+      kind: 'TokenRequest',
+      spec,
+    });
     const requestHandler = { handle: (request: StsRequest) => askSts(request, namespace) };
     const provider = fromWebToken({
       roleArn,

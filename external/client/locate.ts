@@ -5,6 +5,8 @@
 
 import { connect as connectPlain, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import type { V1ServiceSpec } from '@kubernetes/client-node';
+import type { ApiJson } from '../../lib/kube/api-types.ts';
 import {
   assertMayAsk,
   isAllowedAddress,
@@ -77,7 +79,7 @@ function serviceIn(
   return pod === undefined ? { name } : { name, pod };
 }
 
-type Service = { readonly spec: { readonly type?: string; readonly clusterIP?: string } };
+type Service = { readonly spec: ApiJson<V1ServiceSpec> };
 type EndpointSlice = {
   readonly endpoints?: readonly {
     readonly addresses: readonly string[];

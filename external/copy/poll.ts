@@ -5,6 +5,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import pLimit from 'p-limit';
+import type { V1ConfigMap } from '@kubernetes/client-node';
+import type { ApiFields } from '../../lib/kube/api-types.ts';
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import { dataKey } from '../../crds/names.ts';
 import type { InTurn } from '../../lib/http/ask.ts';
@@ -225,11 +227,7 @@ export function configAt(namespace: string, name: string, subresource?: 'status'
 }
 
 /** The ConfigMap or Secret that an ExternalConfig writes, as the API server has it. */
-export type Target = {
-  readonly metadata: KubeObject['metadata'];
-  readonly data?: Readonly<Record<string, string>>;
-  readonly binaryData?: object;
-};
+export type Target = KubeObject & ApiFields<V1ConfigMap, 'data' | 'binaryData'>;
 
 /** Describes the target. `label` is for messages, such as `ConfigMap shop-config`. */
 export function targetOf({ metadata: { namespace }, spec: { to } }: ExternalConfig) {

@@ -1,6 +1,8 @@
 /** The client for the API server, and the paths of its resources. */
 
 import type { Readable } from 'node:stream';
+import type { V1Condition, V1ObjectMeta, V1OwnerReference } from '@kubernetes/client-node';
+import type { ApiFields, ApiJson } from './api-types.ts';
 import {
   type Credentials,
   findCredentials,
@@ -17,24 +19,14 @@ export type { CallOptions, Query } from './transport.ts';
 /** Labels, or annotations. */
 export type Labels = Readonly<Record<string, string>>;
 
-export type OwnerReference = {
-  readonly apiVersion?: string;
-  readonly kind: string;
-  readonly name: string;
-  readonly uid?: string;
-  readonly controller?: boolean;
-};
+export type OwnerReference = ApiFields<
+  V1OwnerReference,
+  'apiVersion' | 'uid' | 'controller',
+  'kind' | 'name'
+>;
 
-/** The metadata that we read. Each field may be absent in a manifest, in a pod template, and in a pod that is being created. */
-export type Metadata = {
-  readonly name?: string | undefined;
-  readonly generateName?: string | undefined;
-  readonly namespace?: string | undefined;
-  readonly generation?: number | undefined;
-  readonly creationTimestamp?: string | undefined;
-  readonly deletionTimestamp?: string | undefined;
-  readonly labels?: Labels | undefined;
-  readonly annotations?: Labels | undefined;
+/** Each field may be absent in a manifest, in a pod template, and in a pod that is being created. */
+export type Metadata = ApiJson<Omit<V1ObjectMeta, 'ownerReferences'>> & {
   readonly ownerReferences?: readonly OwnerReference[] | undefined;
 };
 
@@ -43,9 +35,10 @@ export type KubeObject = {
   readonly metadata: Metadata & Readonly<Record<'name' | 'uid' | 'resourceVersion', string>>;
 };
 
-export type Condition = Readonly<
-  Record<'type' | 'status', string> &
-    Partial<Record<'reason' | 'message' | 'lastTransitionTime', string>>
+export type Condition = ApiFields<
+  V1Condition,
+  'reason' | 'message' | 'lastTransitionTime',
+  'type' | 'status'
 >;
 
 /** The condition of that type, if its status is True. */

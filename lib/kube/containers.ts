@@ -1,8 +1,14 @@
 /** Reads container statuses: when each container started, and why a pod does not run. */
 
+import type {
+  V1ContainerState,
+  V1ContainerStateTerminated,
+  V1ContainerStatus,
+  V1PodStatus,
+} from '@kubernetes/client-node';
+import type { ApiFields, ApiJson } from './api-types.ts';
 import { cut } from '../text/cut.ts';
 import { isSidecar } from './pod-marks.ts';
-import type { Condition } from './client.ts';
 
 export type Container = {
   readonly name: string;
@@ -20,31 +26,21 @@ export type Container = {
 /** More starts change no decision: a policy forgives at most 100 restarts. */
 const MAX_STARTS = 101;
 
-export type ContainerStatus = {
-  readonly name: string;
-  readonly ready?: boolean;
-  readonly user?: { readonly linux?: { readonly uid: number; readonly gid: number } };
-  readonly containerID?: string;
-  readonly restartCount?: number;
-  readonly state?: ContainerState;
-  readonly lastState?: ContainerState;
-};
+export type ContainerStatus = ApiFields<
+  V1ContainerStatus,
+  'ready' | 'user' | 'containerID' | 'restartCount',
+  'name'
+> & { readonly state?: ContainerState; readonly lastState?: ContainerState };
 
 /** A container that waits for a restart has its last start time only in `lastState`. */
-export type ContainerState = {
-  readonly waiting?: { readonly reason?: string; readonly message?: string };
-  readonly running?: { readonly startedAt?: string };
-  readonly terminated?: { readonly exitCode?: number } & Readonly<
-    Partial<Record<'reason' | 'message' | 'startedAt' | 'finishedAt', string>>
-  >;
+export type ContainerState = ApiFields<V1ContainerState, 'waiting' | 'running'> & {
+  readonly terminated?: ApiJson<Partial<V1ContainerStateTerminated>>;
 };
 
-export type PodStatus = {
-  readonly phase?: string;
-  readonly reason?: string;
-  readonly message?: string;
-  readonly podIP?: string;
-  readonly conditions?: readonly Condition[];
+export type PodStatus = ApiFields<
+  V1PodStatus,
+  'phase' | 'reason' | 'message' | 'podIP' | 'conditions'
+> & {
   readonly initContainerStatuses?: readonly ContainerStatus[];
   readonly containerStatuses?: readonly ContainerStatus[];
 };

@@ -1,5 +1,7 @@
 /** What the Jobs of gates and of preflight checks have in common: labels, names, and how a failure is read. */
 
+import type { V1Job } from '@kubernetes/client-node';
+import type { ApiFields } from './api-types.ts';
 import { cut } from '../text/cut.ts';
 import { type Kube, pathOf, PODS, type Condition, type Metadata } from './client.ts';
 import { escaped, firstLine } from '../text/one-line.ts';
@@ -9,9 +11,8 @@ import { shortHash } from './pod-marks.ts';
 import { millis } from '../../crds/duration.ts';
 
 /** What the operator reads of a Job. */
-export type Job = {
+export type Job = ApiFields<V1Job, 'status'> & {
   readonly metadata: Metadata & { readonly uid: string };
-  readonly status?: { readonly conditions?: readonly Condition[] };
 };
 
 export const JOBS = { apiVersion: 'batch/v1', plural: 'jobs' };

@@ -2,6 +2,8 @@
 
 import { randomUUID } from 'node:crypto';
 import pLimit from 'p-limit';
+import type { V1LeaseSpec, V1ObjectMeta } from '@kubernetes/client-node';
+import type { ApiFields, ApiJson } from './api-types.ts';
 import { type Kube, pathOf } from './client.ts';
 import type { Log } from '../process/process.ts';
 import { isKube } from './errors.ts';
@@ -270,21 +272,13 @@ export function isHeld(leadership: Leadership | null): leadership is Leadership 
 
 /** A coordination.k8s.io/v1 Lease. Fields that are not named here are kept as they are. */
 export type Lease = {
-  readonly metadata: {
-    readonly name: string;
-    readonly namespace?: string;
-    readonly resourceVersion?: string;
-  };
+  readonly metadata: ApiFields<V1ObjectMeta, 'namespace' | 'resourceVersion', 'name'>;
   readonly spec?: LeaseSpec;
 };
 
-export type LeaseSpec = {
-  /** Null or not there: released. */
+export type LeaseSpec = ApiJson<Omit<V1LeaseSpec, 'holderIdentity'>> & {
+  /** Null or absent if the Lease was released. */
   readonly holderIdentity?: string | null;
-  readonly leaseDurationSeconds?: number;
-  readonly acquireTime?: string;
-  readonly renewTime?: string;
-  readonly leaseTransitions?: number;
 };
 
 /** The last change of the Lease that we saw, by our own monotonic clock. The times in the Lease are not used, since clocks differ. */

@@ -1,5 +1,11 @@
 /** LimitRanges, PodDisruptionBudgets and autoscalers: the limits that a namespace sets for its pods. */
 
+import type {
+  V1LimitRangeItem,
+  V1PodDisruptionBudgetStatus,
+  V2HorizontalPodAutoscalerSpec,
+} from '@kubernetes/client-node';
+import type { ApiFields, ApiJson } from './api-types.ts';
 import { cut } from '../text/cut.ts';
 import type { KubeObject } from './client.ts';
 import { MAX_NAME_LENGTH } from './pod-marks.ts';
@@ -20,10 +26,10 @@ export type ContainerBounds = {
 /** What the operator keeps of a LimitRange. */
 export type LimitRange = { readonly namespace: string; readonly bounds: ContainerBounds };
 
-type Quantities = Readonly<Record<string, string | number>>;
-type LimitRangeItem = { readonly type: string } & Readonly<
-  Partial<Record<'min' | 'max' | 'maxLimitRequestRatio', Quantities>>
->;
+/** A quantity may also be written as a number. */
+type Quantities = Readonly<Partial<Record<string, string | number>>>;
+type LimitRangeItem = ApiJson<Pick<V1LimitRangeItem, 'type'>> &
+  Readonly<Partial<Record<'min' | 'max' | 'maxLimitRequestRatio', Quantities>>>;
 export type RawLimitRange = KubeObject & {
   readonly spec?: { readonly limits?: readonly LimitRangeItem[] };
 };
@@ -96,7 +102,10 @@ export type DisruptionBudget = {
 
 export type RawBudget = KubeObject & {
   readonly spec?: { readonly selector?: Selector | null };
-  readonly status?: { readonly disruptionsAllowed?: number; readonly observedGeneration?: number };
+  readonly status?: ApiFields<
+    V1PodDisruptionBudgetStatus,
+    'disruptionsAllowed' | 'observedGeneration'
+  >;
 };
 
 /** The largest selector. Each pod is compared with every budget of its namespace, so that takes time. A policy has the same limit. */
@@ -126,10 +135,7 @@ export function covers(
 }
 
 type RawAutoscaler = KubeObject & {
-  readonly spec?: {
-    readonly maxReplicas?: number;
-    readonly scaleTargetRef?: { readonly kind: string; readonly name: string };
-  };
+  readonly spec?: ApiFields<V2HorizontalPodAutoscalerSpec, 'maxReplicas' | 'scaleTargetRef'>;
 };
 
 /** `scales` is the key of the workload that the autoscaler may give several pods, or null. */

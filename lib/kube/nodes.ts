@@ -1,6 +1,8 @@
 /** Reduces a Node of the API server to the fields that the operator needs. */
 
-import type { Condition, KubeObject, Labels } from './client.ts';
+import type { V1Node } from '@kubernetes/client-node';
+import type { ApiFields } from './api-types.ts';
+import type { KubeObject, Labels } from './client.ts';
 
 export type Node = {
   readonly labels: Labels;
@@ -8,7 +10,7 @@ export type Node = {
   readonly lostAt: number | null;
 };
 
-type RawNode = KubeObject & { readonly status?: { readonly conditions?: readonly Condition[] } };
+type RawNode = KubeObject & ApiFields<V1Node, 'status'>;
 
 export function stripNode({ metadata, status }: RawNode): Node {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');

@@ -1,5 +1,20 @@
-/** The fields of a pod's manifest that we read, and the search for the ConfigMaps and Secrets that a pod refers to. */
+/** The types of a pod's manifest, and the search for the ConfigMaps and Secrets that a pod refers to. */
 
+import type {
+  V1ConfigMapEnvSource,
+  V1ConfigMapProjection,
+  V1Container,
+  V1EnvFromSource,
+  V1EnvVar,
+  V1KeyToPath,
+  V1PodSpec,
+  V1ResourceRequirements,
+  V1SecurityContext,
+  V1Volume,
+  V1VolumeMount,
+  V1VolumeProjection,
+} from '@kubernetes/client-node';
+import type { ApiFields, ApiJson } from './api-types.ts';
 import { SOURCES_MAX } from '../../crds/source.ts';
 import { LIVE_VOLUME_PREFIX, MAX_NAME_LENGTH } from './pod-marks.ts';
 import type { Metadata } from './client.ts';
@@ -7,99 +22,29 @@ import type { Metadata } from './client.ts';
 /** The part of a pod that we read. All other fields are kept as they are. */
 export type PodManifest = { readonly metadata?: Metadata; readonly spec: PodSpec };
 
-export type PodSpec = {
-  readonly restartPolicy?: string | undefined;
-  readonly initContainers?: readonly Container[] | undefined;
-  readonly containers: readonly Container[];
-  readonly volumes?: readonly Volume[] | undefined;
-  readonly securityContext?: User & { readonly fsGroup?: number | undefined };
-  readonly shareProcessNamespace?: boolean | undefined;
-  readonly automountServiceAccountToken?: boolean | undefined;
-  readonly hostPID?: boolean | undefined;
-  readonly hostNetwork?: boolean | undefined;
-  readonly dnsPolicy?: string | undefined;
-  readonly nodeName?: string | undefined;
-  readonly nodeSelector?: Readonly<Record<string, string>> | undefined;
-  readonly os?: { readonly name: string } | undefined;
-  /** The resources of all containers together. */
-  readonly resources?: Resources | undefined;
-};
+export type PodSpec = ApiJson<V1PodSpec>;
 
-export type User = {
-  readonly runAsUser?: number | undefined;
-  readonly runAsGroup?: number | undefined;
-  readonly runAsNonRoot?: boolean | undefined;
-};
+export type User = ApiFields<V1SecurityContext, 'runAsUser' | 'runAsGroup' | 'runAsNonRoot'>;
 
-export type Container = {
-  readonly name: string;
-  readonly image?: string;
-  readonly command?: readonly string[] | undefined;
-  readonly args?: readonly string[] | undefined;
-  readonly restartPolicy?: string | undefined;
-  readonly env?: readonly EnvVar[] | undefined;
-  readonly envFrom?: readonly EnvFrom[] | undefined;
-  readonly ports?:
-    | readonly { readonly name?: string; readonly containerPort: number }[]
-    | undefined;
-  readonly resources?: Resources | undefined;
-  readonly securityContext?: User;
-  readonly startupProbe?: Readonly<
-    Partial<
-      Record<
-        'initialDelaySeconds' | 'periodSeconds' | 'failureThreshold' | 'timeoutSeconds',
-        number
-      >
-    >
-  >;
-  readonly volumeMounts?: readonly Mount[] | undefined;
-};
+export type Container = ApiJson<V1Container>;
 
-type Quantities = { readonly cpu?: string | number; readonly memory?: string | number };
-export type Resources = { readonly requests?: Quantities; readonly limits?: Quantities };
+export type Resources = ApiJson<V1ResourceRequirements>;
 
-export type EnvVar = {
-  readonly name: string;
-  readonly value?: string | undefined;
-  readonly valueFrom?:
-    | { readonly configMapKeyRef?: KeyRef | undefined; readonly secretKeyRef?: KeyRef | undefined }
-    | undefined;
-};
-type Ref = { readonly name?: string; readonly optional?: boolean | undefined };
-type KeyRef = Ref & { readonly key: string };
+export type EnvVar = ApiJson<V1EnvVar>;
+type Ref = ApiJson<V1ConfigMapEnvSource>;
 
-export type EnvFrom = { readonly configMapRef?: Ref; readonly secretRef?: Ref };
+export type EnvFrom = ApiJson<V1EnvFromSource>;
 
-export type Mount = {
-  readonly name: string;
-  readonly mountPath: string;
-  readonly readOnly?: boolean | undefined;
-  readonly subPath?: string | undefined;
-  readonly subPathExpr?: string | undefined;
-};
+export type Mount = ApiJson<V1VolumeMount>;
 
-export type Volume = {
-  readonly name: string;
-  readonly configMap?: ShownKeys & { readonly name?: string; readonly defaultMode?: number };
-  readonly secret?: ShownKeys & { readonly secretName?: string; readonly defaultMode?: number };
-  readonly projected?: { readonly defaultMode?: number; readonly sources?: readonly Projection[] };
-  readonly emptyDir?: { readonly medium?: string; readonly sizeLimit?: string };
-  readonly persistentVolumeClaim?: { readonly readOnly?: boolean };
-};
+export type Volume = ApiJson<V1Volume>;
 
 /** A part of a projected volume. We look at ConfigMaps and Secrets only. */
-export type Projection = {
-  readonly configMap?: ShownKeys & { readonly name?: string };
-  readonly secret?: ShownKeys & { readonly name?: string };
-  readonly serviceAccountToken?: object;
-};
+export type Projection = ApiJson<V1VolumeProjection>;
 
 /** The keys that a volume shows, and their paths. Without `items` it shows all keys under their own names. */
-export type ShownKeys = {
-  readonly items?: readonly Item[] | undefined;
-  readonly optional?: boolean | undefined;
-};
-export type Item = { readonly key: string; readonly path: string; readonly mode?: number };
+export type ShownKeys = ApiFields<V1ConfigMapProjection, 'items' | 'optional'>;
+export type Item = ApiJson<V1KeyToPath>;
 
 export function allContainers({ spec }: PodManifest): readonly Container[] {
   return [...(spec.initContainers ?? []), ...spec.containers];
@@ -230,7 +175,7 @@ function forEachReference(
   const add = (
     place: string,
     configMap: Ref | undefined,
-    secret: (Ref & { readonly secretName?: string }) | undefined,
+    secret: (Ref & { readonly secretName?: string | undefined }) | undefined,
   ) => {
     const secretName = secret?.secretName ?? secret?.name;
     if (configMap?.name !== undefined) visit(`ConfigMap/${configMap.name}`, configMap, place);

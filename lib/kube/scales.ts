@@ -3,6 +3,8 @@
  * If the selector in that subresource selects a pod, the controller recreates the pod. So the operator may replace such pods, one by one.
  */
 
+import type { V1Scale } from '@kubernetes/client-node';
+import type { ApiJson } from './api-types.ts';
 import { createReadCache } from '../limits/limiters.ts';
 import { type Kube, pathOf } from './client.ts';
 import type { Controller, Pod } from './pods.ts';
@@ -12,10 +14,7 @@ import { workloadId } from './workload-id.ts';
 
 export type Scales = ReturnType<typeof createScales>;
 
-type Scale = {
-  readonly spec?: { readonly replicas?: number };
-  readonly status?: { readonly selector?: string };
-};
+type Scale = ApiJson<V1Scale>;
 type Resources = {
   readonly resources?: readonly { readonly name: string; readonly kind: string }[];
 };

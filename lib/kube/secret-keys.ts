@@ -1,5 +1,7 @@
 /** Encodes and decodes Secrets, and reads the tokens, logins and CA certificates that policies name, from Secrets and ConfigMaps. */
 
+import type { V1ConfigMap, V1Secret } from '@kubernetes/client-node';
+import type { ApiFields, ApiJson } from './api-types.ts';
 import type { MountedKey } from '../protocol/protocol.ts';
 import { type Kube, pathOf, SECRETS, type Metadata } from './client.ts';
 import { isKube } from './errors.ts';
@@ -9,10 +11,7 @@ import { Problem } from '../text/problem.ts';
 export const SEND_TO = 'fleetreload.dev/send-to';
 
 type SecretKeyRef = { readonly secret: { readonly name: string; readonly key: string } };
-export type Secret = {
-  readonly metadata: Metadata;
-  readonly data?: Readonly<Record<string, string>>;
-};
+export type Secret = ApiFields<V1Secret, 'data'> & { readonly metadata: Metadata };
 /** The trimmed value, or why it cannot be read. */
 type ValueOrProblem = { readonly value: string } | Problem;
 
@@ -42,9 +41,7 @@ async function readConfigMap(
   key: string,
 ): Promise<ValueOrProblem> {
   const path = pathOf({ apiVersion: 'v1', plural: 'configmaps' }, { namespace, name });
-  const value = (
-    await kube.get<{ readonly data?: Readonly<Record<string, string>> }>(path)
-  )?.data?.[key]?.trim();
+  const value = (await kube.get<ApiJson<V1ConfigMap>>(path))?.data?.[key]?.trim();
   return value === undefined || value === ''
     ? new Problem(`ConfigMap ${name} has no key ${key}: write it there`)
     : { value };

@@ -1,5 +1,15 @@
 /** Reduces workloads and their pod templates (ReplicaSets, ControllerRevisions) to the fields that the operator needs. */
 
+import type {
+  V1DaemonSetStatus,
+  V1DeploymentSpec,
+  V1DeploymentStatus,
+  V1DeploymentStrategy,
+  V1StatefulSetSpec,
+  V1StatefulSetStatus,
+  V1StatefulSetUpdateStrategy,
+} from '@kubernetes/client-node';
+import type { ApiFields, ApiJson } from './api-types.ts';
 import type { Bound, Owner, Template as PlannedTemplate } from '../model/situation.ts';
 import { withoutHash } from '../../crds/source.ts';
 import { cut } from '../text/cut.ts';
@@ -15,13 +25,7 @@ import {
 import { placesIn, type Referring, hasWritableClaim, type Container } from './pod-spec.ts';
 import type { Selector } from './selector.ts';
 import { BOUND_LABEL, parseBound, SET_ANNOTATIONS } from './replica-sets.ts';
-import {
-  type KubeObject,
-  findTrueCondition,
-  type Metadata,
-  type Condition,
-  type Labels,
-} from './client.ts';
+import { type KubeObject, findTrueCondition, type Metadata, type Labels } from './client.ts';
 import { ownsPodsDirectly, type WorkloadId, workloadId } from './workload-id.ts';
 
 /** What the operator keeps of a Deployment, StatefulSet or DaemonSet. */
@@ -87,40 +91,29 @@ const MAX_MESSAGE_LENGTH = 120;
 type IntOrPercent = number | string;
 
 export type RawWorkload = KubeObject & {
-  readonly spec?: {
-    readonly replicas?: number;
-    readonly progressDeadlineSeconds?: number;
-    readonly paused?: boolean;
-    readonly minReadySeconds?: number;
+  readonly spec?: WorkloadSpec;
+  readonly status?: WorkloadStatus;
+};
+
+type WorkloadSpec = ApiFields<
+  V1DeploymentSpec,
+  'replicas' | 'progressDeadlineSeconds' | 'paused' | 'minReadySeconds'
+> &
+  ApiFields<V1StatefulSetSpec, 'ordinals'> & {
     readonly selector?: Selector;
     readonly strategy?: RawStrategy;
     readonly updateStrategy?: RawStrategy;
-    readonly ordinals?: { readonly start?: number };
     readonly template?: PodTemplate;
   };
-  readonly status?: {
-    readonly observedGeneration?: number;
-    readonly replicas?: number;
-    readonly updatedReplicas?: number;
-    readonly availableReplicas?: number;
-    readonly updatedNumberScheduled?: number;
-    readonly numberAvailable?: number;
-    readonly desiredNumberScheduled?: number;
-    readonly numberMisscheduled?: number;
-    readonly currentRevision?: string;
-    readonly updateRevision?: string;
-    readonly conditions?: readonly Condition[];
-  };
-};
 
-type RawStrategy = {
-  readonly type?: string;
-  readonly rollingUpdate?: {
-    readonly maxSurge?: IntOrPercent;
-    readonly maxUnavailable?: IntOrPercent;
-    readonly partition?: number;
-  };
-};
+type WorkloadStatus = ApiJson<V1DeploymentStatus> &
+  ApiFields<V1StatefulSetStatus, 'currentRevision' | 'updateRevision'> &
+  ApiFields<
+    V1DaemonSetStatus,
+    'updatedNumberScheduled' | 'numberAvailable' | 'desiredNumberScheduled' | 'numberMisscheduled'
+  >;
+
+type RawStrategy = ApiJson<V1DeploymentStrategy & V1StatefulSetUpdateStrategy>;
 
 export function stripWorkload(
   kind: WorkloadKind,

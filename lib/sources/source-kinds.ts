@@ -1,6 +1,8 @@
 /** Converts ConfigMaps and Secrets to files and back, and tells whether people edit an object or a controller renews it. */
 
 import { isUtf8 } from 'node:buffer';
+import type { V1ConfigMap, V1Secret } from '@kubernetes/client-node';
+import type { ApiFields } from '../kube/api-types.ts';
 import { MAX_REVISION_FILES } from '../protocol/protocol.ts';
 import type { SourceFile, SourceKind } from './content.ts';
 import { GROUP, CHANGED_BY, COPIER, COPIED_VERSION } from '../../crds/kind.ts';
@@ -14,16 +16,10 @@ type SourceObject = {
   readonly bodyOf: (files: readonly SourceFile[]) => object;
 };
 
-export type SourceData = {
-  readonly metadata: KubeObject['metadata'] & {
-    readonly namespace: string;
-    readonly managedFields?: readonly { readonly manager?: string; readonly time?: string }[];
-  };
-  readonly type?: string;
-  readonly immutable?: boolean;
-  readonly data?: Readonly<Record<string, string>>;
-  readonly binaryData?: Readonly<Record<string, string>>;
-};
+export type SourceData = ApiFields<
+  V1ConfigMap & V1Secret,
+  'type' | 'immutable' | 'data' | 'binaryData'
+> & { readonly metadata: KubeObject['metadata'] & { readonly namespace: string } };
 
 /** The API server lets in an object with 150,000 keys, which would take 100 MB here. */
 export const MAX_KEYS = MAX_REVISION_FILES;

@@ -2,6 +2,8 @@
 
 import { hash } from 'node:crypto';
 import { z } from 'zod';
+import type { V1TokenReview } from '@kubernetes/client-node';
+import type { ApiFields } from '../../lib/kube/api-types.ts';
 import { createBucket, createExpiring } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import type { Counters, Refusal } from './counters.ts';
@@ -141,16 +143,7 @@ export type LinkPod = { readonly uid: string; readonly namespace: string; readon
 /** Asks the API server about a token. An outage throws. */
 export type Review = (token: string) => Promise<AuthResult>;
 
-export type TokenReview = {
-  readonly status?: {
-    readonly authenticated?: boolean;
-    readonly audiences?: readonly string[];
-    readonly user?: {
-      readonly username?: string;
-      readonly extra?: Readonly<Record<string, readonly string[]>>;
-    };
-  };
-};
+export type TokenReview = ApiFields<V1TokenReview, 'status'>;
 
 /** Asks the API server, by a TokenReview for our audience. */
 export function tokenReview(kube: { create<T>(path: string, body: object): Promise<T> }): Review {

@@ -4,6 +4,8 @@
  * The leader also sets up TLS for the admission webhook: its certificate in a Secret, and the bundle in the MutatingWebhookConfiguration.
  */
 
+import type { V1MutatingWebhook } from '@kubernetes/client-node';
+import type { ApiJson } from '../../../lib/kube/api-types.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
 import {
   keepAuthority,
@@ -218,9 +220,7 @@ function isCurrent(texts: SecretTexts, { authority, bundle, token, now }: Expect
 
 /** The fields of a MutatingWebhookConfiguration that are read. */
 export type WebhookConfiguration = KubeObject & {
-  readonly webhooks?: readonly {
-    readonly clientConfig: { readonly caBundle?: string; readonly service?: object };
-  }[];
+  readonly webhooks?: readonly ApiJson<Pick<V1MutatingWebhook, 'clientConfig'>>[];
 };
 
 export type CaBundleOptions = Pick<WebhookKeysOptions, 'isLeading' | 'signal'> & {
