@@ -37,8 +37,8 @@ export type Situation = {
   /** Why no pod may be signalled, in this namespace or in the cluster. Null where nothing is frozen. */
   readonly freeze: string | null;
   readonly window: Window;
-  /** Another policy that reads the same source has the edit first, or refused it. Null where this policy may begin. */
-  readonly turn: { readonly kind: 'begun' | 'refused'; readonly policy: string } | null;
+  /** Another policy that reads the same source is about to begin with the edit, has begun, or refused it. Null where this policy may begin. */
+  readonly turn: { readonly kind: 'claimed' | 'begun' | 'refused'; readonly policy: string } | null;
   readonly departed: readonly DepartedPod[];
   /** The keys or lines of an undone change, if the sources' revision would bring all of that change back. */
   readonly broughtBack?: string | undefined;

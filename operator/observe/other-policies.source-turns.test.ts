@@ -122,7 +122,7 @@ test('one of two concurrent reconciles gets the turn, and loses it if its rollou
   let now = 0;
   const turns = createExpiring<string>(10, () => now);
   assert.equal(ask(AT_REST, { turns }), null);
-  assert.deepEqual(ask(AT_REST, { turns, policyName: 'api' }), { kind: 'begun', policy: 'web' });
+  assert.deepEqual(ask(AT_REST, { turns, policyName: 'api' }), { kind: 'claimed', policy: 'web' });
   assert.equal(ask(AT_REST, { turns }), null, 'it keeps its turn');
   now = 5_000;
   assert.equal(ask(AT_REST, { turns, policyName: 'api', now }), null);

@@ -110,28 +110,33 @@ export function waitForTurn(
     return null;
 
   const reloads = context.reloads.list(namespace);
-  const others = policiesIn(context.policies.list(namespace)).flatMap((it) =>
-    it.metadata.uid === uid ? [] : context.cache.newest(it),
-  );
   const { turns } = context.cache;
   const keys = edited.map(({ kind, name, digest }) => `${kind}/${name}/${digest}`);
   const claimants = keys.flatMap((key) => turns.get(key) ?? []);
-  const describe = (other: ReloadPolicy): OtherPolicy => {
+  const describe = (other: ReloadPolicy): readonly OtherPolicy[] => {
     let kept: ReadonlyMap<string, readonly SourceRef[]> | undefined;
     const sourcesIn = (revision: string) =>
       other.status?.revisions?.find(({ name }) => name === revision)?.sources ??
       (kept ??= keptRevisions(other, reloads)).get(revision);
-    return {
-      name: other.metadata.name,
-      progress: progressOf(other.status) ?? INITIAL_PROGRESS,
-      hasPods: (other.status?.pods?.managed ?? 0) > 0,
-      hasClaimed: claimants.includes(other.metadata.uid),
-      containsEdit: (revision) =>
-        revision !== null &&
-        edited.some((source) => findSource(sourcesIn(revision), source)?.digest === source.digest),
-    };
+    const containsEdit = (revision?: string | null) =>
+      revision != null &&
+      edited.some((source) => findSource(sourcesIn(revision), source)?.digest === source.digest);
+    const { stableRevision, candidateRevision, quarantined = [], pods } = other.status ?? {};
+    const tried = [stableRevision, candidateRevision, ...quarantined.map((it) => it.revision)];
+    const hasClaimed = claimants.includes(other.metadata.uid);
+    // Most policies have not tried the edit, and reading their progress is costly.
+    if (!hasClaimed && !tried.some(containsEdit)) return [];
+
+    const progress = progressOf(other.status) ?? INITIAL_PROGRESS;
+    const hasPods = (pods?.managed ?? 0) > 0;
+    return [{ name: other.metadata.name, progress, hasPods, hasClaimed, containsEdit }];
   };
-  const turn = whoseTurn(others.map(describe), now);
+  // The iterator is lazy, so the search ends at the first policy where the edit has passed.
+  const others = policiesIn(context.policies.list(namespace))
+    .values()
+    .filter(({ metadata }) => metadata.uid !== uid)
+    .flatMap((other) => describe(context.cache.newest(other)));
+  const turn = whoseTurn(others, now);
   if (turn !== null) return turn;
   for (const key of keys) turns.set(key, uid, now + CLAIM_MS);
   return null;

@@ -35,12 +35,17 @@ type EditState =
   | 'away';
 
 /** Returns the policy to wait for, or null if this policy may begin. */
-export function whoseTurn(others: readonly OtherPolicy[], now: Millis): Situation['turn'] {
-  const { passed, refused, begun } = Object.groupBy(others, (other) => editState(other, now));
-  if (passed !== undefined) return null;
-  if (refused?.[0] !== undefined) return { kind: 'refused', policy: refused[0].name };
-  const first = begun?.[0] ?? others.find(({ hasClaimed }) => hasClaimed);
-  return first === undefined ? null : { kind: 'begun', policy: first.name };
+export function whoseTurn(others: Iterable<OtherPolicy>, now: Millis): Situation['turn'] {
+  const first: Partial<Record<EditState | 'claimed', string>> = {};
+  for (const other of others) {
+    const state = editState(other, now);
+    if (state === 'passed') return null;
+    first[state] ??= other.name;
+    if (other.hasClaimed) first.claimed ??= other.name;
+  }
+  if (first.refused !== undefined) return { kind: 'refused', policy: first.refused };
+  if (first.begun !== undefined) return { kind: 'begun', policy: first.begun };
+  return first.claimed === undefined ? null : { kind: 'claimed', policy: first.claimed };
 }
 
 function editState(other: OtherPolicy, now: Millis): EditState {

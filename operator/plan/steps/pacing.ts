@@ -23,10 +23,11 @@ const SUPERSEDE_MS: Millis = 5_000;
  */
 const QUICK_SUPERSEDE_MS: Millis = 500;
 
-/** How often to poll whether another policy has passed the same edit, or still refuses it. */
-const TURN_POLL_MS: Millis = 3_000;
+/** A claim to go first lasts a few seconds, and no event reports its end. */
+const CLAIM_POLL_MS: Millis = 3_000;
 
-const REFUSED_POLL_MS: Millis = 30_000;
+/** The watch reports the other policy's result. This poll finds a turn that has expired. */
+const TURN_POLL_MS: Millis = 30_000;
 
 /** Slows down a burst of edits, or a writer in a loop. */
 export function holdByEditRate(snapshot: Snapshot): Hold | null {
@@ -79,16 +80,12 @@ export function holdOfRenewal(snapshot: Snapshot): Hold | null {
   return holdUntil({ reason: 'RenewalWaits', at: formatTime(at) }, at);
 }
 
-/**
- * Waits for another policy that has the same edit first. No event reports its progress, so this
- * hold polls.
- */
+/** Waits for another policy that has the same edit first. */
 export function holdByOtherPolicy({ turn, harm, now }: Snapshot): Hold | null {
-  // A pod that a person restarts meanwhile would miss the edit, and may never reread its files.
-  const cannotWait = harm !== undefined && turn?.kind === 'begun';
-  if (turn === null || cannotWait) return null;
+  if (turn === null) return null;
   const names = [turn.policy];
-  if (turn.kind === 'begun')
-    return holdUntil({ reason: 'AwaitingTurn', names }, now + TURN_POLL_MS);
-  return holdUntil({ reason: 'RefusedElsewhere', names }, now + REFUSED_POLL_MS);
+  const pollAt = now + (turn.kind === 'claimed' ? CLAIM_POLL_MS : TURN_POLL_MS);
+  if (turn.kind === 'refused') return holdUntil({ reason: 'RefusedElsewhere', names }, pollAt);
+  // A pod that a person restarts meanwhile would miss the edit, and may never reread its files.
+  return harm === undefined ? holdUntil({ reason: 'AwaitingTurn', names }, pollAt) : null;
 }

@@ -27,3 +27,17 @@ test('an edit with an unknown time skips the quiet period', () => {
   fleet.source = { kind: 'present', revision: 'r2' };
   assert.equal(plan({ ...fleet.situation(), edited: null }).progress.candidate, 'r2');
 });
+
+for (const [kind, pollMs] of [
+  ['claimed', 3_000],
+  ['begun', 30_000],
+  ['refused', 30_000],
+] as const)
+  test(`an edit that another policy has ${kind} waits, and polls after ${pollMs} ms`, () => {
+    const fleet = aFleet(3);
+    fleet.reconcile();
+    fleet.now += 60_000;
+    fleet.source = { kind: 'present', revision: 'r2' };
+    const { progress, wakeAt } = plan({ ...fleet.situation(), turn: { kind, policy: 'api' } });
+    assert.deepEqual([progress.candidate, wakeAt], [null, fleet.now + pollMs]);
+  });

@@ -2,7 +2,7 @@
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy, withoutHash } from '../../../crds/source.ts';
-import { hasRefusedEdit } from '../../../lib/inject/claim.ts';
+import { hasReason, hasRefusedEdit } from '../../../lib/inject/claim.ts';
 import { type Change, keyOf } from '../../../lib/kube/cache.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { selects } from '../../../lib/kube/selector.ts';
@@ -49,6 +49,17 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
       const hasNewStable = policy.status?.stableRevision !== before?.status?.stableRevision;
       return hasNewStable && change.kind !== 'added' ? matching(namespace, hasRefusedEdit) : [];
     },
+    /** Policies that may be waiting for the changed policy's result with an edit of a shared source. */
+    awaitingTurn: (change: Change<PolicyEntry>): PolicyKeys => {
+      if (change.kind === 'added') return [];
+      const before = policyIn(change.kind === 'changed' ? change.before : change.object);
+      const after = change.kind === 'changed' ? policyIn(change.object) : undefined;
+      if (before === undefined) return [];
+      if (after !== undefined && !hasNewResult(before, after)) return [];
+
+      const sharesSource = sharesSourceWith(before);
+      return matching(before.metadata.namespace, (it) => hasPendingEdit(it) && sharesSource(it));
+    },
     /** Policies that select at least one of these pods of the namespace. */
     selectingAny: (namespace: string, pods: readonly Pod[]): Iterable<string> => {
       // Pods with the same owner and labels are selected by the same policies.
@@ -92,6 +103,32 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
       return matching(namespace, (policy) => isFollowed(policy) || isAwaited(policy));
     },
   };
+}
+
+/** Whether the change may end the policy's turn: see plan/turns.ts. The start of a rollout does not. */
+function hasNewResult(before: ReloadPolicy, after: ReloadPolicy): boolean {
+  const wasRolling = before.status?.candidateRevision !== undefined;
+  const resultOf = (policy: ReloadPolicy) => {
+    const {
+      stableRevision,
+      candidateRevision,
+      waves,
+      quarantined = [],
+      pods,
+    } = policy.status ?? {};
+    return JSON.stringify([
+      stableRevision,
+      wasRolling && [candidateRevision, waves?.[0]?.passTime, pods?.managed === 0],
+      quarantined.map(({ reason }) => reason),
+      hasReason(policy, 'AwaitingNextStart'),
+    ]);
+  };
+  return resultOf(before) !== resultOf(after);
+}
+
+function hasPendingEdit({ status }: ReloadPolicy): boolean {
+  const { sourceRevision, stableRevision, candidateRevision } = status ?? {};
+  return sourceRevision !== stableRevision && sourceRevision !== candidateRevision;
 }
 
 function sharesSourceWith(policy: ReloadPolicy): (other: ReloadPolicy) => boolean {

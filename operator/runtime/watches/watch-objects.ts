@@ -325,8 +325,11 @@ export function watchObjects({
       const { kind, key, object } = change;
       if (kind !== 'changed' || protectionInputOf(change.before) !== protectionInputOf(object))
         listener.protectionChanged(namespaceOf(key));
-      for (const neighbour of concerned.comparingVerdicts(change))
-        listener.policyTouched(neighbour);
+      const neighbours = [
+        ...concerned.comparingVerdicts(change),
+        ...concerned.awaitingTurn(change),
+      ];
+      for (const neighbour of neighbours) listener.policyTouched(neighbour);
       if (kind === 'removed') return listener.policyGone(key, object.uid);
       if (kind === 'added' || !isSame(targetsOf(change.before), targetsOf(object)))
         listener.policySelects(key);

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
+import { createConcernedPolicies } from './concerned-policies.ts';
+
+const WAITING = { stableRevision: 'r1', sourceRevision: 'r2', pods: { managed: 3 } };
+const ROLLING = { ...WAITING, candidateRevision: 'r2', waves: [{}] };
+
+function anEntry(name: string, status: object, source = 'shared'): PolicyEntry {
+  const spec = { sources: [{ configMap: { name: source } }] };
+  return {
+    kind: 'policy',
+    policy: { metadata: { namespace: 'shop', name }, spec, status },
+  } as never;
+}
+
+const { awaitingTurn } = createConcernedPolicies(() => ({
+  list: () => [
+    anEntry('waiting', WAITING),
+    anEntry('rolling', ROLLING),
+    anEntry('done', { ...WAITING, stableRevision: 'r2' }),
+    anEntry('unrelated', WAITING, 'other'),
+  ],
+}));
+
+function wokenBy(from: object, to: object) {
+  const [before, object] = [anEntry('first', from), anEntry('first', to)];
+  return awaitingTurn({ kind: 'changed', key: 'shop/first', before, object });
+}
+
+const results = {
+  'passes its first wave': { ...ROLLING, waves: [{ passTime: 'now' }] },
+  'refuses the edit': { ...WAITING, quarantined: [{ revision: 'r2', reason: 'PodRefused' }] },
+  'makes the edit stable': { ...WAITING, stableRevision: 'r2' },
+  'loses its pods': { ...ROLLING, pods: { managed: 0 } },
+  'waits for the next start of a pod': { ...ROLLING, reasons: [{ reason: 'AwaitingNextStart' }] },
+};
+for (const [what, status] of Object.entries(results))
+  test(`a policy that ${what} wakes only the policies that wait for the same source`, () =>
+    assert.deepEqual(wokenBy(ROLLING, status), ['shop/waiting']));
+
+test('a deleted policy wakes the policies that wait for the same source', () => {
+  const object = anEntry('first', ROLLING);
+  assert.deepEqual(awaitingTurn({ kind: 'removed', key: 'shop/first', object }), ['shop/waiting']);
+});
+
+test('a policy that starts a rollout or counts its pods wakes no other policy', () => {
+  assert.deepEqual(wokenBy(WAITING, ROLLING), []);
+  assert.deepEqual(wokenBy(ROLLING, { ...ROLLING, pods: { managed: 4 } }), []);
+});
