@@ -2,6 +2,7 @@
 
 import { loadavg } from 'node:os';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { hasReason, hasRefusedEdit } from '../../lib/inject/claim.ts';
 import { pathIn, POLICIES } from '../../lib/kube/client.ts';
 import { PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import { pidOf } from '../../test/support/containers.ts';
@@ -19,6 +20,7 @@ import { operatorsRequests } from './operator.ts';
 const SIZES = (process.env.SHARED_SIZES ?? '1 25 100').split(' ').map(Number);
 const REPLICAS = 3;
 const RUN = 'shared';
+const BAD_PODS = 'pods that got a bad edit';
 
 type Site = BenchCluster & {
   readonly leaderPid: number;
@@ -36,10 +38,13 @@ export async function sharedBench(cluster: BenchCluster): Promise<Findings> {
 
   const measured = new Map<string, readonly Figure[]>();
   for (const size of SIZES) measured.set(`${size} workloads`, await measure(site, size));
-  const description = `Deployments of ${REPLICAS} pods with the default class, and one good edit.`;
+  const description = `Deployments of ${REPLICAS} pods with the default class, a good edit, and an edit that crashes the app.`;
+  const hasSpread = [...measured.values()]
+    .flat()
+    .some(([what, , value]) => what === BAD_PODS && value > 1);
   return {
     tables: [{ title: 'A shared ConfigMap', description, ...bySize(measured) }],
-    broken: [],
+    broken: hasSpread ? ['a bad edit reached more than one canary'] : [],
   };
 }
 
@@ -65,12 +70,20 @@ async function measure(site: Site, size: number): Promise<readonly Figure[]> {
   const before = { requests: countRequests(), cpuMs: cpuMsOf(leaderPid), at: performance.now() };
   await write('v1');
   await waitUntil(`${namespace} has the edit`, () => isStable('v1'));
-  return [
+  const figures: Figure[] = [
     ['until all have the edit, s', 'twice that of one', (performance.now() - before.at) / 1000],
     ['CPU for each workload, ms', 'no growth', (cpuMsOf(leaderPid) - before.cpuMs) / size],
     ['requests for each workload', 'no growth', (countRequests() - before.requests) / size],
     ['load average', '', loadavg()[0] ?? 0],
   ];
+
+  const badPods = new Set<string>();
+  await write('bad');
+  await waitUntil(`${namespace} has refused the bad edit`, () => {
+    for (const { uid, value } of listPods(namespace)) if (value === 'bad') badPods.add(uid);
+    return policies.list().every((it) => hasRefusedEdit(it) || hasReason(it, 'RefusedElsewhere'));
+  });
+  return [...figures, [BAD_PODS, '1', badPods.size]];
 }
 
 async function createNamespace(
@@ -84,7 +97,7 @@ async function createNamespace(
 }
 
 function deployment(namespace: string, name: string): Manifest {
-  const [commit] = beginHistory(parseStory('reads=env :'));
+  const [commit] = beginHistory(parseStory('reads=env bad=crash :'));
   const labels = { app: name, [RUN_LABEL]: RUN };
   const spec = podSpec(commit, { run: RUN, namespace, isSham: true });
   const template = { metadata: { labels }, spec };
