@@ -32,6 +32,8 @@ const SIZES = (process.env.WORKLOADS ?? '500 5000').split(' ').map(Number);
 const WORKLOADS_PER_NAMESPACE = 50;
 const REPLICAS = 10;
 const EDITS = 100;
+/** Edits overlap, because each one waits 2 s for a pod template. */
+const BETWEEN_EDITS_MS = 200;
 const IDLE_MS = 60_000;
 const SYSTEM = 'fleet-reload-system';
 const HASH = '7d4b9c6f58';
@@ -79,22 +81,29 @@ async function measure({ kube, follow }: Cluster, size: number): Promise<readonl
   await untilIdle(leader.pid);
   const scrapedCpuMs = cpuMsOf(leader.pid);
 
-  let onDetached = () => {};
+  /** When the canary of each workload was detached. */
+  const detachedAt = new Map<string | undefined, number>();
+  const onDetached = ({ metadata: { labels = {} } }: KubeObject) => {
+    if (!detachedAt.has(labels['app'])) detachedAt.set(labels['app'], performance.now());
+  };
   const query = { labelSelector: `${TEMPLATE_HASH}=${DETACHED_PREFIX}${HASH}` };
-  const detached = await follow<KubeObject>(pathIn(PODS, null), () => onDetached(), query);
+  const detached = await follow<KubeObject>(pathIn(PODS, null), onDetached, query);
   const edited: string[] = [];
   /** Returns the ms from the API server's answer to the edit until the canary is detached. */
   const edit = async (workload: number) => {
     const path = `/api/v1/namespaces/${namespaceOf(workload)}/configmaps/${nameOf(workload)}`;
-    const acted = new Promise<void>((resolve) => (onDetached = resolve));
     edited.push(path);
     await kube.patch(path, { data: { edited: `${Date.now()}` } }, 'merge');
     const editedAt = performance.now();
-    await acted;
-    return performance.now() - editedAt;
+    await waitUntil(`${path} has a canary`, () => detachedAt.has(nameOf(workload)));
+    return (detachedAt.get(nameOf(workload)) ?? Number.NaN) - editedAt;
   };
-  const editMs: number[] = [];
-  for (let i = 0; i < EDITS; i++) editMs.push(await edit(Math.floor((i * size) / EDITS)));
+  const editMs = await Promise.all(
+    Array.from({ length: EDITS }, async (_, i) => {
+      await sleep(i * BETWEEN_EDITS_MS);
+      return await edit(Math.floor((i * size) / EDITS));
+    }),
+  );
   const [editCpuMs, { peakMb }] = [cpuMsOf(leader.pid) - scrapedCpuMs, memoryOf(leader.pid)];
 
   const standby = await startOperator(kube);
