@@ -19,7 +19,9 @@ export function keepWaiting(
   const hold = currentHold(view);
   const next = queuedRevision(view, hold);
   const reasons = joinReasons(hold?.reasons, waitsFor, next?.reasons);
-  const pace = isHeldBy(reasons) ? 'Held' : 'Moving';
+  // A short hold hides what the rollout was waiting for, so it does not mean that the rollout moves.
+  const staysHeld = view.rollout.pace === 'Held' && hold !== null;
+  const pace = isHeldBy(reasons) || staysHeld ? 'Held' : 'Moving';
   return {
     state: { ...view.state, rollout: { ...view.rollout, pace }, reasons },
     wakeAt: earliest([hold?.until ?? null, until, next?.until ?? null]),
