@@ -5,9 +5,9 @@ import type { TargetPod } from '../../../lib/model/situation.ts';
 import { causeOf } from '../causes.ts';
 import { isActive, type Rollout } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { isCrashing, isFailing } from './pod-health.ts';
+import { isCrashing, isFailing, isYetToServe } from './pod-health.ts';
 import { isOnSuperseded, runsStable } from './pod-revision.ts';
-import { startedPods } from './state.ts';
+import { reloadsInPlace, startedPods } from './state.ts';
 
 /** Pods are sorted by these groups first. */
 const GROUPS = {
@@ -74,7 +74,9 @@ export function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
   if (pod.ready) return false;
   const wasUnhealthy = isActive(rollout) && rollout.unhealthy.includes(pod.name);
   if (isCrashing(pod) || wasUnhealthy) return true;
-  return pod.isBehind === true && isFailing(pod, snapshot);
+  // Any other unready pod may be a standby, which the waves skip.
+  const failsFromItsStart = !reloadsInPlace(pod) && isLate(pod, rollout) && isYetToServe(pod);
+  return (pod.isBehind === true || failsFromItsStart) && isFailing(pod, snapshot);
 }
 
 /**
