@@ -12,6 +12,7 @@ import { runsStable } from '../pods/pod-revision.ts';
 import { isSince } from '../pods/state.ts';
 import { missedItsPin, PIN_RETRY_MS, type Unpinned, unpinnedSince } from '../pods/unpinned.ts';
 import { lastFailure } from '../rollout.ts';
+import { isActive } from '../rollout.ts';
 import { liveRevision, type Snapshot, type View } from '../snapshot.ts';
 
 /**
@@ -67,14 +68,15 @@ export function podToTry(
  * unless failing pods leave no budget for that. Replacing one of those costs no availability.
  */
 export function podToTestWebhook(view: View): readonly TargetPod[] {
-  const { pods, order, now, candidate, rollout } = view;
-  if (candidate === null || rollout.startedAt === null) return [];
+  const { pods, order, now, rollout } = view;
+  if (!isActive(rollout) || rollout.startedAt === null) return [];
   const unpinned = unpinnedSince(pods, rollout.startedAt);
   const due = unpinned === null ? [] : podToTry(unpinned, now);
   const isBlocked = due.some(isServing) && limitReplacements(view, due).length === 0;
   if (!isBlocked || countMissing(view) > 0) return due;
-  // A restart keeps the content, so none of its pods is a canary that has to be judged first.
+  // A canary stays until it is judged. A restart keeps the content, so it has no canaries.
   const isRestart = currentRestart(rollout) !== null;
-  const mayGo = (pod: TargetPod) => isRestart || runsStable(pod, view);
+  const isJudged = rollout.failed !== null || rollout.forgiven > 0;
+  const mayGo = (pod: TargetPod) => isRestart || isJudged || runsStable(pod, view);
   return order.filter((pod) => mayGo(pod) && isFailing(pod, view)).slice(0, 1);
 }

@@ -37,8 +37,8 @@ export function currentHold(snapshot: Snapshot): Hold | null {
   return (
     holdByConflict(snapshot) ??
     holdBySources(snapshot, currentCause(rollout)) ??
-    holdByUnpinnedPods(snapshot) ??
     holdByFailure(snapshot) ??
+    holdByUnpinnedPods(snapshot) ??
     currentStop(snapshot) ??
     holdByNoRoom(snapshot) ??
     holdByNextRevision(snapshot) ??
@@ -96,7 +96,10 @@ function holdByFailure(snapshot: Snapshot): Hold | null {
   if (!isActive(rollout) || rollout.failed === null) return null;
   const failure = recallFailure(state, { ...rollout.candidate, ...rollout.failed });
   const reason = staysOnCandidateAfter(snapshot, rollout.failed) ? 'NoWayBack' : 'AwaitingDecision';
-  return holdIndefinitely(...(currentStop(snapshot)?.reasons ?? []), failure, { reason });
+  // The person also has to know what would hold the rollout after their decision.
+  const { reasons = [], until = null } =
+    holdByUnpinnedPods(snapshot) ?? currentStop(snapshot) ?? {};
+  return { reasons: [...reasons, failure, { reason }], until };
 }
 
 /**
