@@ -64,7 +64,8 @@ export function handleUndecided(view: ActiveView, failure: Failure): StepResult 
     return failWave(view, { ...failure, reason: 'Undecided' });
   const judgedAt = stableRecoveredAt(view) ?? outageDeadline(view);
   if (judgedAt !== null && view.now >= judgedAt) return failWave(view, failure);
-  return keepWaiting(view, {
+  // What gates measure during an outage says nothing about the candidate, so the bake ends.
+  return keepWaiting(withRollout(view, withoutBake(view.rollout)), {
     waitsFor: [{ reason: 'PodsWait', text: failure.message }],
     until: judgedAt,
   });
