@@ -28,6 +28,7 @@ import { renewalRetryAt } from './steps/another-try.ts';
 import { awaitReturn } from './steps/await-return.ts';
 import { planBaseline } from './steps/before-and-after.ts';
 import { reportIdle } from './steps/between-rollouts.ts';
+import { isCompleteAndOvertaken } from './steps/early-success.ts';
 import { followTarget, interruptsRollbackAt } from './steps/follow-target.ts';
 import { currentStop } from './steps/holds.ts';
 import { judgeGates } from './steps/measured-gates.ts';
@@ -35,6 +36,7 @@ import { planMeasurement } from './steps/plan-measurement.ts';
 import { takeRequest } from './steps/requests.ts';
 import { completeLeave } from './steps/restarts.ts';
 import { reconsiderFailure } from './steps/second-try.ts';
+import { succeed } from './steps/succeed.ts';
 import { rollForward } from './steps/wave.ts';
 import { loadState, storeState } from './stored-state.ts';
 import { createView } from './view.ts';
@@ -110,6 +112,10 @@ function advance(view: View): StepResult & Pick<Plan, 'answer'> {
 
   const adopted = adoptForNewWorkload(view);
   if (adopted !== null) return { state: adopted, wakeAt: now, answer: null };
+
+  // After any other step, the drivers would start the old template again. Only an abort wants that.
+  if (hasCandidate(view) && view.actions?.abort == null && isCompleteAndOvertaken(view))
+    return { state: succeed(view), wakeAt: now, answer: null };
 
   const acknowledged = acknowledgeAction(view);
   if (acknowledged !== null) return { state: acknowledged, wakeAt: now, answer: null };

@@ -1,10 +1,11 @@
 /**
  * Three cases in which the next change arrives while the candidate already serves on all pods.
- * supersede.ts then makes the candidate stable before its bake ends. Going back first would replace
+ * The candidate then becomes stable before its bake ends. Going back first would replace
  * every pod, and start old code, for nothing.
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
+import { currentRestart } from '../causes.ts';
 import { countMissing } from '../pods/missing.ts';
 import { isPinnedTo } from '../pods/pod-revision.ts';
 import { mustRunAlone } from '../pods/spare.ts';
@@ -34,7 +35,7 @@ export function isCompleteAndOvertaken(view: ActiveView): boolean {
   const hasMovedOn = waitingReleases(view).some(
     ({ owner, from }) => (isProved || mustRunAlone(owner)) && from.size === 0,
   );
-  if (!hasMovedOn) return false;
+  if (!hasMovedOn || currentRestart(rollout) !== null) return false;
 
   const templates = recordsOfRollout(view).map(({ template }) => template);
   const servesCandidate = (pod: TargetPod) =>

@@ -25,7 +25,7 @@ import type { ActiveView, Release } from '../snapshot.ts';
 import { targetOf } from '../targets.ts';
 import { createView } from '../view.ts';
 import { hasOtherTemplate } from './another-try.ts';
-import { isNearlyDone, isCompleteAndOvertaken, isRolledOutByKubernetes } from './early-success.ts';
+import { isNearlyDone, isRolledOutByKubernetes } from './early-success.ts';
 import { adoptCandidate } from './first-stable.ts';
 import { holdBeforeStart } from './holds.ts';
 import { finishesFirst, hasWorkloadMovedOn } from './next-revision.ts';
@@ -37,7 +37,6 @@ import { succeed } from './succeed.ts';
 /** `live` is the sources' revision. */
 export function followDuringRollout(view: ActiveView, live: Revision): State | null {
   const { state, rollout, stable, candidate, pods } = view;
-  if (isCompleteAndOvertaken(view)) return succeed(view);
   if (isTemplateWithdrawn(view))
     return beginRollback(state, { reason: 'GoingBack', revision: stable ?? '' });
   // The rollout is an undo, and the sources still have what it undoes.
