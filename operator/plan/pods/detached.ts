@@ -3,15 +3,18 @@
  * until its successor is Ready. It ends in one of three ways:
  * - Deleted: enough other pods serve, or it has the candidate and is not Ready.
  * - Evicted: it exceeds the surge, or takes the room that its successor needs.
- * - Reattached: there is no room for a successor, and none is needed now.
+ * - Reattached: there is no room for a successor, and none is needed now. Or a retry needs the pod
+ *   as its canary.
  */
 
 import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import { isGoingBack } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { currentNoRoom } from './no-room.ts';
-import { departsWithCandidate } from './pod-revision.ts';
-import { countBroken, maxUnavailablePods } from './replacement-budget.ts';
+import { isFailing } from './pod-health.ts';
+import { departsWithCandidate, runsStable } from './pod-revision.ts';
+import { countBroken } from './replacement-budget.ts';
+import { maxUnavailablePods } from './shares.ts';
 import { findSpare } from './spare.ts';
 import { byOwner, servingDetached } from './state.ts';
 
@@ -45,7 +48,7 @@ function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPo
     evicted = [],
   } = Object.groupBy(owner.detached, (uid, position) => {
     if (position < replacedCount || isUnreadyCanary(snapshot, uid)) return 'deleted';
-    if (triesLater) return 'reattached';
+    if (triesLater || isCanaryAgain(snapshot, owner, pods, uid)) return 'reattached';
     if (isFull && needsNoSuccessor(snapshot, owner, uid)) return 'reattached';
     return position < inTheWayCount ? 'evicted' : 'kept';
   });
@@ -59,6 +62,24 @@ function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPo
 function isUnreadyCanary(snapshot: Snapshot, uid: Uid): boolean {
   const pod = snapshot.departed.find((it) => it.uid === uid);
   return pod?.state === 'unready' && departsWithCandidate(pod, snapshot);
+}
+
+/**
+ * The pod was on its way back from the candidate, which is now tried again. It fills a slot of the
+ * wave, and would do so for ever if its successor fails on stable.
+ */
+function isCanaryAgain(
+  snapshot: Snapshot,
+  owner: Owner,
+  pods: readonly TargetPod[],
+  uid: Uid,
+): boolean {
+  const pod = servingDetached(snapshot, owner).find((it) => it.uid === uid);
+  if (pod === undefined || pod.isUnpinned || !departsWithCandidate(pod, snapshot)) return false;
+  const hasNewestTemplate = pod.template === owner.templates[0]?.name;
+  return (
+    hasNewestTemplate && pods.some((it) => runsStable(it, snapshot) && isFailing(it, snapshot))
+  );
 }
 
 /** A quota refuses new pods, or no node takes them. */

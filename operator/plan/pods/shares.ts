@@ -1,6 +1,7 @@
 /** Turns a share into a number of pods. A share is a number or a percentage, as in `maxUnavailable`. */
 
-import type { Share } from '../../../lib/model/situation.ts';
+import type { Owner, Share } from '../../../lib/model/situation.ts';
+import type { Snapshot } from '../snapshot.ts';
 
 /** 10% of 25 pods is 3: a wave rounds up, so a canary is never empty. */
 export function countReached(share: Share, podCount: number): number {
@@ -22,4 +23,13 @@ export function allowedFailures(share: Share, podCount: number): number {
 
 function portion(share: `${number}%`, podCount: number): number {
   return (podCount * Number.parseFloat(share)) / 100;
+}
+
+/**
+ * How many pods of the workload may be away at once: as many as the policy and the workload's own
+ * strategy both allow.
+ */
+export function maxUnavailablePods({ policy }: Snapshot, owner: Owner): number {
+  const { unavailable: strategyLimit, wanted } = owner;
+  return Math.min(strategyLimit, allowedUnavailable(policy.maxUnavailable, wanted));
 }

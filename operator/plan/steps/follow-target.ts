@@ -66,12 +66,16 @@ function mayInterruptRollback(view: View, revision: Revision): boolean {
   return hasUntriedTemplate || hasUntriedRenewal || isNextStart(view) || mayCureStable(view);
 }
 
-/** A pod that fails on stable can block a rollback for ever. The waiting edit may be its fix. */
+/** The waiting edit may be the fix for what blocks the rollback. */
 function mayCureStable(view: View): boolean {
+  return pendingEdit(view) !== null && mayRollbackHang(view);
+}
+
+/** A pod that fails on stable can block a rollback for ever, if that needs new pods. */
+export function mayRollbackHang(view: View): boolean {
   // Even where pods reload, those of a release go back by being replaced.
   const needsNewPods = view.driver.replacesPods || view.releases.length > 0;
-  if (!needsNewPods || pendingEdit(view) === null) return false;
-  return view.pods.some((pod) => runsStable(pod, view) && isFailing(pod, view));
+  return needsNewPods && view.pods.some((pod) => runsStable(pod, view) && isFailing(pod, view));
 }
 
 /** When an edit that may cure stable is no longer held, and so interrupts the rollback. Or null. */

@@ -9,7 +9,7 @@ import { waitingReleases } from '../releases/find-releases.ts';
 import { isActive, type State } from '../rollout.ts';
 import { hasCandidate, liveRevision, type View } from '../snapshot.ts';
 import { inServingSpecs } from '../targets.ts';
-import { followTarget } from './follow-target.ts';
+import { followTarget, mayRollbackHang } from './follow-target.ts';
 import { addToQuarantine } from './quarantine.ts';
 import { isChangingTarget, waitsForDecision, whyRefused, whyStopped } from './refuse-request.ts';
 import { failCandidate, rememberUndone } from './roll-back.ts';
@@ -33,8 +33,9 @@ export function takeRequest(view: View): RequestResult {
   if (state.request === reload) return { state: null, answer: accepted };
   if (kind === 'goTo' && isRollbackOvertaken(view))
     return refuse('a newer release came while this undo was waiting');
-  // Pods on their way back to stable have to arrive first.
-  if (rollout.kind === 'Returning' || source.kind === 'unknown') return NO_ANSWER;
+  // Pods on their way back to stable have to arrive first, unless they may never do so.
+  const awaitsRollback = rollout.kind === 'Returning' && !mayRollbackHang(view);
+  if (awaitsRollback || source.kind === 'unknown') return NO_ANSWER;
   const why = whyRefused(view, request);
   if (why !== null) return refuse(why);
   const next = kind === 'retry' ? retry(view, request) : undoTo(view, request);
