@@ -17,7 +17,8 @@ import type { Budget, Owner, Replacement, TargetPod } from '../../../lib/model/s
 import type { Snapshot } from '../snapshot.ts';
 import { isCrashing, isDown, isServing, isYetToServe } from './pod-health.ts';
 import { isOnSuperseded, runsCandidate, runsStable } from './pod-revision.ts';
-import { maxUnavailablePods, replacementBudget } from './replacement-budget.ts';
+import { replacementBudget } from './replacement-budget.ts';
+import { maxUnavailablePods } from './shares.ts';
 import { findSpare } from './spare.ts';
 import { byOwner } from './state.ts';
 

@@ -6,7 +6,8 @@
 import type { Millis, Owner, TargetPod } from '../../../lib/model/situation.ts';
 import { type ActiveRollout, isActive } from '../rollout.ts';
 import type { ActiveSnapshot, Snapshot } from '../snapshot.ts';
-import { findAwaitedSuccessors, maxUnavailablePods } from './replacement-budget.ts';
+import { maxUnavailablePods } from './shares.ts';
+import { findAwaitedSuccessors } from './successors.ts';
 
 /** A cluster autoscaler needs to see a pending pod for a while. */
 const AWAIT_NODE_MS: Millis = 90_000;

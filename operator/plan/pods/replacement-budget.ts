@@ -14,12 +14,14 @@
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
+import { allowedInRelease } from '../releases/reach.ts';
 import type { Rollout } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { isDown, isYetToServe } from './pod-health.ts';
 import { runsStable } from './pod-revision.ts';
-import { allowedUnavailable } from './shares.ts';
+import { allowedUnavailable, maxUnavailablePods } from './shares.ts';
 import { isSince } from './state.ts';
+import { findAwaitedSuccessors } from './successors.ts';
 
 /** `due` lists the serving pods that are waiting to be replaced. */
 export function replacementBudget(
@@ -44,22 +46,17 @@ export function replacementBudget(
  * Counts the Ready pods of ReplicaSets that a release is scaling down. They go as soon as
  * `maxUnavailable` allows it, so a replacement cannot rely on them.
  */
-function countLeaving({ releases, rollout, pods }: Snapshot, { name }: Owner): number {
+function countLeaving(snapshot: Snapshot, { name }: Owner): number {
+  const { releases, rollout, pods } = snapshot;
   const release = releases.find(({ owner }) => owner.name === name);
   if (!release?.driver.keepsOldTemplate || isUnbounded(release, rollout)) return 0;
   const { from, template, stage } = release;
-  const staying = stage === 'open' ? [from.name, template.name] : [from.name];
-  const ready = pods.filter((pod) => pod.owner === name && pod.ready);
-  return ready.filter((pod) => !staying.includes(pod.template ?? '')).length;
-}
-
-/**
- * How many pods of the workload may be away at once: as many as the policy and the workload's own
- * strategy both allow.
- */
-export function maxUnavailablePods({ policy }: Snapshot, owner: Owner): number {
-  const { unavailable: strategyLimit, wanted } = owner;
-  return Math.min(strategyLimit, allowedUnavailable(policy.maxUnavailable, wanted));
+  const offStable = pods.filter(
+    (pod) => pod.owner === name && pod.ready && pod.template !== from.name,
+  );
+  const onNewTemplate = offStable.filter((pod) => pod.template === template.name);
+  const allowed = stage === 'open' ? allowedInRelease(snapshot, release) : 0;
+  return offStable.length - Math.min(onNewTemplate.length, allowed);
 }
 
 /**
@@ -80,20 +77,6 @@ export function countBroken(
   );
   const brokenBefore = broken.length - newlyBroken.length;
   return brokenBefore + countTolerated(snapshot, owner, newlyBroken);
-}
-
-/**
- * The youngest pods are the successors of the detached ones. This order needs only the API server's
- * clock. If the cluster's clocks are behind ours, a successor seems older than the rollout.
- */
-export function findAwaitedSuccessors({ pods }: Snapshot, owner: Owner): readonly TargetPod[] {
-  const createdCount = owner.detached.length - owner.missing;
-  if (createdCount <= 0) return [];
-  return pods
-    .filter((pod) => pod.owner === owner.name)
-    .toSorted((a, b) => b.bornAt - a.bornAt)
-    .slice(0, createdCount)
-    .filter(isYetToServe);
 }
 
 function wasUnreadyBefore({ startedAt }: Rollout, { unreadySince, bornAt }: TargetPod): boolean {

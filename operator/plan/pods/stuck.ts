@@ -6,7 +6,7 @@ import type { Snapshot } from '../snapshot.ts';
 import { exhaustedBudgetName } from './limits.ts';
 import { isDown } from './pod-health.ts';
 import { runsCandidate } from './pod-revision.ts';
-import { maxUnavailablePods } from './replacement-budget.ts';
+import { maxUnavailablePods } from './shares.ts';
 
 type Waiting = {
   /** The messages of pods that wait for something else, such as a node. */
