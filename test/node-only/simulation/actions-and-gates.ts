@@ -217,7 +217,12 @@ export function playActionsAndGates(
     const isMeasured = isBakeMeasured && measured.wave === before.wave;
     // At zero replicas no pod needs protection, and no gate can be measured.
     const needsGate = after.noWaves === null && !isPromoted && fleet.workload.wanted > 0;
-    const endsWave = isForward && opened > 0 && needsGate;
+    // The next template ends the last bake, if an earlier wave has passed and no gate has failed.
+    const isCutShort =
+      isEndedByTemplate(fleet, before, after) &&
+      before.waves.some(({ passedAt }) => passedAt !== null) &&
+      (!isMeasured || isLastResultPass);
+    const endsWave = isForward && opened > 0 && needsGate && !isCutShort;
     // A comparison needs a bake, which a cure skips, and a pod without the candidate.
     // It also needs a canary that serves. A promotion may have forgiven that none does.
     const hasNoCanary =

@@ -8,7 +8,7 @@ import type { Fleet } from '../fleet/index.ts';
 import { isPromoted, isStableBroken } from './broken-stable.ts';
 import type { AssertPromise } from './fleet-report.ts';
 import { templateOfPod } from '../../../operator/observe/observe-workloads.ts';
-import { countReached } from '../../../operator/plan/pods/shares.ts';
+import { allowedUnavailable, countReached } from '../../../operator/plan/pods/shares.ts';
 
 export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
   const textsByUid = () => new Map(fleet.pods.map((pod) => [pod.uid, fleet.textOf(pod)]));
@@ -91,8 +91,7 @@ function trackPredecessors(fleet: Fleet) {
 
 export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => void {
   let before = fleet.serving;
-  /** The rollout in which a pod began to crash, while it still does. */
-  let crashedIn: number | undefined;
+  const checkReloads = trackFailedReloads(fleet, promise);
   return () => {
     const { serving, workload, progress } = fleet;
     const lost = before.filter(({ uid }) => !serving.some((pod) => pod.uid === uid));
@@ -101,14 +100,14 @@ export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => v
       !pod.isDetached &&
       fleet.templates.some(({ name, size }) => name === templateOfPod(pod) && size === 0);
     before = serving.filter((pod) => before.some(({ uid }) => uid === pod.uid) || !isUnwanted(pod));
-    // A promotion skips the bake, so the next pod may reload before the first one has crashed.
-    const crashed = fleet.pods.filter((pod) => !pod.terminating && pod.trouble !== undefined);
-    const excused =
-      isPromoted(fleet) && crashedIn !== progress?.rollout ? crashed.map(({ uid }) => uid) : [];
-    if (crashed.length === 0) crashedIn = undefined;
-    if (crashed.some(({ uid }) => lost.some((pod) => pod.uid === uid)))
-      crashedIn = progress?.rollout;
-    const taken = lost.filter(({ uid }) => !fleet.drained.has(uid) && !excused.includes(uid));
+
+    const crashed = lost.filter((pod) => isCrashing(fleet, pod));
+    const onCandidate = crashed.filter((pod) => fleet.revisionOf(pod) === progress?.candidate);
+    checkReloads(onCandidate);
+
+    // A promotion may make config stable before it crashes. Nothing holds a person's way back (I18).
+    const judgedApart = isPromoted(fleet) || isTakenBack(fleet) ? crashed : onCandidate;
+    const taken = lost.filter((pod) => !fleet.drained.has(pod.uid) && !judgedApart.includes(pod));
     // A reload that goes wrong costs its one pod, whatever the strategy allows.
     const allowed = workload.unavailable + Number(fleet.onlyReloads);
     promise(
@@ -117,4 +116,37 @@ export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => v
       `taken: ${taken.map(({ name }) => name).join(', ')}`,
     );
   };
+}
+
+/**
+ * Returns a check for the Ready pods that have just crashed on the candidate. I1 limits how many stop
+ * being Ready in one rollout. Pods that are starting, or were down before it, do not count.
+ */
+function trackFailedReloads(fleet: Fleet, promise: AssertPromise) {
+  let down: readonly Pod[] = [];
+  let rollout: number | undefined;
+  return (crashed: readonly Pod[]): void => {
+    const { progress, policy, pods } = fleet;
+    const earlier =
+      rollout === progress?.rollout ? down.filter((pod) => isCrashing(fleet, pod)) : [];
+    rollout = progress?.rollout;
+    down = [...earlier, ...crashed];
+    // A promotion skips the bake, so the next pod may reload before the first one has crashed.
+    if (crashed.length === 0 || (isPromoted(fleet) && earlier.length === 0)) return;
+    promise(
+      down.length <= allowedUnavailable(policy.maxUnavailable, pods.length),
+      'reloads make no more pods unavailable than maxUnavailable (I1)',
+      `down: ${down.map(({ name }) => name).join(', ')}`,
+    );
+  };
+}
+
+function isCrashing({ pods }: Fleet, { uid }: Pod): boolean {
+  return pods.some((pod) => pod.uid === uid && !pod.terminating && pod.trouble !== undefined);
+}
+
+/** A person has aborted or undone the last rollout. */
+function isTakenBack({ progress }: Fleet): boolean {
+  const failure = progress?.quarantined.findLast(({ rollout }) => rollout === progress.rollout);
+  return failure?.reason === 'Aborted' || failure?.reason === 'Undone';
 }

@@ -20,19 +20,17 @@ import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
  * - 596283057: a StatefulSet's failed template blocks an undo.
  * - 720000120: an edit crashes the only pod of a template that has passed.
  * - 1065864666: a pod is waiting for its first files when the next template passes.
+ * - 283858786, 720000977: the next template ends the last bake before its gate has a result.
+ * - 730000847, 730001336: a pause arrives together with that template.
+ * - 385418050, 730000030, 730000584, 730001280: a canary reloads while other pods are not Ready.
+ * - 596282612: an abort sends the last serving pod back to a stable revision that crashes.
+ * - 730000055: a ReplicaSet has to shrink while another pod is due.
  */
 const REGRESSIONS = [
-  100000, 100005, 100017, 100041, 100179, 9120091, 596283057, 720000120, 1065864666,
+  100000, 100005, 100017, 100041, 100179, 9120091, 596283057, 720000120, 1065864666, 283858786,
+  385418050, 596282612, 720000977, 730000030, 730000055, 730000584, 730000847, 730001280, 730001336,
 ];
-/** These still fail: see test/known-failures.ts. */
-const KNOWN_FAILURES = [
-  283858786, 385418050, 596282612, 720000977, 730000030, 730000055, 730000584, 730000847, 730001280,
-  730001336,
-];
-const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24), [
-  ...REGRESSIONS,
-  ...KNOWN_FAILURES,
-]);
+const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'releases', variant, seeds });
 
 const HAPPENINGS = [

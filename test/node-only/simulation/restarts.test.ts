@@ -65,14 +65,17 @@ const WAVES = [
  * - 70024: a policy without a status adopted an edit on which no pod was ever Ready.
  * - 70041: failing pods blocked the replacement that tests whether the webhook is back.
  * - 9101022, 9120009: a retry began beside a detached canary that was not Ready.
+ * - 9100122, 740000775: stable is broken, and only a fix ends the rollback or the renewal.
+ * - 740000014: a StatefulSet grows to 20 slow pods.
+ * - 740000015: an edit with a renewal waited for approval, and the status changed in each reconcile.
+ * - 740000315, 740000788: a failing pod blocked the rollout after an outage of the webhook.
+ * - 740000479: a gate was measured during an outage of all pods.
  */
-const REGRESSIONS = [66, 95, 70023, 70024, 70041, 9101022, 9120009];
-/** These still fail: see test/known-failures.ts. */
-const KNOWN_FAILURES = [9100122, 740000014, 740000015, 740000315, 740000479, 740000775, 740000788];
-const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), [
-  ...REGRESSIONS,
-  ...KNOWN_FAILURES,
-]);
+const REGRESSIONS = [
+  66, 95, 70023, 70024, 70041, 9101022, 9120009, 9100122, 740000014, 740000015, 740000315,
+  740000479, 740000775, 740000788,
+];
+const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
 
 for (const kind of KINDS)
@@ -351,7 +354,9 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     await settle(fleet);
   }
   // Bad config can become stable at zero replicas. A renewal is then tried again until it is mended.
-  if (isStableBroken(fleet) && !haveAllLastSecret(fleet)) {
+  // A rollback to it keeps the last pods that serve, and asks for a fix.
+  const isRenewalDue = fleet.contents.get(fleet.progress?.stable ?? '')?.secret !== fleet.secret;
+  if (isStableBroken(fleet) && (isRenewalDue || fleet.message.includes('or for a fix'))) {
     gateResult = 'pass';
     actions?.calmDown(gateResult);
     Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
@@ -395,7 +400,10 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   fleet.text = 'good at last';
   const hasReachedAll = () =>
     fleet.with(fleet.text) === fleet.workload.wanted && haveAllLastSecret(fleet);
-  await fleet.runs(900, () => fleet.progress?.outcome !== null && hasReachedAll());
+  await fleet.runs(
+    900 * sizeFactor(fleet),
+    () => fleet.progress?.outcome !== null && hasReachedAll(),
+  );
   promise(hasReachedAll(), 'in a calm fleet a good edit reaches all, with the last Secret');
 }
 
@@ -420,10 +428,15 @@ function seemsToStartLate({ cluster, app, policy }: Fleet): boolean {
 /** Longer than any pod needs to start, and than any clock is ahead. */
 const QUIET_MS = 60_000;
 
+/** The time limits are for 8 pods. The autoscaler may add more, which go one at a time. */
+function sizeFactor({ workload }: Fleet): number {
+  return Math.max(1, workload.wanted / 8);
+}
+
 /** Plays until nothing happens any more: no change for a minute, and no timer of the planner. */
 async function settle(fleet: Fleet): Promise<void> {
   const startedAt = fleet.now;
-  await fleet.runs(1_200, () => {
+  await fleet.runs(1_200 * sizeFactor(fleet), () => {
     const changedAt = Math.max(startedAt, fleet.told.at(-1)?.at ?? 0);
     return fleet.now > changedAt + QUIET_MS && fleet.last?.wakeAt === null;
   });
