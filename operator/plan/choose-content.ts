@@ -34,7 +34,19 @@ export type ContentChoice = {
   readonly now: Millis;
 };
 
-/** `spent`: nothing rolls out, because the edit has failed too often with earlier Secrets. */
+/**
+ * The first matching row wins. Content that is in quarantine does not roll out when it is returned
+ * here. The planner only reports it, and steps/another-try.ts may try it again.
+ *
+ * | The sources have                                      | Result                     |
+ * | ----------------------------------------------------- | -------------------------- |
+ * | an edit and a Secret that must not be split           | `live`                     |
+ * | a renewal that has not failed                         | `renewal`                  |
+ * | an edit that is untried with this Secret, and may try | `live`                     |
+ * | a renewal that has failed, and no second try is due   | `renewal`, in quarantine   |
+ * | an edit that has failed with this Secret              | `live`, in quarantine      |
+ * | an edit that has used up its tries with older Secrets | `spent`: nothing rolls out |
+ */
 export function chooseContent(choice: ContentChoice): 'renewal' | 'live' | 'spent' {
   const { live, stable, failed } = choice;
   const tries = failed.filter(({ written }) => written === live.written);
@@ -51,7 +63,8 @@ export function chooseContent(choice: ContentChoice): 'renewal' | 'live' | 'spen
   const awaitsSecondTry = liveFailure?.reason === 'Suspected';
   // All has failed. The planner gets the refused renewal, which it tries again if stable breaks.
   if (isRenewed && !awaitsSecondTry) return 'renewal';
-  return liveFailure === undefined ? 'spent' : 'live';
+  const isLiveInQuarantine = liveFailure !== undefined;
+  return isLiveInQuarantine ? 'live' : 'spent';
 }
 
 /** Whether the edit and the Secret must not be split. */

@@ -39,7 +39,8 @@ export function nextRenewalAt(snapshot: Snapshot): Millis | null {
   const { state, rollout, driver, policy } = snapshot;
   const { renewedAt } = state;
   if (renewedAt === null || !driver.replacesPods) return null;
-  // The sources may have gone back, so the rollout of an edit must not go on meanwhile.
+  // An edit is rolling out, a Secret is renewed, and then the edit is reverted. The sources now look
+  // like a mere renewal. If that waited, the reverted edit would go on to all pods.
   const endsOtherRollout = isActive(rollout) && !currentCause(rollout).renews;
   if (joinsRunningRenewal(snapshot) || endsOtherRollout) return null;
   if (holdsUntriedEdit(snapshot) || cannotWait(snapshot)) return null;
@@ -56,7 +57,7 @@ function holdsUntriedEdit({ source, rollout }: Snapshot): boolean {
   return source.kind === 'present' && source.hidesEdit === 'untried' && !isActive(rollout);
 }
 
-/** The renewal may be the fix for pods that fail, or a restart may be waiting for it. */
+/** The renewal may be the fix for pods that fail, or a new template may be waiting for it. */
 function cannotWait(snapshot: Snapshot): boolean {
   if (hasExpiredCertificate(snapshot, snapshot.stable)) return true;
   const hasNewTemplate = waitingReleases(snapshot).some(({ triedWith }) => triedWith === null);
@@ -77,8 +78,16 @@ export function rollsOutWith(
   const isOfRenewal = source.kind === 'present' && source.isRenewal && source.revision === revision;
   if (!isOfRenewal) return true;
   const hasFailed = stage === 'waiting' && triedWith !== null;
-  // A pod spec that has failed would take the new certificate down with it.
-  if (source.hidesEdit === undefined) return isSameSpec || !hasFailed;
-  // The template belongs to the edit, unless it is a restart that came after the edit had failed.
-  return source.hidesEdit === 'failed' && isSameSpec && !hasFailed;
+  const hiddenEdit = source.hidesEdit ?? 'none';
+  switch (hiddenEdit) {
+    case 'none':
+      // There is no edit. A pod spec that has failed would take the new certificate down with it.
+      return isSameSpec || !hasFailed;
+    case 'untried':
+      // The template belongs to the edit, and rolls out with it afterwards.
+      return false;
+    case 'failed':
+      // Only a later `kubectl rollout restart` is independent of that edit.
+      return isSameSpec && !hasFailed;
+  }
 }

@@ -8,7 +8,7 @@
 
 import type { Millis, Situation, TargetPod } from '../../lib/model/situation.ts';
 import { missedItsPin, unpinnedSince } from './pods/unpinned.ts';
-import { type ActiveRollout, isActive, isGoingBack } from './rollout.ts';
+import { type ActiveRollout, isActive, wasGivenUp } from './rollout.ts';
 import { liveRevision, type Snapshot } from './snapshot.ts';
 
 /** The pods and the leader have to be up for this long, so that the cluster has settled. */
@@ -50,8 +50,8 @@ export function wantsRepin(snapshot: Snapshot): boolean {
   // The pods read the live objects. If those are not stable, a restart would change their config.
   if (liveRevision(source) !== stable || releases.length > 0) return false;
 
-  const wasGivenUp = isLatestRolloutRepin && isGoingBack(rollout);
-  const since = wasGivenUp ? (rollout.startedAt ?? 0) + GIVEN_UP_MS : repin.since;
+  const hasFailedBefore = isLatestRolloutRepin && wasGivenUp(rollout);
+  const since = hasFailedBefore ? (rollout.startedAt ?? 0) + GIVEN_UP_MS : repin.since;
   const from = repinFrom(snapshot, since);
   return from !== null && now >= from;
 }

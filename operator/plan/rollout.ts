@@ -21,7 +21,13 @@ export type State = {
   readonly rollout: Rollout;
 } & Pick<
   Progress,
-  'releases' | 'takenBack' | 'renewedAt' | 'usedMarks' | 'request' | 'edits' | 'reasons'
+  | 'releases' // The workloads' new templates.
+  | 'takenBack' // Changes that people have undone. An edit that brings one back needs an approval.
+  | 'renewedAt' // When the last renewal began.
+  | 'usedMarks' // The values of the annotation `urgent` that were used already.
+  | 'request' // The last retry or undo that was accepted.
+  | 'edits' // What `mode: Observe` has seen.
+  | 'reasons' // The explanation in the status.
 >;
 
 export type Rollout = ActiveRollout | EndedRollout;
@@ -51,26 +57,32 @@ type EndedStage =
   /** `mode: Leave` is complete: no pod has our sidecar or pin. */
   | { readonly kind: 'Left'; readonly outcome: Outcome | null };
 
-/** What is kept of a rollout until the next one begins. `Progress` describes each field. */
+/** What is kept of a rollout until the next one begins. */
 type RolloutRecord = { readonly number: number } & Pick<
   Progress,
-  'startedBy' | 'startedAt' | 'noWaves' | 'wave' | 'waves' | 'heard' | 'uncured'
+  | 'startedBy' // The cause: see causes.ts.
+  | 'startedAt'
+  | 'noWaves' // Why all pods move at once, if they do.
+  | 'wave' // The open wave, from 0.
+  | 'waves' // The waves that were opened so far.
+  | 'heard' // People's actions that were read, such as a pause.
+  | 'uncured' // Pods that fail with and without the candidate.
 >;
 
-/** What exists only while there is a candidate. `Progress` describes each field. */
+/** What exists only while there is a candidate. */
 export type Candidacy = { readonly candidate: Target } & Pick<
   Progress,
-  | 'undone'
-  | 'pace'
-  | 'progressedAt'
-  | 'failed'
-  | 'forgiven'
-  | 'canaries'
-  | 'unhealthy'
-  | 'isCure'
-  | 'isUrgent'
-  | 'isAtZero'
-  | 'noRoom'
+  | 'undone' // In an undo: the revision that the sources still have.
+  | 'pace' // Whether the deadline is running.
+  | 'progressedAt' // The deadline counts from here.
+  | 'failed' // A failure that was not rolled back.
+  | 'forgiven' // How many failed pods a promotion has accepted.
+  | 'canaries' // The pods that got the candidate in this wave.
+  | 'unhealthy' // Pods that were failing before the rollout.
+  | 'isCure' // No bakes, because stable is failing.
+  | 'isUrgent' // No bakes, because a person said so.
+  | 'isAtZero' // No replicas, so the waves pass at once.
+  | 'noRoom' // The nodes are full, and the rollout tries again later.
 >;
 
 export function isActive(rollout: Rollout): rollout is ActiveRollout {
@@ -82,7 +94,7 @@ export function bakingSince(rollout: Rollout): Millis | null {
 }
 
 /** The last rollout did not succeed: its pods are going back to stable, or have gone back. */
-export function isGoingBack(rollout: Rollout): boolean {
+export function wasGivenUp(rollout: Rollout): boolean {
   if (isActive(rollout) || rollout.number === NO_ROLLOUT) return false;
   return rollout.kind === 'Returning' || rollout.outcome !== 'Succeeded';
 }

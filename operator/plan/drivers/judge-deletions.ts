@@ -1,6 +1,13 @@
 /**
  * A StatefulSet or DaemonSet deletes its old pods as soon as it has a new template. To hold it to the
  * waves, the webhook refuses those deletes. `unwanted` lists the pods that a controller would delete.
+ *
+ * | Answer     | When                                      | The webhook                         |
+ * | ---------- | ----------------------------------------- | ----------------------------------- |
+ * | `allowed`  | a scale-down, or a template without waves | lets the delete through             |
+ * | `surplus`  | a DaemonSet's pod is on the wrong node    | allows one, and has us count again  |
+ * | `deciding` | an edit may still follow the new template | waits a moment for the final answer |
+ * | `refused`  | the template needs its waves              | refuses the delete                  |
  */
 
 import type { Deletion, Plan, UnwantedPod } from '../../../lib/model/situation.ts';
@@ -21,7 +28,10 @@ export function judgeDeletions({ unwanted = [], releases, rollout, now }: View):
   return new Map(unwanted.map((pod) => [pod.name, judge(pod)]));
 }
 
-/** The old pods of each StatefulSet or DaemonSet whose newest template has failed. */
+/**
+ * The old pods of each StatefulSet or DaemonSet whose newest template has failed. They are "shielded":
+ * the API server refuses their deletion even while our webhook is down.
+ */
 export function findShielded({ unwanted = [], releases, rollout }: View): Plan['shielded'] {
   const refused = releases
     .filter(({ stage, triedWith }) => stage === 'waiting' && triedWith !== null)

@@ -4,6 +4,12 @@
  *
  * A "slot" is the permission for one new pod to start on the candidate. A wave of 3 pods, of which
  * one is Ready on the candidate, has 2 slots left. The webhook hands them out as pods are created.
+ *
+ * | Who asks                           | About a pod          | Answered by          |
+ * | ---------------------------------- | -------------------- | -------------------- |
+ * | the webhook, before the pod exists | in a release         | `startsOnByTemplate` |
+ * | the webhook, before the pod exists | in any other rollout | `slotsLeft`          |
+ * | a sidecar, for its first files     | in a release         | `bootsOnCandidate`   |
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
@@ -37,14 +43,14 @@ export function startsOnByTemplate(view: View): Restarts['startsOn'] {
   const startsOn = new Map<string, 'candidate' | 'stable'>();
   for (const release of view.releases.filter(({ stage }) => stage === 'open'))
     for (const template of release.owner.templates) {
-      const getsCandidate = template === release.template && isPinnedToCandidate(view, release);
+      const getsCandidate = template === release.template && shouldPinToCandidate(view, release);
       startsOn.set(template.name, getsCandidate ? 'candidate' : 'stable');
     }
   return startsOn;
 }
 
 /** For the next pod of the new template, which the webhook is about to pin. */
-function isPinnedToCandidate(view: View, release: Release): boolean {
+function shouldPinToCandidate(view: View, release: Release): boolean {
   if (view.rollout.kind === 'Pending') return false;
   // The bound of a ReplicaSet has limited its pods before they are made.
   if (release.driver.keepsOldTemplate || mustHaveCandidate(view, release)) return true;

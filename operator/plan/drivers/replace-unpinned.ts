@@ -1,6 +1,10 @@
 /**
- * Chooses a pod to replace after the webhook was away, so that its successor gets a pin. Only one
- * goes at a time, because the webhook may still be away.
+ * Chooses pods to replace after the webhook was away, so that their successors get a pin:
+ * - `harmedUnpinnedPod`, at any time: a pod without a pin is down, or has read a refused edit.
+ * - `podToTestWebhook`, during a rollout: the rollout is held until a new pod has a pin.
+ *
+ * Each returns a list of at most one pod, because the webhook may still be away. The limits of
+ * pods/limits.ts apply to these pods as to any other.
  */
 
 import type { Millis, TargetPod } from '../../../lib/model/situation.ts';
@@ -19,13 +23,13 @@ import { liveRevision, type Snapshot, type View } from '../snapshot.ts';
  * At most one unpinned pod that fails, or that started on refused content. Its successor is pinned
  * to stable if the webhook is back.
  */
-export function unpinnedPodToReplace(snapshot: Snapshot): readonly TargetPod[] {
+export function harmedUnpinnedPod(snapshot: Snapshot): readonly TargetPod[] {
   const { pods, now, stable, isWebhookAway } = snapshot;
   if (stable === null || isWebhookAway) return [];
   const failed = pods.filter((pod) => missedItsPin(pod) && isDown(pod, snapshot));
   if (failed.length === 0) {
     const refused = findOnRefusedContent(snapshot);
-    return refused === null ? [] : podToTry(refused, now);
+    return refused === null ? [] : firstPodIfDue(refused, now);
   }
   const wasJustTried = failed.some(({ bornAt }) => now < bornAt + PIN_RETRY_MS);
   return wasJustTried ? [] : failed.slice(0, 1);
@@ -56,7 +60,7 @@ export function findOnRefusedContent(
 }
 
 /** The one pod that is replaced now, to see whether its successor has a pin. */
-export function podToTry(
+export function firstPodIfDue(
   { pods, nextTestAt }: Pick<Unpinned, 'pods' | 'nextTestAt'>,
   now: Millis,
 ): readonly TargetPod[] {
@@ -71,7 +75,7 @@ export function podToTestWebhook(view: View): readonly TargetPod[] {
   const { pods, order, now, rollout } = view;
   if (!isActive(rollout) || rollout.startedAt === null) return [];
   const unpinned = unpinnedSince(pods, rollout.startedAt);
-  const due = unpinned === null ? [] : podToTry(unpinned, now);
+  const due = unpinned === null ? [] : firstPodIfDue(unpinned, now);
   const isBlocked = due.some(isServing) && limitReplacements(view, due).length === 0;
   if (!isBlocked || countMissing(view) > 0) return due;
   // A canary stays until it is judged. A restart keeps the content, so it has no canaries.

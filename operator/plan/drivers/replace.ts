@@ -21,7 +21,7 @@ import { findRollingUpdates, withoutBusyWorkloads } from './busy-workloads.ts';
 import { findShielded, judgeDeletions } from './judge-deletions.ts';
 import { doAllStartOnCandidate, slotsLeft, startsOnByTemplate } from './new-pods.ts';
 import { replaceForReleases } from './release.ts';
-import { podToTestWebhook, unpinnedPodToReplace } from './replace-unpinned.ts';
+import { podToTestWebhook, harmedUnpinnedPod } from './replace-unpinned.ts';
 
 /**
  * After a leader change, pods that got a slot from the previous leader may still appear for this
@@ -99,7 +99,7 @@ function podsToReplace(
     ({ uid, running }) => assigned.get(uid) === stable && running?.revision !== stable,
   );
   const due = new Set([
-    ...unpinnedPodToReplace(view),
+    ...harmedUnpinnedPod(view),
     ...pods.filter((pod) => pod.pin?.isLeftover === true && isFailing(pod, view)),
     ...podToTestWebhook(view),
     ...toStable.toSorted(highestOrdinalFirst),

@@ -32,7 +32,7 @@ export function sizeStableSet(release: Release, counts: PodCounts): Sized {
   const lowered = isPaused ? sizeOf(from) : Math.min(wanted, sizeOf(from) - counts.evictable);
   return {
     set: from,
-    // A floor is written as the number of replicas that the set may lack.
+    // A floor is written as the replicas that the set may lack, so that it follows a scaling.
     bound: { role: 'stable', pods: wanted - floor },
     size: Math.max(floor, lowered),
   };
@@ -43,13 +43,16 @@ function countExtraPods(
   { owner, template, from }: Release,
   { reach, elsewhere, evictable, isProved }: PodCounts,
 ): number {
+  // The other sets can shrink only when more stable pods are Ready, so those start as early as possible.
   const isRollingBack = elsewhere > reach;
   if (isRollingBack) return owner.surge;
   if (isProved) return 0;
   // One spare pod stays. Otherwise the Deployment would be complete before the verdict.
   const mayHaveSpare = owner.surge > 0 && !mustRunAlone(owner) && evictable === 0;
-  const stillHasSpare = sizeOf(from) > owner.wanted - elsewhere || sizeOf(template) === 0;
-  return mayHaveSpare && stillHasSpare ? 1 : 0;
+  // Once the new set has pods, a spare that is gone is not started again.
+  const hasBegun = sizeOf(template) > 0;
+  const isSpareGone = hasBegun && sizeOf(from) <= owner.wanted - elsewhere;
+  return mayHaveSpare && !isSpareGone ? 1 : 0;
 }
 
 /** The size below which the webhook does not let the stable set fall. */

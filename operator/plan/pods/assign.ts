@@ -7,13 +7,12 @@
 
 import type { Assignment, TargetPod } from '../../../lib/model/situation.ts';
 import { doAllStartOnCandidate } from '../drivers/new-pods.ts';
-import { isUnbounded } from '../releases/find-releases.ts';
-import { hasCandidate, type Release, type View } from '../snapshot.ts';
+import type { View } from '../snapshot.ts';
 import { type Admission, admitNobody, admitPods } from './admit-pods.ts';
 import { createAssignment, needsSending } from './attempts.ts';
-import { isFailing } from './pod-health.ts';
-import { isOnSuperseded, returnsAtOnce, runsStable } from './pod-revision.ts';
+import { returnsAtOnce } from './pod-revision.ts';
 import type { ReloadBudget } from './reload-budget.ts';
+import { isOldCanary, podsThatSkipStable } from './skip-stable.ts';
 
 export function assignRevisions(view: View): readonly Assignment[] {
   const { pods, candidate, reached } = view;
@@ -23,43 +22,6 @@ export function assignRevisions(view: View): readonly Assignment[] {
   return pods
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .flatMap((pod) => assignPod(view, pod, { ...admission, waiting }) ?? []);
-}
-
-/**
- * A pod that serves on another revision does not reload stable if stable may break it: all pods
- * on stable crash, or the pod's spec is newer than stable.
- */
-export function podsThatSkipStable(view: View): readonly TargetPod[] {
-  if (view.driver.replacesPods) return [];
-  const serving = view.pods.filter(
-    (pod) => pod.ready && (isOnSuperseded(pod, view) || isOldCanaryWithoutWaves(pod, view)),
-  );
-  if (serving.length === 0) return [];
-  const isStableBroken = doAllCrashOnStable(view);
-  const newer = new Set(view.candidate === null ? [] : view.releases.flatMap(findNewerTemplates));
-  return serving
-    .filter(({ template = '' }) => isStableBroken || newer.has(template))
-    .filter((pod) => !returnsAtOnce(pod, view));
-}
-
-/** In waves, an old canary has to go back, because the new template needs its slot. */
-function isOldCanaryWithoutWaves(pod: TargetPod, view: View): boolean {
-  if (!isOldCanary(pod, view)) return false;
-  return view.releases.some((it) => it.owner.name === pod.owner && isUnbounded(it, view.rollout));
-}
-
-function doAllCrashOnStable(view: View): boolean {
-  const onStable = view.pods.filter((pod) => runsStable(pod, view));
-  if (onStable.length > 0) return onStable.every((pod) => isFailing(pod, view));
-  // Crashing pods get the candidate first, so they may all have left stable.
-  return hasCandidate(view) && view.rollout.unhealthy.length > 0;
-}
-
-/** The templates that came after the stable one, and have another pod spec. */
-function findNewerTemplates({ stage, owner: { templates }, from }: Release): readonly string[] {
-  if (stage === 'passed') return [];
-  const newer = templates.slice(0, templates.indexOf(from));
-  return newer.filter(({ spec }) => spec !== from.spec).map(({ name }) => name);
 }
 
 function assignPod(view: View, pod: TargetPod, admission: Admission): Assignment | null {
@@ -83,7 +45,11 @@ function assignPod(view: View, pod: TargetPod, admission: Admission): Assignment
 }
 
 /**
- * A pod that is rolled back gets stable at once. One that only catches up takes from the budget.
+ * Whether a pod outside the wave gets stable in this reconcile:
+ * - At once, if that needs no reload, or if the pod is rolled back.
+ * - Not at all, if the rollout is just undoing stable.
+ * - At once, if it has no files, or if a new template needs its slot.
+ * - Otherwise it is only catching up, and waits for budget.
  */
 function getsStableNow(
   view: View,
@@ -99,9 +65,4 @@ function getsStableNow(
   const hasNoFiles = !running?.revision;
   if (hasNoFiles || isOldCanary(pod, view)) return true;
   return link.kind === 'connected' && budget.take(pod);
-}
-
-/** The pod got the candidate, which then turned out to belong to a newer template. */
-function isOldCanary({ role, running }: TargetPod, { candidate }: View): boolean {
-  return role === 'stable' && running?.revision === candidate;
 }

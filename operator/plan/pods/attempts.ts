@@ -15,7 +15,7 @@ import type {
   Revision,
   TargetPod,
 } from '../../../lib/model/situation.ts';
-import { isGoingBack } from '../rollout.ts';
+import { wasGivenUp } from '../rollout.ts';
 import type { Snapshot, View } from '../snapshot.ts';
 
 /**
@@ -63,7 +63,7 @@ export function isExhausted(snapshot: Snapshot, pod: TargetPod, revision: Revisi
 
 /** When a pod that refused a rollback may be asked again. Null if it need not wait. */
 export function retryWaitsUntil({ rollout, now }: Snapshot, { refused }: TargetPod): Millis | null {
-  if (refused === null || !isGoingBack(rollout)) return null;
+  if (refused === null || !wasGivenUp(rollout)) return null;
   const until = refused.at + ROLLBACK_RETRY_MS;
   return now < until ? until : null;
 }
@@ -83,11 +83,11 @@ export function needsSending(
 }
 
 function allowedRetries({ rollout }: Snapshot, { retries }: Policy): number {
-  return isGoingBack(rollout) ? Math.max(retries, ROLLBACK_RETRIES) : retries;
+  return wasGivenUp(rollout) ? Math.max(retries, ROLLBACK_RETRIES) : retries;
 }
 
 function attemptSeries({ rollout }: Snapshot, { name }: TargetPod): string {
-  if (isGoingBack(rollout)) return `${rollout.number}.r`;
+  if (wasGivenUp(rollout)) return `${rollout.number}.r`;
   return `${rollout.number}.${rollout.uncured.includes(name) ? 'u' : ''}`;
 }
 

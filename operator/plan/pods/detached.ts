@@ -8,12 +8,12 @@
  */
 
 import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
-import { isGoingBack } from '../rollout.ts';
+import { wasGivenUp } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
+import { countTolerated } from './broken-pods.ts';
 import { currentNoRoom } from './no-room.ts';
 import { isFailing } from './pod-health.ts';
 import { departsWithCandidate, runsStable } from './pod-revision.ts';
-import { countBroken } from './replacement-budget.ts';
 import { maxUnavailablePods } from './shares.ts';
 import { findSpare } from './spare.ts';
 import { byOwner, servingDetached } from './state.ts';
@@ -101,7 +101,7 @@ function needsNoSuccessor(
   const isLeftToRelease = releases.some(
     ({ stage, from }) => stage === 'open' && from.name === pod.template,
   );
-  if (!isGoingBack(rollout) && !isLeftToRelease) return false;
+  if (!wasGivenUp(rollout) && !isLeftToRelease) return false;
   const isOlderThanRollout = pod.bornAt < (rollout.startedAt ?? 0);
   // A ReplicaSet that wants no pods would delete this one at once.
   const isWantedBySet = templates.some(({ name, size = 0 }) => name === pod.template && size > 0);
@@ -123,7 +123,7 @@ function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod
     servingDetached(snapshot, owner).some(
       ({ uid, on }) => uid === detached[0] && !on.includes(stable ?? ''),
     );
-  const broken = isWithdrawn ? countBroken(snapshot, owner, unready) : 0;
+  const broken = isWithdrawn ? countTolerated(snapshot, owner, unready) : 0;
   // After a scale-down, the ReplicaSet is about to delete its extra pods, the broken ones first.
   const extra = Math.max(0, pods.length - wanted);
   const stayingBroken = Math.max(0, broken - extra);

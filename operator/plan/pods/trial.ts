@@ -22,18 +22,22 @@ export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]):
   if (rollout.kind !== 'Comparing' || stable === null) return null;
   const pods = groupTrialPods(snapshot, answers, rollout.since);
   const { onStable, restarted, unhealthy, hasFailedAgain, isAnyReady, isAnyMissing } = pods;
+  // Step 3: a restart was all that it took, so the other failed pods get one too.
   if (restarted.some(({ ready }) => ready))
     return { ...NO_STEP, verdict: 'keep', restart: unhealthy };
 
-  // The pod on stable now moves to the candidate, and serves as the restarted pod.
+  // No failed pod is left for step 2. `NO_STEP` keeps no pod on stable, so the wave replaces the pod
+  // of step 1, and its successor serves as the restarted pod.
   const haveRecovered = isAnyReady && !isAnyMissing && unhealthy.length + restarted.length === 0;
   if (haveRecovered) return { ...NO_STEP, verdict: 'wait' };
 
+  // Step 4.
   if (pods.haveAllFailedOnStable && !isAnyMissing)
     return { ...nextStep(pods, onStable.length), verdict: 'undecided' };
   // The workload has shrunk to one pod, which would go back and forth for ever.
   if (hasFailedAgain && snapshot.pods.length === 1) return { ...NO_STEP, verdict: 'refuse' };
 
+  // Steps 1 and 2 go on until the restarted pod has failed beside a healthy one.
   // Without a pod on stable, any Ready pod shows that there is no general outage.
   const isStableHealthy = onStable.length === 0 ? isAnyReady : onStable.some(({ ready }) => ready);
   const elapsedTimeouts = Math.floor((now - rollout.since) / timeoutMs(policy));

@@ -12,7 +12,7 @@ import { readAnswer } from './answer.ts';
 import { hasRefused } from './attempts.ts';
 import { isFailing } from './pod-health.ts';
 import { mayRunStable, runsOrIsAskedFor } from './pod-revision.ts';
-import { startedPods } from './state.ts';
+import { reloadsInPlace, startedPods } from './state.ts';
 
 export function isUncured(snapshot: Snapshot, pod: TargetPod): boolean {
   if (!hasCandidate(snapshot)) return false;
@@ -46,14 +46,18 @@ export function findUnhealthy(view: View): readonly string[] {
   const { situation, rollout } = view;
   const pods = startedPods(situation.pods);
   if (!pods.some(({ ready }) => ready)) return [];
-  // A pod that failed on the last candidate stays excused only if it was so then.
+  // A pod may fail because of the candidate that is superseded now. It counts only if it was failing
+  // before that one too. A pod without a pin never counts, because it may have read the edit.
   const excused = isActive(rollout) ? rollout.unhealthy : [];
+  const readsLive = ({ pin }: TargetPod) => pin?.isPinned === false;
   const failing = pods
-    .filter((pod) => isFailing(pod, view) && pod.pin?.isPinned !== false)
+    .filter((pod) => isFailing(pod, view) && !readsLive(pod))
     .filter((pod) => mayRunStableTarget(pod, view) || excused.includes(pod.name));
   // If most pods are not Ready without an error, they are standbys, which may take over.
   const isMinority = failing.length < pods.length / 2;
-  const counted = isMinority ? failing : failing.filter(({ pin }) => pin?.trouble !== null);
+  // A pod that reloads counts as failing only in a crash loop, which is an error.
+  const hasError = (pod: TargetPod) => reloadsInPlace(pod) || pod.pin?.trouble != null;
+  const counted = isMinority ? failing : failing.filter(hasError);
   return counted.map(({ name }) => name).slice(0, MAX_UNHEALTHY);
 }
 

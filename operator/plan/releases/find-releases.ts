@@ -10,19 +10,14 @@
  * we have decided.
  */
 
-import type {
-  Owner,
-  ReleaseRecord,
-  Source,
-  TargetPod,
-  Template,
-} from '../../../lib/model/situation.ts';
+import type { Owner, ReleaseRecord, Source, Template } from '../../../lib/model/situation.ts';
 import { findUndoTarget } from '../earlier-targets.ts';
 import { whyNothingToProtect } from '../pods/nothing-to-protect.ts';
-import { byOwner, servingDetached } from '../pods/state.ts';
+import { byOwner } from '../pods/state.ts';
 import { isActive, type Rollout } from '../rollout.ts';
 import type { Facts, Release, Snapshot } from '../snapshot.ts';
 import { needsRollout, type NewRelease, type WorkloadPast } from './needs-rollout.ts';
+import { countReady, findStableTemplate, isCapped } from './stable-template.ts';
 
 export function findReleases(facts: Facts): readonly Release[] {
   const { workloads, state } = facts;
@@ -38,6 +33,17 @@ export function findReleases(facts: Facts): readonly Release[] {
   });
 }
 
+/**
+ * The first matching row wins. `past.unfinished` is the record if its release has not passed.
+ *
+ * | The newest template                        | Result                                |
+ * | ------------------------------------------ | ------------------------------------- |
+ * | is not new, and the workload has no record | no release                            |
+ * | is a part of the running rollout           | `open`                                |
+ * | is undecided, and may need a rollout       | `waiting`                             |
+ * | is new, or older templates still have pods | `passed`                              |
+ * | any other                                  | no release, and the record is dropped |
+ */
 function findRelease(
   facts: Facts,
   owner: Owner,
@@ -73,44 +79,17 @@ function describeRelease(
   template: Template,
   { pods, unfinished, record }: WorkloadPast & { readonly record: ReleaseRecord | undefined },
 ): NewRelease {
-  // The template of an undone release never became stable, however many of its pods still serve.
-  const isBackOnStable = record?.template === template.name && record.from === template.name;
-  const recorded = isBackOnStable ? record : unfinished;
-  const from = recorded
-    ? owner.templates.find(({ name }) => name === recorded.from)
-    : busiestOlderTemplate(facts, owner, pods);
+  const from = findStableTemplate(facts, owner, pods, record);
   return {
     owner,
     driver: facts.driverOfRelease(owner),
     template,
+    // Without the old template there is nothing to hold the pods on: see `hasTwoTemplates`.
     from: from ?? template,
     isSameSpec: from?.spec === template.spec,
     noWaves: owner.ownPace ?? whyNothingToProtect(facts, owner, pods),
     triedWith: unfinished?.template === template.name ? unfinished.revision : null,
   };
-}
-
-/** The older template with the most serving pods. In a tie, one that we have not capped wins. */
-function busiestOlderTemplate(
-  facts: Facts,
-  owner: Owner,
-  pods: readonly TargetPod[],
-): Template | undefined {
-  const detached = servingDetached(facts, owner);
-  const countServing = (template: Template) =>
-    countReady(pods, template) + detached.filter((pod) => pod.template === template.name).length;
-  const busiestFirst = (a: Template, b: Template) =>
-    countServing(b) - countServing(a) || Number(isCapped(a)) - Number(isCapped(b));
-  return owner.templates.slice(1).toSorted(busiestFirst)[0];
-}
-
-function countReady(pods: readonly TargetPod[], { name }: Template): number {
-  return pods.filter((pod) => pod.ready && pod.template === name).length;
-}
-
-/** We have capped the template's ReplicaSet. */
-function isCapped({ bound }: Template): boolean {
-  return bound?.role === 'candidate' || bound?.role === 'refused';
 }
 
 /** The template has passed, and the sources were not edited since. */

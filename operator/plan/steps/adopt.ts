@@ -34,6 +34,8 @@ export function adoptUnheldRelease(view: View): State | null {
 
   const adopted = adopt(view, live, 'AdoptedRelease');
   if (!hasCandidate(view)) {
+    // We do not know which templates came and went meanwhile. So the history begins anew, and
+    // `templates: null` keeps `kubectl rollout undo` from bringing old content back.
     const { revision, specs } = state.stable;
     return { ...adopted, earlier: [{ revision, specs, templates: null, leftAt: now }] };
   }
@@ -85,12 +87,13 @@ export function adoptLiveEdit(view: View): State | null {
 
 function doNewestPodsReadLive(view: View): boolean {
   const { situation } = view;
+  // Only the pods of a generated policy follow the live sources, and it has one workload.
   const newest = situation.workloads[0]?.templates[0]?.name;
   const pods = situation.pods.filter(({ template }) => newest === undefined || template === newest);
 
   // A canary that fails, or that has only missed the webhook, must not pass its release.
-  const isUndecided = ({ ready, managed, readsLive }: TargetPod) =>
-    !ready || (managed && readsLive);
+  const missedWebhook = ({ managed, readsLive }: TargetPod) => managed && readsLive;
+  const isUndecided = (pod: TargetPod) => !pod.ready || missedWebhook(pod);
   if (view.candidate !== null && pods.some(isUndecided)) return false;
   // The candidate itself may have cut its canary off.
   if (view.reached.some(({ link }) => link.kind === 'away')) return false;

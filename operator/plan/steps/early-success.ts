@@ -26,11 +26,17 @@ export function isNearlyDone(view: ActiveView): boolean {
 }
 
 /**
- * The next template came while all pods were baking on the candidate. No old pod is kept beside an
- * only pod, or after an earlier wave has passed, so a pipeline sees the workload as complete.
+ * A Deployment gets its next template during the last bake of a release:
+ * 1. Template A is stable, and B rolls out.
+ * 2. In the last wave, the ReplicaSet of A goes to zero. The pipeline sees a complete Deployment.
+ * 3. The pipeline applies C. That release is waiting, and its `from` is still the empty set A.
+ *
+ * B has to become stable now, or the pods would wait for C on A. `isNearlyDone` cannot tell that,
+ * because the pods of B have left the wave when C came.
  */
 export function isCompleteAndOvertaken(view: ActiveView): boolean {
   const { situation, candidate, rollout } = view;
+  // Only after a passed wave, or for an only pod, does the last bake keep no pod of A.
   const isProved = isInProvedLastWave(rollout);
   const hasMovedOn = waitingReleases(view).some(
     ({ owner, from }) => (isProved || mustRunAlone(owner)) && from.size === 0,

@@ -24,7 +24,7 @@ import { judgeBake } from './judge-bake.ts';
 import { judgeGates } from './measured-gates.ts';
 
 /** Whether the rollout may go beyond the open wave. */
-type WaveVerdict = { readonly kind: 'pass' } | Wait | Evidence;
+export type WaveVerdict = { readonly kind: 'pass' } | Wait | Evidence;
 
 /**
  * Judges the open wave: first its pods, then the bake and its measured gates. A promotion skips

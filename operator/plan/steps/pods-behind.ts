@@ -12,9 +12,9 @@ import type {
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { earliest, firstNames } from '../../../lib/model/words.ts';
-import { podsThatSkipStable } from '../pods/assign.ts';
 import { isMidReload, settleDeadlines, whyReloadsWait } from '../pods/reload-budget.ts';
 import { isCutOff } from '../pods/sidecar-reports.ts';
+import { podsThatSkipStable } from '../pods/skip-stable.ts';
 import { reloadsInPlace, startedPods } from '../pods/state.ts';
 import { type StepResult, type View, withReasons } from '../snapshot.ts';
 import { currentStop } from './holds.ts';

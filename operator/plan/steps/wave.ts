@@ -23,7 +23,7 @@ import { findPromoter, isPromoted } from './accepted-actions.ts';
 import type { Wait } from './await-pods.ts';
 import { beginTrial, failWave, handleUndecided, missDeadline, withFailure } from './fail-wave.ts';
 import { currentHold } from './holds.ts';
-import { judgeWave } from './judge.ts';
+import { judgeWave, type WaveVerdict } from './judge.ts';
 import { isHeldBy, keepWaiting } from './keep-waiting.ts';
 import { judgeGates, sayGates } from './measured-gates.ts';
 import { approvalNeeded, openWave } from './open-wave.ts';
@@ -56,18 +56,23 @@ function recordPods(view: ActiveView): ActiveView {
   });
 }
 
-function moveWave(recorded: ActiveView): StepResult {
+function moveWave(view: ActiveView): StepResult {
   // No wave is open yet, so there is nothing to judge before the first one.
-  if (recorded.rollout.kind === 'Pending') return moveOn(recorded, 'skipped');
-  // Without a way back, the last failure is dropped here, and recorded again if it still lasts.
-  const view = staysOnCandidateAfter(recorded, recorded.rollout.failed)
-    ? withRollout(recorded, { ...recorded.rollout, failed: null })
-    : recorded;
-  const { rollout } = view;
-  if (rollout.isAtZero) return moveOn(view, 'skipped');
+  if (view.rollout.kind === 'Pending') return moveOn(view, 'skipped');
+  if (view.rollout.isAtZero) return moveOn(allowRecovery(view), 'skipped');
+  const verdict = judgeWave(view);
+  return followVerdict(allowRecovery(view), verdict);
+}
 
-  // The judge still sees that failure as a hold, so it does not blame the budget for waiting pods.
-  const verdict = judgeWave(recorded);
+/** Without a way back, a failure lasts only as long as each new verdict repeats it. */
+function allowRecovery(view: ActiveView): ActiveView {
+  const { rollout } = view;
+  if (!staysOnCandidateAfter(view, rollout.failed)) return view;
+  return withRollout(view, { ...rollout, failed: null });
+}
+
+function followVerdict(view: ActiveView, verdict: WaveVerdict): StepResult {
+  const { rollout } = view;
   switch (verdict.kind) {
     case 'fail':
       return failWave(view, verdict.failure);

@@ -1,0 +1,77 @@
+/**
+ * Caps each ReplicaSet ("set") of a release but the stable one. The newest set may have the pods that
+ * the wave reaches. All other pods go at once, unless `maxUnavailable` still needs them.
+ *
+ * The "shortfall" is the number of Ready pods that the Deployment needs beyond the sets seen so far.
+ * For example, 8 of 10 replicas must stay Ready, and C has just superseded the release of B:
+ *
+ * | Set       | Ready pods | Cap                 | Shortfall afterwards |
+ * | --------- | ---------- | ------------------- | -------------------- |
+ * | A, stable | 5          | none                | 3                    |
+ * | C, newest | 1          | 1, the wave's reach | 2                    |
+ * | B         | 4          | 2                   | 0                    |
+ */
+
+import type { Bound, TargetPod, Template } from '../../../lib/model/situation.ts';
+import { hasLostReadiness, isFullyReady } from '../pods/pod-health.ts';
+import type { Release } from '../snapshot.ts';
+import { floorOf, type Sized, sizeOf } from './stable-set.ts';
+
+/** `spareReady` is the number of Ready pods that the Deployment can lose after the caps. */
+export function capOtherSets(release: Release, pods: readonly TargetPod[], reach: number) {
+  const { owner, template, from } = release;
+  const capped: Sized[] = [];
+  let shortfall = owner.wanted - owner.unavailable - countAvailable(pods, from);
+  for (const set of owner.templates.filter((it) => it !== from)) {
+    const available = countAvailable(pods, set);
+    const cap =
+      set === template
+        ? Math.max(reach, Math.min(available, shortfall))
+        : capOfOlderSet(release, set, pods, shortfall);
+    capped.push({ set, bound: boundOf(release, set, cap), size: Math.min(sizeOf(set), cap) });
+    shortfall -= Math.min(cap, available);
+  }
+  return { capped, spareReady: Math.max(0, -shortfall) };
+}
+
+function capOfOlderSet(
+  release: Release,
+  set: Template,
+  pods: readonly TargetPod[],
+  shortfall: number,
+): number {
+  const available = countAvailable(pods, set);
+  // Until the newest template has its rollout, pods that are starting are the quickest way to get more.
+  const starting = release.triedWith === null ? countStarting(pods, set) : 0;
+  const neededNow = Math.min(available + starting, shortfall, sizeOf(set));
+  const neededSoon = Math.min(available, shortfall + countStableAtRisk(release, pods));
+  return Math.max(0, neededNow, neededSoon);
+}
+
+/** While a release moves, the controller may remove the stable pods above their floor at any time. */
+function countStableAtRisk(release: Release, pods: readonly TargetPod[]): number {
+  if (release.stage !== 'open') return 0;
+  return Math.max(0, countAvailable(pods, release.from) - floorOf(release));
+}
+
+/** The controller never grows an older set that is empty, so that one needs no bound. */
+function boundOf(
+  { template, stage, triedWith }: Release,
+  set: Template,
+  cap: number,
+): Bound | null {
+  if (set !== template) return cap > 0 ? { role: 'refused', pods: cap } : null;
+  const hasFailed = stage !== 'open' && triedWith !== null;
+  return { role: hasFailed ? 'refused' : 'candidate', pods: cap };
+}
+
+function countAvailable(pods: readonly TargetPod[], set: Template): number {
+  const available = pods.filter((pod) => pod.template === set.name && isFullyReady(pod));
+  return Math.min(sizeOf(set), available.length);
+}
+
+function countStarting(pods: readonly TargetPod[], set: Template): number {
+  const own = pods.filter(({ template }) => template === set.name);
+  return own.filter((pod) => !pod.ready && pod.pin?.trouble === null && !hasLostReadiness(pod))
+    .length;
+}

@@ -1,0 +1,59 @@
+/**
+ * A pod is "broken" if it is down on stable. Where a workload has a surge, replacing other pods takes
+ * no capacity away. So broken pods are mostly "tolerated": they do not use up the budget.
+ */
+
+import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
+import type { Rollout } from '../rollout.ts';
+import type { Snapshot } from '../snapshot.ts';
+import { isDown, isYetToServe } from './pod-health.ts';
+import { runsStable } from './pod-revision.ts';
+import { allowedUnavailable } from './shares.ts';
+import { isSince } from './state.ts';
+import { findAwaitedSuccessors } from './successors.ts';
+
+export function countTolerated(
+  snapshot: Snapshot,
+  owner: Owner,
+  unready: readonly TargetPod[],
+): number {
+  const isOnStable = (pod: TargetPod) => pod.running === null || runsStable(pod, snapshot);
+  const broken = unready.filter((pod) => isOnStable(pod) && isDown(pod, snapshot));
+  return snapshot.candidate === null
+    ? toleratedInRollback(snapshot, owner, broken)
+    : toleratedInRollout(snapshot, owner, broken);
+}
+
+/**
+ * All pods that broke before the rollout, and up to `maxUnavailable` that have broken since. With 2
+ * from before, 3 since and a limit of 1, that makes 3.
+ */
+function toleratedInRollout(
+  { policy, rollout }: Snapshot,
+  { wanted }: Owner,
+  broken: readonly TargetPod[],
+): number {
+  const before = broken.filter((pod) => wasUnreadyBefore(rollout, pod)).length;
+  const since = broken.length - before;
+  return before + Math.min(since, allowedUnavailable(policy.maxUnavailable, wanted));
+}
+
+/**
+ * A rollback has to end, so it tolerates all but the successors that detached pods are waiting for.
+ * With 3 new pods that never became Ready and 1 detached pod, that makes 2.
+ */
+function toleratedInRollback(
+  snapshot: Snapshot,
+  owner: Owner,
+  broken: readonly TargetPod[],
+): number {
+  const youngest = findAwaitedSuccessors(snapshot, owner);
+  const isNew = (pod: TargetPod) =>
+    youngest.includes(pod) || !wasUnreadyBefore(snapshot.rollout, pod);
+  const possibleSuccessors = broken.filter((pod) => isNew(pod) && isYetToServe(pod));
+  return broken.length - Math.min(possibleSuccessors.length, owner.detached.length);
+}
+
+function wasUnreadyBefore({ startedAt }: Rollout, { unreadySince, bornAt }: TargetPod): boolean {
+  return startedAt !== null && !isSince(unreadySince ?? bornAt, startedAt);
+}

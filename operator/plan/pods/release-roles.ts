@@ -1,0 +1,117 @@
+/**
+ * Gives a pod its role (see roles.ts) while its workload has a release: a new pod template. The
+ * release is `waiting` for its rollout, is `open` during it, and has `passed` afterwards.
+ *
+ * | Stage   | The pod has                   | Deployment | StatefulSet, DaemonSet             |
+ * | ------- | ----------------------------- | ---------- | ---------------------------------- |
+ * | waiting | the stable template           | no role    | no role                            |
+ * | waiting | another template              | ignored    | no role                            |
+ * | open    | new template, new content     | released   | released                           |
+ * | open    | new template, old content     | ignored    | ignored                            |
+ * | open    | the stable template           | stable     | stable if it reloads, else ignored |
+ * | passed  | old template, outdated config | ignored    | ignored                            |
+ *
+ * The columns differ because a Deployment can still create pods of its old template
+ * (`keepsOldTemplate`). The other two create each pod from the newest one.
+ */
+
+import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
+import { isUnbounded } from '../releases/find-releases.ts';
+import { pendingEdit, type Release, type Snapshot } from '../snapshot.ts';
+import { isFailing } from './pod-health.ts';
+import { isPinnedTo, runsCandidate, runsStable } from './pod-revision.ts';
+import { bootsFromSidecar, reportsDeadline } from './sidecar-reports.ts';
+import { isSince, reloadsInPlace } from './state.ts';
+
+/** Stands for any revision that is neither stable nor the candidate. */
+export const OTHER_REVISION = 'other';
+
+export function placeInRelease(snapshot: Snapshot, pod: TargetPod, release: Release): TargetPod {
+  const { rollout } = snapshot;
+  switch (release.stage) {
+    case 'waiting':
+      return isUnbounded(release, rollout) ? pod : placeInWaitingRelease(snapshot, pod, release);
+    case 'open':
+      return pod.template === release.template.name
+        ? placeNewPod(snapshot, pod)
+        : placeOldPod(snapshot, pod, release);
+    case 'passed':
+      return placeInPassedRelease(snapshot, pod, release);
+  }
+}
+
+function placeInWaitingRelease(
+  snapshot: Snapshot,
+  pod: TargetPod,
+  { driver, template, from, isSameSpec }: Release,
+): TargetPod {
+  if (driver.keepsOldTemplate) {
+    // All other ReplicaSets are being scaled down. Their pods are not on the stable target.
+    return pod.template === from.name ? pod : { ...countAs(pod, OTHER_REVISION), role: 'ignored' };
+  }
+  // A StatefulSet or DaemonSet creates each successor from the waiting template. So a pod is
+  // blocked from being replaced if that would change its spec.
+  const keepsItsSpec = pod.template === template.name || isSameSpec;
+  // The failing canary of an earlier template has nothing to lose, unless an edit comes next.
+  const isFailedCanary =
+    pod.template !== from.name && !runsStable(pod, snapshot) && isFailing(pod, snapshot);
+  const mayTryStable = isFailedCanary && pendingEdit(snapshot) === null;
+  if (pod.pin === undefined || keepsItsSpec || mayTryStable) return pod;
+  const blocked = `it would come back on ${template.name}, a template that has not passed`;
+  return { ...pod, pin: { ...pod.pin, blocked } };
+}
+
+function placeNewPod(snapshot: Snapshot, pod: TargetPod): TargetPod {
+  const { candidate, rollout, now } = snapshot;
+  const released: TargetPod = { ...countAs(pod, candidate), role: 'released' };
+  if (runsCandidate(pod, snapshot)) return released;
+
+  const hasSilentSidecar = bootsFromSidecar(pod) && pod.pin?.on === null;
+  // A sidecar that starts in this rollout gets the content of its template.
+  const startsInRollout =
+    pod.pin?.sidecar === 'starting' || isSince(pod.bornAt, rollout.startedAt ?? 0);
+  if (hasSilentSidecar && startsInRollout) return released;
+  // An older one may have an earlier candidate. The link `unreported` makes the wave wait for it.
+  if (hasSilentSidecar && now < reportsDeadline(snapshot))
+    return { ...released, link: { kind: 'unreported' } };
+
+  // The pod was created before its content came. drivers/release.ts replaces it.
+  return leaveBehind(snapshot, pod, 'ignored');
+}
+
+/** An old pod belongs on stable, unless it could only get there by a successor with the new template. */
+function placeOldPod(snapshot: Snapshot, pod: TargetPod, { driver, from }: Release): TargetPod {
+  const canGetStable = driver.keepsOldTemplate ? pod.template === from.name : reloadsInPlace(pod);
+  return leaveBehind(snapshot, pod, canGetStable ? 'stable' : 'ignored');
+}
+
+function leaveBehind({ stable }: Snapshot, pod: TargetPod, role: 'stable' | 'ignored'): TargetPod {
+  // A pin that fits both revisions counts as stable here.
+  const counted = isPinnedTo(pod, stable) ? countAs(pod, stable) : pod;
+  return { ...counted, role, isBehind: true };
+}
+
+/** The controller is about to remove an old pod, so that pod need not get stable. */
+function placeInPassedRelease(
+  snapshot: Snapshot,
+  pod: TargetPod,
+  { owner, template }: Release,
+): TargetPod {
+  const { candidate, stable } = snapshot;
+  const revision = pod.running?.revision;
+  if (pod.template === template.name || revision === stable) return pod;
+  // But a StatefulSet waits for an unready pod, which may need stable to start or to recover.
+  const needsStable = pod.phase === 'booting' || isFailing(pod, snapshot);
+  if (owner.kind === 'StatefulSet' && needsStable) return pod;
+  // During another rollout, the waves pick the pod as usual. But undone content returns at once.
+  const isUndone = snapshot.quarantined.some(
+    (it) => it.revision === revision && it.reason === 'ReleaseUndone',
+  );
+  const wouldGetStable = candidate === null || (isUndone && reloadsInPlace(pod));
+  return wouldGetStable ? { ...pod, role: 'ignored' } : pod;
+}
+
+/** Makes the rest of the planner treat the pod as running that revision. */
+function countAs(pod: TargetPod, revision: Revision | null): TargetPod {
+  return { ...pod, running: pod.running && { ...pod.running, revision } };
+}

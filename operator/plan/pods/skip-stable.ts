@@ -1,0 +1,52 @@
+/**
+ * A pod outside the wave usually reloads stable. But a pod that serves on another revision stays there
+ * if stable may break it: all pods on stable crash, or the pod's spec is newer than stable.
+ *
+ * For example, stable r1 has begun to crash. The fix r2 has cured one pod when r3 supersedes it. That
+ * pod keeps r2 until a wave of r3 reaches it.
+ */
+
+import type { TargetPod } from '../../../lib/model/situation.ts';
+import { isUnbounded } from '../releases/find-releases.ts';
+import { hasCandidate, type Release, type View } from '../snapshot.ts';
+import { isFailing } from './pod-health.ts';
+import { isOnSuperseded, returnsAtOnce, runsStable } from './pod-revision.ts';
+
+/** The pods that get no assignment for now. A pod on a failed revision is never among them. */
+export function podsThatSkipStable(view: View): readonly TargetPod[] {
+  if (view.driver.replacesPods) return [];
+  const serving = view.pods.filter(
+    (pod) => pod.ready && (isOnSuperseded(pod, view) || isOldCanaryWithoutWaves(pod, view)),
+  );
+  if (serving.length === 0) return [];
+  const isStableBroken = seemsStableBroken(view);
+  const newer = new Set(view.candidate === null ? [] : view.releases.flatMap(findNewerTemplates));
+  return serving
+    .filter(({ template = '' }) => isStableBroken || newer.has(template))
+    .filter((pod) => !returnsAtOnce(pod, view));
+}
+
+/** The pod got the candidate, which then turned out to belong to a newer template. */
+export function isOldCanary({ role, running }: TargetPod, { candidate }: View): boolean {
+  return role === 'stable' && running?.revision === candidate;
+}
+
+/** Without waves, the new template does not need the slot of an old canary, so that may stay. */
+function isOldCanaryWithoutWaves(pod: TargetPod, view: View): boolean {
+  if (!isOldCanary(pod, view)) return false;
+  return view.releases.some((it) => it.owner.name === pod.owner && isUnbounded(it, view.rollout));
+}
+
+function seemsStableBroken(view: View): boolean {
+  const onStable = view.pods.filter((pod) => runsStable(pod, view));
+  if (onStable.length > 0) return onStable.every((pod) => isFailing(pod, view));
+  // Crashing pods get the candidate first, so they may all have left stable.
+  return hasCandidate(view) && view.rollout.unhealthy.length > 0;
+}
+
+/** The templates that came after the stable one, and have another pod spec. */
+function findNewerTemplates({ stage, owner: { templates }, from }: Release): readonly string[] {
+  if (stage === 'passed') return [];
+  const newer = templates.slice(0, templates.indexOf(from));
+  return newer.filter(({ spec }) => spec !== from.spec).map(({ name }) => name);
+}

@@ -1,0 +1,46 @@
+/** Finds the template that a release starts from: the one that serves on stable. */
+
+import type { Owner, ReleaseRecord, TargetPod, Template } from '../../../lib/model/situation.ts';
+import { servingDetached } from '../pods/state.ts';
+import type { Facts } from '../snapshot.ts';
+
+/**
+ * `record` is what the status remembers of the workload's last release. Undefined if Kubernetes has
+ * deleted that template.
+ */
+export function findStableTemplate(
+  facts: Facts,
+  owner: Owner,
+  pods: readonly TargetPod[],
+  record: ReleaseRecord | undefined,
+): Template | undefined {
+  const [newest] = owner.templates;
+  // The last release has not passed, so stable is still what it started from.
+  if (record?.isPassed === false) return owner.templates.find(({ name }) => name === record.from);
+  // An undone template never became stable, however many of its pods still serve.
+  const isBackOnStable = record?.template === newest?.name && record?.from === newest?.name;
+  return isBackOnStable ? newest : busiestOlderTemplate(facts, owner, pods);
+}
+
+/** The older template with the most serving pods. In a tie, one that we have not capped wins. */
+function busiestOlderTemplate(
+  facts: Facts,
+  owner: Owner,
+  pods: readonly TargetPod[],
+): Template | undefined {
+  const detached = servingDetached(facts, owner);
+  const countServing = (template: Template) =>
+    countReady(pods, template) + detached.filter((pod) => pod.template === template.name).length;
+  const busiestFirst = (a: Template, b: Template) =>
+    countServing(b) - countServing(a) || Number(isCapped(a)) - Number(isCapped(b));
+  return owner.templates.slice(1).toSorted(busiestFirst)[0];
+}
+
+export function countReady(pods: readonly TargetPod[], { name }: Template): number {
+  return pods.filter((pod) => pod.ready && pod.template === name).length;
+}
+
+/** We have capped the template's ReplicaSet. */
+export function isCapped({ bound }: Template): boolean {
+  return bound?.role === 'candidate' || bound?.role === 'refused';
+}
