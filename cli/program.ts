@@ -44,7 +44,7 @@ export function createProgram(
   const program = new Command('kubectl reload')
     .usage('COMMAND')
     .description(
-      'Look at and steer the rollouts of Fleet Reload: a ConfigMap or Secret reaches one pod first, then the others.',
+      'Inspect and control the rollouts of Fleet Reload: a ConfigMap or Secret reaches one pod first, then the others.',
     )
     .configureHelp({ subcommandTerm: (command) => command.name() })
     .addHelpText(

@@ -108,7 +108,7 @@ function createMetrics(store: WatchCache<ExternalConfig>): Registry {
   const metered = createRegistry();
   watchMetrics(metered)({ externalconfigs: store });
   const help =
-    'Whether the ConfigMap or Secret has what the server has: 0 while the last content stays.';
+    'Whether the ConfigMap or Secret is in sync with the server: 0 while the last content stays.';
   metered.gauge('external_config_ready', ['namespace', 'name'], help, (ready) => {
     for (const { metadata, status } of store.list()) {
       const isReady = status?.conditions?.some((condition) => condition.status === 'True');

@@ -19,8 +19,8 @@ const wrong: [args: string[], expected: RegExp][] = [
   [['--link-groups='], /--link-groups .* Sidecars do not offer ""/],
   [['--retry-period', 'soon'], /--retry-period .* "soon" is no duration such as 30s/],
   [['--lease-duration', '2s'], /--lease-duration must be longer than --renew-deadline/],
-  [['--serving-life', '30s'], /--serving-life must be a minute at least/],
-  [['--ca-life', '30m'], /--ca-life must be an hour at least/],
+  [['--serving-life', '30s'], /--serving-life must be at least a minute/],
+  [['--ca-life', '30m'], /--ca-life must be at least an hour/],
   [['--namespaces', 'shop,Blog'], /--namespaces .* Blog is not a valid name for a namespace/],
   [['--namespaces', ','], /--namespaces .* ',' is invalid. The list names no namespace/],
   [

@@ -78,7 +78,7 @@ const FLAGS = {
     '--pod-name',
     '',
     textOrNull,
-    'the own pod, which is labelled while it leads; default: $POD_NAME, or none',
+    'the pod of this replica, which is labelled while it is the leader; default: $POD_NAME, or none',
   ),
   service: flag(
     '--service',
@@ -91,19 +91,19 @@ const FLAGS = {
     '--lease-duration',
     '15s',
     millis,
-    'after so long without a renewal another replica takes over',
+    'after this time without a renewal, another replica takes over',
   ),
   renewDeadlineMs: flag(
     '--renew-deadline',
     '10s',
     millis,
-    'a leader that could not renew for so long stops leading',
+    'a leader that could not renew for this time stops leading',
   ),
   retryPeriodMs: flag(
     '--retry-period',
     '2s',
     millis,
-    'between two tries to take or renew the Lease',
+    'the time between attempts to acquire or renew the Lease',
   ),
   servingLifeMs: flag(
     '--serving-life',
@@ -166,9 +166,9 @@ function validate(options: Options): readonly string[] {
     errors.push(
       '--lease-duration must be longer than --renew-deadline, and that longer than --retry-period',
     );
-  if (options.servingLifeMs < MINUTE_MS) errors.push('--serving-life must be a minute at least');
+  if (options.servingLifeMs < MINUTE_MS) errors.push('--serving-life must be at least a minute');
   // The next CA is made when a third of the life is left, and the two must overlap by ten minutes.
-  if (options.caLifeMs < 60 * MINUTE_MS) errors.push('--ca-life must be an hour at least');
+  if (options.caLifeMs < 60 * MINUTE_MS) errors.push('--ca-life must be at least an hour');
   const { namespaces, secretsIn } = options.rights;
   const unwatchedNamespace =
     namespaces === null ? undefined : secretsIn?.find((name) => !namespaces.includes(name));

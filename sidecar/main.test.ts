@@ -274,7 +274,11 @@ test('enclosed bytes that do not match the assignment are refused', async (t) =>
       attempt: `${sequence++}.1`,
       enclosed: { [sha256]: Buffer.from(text).toString('base64') },
     });
-    assert.match(because(ack), /came with (other|more)|are not whole/, what);
+    assert.match(
+      because(ack),
+      /does not match its announced digest|came with more|are incomplete/,
+      what,
+    );
   }
   assert.deepEqual([app.told(), read(pod)], [['one'], 'one\n']);
 });
@@ -347,7 +351,7 @@ test('the sidecar also works as in its image: bundled, and without a JIT', async
     [app.told(), fs.statSync(pod.file('configmaps/web', 'large')).size],
     [['one', 'two'], 1024 * 1024],
   );
-  assert.deepEqual(await askedByGates(t, pod), [null, 'answered what does not match']);
+  assert.deepEqual(await askedByGates(t, pod), [null, 'answered with a body that does not match']);
 });
 
 /**

@@ -236,7 +236,7 @@ function main(): void {
   );
   if (healthPort !== null)
     serveHealth(healthPort, checkStartup, logStarted, (error) =>
-      log('error', `the health port cannot be listened on yet: ${errorSummary(error)}`),
+      log('error', `cannot listen on the health port yet: ${errorSummary(error)}`),
     );
 
   const stop = (): void => {

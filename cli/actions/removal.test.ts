@@ -136,7 +136,7 @@ test('without --yes it changes nothing, and says what it would do', async () => 
   assert.match(stdout, /^○ 1 × webhook configurations\n/);
   assert.match(
     stderr[0] ?? '',
-    /^To do: mend the sources of policy shop\/web, since new pods start on them, and they failed before: web-1 refused it$/,
+    /^To do: fix the sources of policy shop\/web, since new pods start on them, and they failed before: web-1 refused it$/,
   );
 });
 

@@ -92,7 +92,7 @@ async function warnOfFailedEdits(kube: Kube): Promise<readonly RemovalStep[]> {
         status?.reasons?.some(({ reason }) => reason === 'HeldByUndo'),
     )
     .map(({ metadata: { namespace, name }, status }) => ({
-      description: `mend the sources of policy ${namespace}/${name}, since new pods start on them, and they failed before: ${status?.message}`,
+      description: `fix the sources of policy ${namespace}/${name}, since new pods start on them, and they failed before: ${status?.message}`,
     }));
 }
 
@@ -120,7 +120,7 @@ export async function warnOfRefusedTemplates(kube: Kube, namespace: string | nul
 async function removeBounds(kube: Kube): Promise<readonly RemovalStep[]> {
   return (await listObjects(kube, REPLICA_SETS, { labelSelector: BOUND_LABEL })).map(
     ({ metadata: { namespace = '', name } }) => ({
-      description: 'ReplicaSets whose size is bounded no more',
+      description: 'ReplicaSets whose size limits are removed',
       run: () => removeBound(kube, { namespace, name }),
     }),
   );
@@ -134,7 +134,7 @@ async function deleteOperators(kube: Kube): Promise<readonly RemovalStep[]> {
     (await listObjects(kube, PODS, { labelSelector })).length === 0 ? true : null;
   // A running operator would recreate the deleted objects. The wait has a limit: a pod on an unreachable node does no harm.
   const waitStep = {
-    description: 'operators that have to end first',
+    description: 'operators that must stop first',
     run: () => poll(arePodsGone, DELETION_TIMEOUT_MS),
   };
   return steps.length === 0 ? [] : [...steps, waitStep];
@@ -344,7 +344,7 @@ async function deleteCrds(kube: Kube): Promise<readonly RemovalStep[]> {
     const withFinalizers = (await listObjects(kube, kind)).filter(
       ({ metadata }) => (metadata.finalizers ?? []).length > 0,
     );
-    const description = 'objects with a finalizer, which would hold their definition';
+    const description = 'objects with a finalizer, which would block the deletion of their CRD';
     return withFinalizers.map(({ metadata }) => ({
       description,
       run: () => patchMetadata(kube, kind, metadata, { finalizers: null }),

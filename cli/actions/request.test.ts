@@ -82,7 +82,7 @@ for (const [status, says, message] of [
     'no rollout of web is under way: web-7 ended Succeeded',
     'it has ended',
   ],
-  [{ rollout: 0 }, 'web had no rollout yet', 'there was none'],
+  [{ rollout: 0 }, 'web has had no rollout yet', 'there was none'],
 ] as const)
   test(`nothing is written where nobody would hear it: ${message}`, async () => {
     const { writes, cluster: of } = cluster([]);

@@ -43,7 +43,7 @@ export async function requestAction(
   return acknowledgement.refused === null
     ? done(`${reloadName} ${successText}`)
     : refused(
-        `${reloadName} refuses to ${action}: ${acknowledgement.refused}; once that is mended, say it again with another --reason`,
+        `${reloadName} refuses to ${action}: ${acknowledgement.refused}; fix that, and run the command again with a different --reason`,
       );
 }
 
@@ -57,7 +57,7 @@ export function openReloadName({ metadata, status }: ReloadPolicy): string | nul
 export function describeNoRollout({ metadata: { name }, status }: ReloadPolicy): string {
   return status?.rollout
     ? `no rollout of ${name} is under way: ${name}-${status.rollout} ended ${status.outcome}`
-    : `${name} had no rollout yet`;
+    : `${name} has had no rollout yet`;
 }
 
 /** `operations` is a JSON Patch. */
@@ -106,8 +106,8 @@ export async function awaitAnswer(
   if (answer.refused !== undefined) return refused(`${reloadName} is refused: ${answer.refused}`);
   return done(
     answer.rollout === undefined
-      ? `${reloadName} was taken up`
-      : `${reloadName} was taken up: rollout ${answer.rollout}`,
+      ? `${reloadName} was accepted`
+      : `${reloadName} was accepted: rollout ${answer.rollout}`,
   );
 }
 

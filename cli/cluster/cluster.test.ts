@@ -49,7 +49,7 @@ for (const [title, args, status, says] of [
     'a kubeconfig that is none',
     ['get', '--kubeconfig', join(FOLDER, 'broken')],
     2,
-    /^the kubeconfig is no YAML: [^\n]+ \(\d:\d\)\n$/,
+    /^the kubeconfig is not valid YAML: [^\n]+ \(\d:\d\)\n$/,
   ],
   [
     'a format that is not there',

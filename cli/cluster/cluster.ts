@@ -48,7 +48,9 @@ export async function allContexts({ kubeconfig }: ClusterFlags): Promise<readonl
 /** Keeps the first line of a YAML error. The other lines quote the file. */
 function shortenYamlError(error: Error): never {
   if (error.name !== 'YAMLException') throw error;
-  throw new Error(`the kubeconfig is no YAML: ${error.message.split('\n')[0]}`, { cause: error });
+  throw new Error(`the kubeconfig is not valid YAML: ${error.message.split('\n')[0]}`, {
+    cause: error,
+  });
 }
 
 const SELF_REVIEWS_PATH = '/apis/authentication.k8s.io/v1/selfsubjectreviews';

@@ -183,7 +183,7 @@ export function readContents(
         pathOf({ apiVersion: 'v1', plural }, { namespace, name: copyName }),
       );
       if (object === null)
-        throw new Error(`${kind} ${copyName} is gone: somebody deleted a revision that is kept`);
+        throw new Error(`${kind} ${copyName} is gone: somebody deleted a stored revision`);
       return { kind, name, digest, files: filesOf(object) };
     }),
   );

@@ -54,9 +54,9 @@ const EXIT_CODES = '0 done; 1 failed or refused; 2 the command line is wrong.';
 const CLUSTER_FLAGS = [
   new Option(
     '-n, --namespace <name>',
-    "the namespace; without it, that of the kubeconfig's context",
+    "the namespace; defaults to that of the kubeconfig's context",
   ),
-  new Option('--context <name>', "the kubeconfig's context; without it, the current one"),
+  new Option('--context <name>', "the kubeconfig's context; defaults to the current one"),
   new Option('--kubeconfig <file>', 'in place of $KUBECONFIG or ~/.kube/config'),
 ];
 
@@ -228,7 +228,8 @@ function defineCommand<O extends object>(
 /** `fallback` is the default, such as `10m`. */
 export function timeoutOption(description: string, fallback: string): Option {
   return new Option('--timeout <duration>', description).default(fallback).argParser((text) => {
-    if (!DURATION.test(text)) throw new InvalidArgumentError('A duration is such as 30s or 1h30m.');
+    if (!DURATION.test(text))
+      throw new InvalidArgumentError('Use a duration such as 30s or 1h30m.');
     return text;
   });
 }

@@ -33,7 +33,7 @@ test('of all namespaces, and wide, they say where they are and why', () => {
     renderPolicies(found.slice(1, 2), { everywhere: true, wide: true, now: NOW }),
     `
 NAMESPACE   NAME   PHASE         REASON   STABLE             CANDIDATE          WAVE   UP-TO-DATE   PROTECTED   AGE   MESSAGE
-shop        web    Progressing   Baking   3f2a9c01d2e4b6a8   9c01d2e4b6a83f2a   2/3    1/5          -           3h    wave 2 of 3 bakes
+shop        web    Progressing   Baking   3f2a9c01d2e4b6a8   9c01d2e4b6a83f2a   2/3    1/5          -           3h    wave 2 of 3 is baking
 `.slice(1),
   );
 });
@@ -54,9 +54,9 @@ for (const [status, says, message] of [
   ],
   [
     rolling,
-    'web Progressing, wave 2 of 3, 1 of 5 applied: wave 2 of 3 bakes\n',
+    'web Progressing, wave 2 of 3, 1 of 5 applied: wave 2 of 3 is baking\n',
     'a rollout is somewhere',
   ],
-  [{}, 'web was looked at by no operator yet\n', 'a new policy knows nothing'],
+  [{}, 'web has not been reconciled yet\n', 'a new policy knows nothing'],
 ] as const)
   test(`a policy in a line: ${message}`, () => assert.equal(renderSummary(aPolicy(status)), says));

@@ -42,7 +42,7 @@ import { oneLine } from '../../lib/text/one-line.ts';
 import type { Problem } from '../../lib/text/problem.ts';
 
 type ListOptions = { readonly allNamespaces?: boolean; readonly output?: Format };
-const LIST_OPTIONS = [new Option('-A, --all-namespaces', 'of all namespaces'), outputOption()];
+const LIST_OPTIONS = [new Option('-A, --all-namespaces', 'include all namespaces'), outputOption()];
 
 async function list({
   cluster,
@@ -211,7 +211,7 @@ export const get = multiClusterCommand<GetOptions>(
     options: [
       new Option(
         '-w, --watch',
-        'go on until Ctrl-C: a terminal shows the present state, a pipe gets a line for each change',
+        'watch until Ctrl-C: a terminal shows the current state, a pipe gets a line for each change',
       ),
       ...LIST_OPTIONS,
     ],
@@ -365,7 +365,7 @@ function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: T
 /** The state of a policy in one line: `web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 bakes`. */
 export function renderSummary({ metadata, spec, status = {} }: ReloadPolicy): string {
   const { phase, message, wave, candidateRevision, pods } = status;
-  if (!phase) return `${metadata.name} was looked at by no operator yet\n`;
+  if (!phase) return `${metadata.name} has not been reconciled yet\n`;
   const waveText = candidateRevision && wave ? `, wave ${wave} of ${spec.waves.length}` : '';
   const applied = pods ? `, ${pods.applied} of ${pods.total} applied` : '';
   return `${metadata.name} ${phase}${waveText}${applied}${message ? `: ${oneLine(message)}` : ''}\n`;

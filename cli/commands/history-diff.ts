@@ -87,7 +87,7 @@ export const history = clusterCommand<{
     if (text !== null) return done(text);
     if (rollouts.length > 0)
       return done(renderRollouts(rollouts, { wide: output === 'wide', now: Date.now() }));
-    return done('', `no record of a rollout of ${name} is kept`);
+    return done('', `no rollouts of ${name} are recorded`);
   },
 );
 
@@ -107,7 +107,7 @@ export const diff = clusterCommand(
     );
     if (before === undefined || after === undefined)
       return refused(
-        `revision ${before === undefined ? from : to} is not kept in the namespace ${cluster.namespace}: \`kubectl reload history\` names those that are`,
+        `revision ${before === undefined ? from : to} is not kept in the namespace ${cluster.namespace}: \`kubectl reload history\` lists the available revisions`,
       );
     const text = renderChanges(
       await readContents(cluster, before),

@@ -22,7 +22,7 @@ import { whyUnprotected } from '../../lib/policy/protection.ts';
 
 type Options = { readonly all?: boolean; readonly timeout: string };
 
-const TIMEOUT_ADVICE = 'The operator goes on. Say the same again to wait for it';
+const TIMEOUT_ADVICE = 'The operator is still working. Run the command again to keep waiting';
 
 export const pin = clusterCommand<Options>(
   {
@@ -41,7 +41,7 @@ export const pin = clusterCommand<Options>(
   async ({ cluster, args: [name], options: { all = false, timeout } }) => {
     // Exactly one of the name and --all is needed.
     if (all === (name !== undefined))
-      throw new Misuse('say which policy pins its pods, or --all for every one of the namespace');
+      throw new Misuse('specify a policy to pin, or --all for every policy in the namespace');
     const policies =
       name === undefined
         ? (await listPolicies(cluster)).filter((it) => isReplacing(it) && isEnforcing(it))
@@ -52,7 +52,7 @@ export const pin = clusterCommand<Options>(
       );
     if (!policies.every(isReplacing))
       return refused(
-        `${name} reloads pods while they run, and gives none a pin: kubectl rollout restart gives them their sidecar`,
+        `${name} reloads pods while they run, and does not pin them: kubectl rollout restart gives them their sidecar`,
       );
     const inactive = policies.find((it) => !isEnforcing(it));
     if (inactive !== undefined)
@@ -129,7 +129,7 @@ export const leave = clusterCommand<Options>(
   },
   async ({ cluster, args: [name], options: { all = false, timeout } }) => {
     if (all === (name !== undefined))
-      throw new Misuse('say which policy leaves, or --all for every one of the namespace');
+      throw new Misuse('specify a policy to remove, or --all for every policy in the namespace');
     const policies =
       name === undefined ? await listPolicies(cluster) : [await getPolicy(cluster, name)];
     if (policies.length === 0)
@@ -191,7 +191,7 @@ async function warnOfFailedSources(
     return [];
   const { name } = policy.metadata;
   return [
-    `${name} stays: pods that leave would start on the live content, which failed before. Mend the sources first. ${name}: ${progress.message}`,
+    `${name} stays: pods that leave would start on the live content, which failed before. Fix the sources first. ${name}: ${progress.message}`,
   ];
 }
 

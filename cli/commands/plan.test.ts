@@ -28,10 +28,10 @@ WAVE   UP TO   PODS   BAKE   APPROVAL
 3      100%    10     30s    -
 
 At most 2 of 10 pods are unavailable at once.
-It takes 62s of bakes at least, without what approvals take: no rollout has succeeded yet that tells the rest.
+It takes 62s of bakes at least, not counting approvals: there is no successful rollout yet to estimate the rest from.
 
 Gates, in each bake:
-  readiness: every pod asked is Ready, and none of its containers starts again; now 10 of 10 are Ready
+  readiness: every updated pod is Ready, and none of its containers restarts; now 10 of 10 are Ready
 `;
 
 test('a plan has what changes, whom each wave reaches, how long it takes, and its gates', () => {
@@ -44,14 +44,14 @@ test('where nothing changes there is no plan', () => {
 
 test('of a policy that is not there yet everything is shown but what changes', () => {
   const text =
-    'web is not in the cluster yet: pods that have these files already are adopted, and the others get them so:\n';
+    'web is not in the cluster yet: pods that already have these files are adopted, and the others are updated as follows:\n';
   assert.equal(renderPlan({ ...ASKED, specDiff: null }), `${text}${WAVES}`);
 });
 
 test('of a policy that is edited it is shown how the next edit of its sources would go', () => {
   const edited = 'ReloadPolicy web, spec: changed, 5 bytes\n';
   const nothing =
-    'web: nothing would be rolled out: the sources say what stable is\nThe next edit of them would go so:\n';
+    'web: nothing would be rolled out: the sources match the stable revision\nThe next edit would roll out as follows:\n';
   assert.equal(
     renderPlan({ ...ASKED, specDiff: edited, sourceDiff: '' }),
     `${edited}\n${nothing}${WAVES}`,
@@ -74,7 +74,7 @@ const pods = (total: number, managed: number, unready: readonly string[] = []) =
 for (const [asked, says, message] of [
   [
     { quarantineMessage: 'web-b refused it' },
-    'It would be passed over: it is in quarantine, web-b refused it.',
+    'It would be skipped: it is in quarantine, web-b refused it.',
     'it failed before',
   ],
   [
@@ -99,12 +99,12 @@ for (const [asked, says, message] of [
   ],
   [
     { policy: aPolicy(healthy, 'web', window('0 10 * * *')), now: NOW + 14.5 * 60_000 },
-    'Its window is open until 2026-11-02T11:00:00Z; the next one opens at 2026-11-03T10:00:00Z. It would not end by then, and go on in the next one.',
+    'Its window is open until 2026-11-02T11:00:00Z; the next one opens at 2026-11-03T10:00:00Z. It would not finish by then, and would continue in the next one.',
     'an open window that closes sooner than it ends',
   ],
   [
     { policy: aPolicy(healthy, 'web', window('0 2 30 2 *')) },
-    'It would wait: spec.windows[0].cron "0 2 30 2 *" never opens in the next 4 years: name a day and a time that come, or remove it.',
+    'It would wait: spec.windows[0].cron "0 2 30 2 *" never opens in the next 4 years: use a date and time that exist, or remove it.',
     'a window on February 30',
   ],
   [
@@ -114,7 +114,7 @@ for (const [asked, says, message] of [
   ],
   [
     { policy: aPolicy(rolling), isCandidate: true },
-    'web-7 rolls it out already.',
+    'web-7 is already rolling it out.',
     'it is the one that is under way',
   ],
   [
@@ -131,7 +131,7 @@ for (const [asked, says, message] of [
   [pods(5, 3), '2 of 5 pods take no part: edits reach them without waves.', 'some take no part'],
   [
     pods(5, 5, ['a', 'b', 'c', 'd']),
-    '  readiness: every pod asked is Ready, and none of its containers starts again; now 1 of 5 are Ready, and not a, b, c and more',
+    '  readiness: every updated pod is Ready, and none of its containers restarts; now 1 of 5 are Ready, and not a, b, c and more',
     'pods are not Ready',
   ],
   [

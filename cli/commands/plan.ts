@@ -106,7 +106,7 @@ export const plan = clusterCommand<Options>(
       faultsBySchema(buildSchemaInput(proposedContents, readableSchemas)) ??
       (options.check ? await runChecker(cluster, policy, pods, proposedContents) : null);
     const stderr =
-      preflightFailure === null ? [] : [`preflight would hold this edit: ${preflightFailure}`];
+      preflightFailure === null ? [] : [`preflight would block this edit: ${preflightFailure}`];
     const text = renderPlan({
       policy,
       specDiff:
@@ -233,7 +233,7 @@ export function renderPlan(facts: PlanFacts): string {
   const noChangeMessage =
     sourcesOfPolicy(policy).length === 0
       ? `${name}: its sources are not known yet: the operator finds them in the pods\n`
-      : `${name}: nothing would be rolled out: the sources say what stable is\n`;
+      : `${name}: nothing would be rolled out: the sources match the stable revision\n`;
   if (hasNoSourceChange && specDiff === '') return noChangeMessage;
   const { waves, maxUnavailable } = toPlannerPolicy(policy.spec);
   const rows = waves.map(({ upTo, bakeMs, approval }, i) =>
@@ -253,9 +253,9 @@ export function renderPlan(facts: PlanFacts): string {
   const { ms, message: duration } = estimateRollout(waves, reloads, pods.managed || undefined);
   const paragraphs = [
     specDiff ??
-      `${name} is not in the cluster yet: pods that have these files already are adopted, and the others get them so:\n`,
+      `${name} is not in the cluster yet: pods that already have these files are adopted, and the others are updated as follows:\n`,
     specDiff === null ? '' : sourceDiff,
-    hasNoSourceChange ? `${noChangeMessage}The next edit of them would go so:\n` : '',
+    hasNoSourceChange ? `${noChangeMessage}The next edit would roll out as follows:\n` : '',
     [...forbiddenSources]
       .map(([source, message]) => `Whether ${source} changed is not known: ${message}\n`)
       .join(''),
@@ -285,9 +285,9 @@ function describeReadinessGate({ policy, pods: { managed, unready } }: PlanFacts
   const { restarts } = policy.spec.gates.readiness;
   const restartRule =
     restarts === 0
-      ? 'none of its containers starts again'
-      : `its containers start again ${restarts} times at most`;
-  const rule = `readiness: every pod asked is Ready, and ${restartRule}`;
+      ? 'none of its containers restarts'
+      : `its containers restart at most ${restarts} times`;
+  const rule = `readiness: every updated pod is Ready, and ${restartRule}`;
   if (managed === 0) return rule;
   const unreadyNames = unready.slice(0, 3).join(', ') + (unready.length > 3 ? ' and more' : '');
   return `${rule}; now ${managed - unready.length} of ${managed} are Ready${unready.length > 0 ? `, and not ${unreadyNames}` : ''}`;
@@ -306,8 +306,7 @@ function describeHolds(
   return [
     olderPolicy !== null &&
       `It would send nothing: ${olderPolicy} is older and has some of these pods. Make their selectors exclude each other.`,
-    quarantineMessage !== null &&
-      `It would be passed over: it is in quarantine, ${quarantineMessage}.`,
+    quarantineMessage !== null && `It would be skipped: it is in quarantine, ${quarantineMessage}.`,
     spec.paused && 'It would wait: the policy is paused.',
     freeze !== null && `It would wait: ${freeze}.`,
     Boolean(status?.candidateRevision) &&
@@ -321,7 +320,7 @@ function describeOpenRollout(
   isCandidate: boolean,
   onNewRevision: ReloadPolicy['spec']['onNewRevision'],
 ): string {
-  if (isCandidate) return `${rollout} rolls it out already.`;
+  if (isCandidate) return `${rollout} is already rolling it out.`;
   return `${rollout} is under way: ${onNewRevision === 'Finish' ? 'it would end first' : 'it would be superseded'}.`;
 }
 
@@ -342,7 +341,9 @@ function describeWindows(
       ? ''
       : `; the next one opens at ${formatTime(following.changesAt)}`;
   const overrunNote =
-    now + durationMs > changesAt ? ' It would not end by then, and go on in the next one.' : '';
+    now + durationMs > changesAt
+      ? ' It would not finish by then, and would continue in the next one.'
+      : '';
   return [`Its window is open until ${formatTime(changesAt)}${next}.${overrunNote}`];
 }
 

@@ -62,10 +62,10 @@ export const approve = clusterCommand<WithReason & { readonly wave?: number }>(
   {
     usage: 'approve <name>',
     summary: 'Approve the next wave',
-    description: 'approve a wave that waits for approval',
+    description: 'approve a wave that is waiting for approval',
     example: "kubectl reload approve web --reason 'the canary looks good'",
     options: [
-      new Option('--wave <number>', 'the wave; without it, the next one').argParser(parseWave),
+      new Option('--wave <number>', 'the wave; defaults to the next one').argParser(parseWave),
       REASON,
     ],
   },
@@ -110,7 +110,7 @@ export const resume = clusterCommand(
   {
     usage: 'resume <name>',
     summary: 'Resume a paused rollout',
-    description: 'end a pause: the rollout goes on',
+    description: 'resume a paused rollout',
     example: 'kubectl reload resume web',
   },
   async ({ cluster, args: [name = ''] }) => {
@@ -121,7 +121,7 @@ export const resume = clusterCommand(
     if ((await findReload(cluster, reload))?.spec.pause === undefined)
       return refused(`${reload} is not paused${policyPauseNote}`);
     await patchReload(cluster, reload, [{ op: 'remove', path: '/spec/pause' }]);
-    return done(`${reload} goes on${policyPauseNote}`);
+    return done(`${reload} is resumed${policyPauseNote}`);
   },
 );
 
@@ -148,7 +148,7 @@ export const promote = clusterCommand<WithReason & { readonly full?: true }>(
         policy,
         'promote',
         reasonField(options),
-        'waits for no wave any more',
+        'is fully promoted',
       );
     return await requestAction(
       cluster,
@@ -183,7 +183,7 @@ function abortRollout(
     policy,
     'abort',
     reasonField(options),
-    'is aborted: its pods go back to stable',
+    'is aborted: its pods are returning to stable',
   );
 }
 
@@ -199,7 +199,7 @@ export const freeze = multiClusterCommand<WithReason>(
   async ({ cluster, args: [namespace = ''], options: { reason = '' } }) => {
     const before = await annotateFreeze(cluster, namespace, reason);
     return done(
-      `${namespace} is frozen${before === undefined ? '' : `; it was already: ${before || 'no reason given'}`}`,
+      `${namespace} is frozen${before === undefined ? '' : `; it was already frozen: ${before || 'no reason given'}`}`,
     );
   },
 );
@@ -208,13 +208,13 @@ export const unfreeze = multiClusterCommand(
   {
     usage: 'unfreeze <namespace>',
     summary: 'End a freeze',
-    description: 'end a freeze: rollouts go on, if their windows are open',
+    description: 'end a freeze: rollouts continue if their windows are open',
     example: 'kubectl reload unfreeze shop',
   },
   async ({ cluster, args: [namespace = ''] }) => {
     const before = await annotateFreeze(cluster, namespace, null);
     return done(
-      before === undefined ? `${namespace} was not frozen` : `${namespace} is frozen no more`,
+      before === undefined ? `${namespace} was not frozen` : `${namespace} is no longer frozen`,
     );
   },
 );
@@ -253,7 +253,7 @@ export const undo = clusterCommand<WithReason & { readonly to?: string; readonly
     const isGoingBack = progress?.startedBy?.kind === 'Undo' || progress?.noWaves === 'GoingBack';
     // The way back to this revision is rolling out already. --now speeds it up.
     if (candidate !== null && isGoingBack && (to ?? candidate) === candidate) {
-      const message = `${name}-${progress.rollout} goes back to ${candidate} already`;
+      const message = `${name}-${progress.rollout} is already returning to ${candidate}`;
       if (!hasWaves(policy)) return done(`${message}, without waves`);
       return skipWaits
         ? await promoteFully(cluster, policy, reason)
@@ -285,11 +285,11 @@ async function goBack(
   if (whyNothing !== null) return refused(`${whyNothing}: undo changes nothing without --to`);
   const revision = to ?? previousStable(policy, reloads);
   if (revision === null)
-    return refused(`no record says what ${name} ran before: say where to go with --to`);
+    return refused(`the previous revision of ${name} is not recorded: specify one with --to`);
   // After an undo, the revision before stable is the one that was undone. The operator's refusal would advise a retry of it.
   if (to === undefined && policy.status?.quarantined?.some((it) => it.revision === revision))
     return refused(
-      `${name} is undone already: ${revision} was taken back. To go back further, pick a revision from \`kubectl reload history ${name}\`, and give it to --to`,
+      `${name} is already undone: ${revision} was rolled back. To go back further, pick a revision from \`kubectl reload history ${name}\`, and give it to --to`,
     );
   const spec = { policy: name, revision, reason, ...(await readUserField(cluster)) };
   const request = {
@@ -366,7 +366,7 @@ export const retry = clusterCommand<RetryOptions>(
       return refused(`no policy of ${cluster.namespace} has ${revision} in quarantine`);
     if (another !== undefined)
       return refused(
-        `${reloadNames.join(' and ')} both failed with ${revision}: say which with --policy`,
+        `${reloadNames.join(' and ')} both failed with ${revision}: choose one with --policy`,
       );
     await patchReload(cluster, reload, [
       { op: 'add', path: '/spec/retry', value: { reason, ...(await readUserField(cluster)) } },

@@ -74,7 +74,7 @@ test('at rest it says how long the waves take, and offers the quick way', async 
   assert.deepEqual(writes, [`a request for ${CANDIDATE}`]);
   assert.match(
     says,
-    /^web-undo-1 was taken up: rollout 8\nIt takes .*If that is too slow: kubectl reload undo web --now$/,
+    /^web-undo-1 was accepted: rollout 8\nIt takes .*If that is too slow: kubectl reload undo web --now$/,
   );
 });
 
@@ -87,13 +87,13 @@ test('with --now it waits for no wave', async () => {
 test('in the middle of a rollout it takes the pods back to stable', async () => {
   const { writes, says } = await undo('', rolling);
   assert.deepEqual(writes, ['/spec/abort']);
-  assert.match(says, /^web-7 is aborted: its pods go back to stable/);
+  assert.match(says, /^web-7 is aborted: its pods are returning to stable/);
 });
 
 test('said twice, it does not take the fleet to the bad revision again', async () => {
   assert.deepEqual(await undo('', goingBack), {
     writes: [],
-    says: `web-7 goes back to ${CANDIDATE} already. If that is too slow: kubectl reload undo web --now\n`,
+    says: `web-7 is already returning to ${CANDIDATE}. If that is too slow: kubectl reload undo web --now\n`,
   });
   assert.deepEqual((await undo('--now', goingBack)).writes, ['/spec/promote']);
 });
@@ -130,7 +130,7 @@ test('a second undo does not advise to bring the undone edit back', async () => 
     quarantined: [undone],
   });
   assert.deepEqual(writes, []);
-  assert.match(says, /^web is undone already: /);
+  assert.match(says, /^web is already undone: /);
   assert.doesNotMatch(says, /retry/);
 });
 
@@ -151,11 +151,11 @@ test('the way back to the previous revision has no waves, so nothing is promoted
     };
     assert.deepEqual(await undo('--now', healthy, quick), {
       writes: [`a request for ${CANDIDATE}`],
-      says: 'web-undo-1 was taken up: rollout 8\n',
+      says: 'web-undo-1 was accepted: rollout 8\n',
     });
     assert.deepEqual(await undo('--now', quick), {
       writes: [],
-      says: `web-7 goes back to ${CANDIDATE} already, without waves\n`,
+      says: `web-7 is already returning to ${CANDIDATE}, without waves\n`,
     });
   }
 });

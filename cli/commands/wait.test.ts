@@ -73,7 +73,7 @@ for (const [contexts, timeout, exitCode, says, why] of [
     { a: [at('c2', 'Stalled')], b: [at('c1', 'Ready')] },
     '1h',
     1,
-    /b: web is not waited for/,
+    /b: web is no longer being watched/,
     'ends when the edit fails anywhere',
   ],
 ] as const satisfies readonly (readonly [Contexts, string, number, RegExp, string])[])

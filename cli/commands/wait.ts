@@ -171,11 +171,10 @@ function toOutcome(
 ): Outcome {
   switch (progress.kind) {
     case 'succeeded':
-      if (progress.unproved === null)
-        return done(`${name} runs what its sources say: ${progress.message}`);
+      if (progress.unproved === null) return done(`${name} is up to date: ${progress.message}`);
       return {
         ...done(
-          `${name} has the files that its sources say: ${progress.message}`,
+          `${name} has up-to-date files: ${progress.message}`,
           `${name}: ${progress.unproved}`,
         ),
         exitCode: 3,
@@ -188,11 +187,8 @@ function toOutcome(
     case 'waits':
       if (failure.signal.aborted)
         return refused(
-          `${name} is not waited for any more, since the edit failed in another context`,
+          `${name} is no longer being watched, because the edit failed in another context`,
         );
-      return refused(
-        `${name} does not run what its sources say after ${timeout}: ${progress.message}`,
-        6,
-      );
+      return refused(`${name} is still not up to date after ${timeout}: ${progress.message}`, 6);
   }
 }

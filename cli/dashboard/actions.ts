@@ -72,7 +72,9 @@ export function createActions(kube: Kube, caches: Pick<Live, 'policies' | 'reloa
         (it) => it.name === name && it.whyUnavailable === null,
       );
       if (action?.effect !== effect || !isDeepStrictEqual(action.target, target))
-        return refused('The rollout has moved on since you looked. Nothing was done: look again.');
+        return refused(
+          'The rollout has moved on in the meantime. Nothing was done: check it and try again.',
+        );
       const reason = action.reason !== 'none' && why.trim() !== '' ? [`--reason=${why}`] : [];
       return await runCommand({ kube: withFirstPolicyRead(policy, kube), namespace }, [
         ...action.args,

@@ -25,7 +25,7 @@ export const dashboard = multiClusterCommand<Options>(
       'serve a page for your browser: all pods as a map, the waves, gates and changed lines of a rollout, and the history. Without --actions it changes nothing. Only this machine can open it',
     example: 'kubectl reload dashboard -n shop',
     options: [
-      new Option('-A, --all-namespaces', 'of all namespaces'),
+      new Option('-A, --all-namespaces', 'include all namespaces'),
       new Option(
         '--actions',
         'add buttons to approve, pause, promote, abort, retry, undo and freeze, if you have the right',

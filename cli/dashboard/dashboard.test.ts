@@ -128,7 +128,7 @@ test('of a Secret only its name and sizes reach the page', async (t) => {
   const answer = async () => await (await fetch(diff, { headers: { authorization } })).text();
   let text = await answer();
   // The first list may be on its way.
-  while (text.includes('not kept')) text = await answer();
+  while (text.includes('no longer kept')) text = await answer();
   assert.match(text, /Secret web-tls, key: changed, 7 → 13 bytes/);
   assert.match(text, /{"kind":"green","text":"\+ workers 2"}/);
   assert.doesNotMatch(text, /hunter2|correct horse/);
@@ -165,7 +165,7 @@ test('what a person agreed to is done, and nothing else', async (t) => {
   const press = await offered(await open(t, api, true), 'freeze');
   assert.match(
     (await press({ effect: 'Wave 2 opens.' })).stderr.join(),
-    /Nothing was done: look again/,
+    /Nothing was done: check it and try again/,
   );
   assert.deepEqual(api.writes, []);
   assert.match((await press({ why: '--all of it' })).stdout, /^shop is frozen/);
@@ -200,7 +200,7 @@ for (const name of ['approve', 'promote', 'pause', 'abort'])
       const press = await offered(await open(t, api, true), name);
       const { stderr } = await press();
       assert.deepEqual(api.writes, []);
-      assert.match(stderr.join(), /Nothing was done: look again/);
+      assert.match(stderr.join(), /Nothing was done: check it and try again/);
     });
 
 test('a rollout that begins between the check and the command is not promoted', async (t) => {
@@ -223,8 +223,8 @@ test('a rollout that begins between the check and the command is not promoted', 
 });
 
 for (const [name, says] of [
-  ['resume', /^web-7 goes on/],
-  ['unfreeze', /^shop is frozen no more/],
+  ['resume', /^web-7 is resumed/],
+  ['unfreeze', /^shop is no longer frozen/],
 ] as const)
   test(`${name} takes no reason, and works where one is sent`, async (t) => {
     const paused = aReload(7, { pause: {} });

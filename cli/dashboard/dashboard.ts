@@ -100,7 +100,7 @@ async function diffRevisions(
   const contentReads = ['from', 'to'].map((side) => {
     const revision = query.get(side) ?? '';
     const sources = sourcesByRevision.get(revision);
-    if (sources === undefined) throw new Error(`revision ${revision} is not kept any more`);
+    if (sources === undefined) throw new Error(`revision ${revision} is no longer kept`);
     return readContents({ kube, namespace }, sources);
   });
   const [before = [], after = []] = await Promise.all(contentReads);

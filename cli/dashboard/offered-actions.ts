@@ -63,21 +63,21 @@ export function offeredActions({
     if (reload !== null && candidate !== stable)
       return rollbackMessage ?? 'A rollout is under way: abort takes its pods back to stable.';
     return previousRevision === null
-      ? 'No record says what ran before.'
+      ? 'The previous revision is not recorded.'
       : whyNothingToUndo(policy, reloads);
   };
 
   const undo: Button = {
     args: ['undo', name, ...(previousRevision === null ? [] : ['--to', previousRevision])],
-    effect: `The fleet goes back from ${stable} to ${previousRevision}. What the sources say now is passed over until it changes.`,
+    effect: `The fleet goes back from ${stable} to ${previousRevision}. The current content of the sources is skipped until it changes.`,
     whyUnavailable: whyNoUndo(),
     target: { ...target, revision: previousRevision ?? '' },
   };
-  const freezeEffect = `No rollout in the namespace ${namespace} goes forward, of any policy, until you unfreeze it. Going back stays possible.`;
+  const freezeEffect = `All rollouts in the namespace ${namespace} wait until you unfreeze it. Rollbacks still work.`;
   const freezeOrUnfreeze: Button = isFrozen
     ? {
         args: ['unfreeze', namespace],
-        effect: `Rollouts in ${namespace} go forward again.`,
+        effect: `Rollouts in ${namespace} continue.`,
         reason: 'none',
       }
     : { args: ['freeze', namespace], effect: freezeEffect };
@@ -127,12 +127,12 @@ function steeringButtons(
       ...(waveAwaitingApproval === undefined ? [] : ['--wave', String(waveAwaitingApproval)]),
     ],
     effect: `Wave ${waveAwaitingApproval} of ${spec.waves.length} opens: its pods get ${candidate}.`,
-    whyUnavailable: waveAwaitingApproval === undefined ? 'No wave waits for approval.' : null,
+    whyUnavailable: waveAwaitingApproval === undefined ? 'No wave is waiting for approval.' : null,
   };
   const pauseOrResume: Button = isPaused
     ? {
         args: ['resume', name],
-        effect: `The rollout of ${candidate} goes on from where it stands.`,
+        effect: `The rollout of ${candidate} continues from where it stopped.`,
         reason: 'none',
       }
     : {

@@ -85,7 +85,7 @@ async function handleRequest(
 ): Promise<void> {
   const url = URL.parse(request.url ?? '/', 'http://127.0.0.1');
   if (url === null || !isSameOrigin(request))
-    return sendJson(response, 403, { message: 'only the page itself may ask here' });
+    return sendJson(response, 403, { message: 'only requests from the dashboard are allowed' });
   const fileName = url.pathname.slice(1) || 'index.html';
   if (request.method === 'GET' && files.has(fileName))
     return void response

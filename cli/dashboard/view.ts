@@ -267,7 +267,7 @@ function gateViews(
     const lastResult =
       status.gates?.find((it) => it.name === name) ??
       (failed ? { verdict: 'Fail', message: failed, rates: undefined } : undefined);
-    const message = oneLine(lastResult?.message ?? 'measured while a wave bakes');
+    const message = oneLine(lastResult?.message ?? 'measured while a wave is baking');
     return {
       name,
       verdict: lastResult?.verdict ?? null,

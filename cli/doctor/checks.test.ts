@@ -20,10 +20,10 @@ const unprotected = (reason: string, message: string) => [
 for (const [status, says, unknown, title] of [
   [{ ...healthy, pods: all }, null, undefined, 'one at rest'],
   [{ ...rolling, pods: all }, null, undefined, 'one that rolls out'],
-  [{}, /^no operator has looked at it yet$/, true, 'one that is new'],
+  [{}, /^it has not been reconciled yet$/, true, 'one that is new'],
   [
     { ...healthy, phase: 'Degraded', message: 'web-1 refused it' },
-    /^it is Degraded, web-1 refused it: see where by get web$/,
+    /^it is Degraded, web-1 refused it: for details, run kubectl reload get web$/,
     undefined,
     'one that failed',
   ],
@@ -52,7 +52,7 @@ for (const [status, says, unknown, title] of [
   ],
   [
     { ...healthy, pods: { ...all, connected: 2 } },
-    /^2 of 4 sidecars are not connected: see which by get web$/,
+    /^2 of 4 sidecars are not connected: to list them, run kubectl reload get web$/,
     true,
     'one with pods that are away',
   ],

@@ -51,7 +51,7 @@ export function renderFinding({ title, problem, unknown }: Finding): string {
 /** The rights that the commands need. */
 const NEEDED_RIGHTS = [
   { verb: 'list', group: GROUP, resource: 'reloadpolicies', for: 'get' },
-  { verb: 'get', group: GROUP, resource: 'reloadpolicies', for: 'get, wait and the verbs' },
+  { verb: 'get', group: GROUP, resource: 'reloadpolicies', for: 'get, wait and the actions' },
   { verb: 'list', group: GROUP, resource: 'reloads', for: 'history, diff and undo' },
   {
     verb: 'patch',
@@ -66,7 +66,7 @@ const NEEDED_RIGHTS = [
     group: '',
     resource: 'pods',
     subresource: 'log',
-    for: 'what pods say of themselves in get',
+    for: 'the details of pods in get',
   },
 ] as const;
 
@@ -79,11 +79,11 @@ export async function checkRights({ kube, namespace }: Cluster): Promise<Finding
       : [`you may not ${attributes.verb} ${resource}, for ${commands}`];
   });
   const missingRights = (await Promise.all(reviews)).flat();
-  const title = `you may do in ${namespace} what the commands do`;
+  const title = `you have the required permissions in ${namespace}`;
   if (missingRights.length === 0) return { title, problem: null };
   return {
     title,
-    problem: `${missingRights.join('; ')}: ask whoever grants Roles there`,
+    problem: `${missingRights.join('; ')}: ask an administrator of the namespace`,
     unknown: true,
   };
 }
@@ -98,9 +98,12 @@ export function checkPolicy({ metadata: { name }, status = {} }: ReloadPolicy): 
   const title = `policy ${name}`;
   const { phase, message, conditions = [], pods: { managed = 0, connected = 0 } = {} } = status;
   if (phase === undefined)
-    return { title, problem: 'no operator has looked at it yet', unknown: true };
+    return { title, problem: 'it has not been reconciled yet', unknown: true };
   if (phase === 'Degraded')
-    return { title, problem: `it is Degraded, ${message}: see where by get ${name}` };
+    return {
+      title,
+      problem: `it is Degraded, ${message}: for details, run kubectl reload get ${name}`,
+    };
   const unprotected = conditions.find((it) => it.type === 'Protected' && it.status === 'False');
   // If the pause and the missing protection have the same reason, it is reported once.
   const hasOwnPause =
@@ -108,11 +111,13 @@ export function checkPolicy({ metadata: { name }, status = {} }: ReloadPolicy): 
     (unprotected === undefined ||
       unprotected.reason !== toPublicReason(status.reasons?.[0]?.reason ?? ''));
   const problems = [
-    ...(hasOwnPause ? [`it is Paused, ${message}: see where by get ${name}`] : []),
+    ...(hasOwnPause
+      ? [`it is Paused, ${message}: for details, run kubectl reload get ${name}`]
+      : []),
     ...(unprotected ? [`it is not protected: ${unprotected.message}`] : []),
     ...(connected < managed
       ? [
-          `${managed - connected} of ${managed} sidecars are not connected: see which by get ${name}`,
+          `${managed - connected} of ${managed} sidecars are not connected: to list them, run kubectl reload get ${name}`,
         ]
       : []),
   ];

@@ -25,7 +25,11 @@ for (const [found, says, message] of [
     'its holder is gone',
   ],
   [{ spec: {} }, /^nobody holds the Lease/, 'it was given back'],
-  [null, /^nobody holds the Lease my-fleet-reload in system: a replica/, 'there never was one'],
+  [
+    null,
+    /^nobody holds the Lease my-fleet-reload in system: a running replica/,
+    'there never was one',
+  ],
 ] as const)
   test(`an operator leads or not: ${message}`, () => {
     const problem = leaderMissing(found, anOperator(), NOW);
@@ -42,7 +46,7 @@ test('a webhook that is not there, or that nobody can trust, gives no pod its si
     { webhooks: [{ clientConfig: { caBundle: 'LS0t' } }] },
     anOperator({ webhookReady: 0 }),
   );
-  assert.match(away ?? '', /^no replica of it is Ready/);
+  assert.match(away ?? '', /^none of its replicas is Ready/);
   assert.match(
     webhookMissing({ webhooks: [{ clientConfig: {} }] }, anOperator()) ?? '',
     /^it has no caBundle yet/,
@@ -57,11 +61,11 @@ test('replicas that are not Ready are counted', () => {
   assert.equal(replicasMissing(anOperator()), null);
   assert.match(
     replicasMissing(anOperator({ ready: 1 })) ?? '',
-    /^1 of 2 are: see why by kubectl describe pods -n system/,
+    /^1 of 2 are: for details, run kubectl describe pods -n system/,
   );
   assert.match(
     replicasMissing(anOperator({ ready: 0, replicas: 0 })) ?? '',
-    /^there are to be none: kubectl scale -n system deployment\/my-fleet-reload --replicas=2$/,
+    /^it is scaled to zero: kubectl scale -n system deployment\/my-fleet-reload --replicas=2$/,
   );
 });
 
@@ -69,7 +73,7 @@ test('a namespace that no operator looks at is said to be none', () => {
   const some = anOperator({ namespaces: ['blog', 'web'] });
   assert.equal(
     namespaceUnwatched('shop', [some]),
-    'my-fleet-reload in system looks at blog, web only: add shop to the value namespaces of its chart',
+    'my-fleet-reload in system watches blog, web only: add shop to the value namespaces of its chart',
   );
   assert.equal(namespaceUnwatched('blog', [some]), null);
   assert.equal(namespaceUnwatched('shop', [some, anOperator()]), null);
@@ -136,7 +140,7 @@ for (const [pods, says, message] of [
   [[{ metadata: { name: 'app', uid: '2', resourceVersion: '1' } }], null, 'none has one'],
   [
     [pod('sidecar:2'), pod('sidecar:1'), pod('sidecar:1')],
-    '2 of 3 have sidecar:1, and new pods get sidecar:2: they go on as they are; make them again by kubectl rollout restart',
+    '2 of 3 have sidecar:1, and new pods get sidecar:2: they keep working; recreate them with kubectl rollout restart',
     'some are from before the upgrade',
   ],
 ] as const)

@@ -19,7 +19,7 @@ import { type Finding, runCheck } from './checks.ts';
 const MAX_LEASE_DURATIONS = 3;
 
 const INSTALL_HINT =
-  'install one by the chart, helm install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace';
+  'install the chart with helm install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace';
 
 /** Checks everything that a rollout needs. `operatorNamespace` is the operator's namespace. Without it, the operator is searched. */
 export async function checkInstallation(
@@ -48,7 +48,7 @@ export async function checkInstallation(
         pathOf({ apiVersion: 'v1', plural: 'configmaps' }, { namespace, name: CA_CONFIG_MAP }),
       );
       return ca === null
-        ? `there is no ConfigMap ${CA_CONFIG_MAP}: an operator that leads makes it, so look at its log`
+        ? `there is no ConfigMap ${CA_CONFIG_MAP}: the leader creates it, so check its log`
         : null;
     }),
   ];
@@ -62,18 +62,18 @@ async function checkCoverage(
   const { kube, namespace } = cluster;
   return [
     {
-      title: `an operator looks at ${namespace}`,
+      title: `an operator is watching ${namespace}`,
       problem: namespaceUnwatched(namespace, operators),
     },
-    await runCheck(`policies in ${namespace} may name the Secrets that they name`, async () =>
+    await runCheck(`policies in ${namespace} are allowed to use their Secrets`, async () =>
       secretsMissing(namespace, await listPolicies(cluster), operators),
     ),
     // An upgrade may have skipped the CRDs. Then they are older than the operator.
-    await runCheck('the definitions of our kinds are those of the operator', async () =>
+    await runCheck('the CRDs match the version of the operator', async () =>
       crdSkew(await readCrds(cluster), operators),
     ),
     // A pod keeps its sidecar image until the pod is recreated.
-    await runCheck(`pods in ${namespace} have the sidecar that pods get now`, async () =>
+    await runCheck(`pods in ${namespace} have the current sidecar`, async () =>
       sidecarSkew((await kube.list<RawPod>(pathOf(PODS, { namespace }))).items, operators),
     ),
   ];
@@ -86,7 +86,7 @@ async function checkOperator({ kube }: Cluster, operator: Operator): Promise<rea
       title: `the replicas of ${name} in ${namespace} are Ready`,
       problem: replicasMissing(operator),
     },
-    await runCheck('an operator leads', async () =>
+    await runCheck('the operator has a leader', async () =>
       leaderMissing(
         await kube.get<Lease>(pathOf(LEASES, { namespace, name: lease })),
         operator,
@@ -96,7 +96,10 @@ async function checkOperator({ kube }: Cluster, operator: Operator): Promise<rea
     await runCheck('the webhook gives pods the sidecar', async () =>
       webhookMissing(await kube.get<Webhooks>(pathOf(WEBHOOKS, { name: webhook })), operator),
     ),
-    { title: 'plugin and operator are of one version', problem: versionSkew(VERSION, operator) },
+    {
+      title: 'the plugin and the operator have the same version',
+      problem: versionSkew(VERSION, operator),
+    },
   ];
 }
 
@@ -106,7 +109,7 @@ export function namespaceUnwatched(
 ): string | null {
   if (operators.some((it) => isIn(namespace, it.namespaces))) return null;
   const scopes = operators.map(
-    (it) => `${it.name} in ${it.namespace} looks at ${it.namespaces?.join(', ')}`,
+    (it) => `${it.name} in ${it.namespace} watches ${it.namespaces?.join(', ')}`,
   );
   return `${scopes.join(' and ')} only: add ${namespace} to the value namespaces of its chart`;
 }
@@ -140,9 +143,9 @@ export type Webhooks = {
 
 export function replicasMissing({ namespace, name, ready, replicas }: Operator): string | null {
   if (replicas === 0)
-    return `there are to be none: kubectl scale -n ${namespace} deployment/${name} --replicas=2`;
+    return `it is scaled to zero: kubectl scale -n ${namespace} deployment/${name} --replicas=2`;
   if (ready >= replicas) return null;
-  return `${ready} of ${replicas} are: see why by kubectl describe pods -n ${namespace} -l app.kubernetes.io/name=fleet-reload`;
+  return `${ready} of ${replicas} are: for details, run kubectl describe pods -n ${namespace} -l app.kubernetes.io/name=fleet-reload`;
 }
 
 export function leaderMissing(
@@ -152,7 +155,7 @@ export function leaderMissing(
 ): string | null {
   const { holderIdentity, renewTime = '', leaseDurationSeconds = 15 } = lease?.spec ?? {};
   if (!holderIdentity)
-    return `nobody holds the Lease ${name} in ${namespace}: a replica that runs takes it, so look at their logs`;
+    return `nobody holds the Lease ${name} in ${namespace}: a running replica should acquire it, so check their logs`;
   if (now - Date.parse(renewTime) <= leaseDurationSeconds * 1000 * MAX_LEASE_DURATIONS) return null;
   return `${holderIdentity} has not renewed the Lease in ${namespace} since ${renewTime}: look at the pods there, kubectl get pods -n ${namespace}`;
 }
@@ -162,11 +165,11 @@ export function webhookMissing(
   { namespace, name, webhook, webhookReady }: Operator,
 ): string | null {
   if (found === null)
-    return `there is no MutatingWebhookConfiguration ${webhook}: upgrade the release, which makes it, or write the sidecar into manifests by \`inject\``;
+    return `there is no MutatingWebhookConfiguration ${webhook}: upgrade the release to create it, or add the sidecar to your manifests with \`inject\``;
   if (!found.webhooks?.every(({ clientConfig }) => clientConfig.caBundle))
-    return 'it has no caBundle yet, so that pods start without a sidecar: an operator that leads fills it in, so look at its log';
+    return 'it has no caBundle yet, so pods start without a sidecar: the leader fills it in, so check its log';
   if (webhookReady !== 0) return null;
-  return `no replica of it is Ready, so that pods start without a sidecar: kubectl describe deployment -n ${namespace} ${name}-webhook`;
+  return `none of its replicas is Ready, so pods start without a sidecar: kubectl describe deployment -n ${namespace} ${name}-webhook`;
 }
 
 const CRD_NAMES = ['reloadpolicies.fleetreload.dev', 'reloads.fleetreload.dev'];
@@ -214,5 +217,5 @@ export function sidecarSkew(
   );
   const mismatched = images.filter((image) => !currentImages.includes(image));
   if (mismatched.length === 0 || currentImages.length === 0) return null;
-  return `${mismatched.length} of ${images.length} have ${[...new Set(mismatched)].toSorted().join(' and ')}, and new pods get ${currentImages.join(' or ')}: they go on as they are; make them again by kubectl rollout restart`;
+  return `${mismatched.length} of ${images.length} have ${[...new Set(mismatched)].toSorted().join(' and ')}, and new pods get ${currentImages.join(' or ')}: they keep working; recreate them with kubectl rollout restart`;
 }

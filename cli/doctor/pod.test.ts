@@ -50,7 +50,7 @@ const proxied = (runAsUser: number) =>
 test('of a pod that was asked for nothing yet is not said that it applied it', () => {
   const held = { ...WORDS, running: null, trouble: 'the pod is held: web-config has no files' };
   const whats = checkPod(POD, [POLICY], () => held).map(({ title }) => title);
-  assert.ok(!whats.includes('it applied what it was asked last'));
+  assert.ok(!whats.includes('it applied its latest assignment'));
 });
 
 test('nor of one whose native sidecar is signalled, and runs as the user of ours', () => {
@@ -76,7 +76,7 @@ for (const [pod, policies, report, says, message] of [
     withSpec({ initContainers: [] }),
     [POLICY],
     WORDS,
-    /^nothing hinders it: label the namespace/,
+    /^nothing prevents it: label the namespace/,
     'it was made without the sidecar',
   ],
   [
@@ -118,14 +118,14 @@ for (const [pod, policies, report, says, message] of [
     { ...withSpec({ initContainers: [SIDECAR, { name: 'proxy', restartPolicy: 'Always' }] }) },
     [aPolicy(healthy, 'web', { handle: { signal: { process: 'envoy', container: 'envoy' } } })],
     WORDS,
-    /^it has nginx, proxy: let spec\.handle\.signal\.container be one of them$/,
+    /^it has nginx, proxy: set spec\.handle\.signal\.container to one of them$/,
     'the container that is signalled is not there',
   ],
   [
     POD,
     [POLICY],
     { ...WORDS, running: { revision: CANDIDATE, proof: 'Confirmed' } },
-    /^they are 9c01d2e4b6a83f2a, and stable is 3f2a9c01d2e4b6a8; it is not asked yet: see what holds it by get web$/,
+    /^they are 9c01d2e4b6a83f2a, and stable is 3f2a9c01d2e4b6a8; it has no assignment yet: for details, run kubectl reload get web$/,
     'it runs what nobody assigns',
   ],
   [
@@ -139,7 +139,7 @@ for (const [pod, policies, report, says, message] of [
     POD,
     [POLICY],
     { ...WORDS, running: null },
-    /^its sidecar has said nothing of late: see whether it runs/,
+    /^its sidecar has logged nothing recently: check that it is running/,
     'it was never started',
   ],
   [
@@ -173,10 +173,10 @@ test('what it refused before is told where it is well again', () => {
   const told = checkPod(POD, [POLICY], () => report).map(({ title }) => title);
   assert.ok(
     told.includes(
-      'it applied what it was asked last; before that it refused 9c01d2e4b6a83f2a: nginx kept its workers',
+      'it applied its latest assignment; before that it refused 9c01d2e4b6a83f2a: nginx kept its workers',
     ),
   );
-  assert.ok(told.includes(`its files are those that it should run: ${STABLE}, which is stable`));
+  assert.ok(told.includes(`it has the expected files: ${STABLE}, which is stable`));
 });
 
 test('who says the user of the app by an annotation is believed', () => {
@@ -204,7 +204,7 @@ for (const [metadata, isLabelled, says, message] of [
     { ...byDeployment, labels: HASH },
     true,
     [],
-    'it was made before its policy, and the next rollout replaces it',
+    'it was created before its policy, and the next rollout replaces it',
   ],
   [
     { ...byDeployment, labels: HASH },
@@ -239,21 +239,21 @@ for (const [metadata, isLabelled, says, message] of [
   [
     { annotations: PINNED },
     true,
-    [/^no controller makes it again: let a Deployment make it$/],
+    [/^no controller recreates it: run it in a Deployment$/],
     'it was made by hand',
   ],
   [
     { ownerReferences: [{ kind: 'Job', name: 'once', controller: true }], annotations: PINNED },
     true,
     [
-      /^it is of Job once, and only pods of a Deployment, a StatefulSet or a DaemonSet are replaced: it keeps its config until it ends$/,
+      /^it belongs to Job once, and only pods of a Deployment, a StatefulSet or a DaemonSet are replaced: it keeps its config until it ends$/,
     ],
     'a Job replaces no pod',
   ],
   [
     { ...byRollout, labels: { 'rollouts-pod-template-hash': '77' }, annotations: PINNED },
     true,
-    [/^it is of an Argo Rollout, and only/],
+    [/^it belongs to an Argo Rollout, and only/],
     'a Rollout is not known',
   ],
 ] as const)
@@ -281,6 +281,6 @@ test('a pod of a labelled namespace that is older than its policy only needs a r
   const findings = checkPod(pod, [POLICY], () => new Problem('no container fleet-reload'), true);
   assert.deepEqual(
     findings.flatMap(({ problem }) => problem ?? []),
-    ['nothing hinders it any more: let its controller make the pod again, kubectl rollout restart'],
+    ['nothing prevents it now: recreate the pod with kubectl rollout restart'],
   );
 });

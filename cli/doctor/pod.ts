@@ -95,8 +95,8 @@ function explainMissingSidecar(
     return { title: HAS_SIDECAR_TITLE, problem: injection.message };
   const problem =
     isNamespaceLabelled === true
-      ? 'nothing hinders it any more: let its controller make the pod again, kubectl rollout restart'
-      : `nothing hinders it: label the namespace with ${PROTECT_LABEL}=manual, unless it has this label, and let its controller make the pod again`;
+      ? 'nothing prevents it now: recreate the pod with kubectl rollout restart'
+      : `nothing prevents it: label the namespace with ${PROTECT_LABEL}=manual, unless it has this label, and recreate the pod`;
   return { title: HAS_SIDECAR_TITLE, problem };
 }
 
@@ -104,7 +104,7 @@ function checkProcessNamespace({ spec }: PodManifest): Finding {
   const problem = spec.shareProcessNamespace
     ? null
     : 'a signal cannot reach the app: set spec.shareProcessNamespace: true in the pod template';
-  return { title: 'its containers see each other', problem };
+  return { title: 'its containers share a process namespace', problem };
 }
 
 type SignalTarget = NonNullable<ReturnType<typeof signalTarget>>;
@@ -114,14 +114,14 @@ function checkTargetContainer(
   pod: PodManifest,
   { handle, by, process, container }: SignalTarget,
 ): Finding {
-  const title = `it has what is told by ${by}: ${process}${container === undefined ? '' : ` in container ${container}`}`;
+  const title = `it has a process to receive ${by}: ${process}${container === undefined ? '' : ` in container ${container}`}`;
   const names = appsOf(pod).map(({ name }) => name);
   const hasContainer = container === undefined || names.includes(container);
   return {
     title,
     problem: hasContainer
       ? null
-      : `it has ${names.join(', ')}: let spec.handle.${handle}.container be one of them`,
+      : `it has ${names.join(', ')}: set spec.handle.${handle}.container to one of them`,
   };
 }
 
@@ -176,7 +176,7 @@ function checkReport(
       {
         title,
         problem:
-          'its sidecar has said nothing of late: see whether it runs by kubectl describe pod',
+          'its sidecar has logged nothing recently: check that it is running with kubectl describe pod',
         unknown: true,
       },
     ];
@@ -187,7 +187,7 @@ function checkReport(
       : '';
   const pending = isAcknowledged ? null : `${assignment?.revision} is under way`;
   const assignmentFinding: Finding = {
-    title: `it applied what it was asked last${earlierRefusal}`,
+    title: `it applied its latest assignment${earlierRefusal}`,
     problem: isRefused ? `it refused ${refused.revision}: ${refused.message}` : pending,
   };
   const hasAssignment = assignment !== null || refused !== null;
@@ -204,12 +204,12 @@ function checkFiles(
   { metadata, status = {} }: ReloadPolicy,
   sidecar: string,
 ): Finding {
-  const title = 'its files are those that it should run';
+  const title = 'it has the expected files';
   const { stableRevision, candidateRevision } = status;
   if (running === null)
     return {
       title,
-      problem: `the end of its log does not say which they are: see all of it by kubectl logs -c ${sidecar}`,
+      problem: `the end of its log does not say which they are: read the full log with kubectl logs -c ${sidecar}`,
       unknown: true,
     };
   const { revision } = running;
@@ -220,18 +220,18 @@ function checkFiles(
   if (stableRevision === undefined)
     return {
       title: `${title}: ${revision}`,
-      problem: `${metadata.name} has no stable yet: see why by get ${metadata.name}`,
+      problem: `${metadata.name} has no stable yet: for details, run kubectl reload get ${metadata.name}`,
     };
   const isAssignedCurrentRevision =
     assignment !== null && [stableRevision, candidateRevision].includes(assignment.revision);
   const nextStep = isAssignedCurrentRevision
-    ? `it is asked for ${assignment.revision}`
-    : `it is not asked yet: see what holds it by get ${metadata.name}`;
+    ? `it is assigned ${assignment.revision}`
+    : `it has no assignment yet: for details, run kubectl reload get ${metadata.name}`;
   return { title, problem: `they are ${revision}, and stable is ${stableRevision}; ${nextStep}` };
 }
 
 const PINNED_TITLE = 'its config is pinned';
-const LABEL_TITLE = `it takes part by the label ${PROTECT_LABEL}`;
+const LABEL_TITLE = `it is managed through the label ${PROTECT_LABEL}`;
 /** Argo Rollouts puts this label on its pods. */
 const ARGO_ROLLOUT_LABEL = 'rollouts-pod-template-hash';
 
@@ -252,7 +252,7 @@ function checkRestartedPod(pod: RawPod, isNamespaceLabelled: boolean | null): re
   const labelFinding = checkLabel(pod, isNamespaceLabelled);
   // A missing pin is no problem: the next rollout replaces the pod with a pinned one.
   const unpinnedTitle =
-    'it reads the live objects until the next rollout: it was made before its policy, or the webhook did not answer';
+    'it reads the live objects until the next rollout: it was created before its policy, or the webhook did not answer';
   return [
     checkOwner(pod),
     labelFinding,
@@ -262,19 +262,23 @@ function checkRestartedPod(pod: RawPod, isNamespaceLabelled: boolean | null): re
 
 /** Checks that a controller recreates the pod. A detached pod has been taken out of its ReplicaSet, and serves until its successor is Ready. */
 function checkOwner(pod: RawPod): Finding {
-  const title = 'its owner makes a successor';
+  const title = 'its owner creates a replacement';
   const { owner, isDetached } = stripPod(pod);
-  if (isDetached) return { title: `${title}: this pod leaves when that is Ready`, problem: null };
+  if (isDetached)
+    return { title: `${title}: this pod is deleted when the replacement is Ready`, problem: null };
   if (owner !== null) return { title: `${title}: ${owner.key}`, problem: null };
   const controller = pod.metadata.ownerReferences?.find((it) => it.controller === true);
   if (controller === undefined)
-    return { title, problem: 'no controller makes it again: let a Deployment make it' };
+    return { title, problem: 'no controller recreates it: run it in a Deployment' };
   const name =
     pod.metadata.labels?.[ARGO_ROLLOUT_LABEL] === undefined
       ? `${controller.kind} ${controller.name}`
       : 'an Argo Rollout';
   const rule = 'only pods of a Deployment, a StatefulSet or a DaemonSet are replaced';
-  return { title, problem: `it is of ${name}, and ${rule}: it keeps its config until it ends` };
+  return {
+    title,
+    problem: `it belongs to ${name}, and ${rule}: it keeps its config until it ends`,
+  };
 }
 
 /** The Namespace opts in, and a pod can opt out. */

@@ -368,7 +368,7 @@ function findGap(
         : `reloadpolicy ${first.metadata.name}`;
     return {
       ...gap(
-        first.spec.mode === 'Leave' ? 'its policy leaves' : 'its policy only observes',
+        first.spec.mode === 'Leave' ? 'its policy is leaving' : 'its policy only observes',
         `edit ${object}`,
       ),
       isChosen: true,
@@ -395,7 +395,7 @@ function explainMissingPolicy(
   if (namespaceLabels?.[PROTECT_LABEL] === 'false')
     return { ...gap('its namespace opts out', protect), isChosen: true };
   return namespaceLabels?.[PROTECT_LABEL] === 'true'
-    ? gap('the operator made no policy', 'reload doctor')
+    ? gap('the operator has not generated a policy', 'reload doctor')
     : gap('no policy', protect);
 }
 

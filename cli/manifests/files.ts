@@ -117,7 +117,7 @@ export function parsePolicy(object: unknown): ParsedPolicy | null {
     ? error.issues.map((issue) => describeIssue(issue, object))
     : [
         ...unknownFields(spec, data?.spec, 'spec').map(
-          (field) => `${field} is no field of a ReloadPolicy`,
+          (field) => `${field} is not a field of a ReloadPolicy`,
         ),
         ...[tooLarge(spec) ?? []].flat(),
       ];

@@ -85,7 +85,7 @@ for (const [title, files, exitCode, stderr] of [
     [POLICY, `${deployment(GOOD)}---${deployment('[]')}---${deployment(GOOD, 'other')}`],
     1,
     [
-      '2.yaml, document 2: Deployment web is refused by policy web: no volume of the pod shows a source of its policy (ConfigMap web-config): mount one, or let the policy not select the pod',
+      '2.yaml, document 2: Deployment web is refused by policy web: no volume of the pod contains a source of its policy (ConfigMap web-config): mount one, or exclude the pod from the policy',
     ],
   ],
   [

@@ -31,7 +31,7 @@ const linted = (...texts: readonly string[]) =>
 test('what is right is said to be so', () => {
   assert.deepEqual(linted(POLICY, CONFIG, POD), {
     exitCode: 0,
-    stdout: '1 policy: nothing to mend\n',
+    stdout: '1 policy: no problems found\n',
     stderr: [],
   });
 });
@@ -59,7 +59,7 @@ test('a policy that the API server lets in, and the operator finds too large, is
   assert.equal(exitCode, 1);
   assert.match(
     stderr.join('\n'),
-    /ReloadPolicy web: spec has 7\d{4} characters, and at most 65536 are served/,
+    /ReloadPolicy web: spec has 7\d{4} characters, and at most 65536 are allowed/,
   );
 });
 
@@ -78,7 +78,7 @@ test('where nothing proves that an app took its edit, that is said, and has an e
   assert.equal(exitCode, 3);
   assert.match(
     stdout,
-    /^1 policy: nothing to mend\nall\.yaml, document 1: ReloadPolicy web: apps are told, and prove nothing: set handle\.verify\n$/,
+    /^1 policy: no problems found\nall\.yaml, document 1: ReloadPolicy web: nothing confirms that the apps have reloaded: set handle\.verify\n$/,
   );
 });
 
@@ -122,12 +122,12 @@ for (const [texts, says, message] of [
   ],
   [
     [POLICY.replace('waves:', 'wavs:')],
-    /ReloadPolicy web: spec\.wavs is no field of a ReloadPolicy$/,
+    /ReloadPolicy web: spec\.wavs is not a field of a ReloadPolicy$/,
     'a field that would be dropped in silence',
   ],
   [
     [POLICY.replace('upTo: 1 ', 'upTo: 1, bak: 2m ')],
-    /spec\.waves\[0\]\.bak is no field/,
+    /spec\.waves\[0\]\.bak is not a field/,
     'one deep inside',
   ],
   [
@@ -137,12 +137,12 @@ for (const [texts, says, message] of [
   ],
   [
     [POLICY.replace('handle:', 'handel:')],
-    /: spec\.handel is no field of a ReloadPolicy$/,
+    /: spec\.handel is not a field of a ReloadPolicy$/,
     'another one',
   ],
   [
     [POLICY.replace('handle:', 'constructor:')],
-    /: spec\.constructor is no field of a ReloadPolicy$/,
+    /: spec\.constructor is not a field of a ReloadPolicy$/,
     'a name that every object has',
   ],
   [[POLICY.replace('8080', '0')], /: spec\.handle\.http\.port: Too small/, 'a value that is none'],

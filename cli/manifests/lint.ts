@@ -71,7 +71,7 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
     const selected = templates.filter((template) => selectsTemplate(policy, template));
     return [...findWeakChecks(policy, selected), ...findShortDeadlines(policy, selected)];
   });
-  const summary = `${policies.length === 1 ? '1 policy' : `${policies.length} policies`}: nothing to mend`;
+  const summary = `${policies.length === 1 ? '1 policy' : `${policies.length} policies`}: no problems found`;
   return { ...done([summary, ...warnings].join('\n')), exitCode: warnings.length > 0 ? 3 : 0 };
 }
 
@@ -93,7 +93,8 @@ function findWeakChecks(
         `gate ${name} asks ${path}, as the readiness probe does: ask a path that uses the config, or remove the gate`,
     );
   if (provesEdits(policy.spec)) return repeatedProbes;
-  if (!isReplacing(policy)) return ['apps are told, and prove nothing: set handle.verify'];
+  if (!isReplacing(policy))
+    return ['nothing confirms that the apps have reloaded: set handle.verify'];
   return (errors?.mode ?? 'Enforce') === 'Enforce'
     ? []
     : [
@@ -129,7 +130,7 @@ function selectorMistakes(
       'spec.targets.selector selects none of the pods in the files: give it labels of a pod template',
     ];
   return [
-    `spec.targets.workload is none of the workloads in the files: they have ${inNamespace.map(({ owner }) => owner.key).join(', ')}`,
+    `spec.targets.workload matches none of the workloads in the files: they have ${inNamespace.map(({ owner }) => owner.key).join(', ')}`,
   ];
 }
 

@@ -67,7 +67,7 @@ export function migrateObjects(objects: readonly AnnotatedObject[]): Outcome {
     const label = `${nameOf(workload)} (${tool})`;
     stderr.push(
       ...gaps.map((it) => `${label}: ${it}`),
-      ...others.map((it) => `${label}: ${it.tool} tells it, too: remove its annotations`),
+      ...others.map((it) => `${label}: ${it.tool} also reloads it: remove its annotations`),
     );
     const message = explainNoPolicy(setup);
     if (message === null) policies.push(buildPolicy(setup, choosePolicyName(workload, workloads)));
@@ -205,13 +205,13 @@ function readReloader(
 
   if (reloaderKeys.some((key) => key.startsWith('secretproviderclass')))
     gaps.push(
-      'it restarts for a SecretProviderClass: what a CSI driver mounts is no source of a policy',
+      'it restarts for a SecretProviderClass: what a CSI driver mounts is not a source of a policy',
     );
   const pause = annotations[`deployment.${RELOADER}/pause-period`];
   const isValidPause = pause !== undefined && DURATION.test(pause);
   if (pause !== undefined && !isValidPause)
     gaps.push(
-      `its pause-period "${pause}" is no duration such as 5m: set spec.trigger.minInterval`,
+      `its pause-period "${pause}" is not a duration such as 5m: set spec.trigger.minInterval`,
     );
   return {
     tool: STAKATER_RELOADER,

@@ -46,7 +46,7 @@ for (const [gates, answers, says, message] of [
   [
     { http: [health] },
     { [`${PODS}/a:8080/proxy/healthz?full`]: 'ok\n', [`${PODS}/b:8080/proxy/healthz?full`]: 'ok' },
-    'holds now, of 2 pods asked',
+    'is passing now on 2 pods',
     'each pod is asked through the API server',
   ],
   [
@@ -55,13 +55,13 @@ for (const [gates, answers, says, message] of [
       [`${PODS}/https:a:8080/proxy/healthz?full`]: 'ok',
       [`${PODS}/https:b:8080/proxy/healthz?full`]: 500,
     },
-    'does not hold now: b:8080/healthz?full answered 500',
+    'is failing now: b:8080/healthz?full answered 500',
     'one of them is not well',
   ],
   [
     { http: [health] },
     { [`${PODS}/a:8080/proxy/healthz?full`]: 'ok', [`${PODS}/b:8080/proxy/healthz?full`]: 503 },
-    'does not hold now: b:8080/healthz?full answered 503',
+    'is failing now: b:8080/healthz?full answered 503',
     'its own answer is no outage of the API server',
   ],
   [
@@ -73,7 +73,7 @@ for (const [gates, answers, says, message] of [
   [
     { metrics: [errors('http://prometheus.monitoring:9090')] },
     { [`/api/v1/namespaces/monitoring/services/prometheus:9090/${QUERY}`]: vector('0.002', '0') },
-    '0.002, 0 now, where at most 0.01 is asked',
+    '0.002, 0 now, and must be at most 0.01',
     'its Prometheus is in the cluster',
   ],
   [
@@ -85,13 +85,13 @@ for (const [gates, answers, says, message] of [
       ],
     },
     { [`/api/v1/namespaces/monitoring/services/https:prometheus:443/${QUERY}`]: vector('0.5') },
-    'does not hold now: 0.5 is above 0.01',
+    'is failing now: 0.5 is above 0.01',
     'over TLS, where the API server trusts it',
   ],
   [
     { metrics: [errors('https://prometheus.example.com')] },
     {},
-    'the operator alone measures it: prometheus.example.com is outside of the cluster; in its last bake: Pass, holds',
+    'only the operator can measure it: prometheus.example.com is outside of the cluster; in its last bake: Pass, holds',
     'its Prometheus is not in the cluster',
   ],
   [
@@ -103,13 +103,13 @@ for (const [gates, answers, says, message] of [
       ],
     },
     {},
-    'the operator alone measures it: it has the token in Secret token; in its last bake: Pass, holds',
+    'only the operator can measure it: it has the token in Secret token; in its last bake: Pass, holds',
     'it needs a token',
   ],
   [
     { job: { template: { spec: {} } } },
     {},
-    'it is measured in each bake and no sooner',
+    'it is measured only during a bake',
     'a Job is run in bakes only',
   ],
 ] as const)
@@ -146,5 +146,5 @@ test('pods without a sidecar are asked where the policy replaces pods', async ()
     policy,
     [pod('a', false)],
   );
-  assert.equal(previews.find(({ name }) => name === 'health')?.result, 'holds now, of 1 pod asked');
+  assert.equal(previews.find(({ name }) => name === 'health')?.result, 'is passing now on 1 pod');
 });

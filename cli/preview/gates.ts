@@ -43,7 +43,7 @@ export async function previewGates(
       return await measureMetrics(kube, policy, entry as MetricsSpec, samplePods);
     if (kind === 'errors')
       return 'pods with the edit must not fail more requests than pods on stable';
-    return `it is measured in each bake and no sooner${describeLastBake(policy, name)}`;
+    return `it is measured only during a bake${describeLastBake(policy, name)}`;
   };
   const gates = mapGates(policy.spec.gates, (gate, entry, kind) => ({
     kind,
@@ -81,7 +81,7 @@ async function measureHttp(
     gate,
     policy,
     pods,
-    () => `holds now, of ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'} asked`,
+    () => `is passing now on ${pods.length} ${pods.length === 1 ? 'pod' : 'pods'}`,
   );
 }
 
@@ -121,12 +121,12 @@ async function measureMetrics(
     gate,
     policy,
     pods,
-    (values) => `${values} now, where ${bounds.join(' and ')} is asked`,
+    (values) => `${values} now, and must be ${bounds.join(' and ')}`,
   );
 }
 
 function describeOperatorOnly(policy: ReloadPolicy, name: string, message: string): string {
-  return `the operator alone measures it: ${message}${describeLastBake(policy, name)}`;
+  return `only the operator can measure it: ${message}${describeLastBake(policy, name)}`;
 }
 
 /** `describePass` gets the measured values, and returns the sentence for a gate that passes. */
@@ -146,7 +146,7 @@ async function measureAndJudge(
     const plan = toPlannerPolicy(policy.spec);
     const plannedGate = plan.gates.find(({ name }) => name === gate.name);
     const failure = plannedGate ? faultIn(plannedGate, measurement, { policy: plan }) : null;
-    if (failure !== null) return `does not hold now: ${failure}`;
+    if (failure !== null) return `is failing now: ${failure}`;
     return describePass(
       measurement.kind === 'values' ? measurement.values.join(', ') || 'no data' : '',
     );

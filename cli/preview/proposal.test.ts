@@ -115,10 +115,10 @@ test('of several policies in a file one is named, and a file names its namespace
 });
 
 for (const [asked, says, message] of [
-  [{ name: undefined }, /^say which policy: its name, or -f/, 'nothing is named'],
+  [{ name: undefined }, /^specify a policy by name, or a file with -f/, 'nothing is named'],
   [
     { name: undefined, filename: [file('two-more.yaml', policy('a'), policy('b'))] },
-    /^the files have several policies: say which of a, b$/,
+    /^the files have several policies: choose one of a, b$/,
     'there are two',
   ],
   [
@@ -141,14 +141,14 @@ for (const [asked, says, message] of [
   ],
   [
     { name: undefined, filename: [file('unknown.yaml', policy('a').replace('paused', 'pausd'))] },
-    /unknown\.yaml, document 1: ReloadPolicy a: spec\.pausd is no field of a ReloadPolicy$/,
+    /unknown\.yaml, document 1: ReloadPolicy a: spec\.pausd is not a field of a ReloadPolicy$/,
     'it has a field that the API server would refuse',
   ],
   [{ name: undefined, filename: [FOLDER] }, /proposed-.*: EISDIR/, 'it is a folder'],
   [
     { name: undefined, filename: [file('broken.yaml', 'a: [')] },
     /broken\.yaml: .* at line 1/,
-    'it is no YAML',
+    'it is not valid YAML',
   ],
   [
     { name: undefined, filename: [join(FOLDER, 'nowhere.yaml')] },
@@ -157,17 +157,17 @@ for (const [asked, says, message] of [
   ],
   [
     { name: 'b', filename: [file('elsewhere.yaml', policy('b', 'elsewhere'))], namespace: 'shop' },
-    /^b is of the namespace elsewhere, and --namespace says shop$/,
+    /^b is in the namespace elsewhere, but --namespace is shop$/,
     'two namespaces are named',
   ],
   [
     { name: 'web', with: [file('typo.yaml', config('web-confg'))] },
-    /typo\.yaml, document 1: ConfigMap web-confg is no source of web: that has ConfigMap web-config$/,
+    /typo\.yaml, document 1: ConfigMap web-confg is not a source of web, which has ConfigMap web-config$/,
     'it edits what is no source',
   ],
   [
     { name: 'web', with: [file('number.yaml', config('web-config', '{ port: 80 }'))] },
-    /ConfigMap web-config: data\.port: a text is needed/,
+    /ConfigMap web-config: data\.port: a string is required/,
     'a value is no text',
   ],
 ] as const)

@@ -37,8 +37,7 @@ export type ProposalArguments = {
 export async function readProposal(cluster: Cluster, args: ProposalArguments): Promise<Proposal> {
   const { name, filename = [], with: editedFiles = [], namespace } = args;
   if (filename.length === 0) {
-    if (name === undefined)
-      throw new Misuse('say which policy: its name, or -f and a file that has it');
+    if (name === undefined) throw new Misuse('specify a policy by name, or a file with -f');
     const policy = await getPolicy(cluster, name);
     return {
       policy,
@@ -51,7 +50,7 @@ export async function readProposal(cluster: Cluster, args: ProposalArguments): P
   const policyNamespace = policyInFile.metadata.namespace || cluster.namespace;
   if (namespace !== undefined && policyNamespace !== namespace)
     throw new Misuse(
-      `${policyInFile.metadata.name} is of the namespace ${policyNamespace}, and --namespace says ${namespace}`,
+      `${policyInFile.metadata.name} is in the namespace ${policyNamespace}, but --namespace is ${namespace}`,
     );
   const policyInCluster = await findPolicy(
     { ...cluster, namespace: policyNamespace },
@@ -94,7 +93,7 @@ function choosePolicy(policies: readonly ReloadPolicy[], name: string | undefine
         ? 'there is no ReloadPolicy in the files'
         : `the files have ${names}, and no ${name}`,
     );
-  if (another) throw new Misuse(`the files have several policies: say which of ${names}`);
+  if (another) throw new Misuse(`the files have several policies: choose one of ${names}`);
   if (first.metadata.name === '')
     throw new Misuse('the ReloadPolicy in the files has no metadata.name');
   return first;
@@ -117,7 +116,7 @@ function asAdmitted(
 }
 
 const stringMap = () =>
-  z.record(z.string(), z.string('a text is needed: put it in quotes')).default({});
+  z.record(z.string(), z.string('a string is required: put it in quotes')).default({});
 
 /** A ConfigMap or Secret from a file. */
 type EditedSource = z.output<typeof EditedSource>;
@@ -153,7 +152,7 @@ function requireSourceEdits(
     const { kind, metadata } = located.value as { kind?: string; metadata?: { name?: string } };
     const sources = sourcesOfPolicy(policy).map((source) => `${source.kind} ${source.name}`);
     throw new Misuse(
-      `${located.location}: ${kind ?? 'an object'} ${metadata?.name ?? 'without a name'} is no source of ${policy.metadata.name}: that has ${sources.join(', ')}`,
+      `${located.location}: ${kind ?? 'an object'} ${metadata?.name ?? 'without a name'} is not a source of ${policy.metadata.name}, which has ${sources.join(', ')}`,
     );
   });
 }
@@ -231,7 +230,7 @@ async function readSource(
     : await kube.get<SourceData>(pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, at));
   if (object === null && !optional)
     throw new Error(
-      `${kind} ${name} is a source that is not there: the policy holds until it is, or a file says what it will be (--with)`,
+      `${kind} ${name} is a source that does not exist: create it, or provide it in a file (--with)`,
     );
   const files = object === null ? [] : kinds[kind].filesOf(object as SourceData);
   return {

@@ -17,7 +17,7 @@ const RELOADS = [
       podCounts: { assigned: 4, applied: 4, refused: 0 },
     },
   ),
-  aReload(7, {}, { startTime: '2026-11-02T10:44:00Z', message: 'wave 1 of 3 bakes' }),
+  aReload(7, {}, { startTime: '2026-11-02T10:44:00Z', message: 'wave 1 of 3 is baking' }),
 ];
 
 test('the history has the newest rollout first, with what it took so far', () => {
@@ -34,7 +34,7 @@ ROLLOUT   REVISION           OUTCOME     TOOK   APPLIED   AGE   WHY
 test('wide, it says from where each came, and why it ended so', () => {
   assert.match(
     renderRollouts(RELOADS, { wide: true, now: NOW }),
-    /by kubectl-client-side-apply\) {3}3f2a9c01d2e4b6a8 {3}wave 1 of 3 bakes\n/,
+    /by kubectl-client-side-apply\) {3}3f2a9c01d2e4b6a8 {3}wave 1 of 3 is baking\n/,
   );
 });
 
@@ -56,8 +56,8 @@ test('of an observed edit is said what it did, as far as that is known', () => {
     [
       'its pods are starting',
       'web-1 failed on r4',
-      'pods that started on it got Ready',
-      'not known: the next edit came before its pods got Ready',
+      'pods that started on it became Ready',
+      'not known: the next edit came before its pods became Ready',
       'no edit: observing began',
     ],
   );
@@ -96,13 +96,13 @@ for (const [reloads, seconds, says, message] of [
   [
     [],
     62,
-    'It takes 62s of bakes at least: no rollout has succeeded yet that tells the rest.',
+    'It takes 62s of bakes at least: there is no successful rollout yet to estimate the rest from.',
     'nothing was rolled out yet',
   ],
   [
     [took({ 1: 12 }, [], 'RolledBack' as 'Succeeded')],
     62,
-    'It takes 62s of bakes at least: no rollout has succeeded yet that tells the rest.',
+    'It takes 62s of bakes at least: there is no successful rollout yet to estimate the rest from.',
     'what failed tells nothing',
   ],
   [
@@ -130,6 +130,6 @@ for (const [reloads, seconds, says, message] of [
 test('who approves is not counted, and it is said', () => {
   assert.match(
     estimateRollout(waves, [quick]).message,
-    /^It takes about 2m, without what approvals take: /,
+    /^It takes about 2m, not counting approvals: /,
   );
 });

@@ -63,10 +63,10 @@ function describeResult(
   if (message !== null) return oneLine(message);
   if (pods === 0)
     return isFirst ? 'no edit: observing began' : 'not known: no pod has started on it';
-  if (ready > 0) return 'pods that started on it got Ready';
+  if (ready > 0) return 'pods that started on it became Ready';
   return isNewest
     ? 'its pods are starting'
-    : 'not known: the next edit came before its pods got Ready';
+    : 'not known: the next edit came before its pods became Ready';
 }
 
 /** The estimate uses this many successful rollouts. */
@@ -90,14 +90,12 @@ export function estimateRollout(
     .filter(({ status }) => status?.outcome === 'Succeeded')
     .slice(-RECENT_ROLLOUTS);
   const overheads = recentRollouts.flatMap((reload) => waveOverheads(waves, reload));
-  const approvalNote = waves.some(({ approval }) => approval)
-    ? ', without what approvals take'
-    : '';
+  const approvalNote = waves.some(({ approval }) => approval) ? ', not counting approvals' : '';
   const bakes = `${formatDuration(bakesMs)} of bakes`;
   if (overheads.length === 0)
     return {
       ms: bakesMs,
-      message: `It takes ${bakes} at least${approvalNote}: no rollout has succeeded yet that tells the rest.`,
+      message: `It takes ${bakes} at least${approvalNote}: there is no successful rollout yet to estimate the rest from.`,
     };
   const medianOverheadMs = median(overheads.map(({ ms }) => ms));
   const overheadMsByWave = waves.map(({ upTo }) => {

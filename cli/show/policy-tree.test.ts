@@ -59,7 +59,7 @@ test('a rollout is a tree of waves, with the pods that were asked in each, and f
     shown,
     `
 web  Progressing
-│  wave 2 of 3 bakes
+│  wave 2 of 3 is baking
 ├─ stable     3f2a9c01d2e4b6a8
 ├─ candidate  9c01d2e4b6a83f2a
 └─ web-7  [█████░░░░░░░░░░░░░░░] 1 of 4 on the candidate
@@ -72,7 +72,7 @@ web  Progressing
    │        refused 9c01d2e4b6a83f2a: nginx master 7 kept
    │        its workers 12, 13 for 3s after SIGHUP
    ├─ ○ wave 3  up to 100%
-   └─ not asked
+   └─ not updated
       ├─ ! web-d    3f2a9c01d2e4b6a8  in trouble, not Ready
       │     not connected to the operator: ECONNREFUSED
       ├─ ✓ web-c    3f2a9c01d2e4b6a8  Confirmed
@@ -93,7 +93,7 @@ test('who was born in a rollout and told to run stable was not asked in it', () 
       paint: plain,
     },
   );
-  assert.match(shown, /└─ not asked\n.* web-e /);
+  assert.match(shown, /└─ not updated\n.* web-e /);
 });
 
 test('between rollouts a policy has its pods, and how the last rollout ended', () => {
@@ -141,7 +141,7 @@ web  Healthy
       columns: null,
       paint: plain,
     }),
-    /^web  no operator has looked yet\n/,
+    /^web  not reconciled yet\n/,
   );
 });
 

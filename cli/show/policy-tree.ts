@@ -41,7 +41,7 @@ export function buildPolicyTree({ policy, reload, pods: podsOrProblem }: PolicyS
     line: [
       ['bold', metadata.name],
       '  ',
-      phase ? [PHASE_COLOURS[phase], phase] : 'no operator has looked yet',
+      phase ? [PHASE_COLOURS[phase], phase] : 'not reconciled yet',
     ],
     message,
     branches: [
@@ -107,7 +107,7 @@ function rolloutBranch(
       ...(status.gates ?? []).map(gateBranch),
       ...remainingWaves,
       ...(unassignedPods.length > 0
-        ? [{ line: ['not asked'], branches: podBranches(unassignedPods, status) }]
+        ? [{ line: ['not updated'], branches: podBranches(unassignedPods, status) }]
         : []),
     ],
   };
@@ -143,7 +143,7 @@ function countOnCandidate(
 }
 
 function outcomeText(outcome: ReloadPolicyStatus['outcome']): readonly Piece[] {
-  if (outcome === undefined) return [['yellow', 'its pods go back to stable']];
+  if (outcome === undefined) return [['yellow', 'its pods are returning to stable']];
   if (outcome === 'Succeeded') return [['green', outcome]];
   return [[outcome === 'Superseded' ? 'dim' : 'red', outcome]];
 }
@@ -257,10 +257,10 @@ function describeReport(report: PodReport, ready: boolean): PodState {
   if (report.trouble)
     return { mark: ['yellow', '!'], state: 'in trouble', message: report.trouble };
   if (!report.isAcknowledged)
-    return { mark: ['cyan', '●'], state: `is asked for ${report.assignment?.revision ?? ''}` };
+    return { mark: ['cyan', '●'], state: `is assigned ${report.assignment?.revision ?? ''}` };
   return {
     mark: ready ? ['green', '✓'] : ['yellow', '!'],
-    state: report.running?.proof ?? 'has said nothing yet',
+    state: report.running?.proof ?? 'has not reported yet',
   };
 }
 

@@ -54,7 +54,7 @@ export const healthy: ReloadPolicyStatus = {
 /** Rollout 7: its canary has passed, and two pods are in the second wave. */
 export const rolling: ReloadPolicyStatus = {
   phase: 'Progressing',
-  message: 'wave 2 of 3 bakes',
+  message: 'wave 2 of 3 is baking',
   stableRevision: STABLE,
   candidateRevision: CANDIDATE,
   rollout: 7,

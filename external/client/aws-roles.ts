@@ -54,10 +54,10 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
   const noLogin = (message: string) => refused('LoginMissing', message);
   return async ({ serviceAccount: name, region }, origin, namespace) => {
     if (!AWS_REGION.test(region))
-      return noLogin(`${region} is no region of AWS, so it has no roles`);
+      return noLogin(`${region} is not an AWS region, so it has no roles`);
     try {
       const account = await kube.get<ServiceAccount>(pathOf(SERVICE_ACCOUNTS, { namespace, name }));
-      if (account === null) return noLogin(`ServiceAccount ${name} is not there: make it`);
+      if (account === null) return noLogin(`ServiceAccount ${name} does not exist: create it`);
       const { uid, annotations: { [SEND_TO]: origins = '', [ROLE_ARN]: roleArn = '' } = {} } =
         account.metadata;
       // The ServiceAccount must list the server that gets its credentials.
@@ -85,7 +85,7 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
     } catch (error) {
       if (!isKube(error, 'Forbidden')) throw error;
       return noLogin(
-        `there is no right to ServiceAccount ${name}: list it in the chart's value externalConfig.awsServiceAccounts`,
+        `permission is missing for ServiceAccount ${name}: list it in the chart's value externalConfig.awsServiceAccounts`,
       );
     }
   };

@@ -43,7 +43,7 @@ for (const [address, origin] of services) {
 
 test('an ExternalName Service and a missing Service are refused', async () => {
   const alias =
-    'Service alias of namespace shop is only another name: write its externalName into address';
+    'Service alias of namespace shop is an ExternalName Service: write its externalName into address';
   assert.deepEqual(await locate(new URL('http://alias'), 'shop'), new Problem(alias));
   assert.deepEqual(
     await locate(new URL('http://nobody'), 'shop'),

@@ -100,7 +100,9 @@ async function findServiceIp(
   const serviceName = `Service ${name} of namespace ${namespace}`;
   if (service === null) return new Problem(`there is no ${serviceName}`);
   if (service.spec.type === 'ExternalName')
-    return new Problem(`${serviceName} is only another name: write its externalName into address`);
+    return new Problem(
+      `${serviceName} is an ExternalName Service: write its externalName into address`,
+    );
   if (pod === undefined && service.spec.clusterIP && service.spec.clusterIP !== 'None')
     return { ip: service.spec.clusterIP };
   const slices = await kube.list<EndpointSlice>(
@@ -168,7 +170,7 @@ export async function withConnection<T>(
   } catch (error) {
     signal.throwIfAborted();
     if (abortedOrTimedOut.aborted)
-      throw Object.assign(new Error(`nothing came within ${withinMs / 1000}s`, { cause: error }), {
+      throw Object.assign(new Error(`no response within ${withinMs / 1000}s`, { cause: error }), {
         code: TOO_SLOW,
       });
     throw error;

@@ -41,7 +41,7 @@ export type ReadDependencies = {
 const BYTES_IN_MEMORY = { perNamespace: 8 << 20, total: 32 << 20 };
 /** The first bytes of each answer do not count. Most answers are smaller than this. */
 const UNCOUNTED_BYTES = 64 * 1024;
-export const OVER_BUDGET = 'too much is read at this moment';
+export const OVER_BUDGET = 'too many reads are in progress';
 
 /** Returns a function that reserves memory for one poll or one listener. The reservation counts bytes. */
 export function createMemoryBudget(): (namespace: string) => Reservation {
@@ -59,7 +59,7 @@ const MAX_ANSWER_BYTES = 2 * 1024 * 1024;
 /** The server answered "not modified" to a request that was not conditional. */
 export const UNEXPECTED_NOT_MODIFIED = refused(
   'Unreadable',
-  'the server answered that nothing has changed, and was not asked that',
+  'the server answered that nothing has changed, but the request was not conditional',
 );
 
 /** Finds a server's address and credentials. It uses only the Secrets and ServiceAccounts of this namespace. */
@@ -143,7 +143,10 @@ export async function readServer(
   if (answer.kind !== 'answer' || answer.status === 304)
     return 'if-none-match' in headers ? { kind: 'same' } : UNEXPECTED_NOT_MODIFIED;
   if (!isText)
-    return refused('Unreadable', `${url.host} answered what is no text in UTF-8, or is compressed`);
+    return refused(
+      'Unreadable',
+      `${url.host} returned a body that is not UTF-8 text, or is compressed`,
+    );
   try {
     return server.read({ headers: responseHeaders, body: answer.body }, since);
   } catch (error) {
@@ -180,7 +183,7 @@ async function readCredentials(
     if (!certificateKeys.includes(key) && !/^[\x20-\x7e]+$/.test(read.value))
       return refused(
         'LoginMissing',
-        `the key ${key.secret.key} of Secret ${key.secret.name} is no login`,
+        `the key ${key.secret.key} of Secret ${key.secret.name} is not a valid login`,
       );
     values.push(read.value);
   }
@@ -201,7 +204,7 @@ function refuseAnswer(answer: HttpAnswer, url: URL, headers: IncomingHttpHeaders
   const summary = `${url.host} answered ${status}`;
   if (status === 200 || status === 201 || status === 304) return null;
   const advice =
-    describeClockSkew(headers) ?? 'correct the login, or give its user the right to read this';
+    describeClockSkew(headers) ?? 'correct the login, or give its user permission to read this';
   if (status === 401 || status === 403) return refused('LoginRefused', `${summary}: ${advice}`);
   if (status === 404) return refused('NotFound', `${summary}: there is nothing at this address`);
   if (status >= 300 && status < 400)

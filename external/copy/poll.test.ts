@@ -175,7 +175,7 @@ test('an existing ConfigMap is never taken over, and the server is not contacted
     kind: 'refused',
     reason: 'TargetTaken',
     message:
-      'ConfigMap app is there already, and app did not make it: delete it, or name another one in spec.to',
+      'ConfigMap app already exists, and app did not create it: delete it, or name another one in spec.to',
   });
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { a: 'theirs' });
   assert.equal(server.asked.length, 0);
@@ -222,7 +222,7 @@ const troubles: readonly [string, Trouble, string, RegExp][] = [
     'Unreadable',
     /a web page/,
   ],
-  ['it is cut off', file('{"limit": '), 'Unreadable', /no JSON/],
+  ['it is cut off', file('{"limit": '), 'Unreadable', /invalid JSON/],
   [
     'there is far more than before',
     file(`"${'x'.repeat(950_000)}"`),
@@ -239,19 +239,19 @@ const troubles: readonly [string, Trouble, string, RegExp][] = [
     'the response is compressed',
     (_, to) => to.end(gzipSync('{"limit": 6}')),
     'Unreadable',
-    /no text in UTF-8, or is compressed$/,
+    /not UTF-8 text, or is compressed$/,
   ],
   [
     'it answers in Latin-1',
     (_, to) => to.end(Buffer.from('"caf\u00e9"', 'latin1')),
     'Unreadable',
-    /no text in UTF-8/,
+    /not UTF-8 text/,
   ],
   [
     'an unconditional request gets a 304',
     (_, to) => to.writeHead(304).end(),
     'Unreadable',
-    /was not asked that/,
+    /request was not conditional/,
   ],
 ];
 for (const [title, trouble, reason, message] of troubles) {

@@ -87,7 +87,7 @@ async function copyOnce(
   if (target?.isOwned === false)
     return refused(
       'TargetTaken',
-      `${targetName} is there already, and ${name} did not make it: ${advice}`,
+      `${targetName} already exists, and ${name} did not create it: ${advice}`,
     );
   const versions = { resourceVersion: target?.resourceVersion, generation };
   const lastSince = validSince(lastPoll, versions);
@@ -167,7 +167,7 @@ function explainKubeError(error: KubeError, config: ExternalConfig): Again | Ref
   if (error.reason === 'Forbidden' && config.spec.to.secret !== undefined)
     return refused(
       'NotWritten',
-      `there is no right to ${targetName}: grant it by the chart's value secrets`,
+      `permission is missing for ${targetName}: grant access with the chart's value secrets`,
     );
   return refused(
     'NotWritten',
@@ -309,7 +309,7 @@ export function statusAfter(
     reason: result.kind === 'copied' ? 'Copied' : result.reason,
     message: cut(
       result.kind === 'copied'
-        ? `${targetOf(config).label} has what the server has`
+        ? `${targetOf(config).label} is in sync with the server`
         : result.message,
       MESSAGE_MAX,
     ),

@@ -60,7 +60,7 @@ test('a listener ends if its namespace has no room for an unfinished answer', as
       () => {},
       (bytes) => bytes < 100_000,
     ),
-    /too much is read at this moment/,
+    /too many reads are in progress/,
   );
 });
 

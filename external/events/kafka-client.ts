@@ -270,11 +270,11 @@ async function fetchOnce(
 
 /** By Kafka's error code. */
 const ERRORS: Readonly<Record<number, (topic: string) => Error>> = {
-  3: (topic) => new Error(`the topic ${topic} is not there`),
-  10: () => new MessageRefused('Kafka finds it larger than max.message.bytes'),
-  18: () => new MessageRefused('Kafka finds it larger than a segment of the log'),
+  3: (topic) => new Error(`the topic ${topic} does not exist`),
+  10: () => new MessageRefused('the message is larger than max.message.bytes'),
+  18: () => new MessageRefused('the message is larger than a segment of the log'),
   19: (topic) => new Error(`the topic ${topic} has too few replicas in sync`),
-  29: (topic) => new Error(`the topic ${topic} is not allowed to this user`),
+  29: (topic) => new Error(`the topic ${topic} is not authorized for this user`),
   58: () => new Error('the login is refused'),
   87: () => new MessageRefused('Kafka finds the record invalid'),
 };

@@ -107,7 +107,7 @@ function findSocket({ connection }: ChannelModel): Socket {
 }
 
 const CODES: Readonly<Record<number, string>> = {
-  403: 'refuses the login, or the user has no right to this exchange',
+  403: 'refuses the login, or the user has no access to this exchange',
   404: 'has no such exchange',
   530: 'has no such vhost, or refuses it',
 };

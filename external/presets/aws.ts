@@ -140,7 +140,7 @@ function createManifest(
   if (typeof sha256 !== 'string' || !/^[0-9a-f]{64}$/.test(sha256))
     return refused(
       'Unreadable',
-      'the object does not say its digest: upload it with the metadata sha256, in 64 hex digits',
+      'the object has no digest: upload it with the metadata sha256, in 64 hex digits',
     );
   const lastModified = new Date(headers['last-modified'] ?? Number.NaN);
   if (Number.isNaN(lastModified.getTime()))

@@ -30,12 +30,12 @@ export const http: Preset<typeof SERVERS.http.schema> = (spec) => ({
   },
   read: (answer) => {
     const { headers, body } = answer;
-    if (body.trim() === '') return refused('Empty', 'the server answered an empty file');
+    if (body.trim() === '') return refused('Empty', 'the server returned an empty file');
     // A proxy often answers 200 with a login page or an error page.
     if (/^text\/html\b/i.test(headers['content-type'] ?? '') && !/\.html?$/.test(spec.file))
-      return refused('Unreadable', `the server answered a web page, and ${spec.file} is none`);
+      return refused('Unreadable', `the server returned a web page, but ${spec.file} is not one`);
     if (spec.file.endsWith('.json') && parseJson(body) === undefined)
-      return refused('Unreadable', `the server answered what is no JSON, and ${spec.file} is JSON`);
+      return refused('Unreadable', `the server returned invalid JSON for ${spec.file}`);
     const { etag = null } = headers;
     const versionFields =
       spec.version === undefined

@@ -89,7 +89,7 @@ const strange: readonly [string, string | undefined, string, string][] = [
     '[]',
     'the answer has no X-Consul-Index: is this Consul?',
   ],
-  ['the body is not a list', '7', '{"a": 1}', 'the answer is no list of keys: is this Consul?'],
+  ['the body is not a list', '7', '{"a": 1}', 'the answer is not a list of keys: is this Consul?'],
   [
     'two keys have one name',
     '7',
@@ -100,7 +100,7 @@ const strange: readonly [string, string | undefined, string, string][] = [
     'a value is not UTF-8',
     '7',
     '[{"Key":"shop/a","Value":"/w==","ModifyIndex":1}]',
-    'the value of a is no text in UTF-8',
+    'the value of a is not UTF-8 text',
   ],
   [
     'only folders are left',

@@ -10,7 +10,7 @@ import { type Preset, refused, parseAnswer, type ReadResult, toContent } from '.
 /** The wait of a blocking query. Consul adds up to 1/16 as jitter. */
 const CONSUL_WAIT_S = 55;
 const FILTERED_BY_ACL =
-  'the token may not read all keys there, and Consul leaves the others out: let it, or name a narrower prefix';
+  'the token may not read all keys there, and Consul leaves the others out: grant access, or name a narrower prefix';
 const Pairs = z.array(z.object({ Key: z.string(), Value: z.string().nullable() }));
 
 /** Reads a key or a prefix from Consul's KV store, with blocking queries. `since` is the X-Consul-Index of the last answer. */
@@ -38,7 +38,7 @@ export const consul: Preset<typeof SERVERS.consul.schema> = (spec) => ({
     if (index === since) return { kind: 'same' };
     const pairs = parseAnswer(Pairs, body);
     if (pairs === null)
-      return refused('Unreadable', 'the answer is no list of keys: is this Consul?');
+      return refused('Unreadable', 'the answer is not a list of keys: is this Consul?');
     const entries = pairs.map(({ Key, Value }) => ({ path: Key, base64: Value ?? '' }));
     return toContent(spec, entries, { version: index, since: index });
   },

@@ -145,7 +145,7 @@ export function refuseIfTooLarge(bytes: number): Refused | null {
 
 /** Why an ExternalConfig is Ready, or not. The table in docs/guides/external-config.md has the same codes. Each but Copied keeps the last content. */
 export const REASONS = {
-  Copied: 'The ConfigMap or Secret has what the server has.',
+  Copied: 'The ConfigMap or Secret is in sync with the server.',
   Unreachable: 'The server does not answer, is too slow, or answers 429 or 5xx.',
   AddressRefused: 'The address is not allowed.',
   LoginMissing:
@@ -158,7 +158,7 @@ export const REASONS = {
     'The answer cannot be used: for example, it is from another kind of server, is not UTF-8 text, or is invalid JSON.',
   TooLarge: 'The content does not fit into a ConfigMap or Secret.',
   TargetTaken:
-    'A ConfigMap or Secret of that name is there already, and this ExternalConfig did not make it.',
+    'A ConfigMap or Secret of that name already exists, and this ExternalConfig did not create it.',
   NotWritten: 'The API server did not take the ConfigMap or Secret.',
 } as const;
 
@@ -193,7 +193,7 @@ export function toContent(
         `two keys of the server would both be ${name}: rename one of them`,
       );
     const bytes = Buffer.from(base64, 'base64');
-    if (!isUtf8(bytes)) return refused('Unreadable', `the value of ${name} is no text in UTF-8`);
+    if (!isUtf8(bytes)) return refused('Unreadable', `the value of ${name} is not UTF-8 text`);
     data.set(name, bytes.toString());
   }
   return {

@@ -210,5 +210,5 @@ test('a large node waits if its namespace has no room for it', async (t) => {
     edge,
     t.signal,
   );
-  assert.match(JSON.stringify(read), /too much is read at this moment/);
+  assert.match(JSON.stringify(read), /too many reads are in progress/);
 });

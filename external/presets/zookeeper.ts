@@ -63,7 +63,7 @@ export const zookeeper: Preset<typeof SERVERS.zookeeper.schema> = (spec) => ({
       );
     } catch (error) {
       if (error instanceof RangeError)
-        return refused('Unreadable', 'the server answered what is no message of ZooKeeper');
+        return refused('Unreadable', 'the server did not answer with a ZooKeeper message');
       if (!(error instanceof RefusedError)) throw error;
       return error.refusal;
     } finally {

@@ -115,7 +115,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   PromotionHeld: 'Promote does not skip a pause, a freeze or a closed window.',
   RenewalComesAfter: 'Wait. See [renewed Secrets](../guides/renewed-secrets.md).',
   RenewalWaits: '`trigger.renewalInterval` sets this wait.',
-  Pinning: 'Somebody ran `kubectl reload pin`, or pods started while the webhook was away. Wait.',
+  Pinning:
+    'Somebody ran `kubectl reload pin`, or pods started while the webhook was unavailable. Wait.',
   Leaving: 'Wait. See [leaving](../guides/leaving.md).',
   PreflightRunning: 'Preflight checks the edit. Its Job is created only while the app has a pod.',
   GateUnknown:

@@ -183,7 +183,7 @@ test('loopback addresses are blocked in any notation, without revealing which po
       const answer = await ask(question, new AbortController().signal);
       assert.match(
         answer.kind === 'never asked' ? answer.message : answer.kind,
-        /^is never asked: /,
+        /^is not allowed: /,
         `${host}:${at}`,
       );
     }

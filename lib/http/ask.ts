@@ -152,7 +152,7 @@ async function sendRequest(
             kind: 'too large',
             message: `answered ${status} with more than ${maxBytes / 1024} KiB`,
           };
-        if (fits?.(size) === false) return noAnswer('has to wait: too much is read at this moment');
+        if (fits?.(size) === false) return noAnswer('has to wait: too many reads are in progress');
         if (size > received.length)
           received = Buffer.concat([received], Math.min(2 * size, maxBytes));
         bytes += chunk.copy(received, bytes);
@@ -193,7 +193,7 @@ function limitBytesRead(
 /** Describes the error of a connection that could not be made, or broke. */
 export function failureOf(error: unknown): Unanswered {
   if (codeOf(error) === NEVER_ASKED)
-    return { kind: 'never asked', message: `is never asked: ${reasonOf(error)}` };
+    return { kind: 'never asked', message: `is not allowed: ${reasonOf(error)}` };
   return noAnswer(`does not answer: ${reasonOf(error)}`, error);
 }
 

@@ -38,7 +38,7 @@ export async function checkAnswer(
     case 'differs': {
       const quoted = quote(value);
       return quoted === null
-        ? 'answered what does not match'
+        ? 'answered with a body that does not match'
         : `answered "${summaryLine(quoted, 60)}", which does not match`;
     }
     case 'too long':
@@ -50,7 +50,7 @@ function describeWrongStatus({ status, body }: Answered, { quote, login }: Judge
   if (status === 401 && login !== null)
     return `answered 401 to the login in Secret ${login}: correct the Secret`;
   if (status === 403 && login !== null)
-    return `answered 403 to the login in Secret ${login}: correct the Secret, or give its user the right to do this`;
+    return `answered 403 to the login in Secret ${login}: correct the Secret, or give its user permission to do this`;
   if (status === 401) return 'answered 401, which asks for a login: name its Secret in auth';
   if (status >= 300 && status < 400) return `answered ${status}: redirects are not followed`;
   const quoted = summaryLine(quote(body) ?? '');

@@ -28,12 +28,12 @@ const REFUSED: readonly {
     policy:
       'handle: { fileWatch: {}, verify: { http: { port: 8080, path: /, equals: { revision: Name } } } }',
     spec: 'containers: [{ name: nginx, volumeMounts: [{ name: conf, mountPath: /etc/nginx/nginx.conf, subPath: nginx.conf }] }]',
-    says: 'container nginx mounts volume conf with subPath nginx.conf, and a file that is mounted alone is not swapped at once, as fileWatch needs it: mount the folder whole',
+    says: 'container nginx mounts volume conf with subPath nginx.conf, and a file that is mounted alone is not swapped at once, as fileWatch needs it: mount the whole folder',
   },
   {
     title: 'a subPathExpr mount in an init container',
     spec: 'initContainers: [{ name: check, volumeMounts: [{ name: conf, mountPath: /c, subPathExpr: $(POD).conf }] }]',
-    says: 'container check mounts volume conf with subPath $(POD).conf, which shows a running container no edit: mount the folder whole',
+    says: 'container check mounts volume conf with subPath $(POD).conf, which is never updated in a running container: mount the whole folder',
   },
   {
     title: 'a source that only an init container mounts, which renders it for the app',
@@ -42,7 +42,7 @@ initContainers: [{ name: render, volumeMounts: [{ name: conf, mountPath: /templa
 containers: [{ name: nginx, volumeMounts: [{ name: rendered, mountPath: /etc/nginx/conf.d }] }]
 volumes: [{ name: conf, configMap: { name: web-config } }, { name: rendered, emptyDir: {} }]
 `,
-    says: 'only init container render reads the sources of the policy, and it ends before the app starts, so that no reload brings the app an edit: let the policy restart the pods (handle.restart)',
+    says: 'only init container render reads the sources of the policy, and it ends before the app starts, so a reload cannot deliver an edit: let the policy restart the pods (handle.restart)',
   },
   {
     title: 'a source that only an init container takes, as a variable',
@@ -51,7 +51,7 @@ initContainers: [{ name: render, envFrom: [{ configMapRef: { name: web-config } 
 containers: [{ name: nginx }]
 volumes: []
 `,
-    says: 'only init container render reads the sources of the policy, and it ends before the app starts, so that no reload brings the app an edit: let the policy restart the pods (handle.restart)',
+    says: 'only init container render reads the sources of the policy, and it ends before the app starts, so a reload cannot deliver an edit: let the policy restart the pods (handle.restart)',
   },
   {
     title: 'a mount that hides an item of the volume',
@@ -69,37 +69,37 @@ volumes: [{ name: conf, configMap: { name: web-config, items: [{ key: a, path: a
   {
     title: 'a variable from a source',
     spec: 'containers: [{ name: nginx, env: [{ name: LEVEL, valueFrom: { configMapKeyRef: { name: web-config, key: level } } }] }]',
-    says: 'container nginx takes its variable LEVEL from ConfigMap web-config, and variables never change in a running container: read a file instead, take it from an object that is no source, or set handle.restartOn.variables',
+    says: 'container nginx takes its variable LEVEL from ConfigMap web-config, and variables never change in a running container: read a file instead, take it from an object that is not a source, or set handle.restartOn.variables',
   },
   {
     title: "a variable from a key that the policy takes, in an init container's environment",
     spec: 'initContainers: [{ name: init, env: [{ name: KEY, valueFrom: { secretKeyRef: { name: web-tls, key: tls.key } } }] }]',
-    says: 'container init takes its variable KEY from Secret web-tls, and variables never change in a running container: read a file instead, take it from an object that is no source, or set handle.restartOn.variables',
+    says: 'container init takes its variable KEY from Secret web-tls, and variables never change in a running container: read a file instead, take it from an object that is not a source, or set handle.restartOn.variables',
   },
   {
     title: 'all variables from a source',
     spec: 'containers: [{ name: nginx, envFrom: [{ configMapRef: { name: other } }, { secretRef: { name: web-tls } }] }]',
-    says: 'container nginx takes its variables (envFrom) from Secret web-tls, and variables never change in a running container: read a file instead, take it from an object that is no source, or set handle.restartOn.variables',
+    says: 'container nginx takes its variables (envFrom) from Secret web-tls, and variables never change in a running container: read a file instead, take it from an object that is not a source, or set handle.restartOn.variables',
   },
   {
     title: 'hostPID',
     spec: 'hostPID: true',
-    says: 'the pod has hostPID: true, with which the sidecar would see every process of the node: take it out',
+    says: 'the pod has hostPID: true, with which the sidecar would see every process of the node: remove it',
   },
   {
     title: 'a signal handle with shareProcessNamespace: false',
     spec: 'shareProcessNamespace: false',
-    says: 'the pod has shareProcessNamespace: false, and the handle of its policy is a signal, which would not reach the app: take it out, or reload by http',
+    says: 'the pod has shareProcessNamespace: false, and the handle of its policy is a signal, which would not reach the app: remove it, or reload by http',
   },
   {
     title: 'a pod for Windows',
     spec: 'os: { name: windows }',
-    says: 'the pod is for Windows nodes, and the sidecar is a Linux program: let a policy with no such pods select it',
+    says: 'the pod is for Windows nodes, and the sidecar is a Linux program: exclude the pod from the policy',
   },
   {
     title: 'a pod for nodes with Windows',
     spec: 'nodeSelector: { kubernetes.io/os: windows }',
-    says: 'the pod is for Windows nodes, and the sidecar is a Linux program: let a policy with no such pods select it',
+    says: 'the pod is for Windows nodes, and the sidecar is a Linux program: exclude the pod from the policy',
   },
   {
     title: 'a projected volume with a token in it',
@@ -114,27 +114,27 @@ volumes: [{ name: conf, configMap: { name: web-config, items: [{ key: a, path: a
   {
     title: 'a volume with all keys, when the policy lists only some',
     spec: 'volumes: [{ name: tls, secret: { secretName: web-tls } }]',
-    says: "volume tls shows every key of Secret web-tls, and the policy takes only tls.crt, tls.key of it: name these in the volume's items, or let the policy take more keys",
+    says: "volume tls shows every key of Secret web-tls, and the policy takes only tls.crt, tls.key of it: name these in the volume's items, or add the keys to the policy",
   },
   {
     title: 'a volume with a key that the policy does not list',
     spec: 'volumes: [{ name: tls, secret: { secretName: web-tls, items: [{ key: tls.crt, path: c }, { key: ca.crt, path: ca }] } }]',
-    says: "volume tls shows the key ca.crt of Secret web-tls, and the policy takes only tls.crt, tls.key of it: name these in the volume's items, or let the policy take more keys",
+    says: "volume tls shows the key ca.crt of Secret web-tls, and the policy takes only tls.crt, tls.key of it: name these in the volume's items, or add the keys to the policy",
   },
   {
     title: 'no volume of any source',
     spec: 'volumes: [{ name: conf, configMap: { name: web-confg } }, { name: secret, secret: { secretName: web-config } }]',
-    says: 'no volume of the pod shows a source of its policy (ConfigMap web-config, Secret web-tls): mount one, or let the policy not select the pod',
+    says: 'no volume of the pod contains a source of its policy (ConfigMap web-config, Secret web-tls): mount one, or exclude the pod from the policy',
   },
   {
     title: 'a volume with the name of a sidecar volume',
     spec: 'volumes: [{ name: conf, configMap: { name: web-config } }, { name: fleet-state, emptyDir: {} }]',
-    says: 'the pod has a volume fleet-state, and the sidecar brings one of that name: give it another one',
+    says: 'the pod has a volume fleet-state, and the sidecar needs that name: rename the volume',
   },
   {
     title: 'a volume with the name of the stable copy',
     spec: 'volumes: [{ name: web-config-stable, configMap: { name: web-config } }]',
-    says: 'the pod has a volume web-config-stable, and the sidecar brings one of that name: give it another one',
+    says: 'the pod has a volume web-config-stable, and the sidecar needs that name: rename the volume',
   },
   {
     title: 'a missing volume for model files',
@@ -153,12 +153,12 @@ volumes: [{ name: conf, configMap: { name: web-config, items: [{ key: a, path: a
   {
     title: 'an unrelated container with the name of the sidecar',
     spec: 'containers: [{ name: nginx }, { name: fleet-reload, image: mine }]',
-    says: 'the pod has a container fleet-reload that is not ours, and ours is known by that name: give it another one',
+    says: 'the pod has a container fleet-reload that is not ours, and the sidecar needs that name: rename the container',
   },
   {
     title: 'a sidecar whose volume list is not JSON',
     spec: 'initContainers: [{ name: fleet-reload, env: [{ name: FLEETRELOAD_VOLUMES, value: conf }] }]',
-    says: 'the pod has a container fleet-reload that is not ours, and ours is known by that name: give it another one',
+    says: 'the pod has a container fleet-reload that is not ours, and the sidecar needs that name: rename the container',
   },
   {
     title: 'a sidecar whose volume list has invalid items',
@@ -166,12 +166,12 @@ volumes: [{ name: conf, configMap: { name: web-config, items: [{ key: a, path: a
 initContainers: [{ name: fleet-reload, env: [{ name: FLEETRELOAD_VOLUMES, value: '[{"name":"conf","sources":[{"items":[{"path":7}]}]}]' }] }]
 containers: [{ name: nginx, volumeMounts: [{ name: conf, mountPath: /c }, { name: tls, mountPath: /c/tls }] }]
 `,
-    says: 'the pod has a container fleet-reload that is not ours, and ours is known by that name: give it another one',
+    says: 'the pod has a container fleet-reload that is not ours, and the sidecar needs that name: rename the container',
   },
   {
     title: 'a sidecar that is not an init container',
     spec: 'containers: [{ name: fleet-reload, env: [{ name: FLEETRELOAD_VOLUMES, value: "[]" }] }]',
-    says: 'the pod has a container fleet-reload that is not ours, and ours is known by that name: give it another one',
+    says: 'the pod has a container fleet-reload that is not ours, and the sidecar needs that name: rename the container',
   },
   {
     title: "the node's network with the node's DNS",
@@ -186,7 +186,7 @@ containers: [{ name: nginx, volumeMounts: [{ name: conf, mountPath: /c }, { name
   {
     title: 'a signal for a nonexistent container',
     policy: 'handle: { signal: { container: web, process: nginx } }',
-    says: 'the policy signals container web, and the pod has none of that name: let handle.signal.container be one of nginx',
+    says: 'the policy signals container web, and the pod has none of that name: set handle.signal.container to one of nginx',
   },
   {
     title: 'a user that is set only in the image',
@@ -197,7 +197,7 @@ containers: [{ name: nginx, volumeMounts: [{ name: conf, mountPath: /c }, { name
     title: 'two users, and a signal that names no container',
     policy: 'handle: { signal: { process: nginx } }',
     spec: 'containers: [{ name: nginx }, { name: log, securityContext: { runAsUser: 1000 } }]',
-    says: "containers nginx and log run as different users, and a signal reaches its own user's processes only: say which one it is for in handle.signal.container",
+    says: "containers nginx and log run as different users, and a signal reaches its own user's processes only: name the container in handle.signal.container",
   },
   {
     title: 'a run-as-user annotation that is not numeric',
@@ -213,7 +213,7 @@ containers: [{ name: nginx, volumeMounts: [{ name: conf, mountPath: /c }, { name
     title: 'a run-as-user annotation for root in a pod with runAsNonRoot',
     spec: 'securityContext: { runAsNonRoot: true }',
     user: '0',
-    says: 'the pod says runAsNonRoot: true, and the sidecar would have to run as root: take the one or the other out',
+    says: 'the pod sets runAsNonRoot: true, and the sidecar would have to run as root: change one of the two',
   },
 ];
 

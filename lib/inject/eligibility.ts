@@ -48,7 +48,7 @@ export function checkEligibility(input: InjectionInput): string | null {
 
 function checkNode({ pod: { spec } }: InjectionInput): string | null {
   return isForWindows(spec)
-    ? 'the pod is for Windows nodes, and the sidecar is a Linux program: let a policy with no such pods select it'
+    ? 'the pod is for Windows nodes, and the sidecar is a Linux program: exclude the pod from the policy'
     : null;
 }
 
@@ -56,7 +56,7 @@ function checkNode({ pod: { spec } }: InjectionInput): string | null {
 function checkNames(input: InjectionInput): string | null {
   const { pod, found, container } = input;
   if (found.kind === 'stranger')
-    return `the pod has a container ${container} that is not ours, and ours is known by that name: give it another one`;
+    return `the pod has a container ${container} that is not ours, and the sidecar needs that name: rename the container`;
   if (found.kind === 'injected') return null;
   const sidecarVolumes = new Set(ownVolumes(input).map(({ volume }) => volume.name));
   // Several sidecars of one pod share the volumes of the token and the CA.
@@ -67,7 +67,7 @@ function checkNames(input: InjectionInput): string | null {
   );
   const taken = pod.spec.volumes?.find(({ name }) => sidecarVolumes.has(name) && !shared.has(name));
   return taken
-    ? `the pod has a volume ${taken.name}, and the sidecar brings one of that name: give it another one`
+    ? `the pod has a volume ${taken.name}, and the sidecar needs that name: rename the volume`
     : null;
 }
 
@@ -87,9 +87,9 @@ function checkModelVolume({ pod: { spec }, writes }: InjectionInput): string | n
 
 function checkProcesses({ pod: { spec }, handle }: InjectionInput): string | null {
   if (spec.hostPID === true)
-    return 'the pod has hostPID: true, with which the sidecar would see every process of the node: take it out';
+    return 'the pod has hostPID: true, with which the sidecar would see every process of the node: remove it';
   if (signalTarget(handle) !== null && spec.shareProcessNamespace === false)
-    return 'the pod has shareProcessNamespace: false, and the handle of its policy is a signal, which would not reach the app: take it out, or reload by http';
+    return 'the pod has shareProcessNamespace: false, and the handle of its policy is a signal, which would not reach the app: remove it, or reload by http';
   return null;
 }
 
@@ -113,7 +113,7 @@ function checkPodSize({ pod, found }: InjectionInput): string | null {
   const kib = Math.ceil(JSON.stringify(relevant).length / 1024);
   return kib <= MAX_VOLUMES_KIB
     ? null
-    : `the pod's volumes and mounts are ${kib} KiB of JSON, and ${MAX_VOLUMES_KIB} is the most: mount whole folders, without items`;
+    : `the pod's volumes and mounts are ${kib} KiB of JSON, and the limit is ${MAX_VOLUMES_KIB}: mount whole folders, without items`;
 }
 
 /** Refuses a mount inside a filled volume if the sidecar cannot create its folder, because the name is taken. */
@@ -161,7 +161,7 @@ function checkInitOnlyReaders({ pod, sources, found }: InjectionInput): string |
   const apps = new Set(appsOf(pod));
   const [first] = readers;
   if (first === undefined || readers.some((container) => apps.has(container))) return null;
-  return `only init container ${first.name} reads the sources of the policy, and it ends before the app starts, so that no reload brings the app an edit: let the policy restart the pods (handle.restart)`;
+  return `only init container ${first.name} reads the sources of the policy, and it ends before the app starts, so a reload cannot deliver an edit: let the policy restart the pods (handle.restart)`;
 }
 
 /** Refuses a pod with a container that reads a source only as it starts. */
@@ -174,11 +174,11 @@ function checkReadOnce({ pod, sources, handle, found }: InjectionInput): string 
       if (!subPath) continue;
       const description = `container ${container.name} mounts volume ${mount.name} with subPath ${subPath}`;
       if (mount.subPathExpr || subPath.startsWith('..'))
-        return `${description}, which shows a running container no edit: mount the folder whole`;
+        return `${description}, which is never updated in a running container: mount the whole folder`;
       const handleKind = handleKindIn(handle);
       // `reloadsOnSwap`: the app notices the atomic swap of its folder by itself. A file with a subPath is written in place, with no swap.
       if (handleKind?.kind.reloadsOnSwap)
-        return `${description}, and a file that is mounted alone is not swapped at once, as ${handleKind.name} needs it: mount the folder whole`;
+        return `${description}, and a file that is mounted alone is not swapped at once, as ${handleKind.name} needs it: mount the whole folder`;
     }
     const message = handle.restartOn?.variables ? null : checkVariables(container, sources);
     if (message !== null) return message;
@@ -200,7 +200,7 @@ function checkVariables(container: Container, sources: readonly Source[]): strin
     // The policy does not roll out keys that it does not take.
     if (source === undefined || (key !== undefined && source.keys?.includes(key) === false))
       continue;
-    return `container ${container.name} takes its ${what} from ${describeSource(source)}, and variables never change in a running container: read a file instead, take it from an object that is no source, or set handle.restartOn.variables`;
+    return `container ${container.name} takes its ${what} from ${describeSource(source)}, and variables never change in a running container: read a file instead, take it from an object that is not a source, or set handle.restartOn.variables`;
   }
   return null;
 }
@@ -209,7 +209,7 @@ function checkVariables(container: Container, sources: readonly Source[]): strin
 function checkVolumes({ pod, sources, found }: InjectionInput): string | null {
   const volumes = volumesWithSources(pod, sources);
   if (volumes.length === 0 && found.kind !== 'injected')
-    return `no volume of the pod shows a source of its policy (${sources.map(describeSource).join(', ')}): mount one, or let the policy not select the pod`;
+    return `no volume of the pod contains a source of its policy (${sources.map(describeSource).join(', ')}): mount one, or exclude the pod from the policy`;
   for (const volume of volumes) {
     const message = checkProjection(volume, sources) ?? checkVolumeKeys(volume, sources);
     if (message !== null) return message;
@@ -241,7 +241,7 @@ export function checkVolumeKeys(volume: Volume, sources: readonly Source[]): str
     const { items = [] } = shown;
     const missing = items.find(({ key }) => !keys.includes(key));
     if (missing !== undefined || items.length === 0)
-      return `volume ${volume.name} shows ${missing ? `the key ${missing.key}` : 'every key'} of ${describeSource(shown)}, and the policy takes only ${keys.join(', ')} of it: name these in the volume's items, or let the policy take more keys`;
+      return `volume ${volume.name} shows ${missing ? `the key ${missing.key}` : 'every key'} of ${describeSource(shown)}, and the policy takes only ${keys.join(', ')} of it: name these in the volume's items, or add the keys to the policy`;
   }
   return null;
 }

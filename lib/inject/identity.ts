@@ -37,7 +37,7 @@ export function identityOf(
     signal?.container === undefined ? apps : apps.filter(({ name }) => name === signal.container);
   if (targets.length === 0)
     return new Problem(
-      `the policy signals container ${signal?.container}, and the pod has none of that name: let handle.${signal?.handle}.container be one of ${apps.map(({ name }) => name).join(', ')}`,
+      `the policy signals container ${signal?.container}, and the pod has none of that name: set handle.${signal?.handle}.container to one of ${apps.map(({ name }) => name).join(', ')}`,
     );
   const users = targets.map((each) => userOf(pod, each));
   const annotation = pod.metadata?.annotations?.[RUN_AS_USER];
@@ -49,7 +49,7 @@ export function identityOf(
   if (identity instanceof Problem) return identity;
   if (!identity.runAsNonRoot && users.some(({ runAsNonRoot }) => runAsNonRoot))
     return new Problem(
-      'the pod says runAsNonRoot: true, and the sidecar would have to run as root: take the one or the other out',
+      'the pod sets runAsNonRoot: true, and the sidecar would have to run as root: change one of the two',
     );
   return identity;
 }
@@ -70,7 +70,7 @@ function identityForSignal(
   const differing = others.find(({ runAsUser }) => runAsUser !== first?.runAsUser);
   if (differing !== undefined)
     return new Problem(
-      `containers ${first?.name} and ${differing.name} run as different users, and a signal reaches its own user's processes only: say which one it is for in handle.${handle}.container`,
+      `containers ${first?.name} and ${differing.name} run as different users, and a signal reaches its own user's processes only: name the container in handle.${handle}.container`,
     );
   const unknown = users.find(({ runAsUser }) => typeof runAsUser !== 'number');
   if (unknown === undefined) return identityFromSpec(users);
@@ -173,7 +173,7 @@ export function checkProcessSharing(
   const apps = appsOf(pod).map((app) => userOf(pod, app));
   if (new Set(apps.map(({ runAsUser }) => runAsUser)).size === apps.length) return null;
   const names = apps.map(({ name }) => name).join(', ');
-  return `for the signal of its policy, containers ${names} would see each other's processes, and those of one user each other's environment and Secrets: agree by the annotation ${SHARE_PROCESSES_ANNOTATION}: "true", or reload by http`;
+  return `for the signal of its policy, containers ${names} would see each other's processes, and those of one user each other's environment and Secrets: allow this with the annotation ${SHARE_PROCESSES_ANNOTATION}: "true", or reload by http`;
 }
 
 function hasSecret({ spec: { volumes = [] } }: PodManifest, app: Container): boolean {

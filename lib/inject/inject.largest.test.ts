@@ -145,7 +145,7 @@ for (const [many, spec] of Object.entries(pods)) {
     else
       assert.match(
         injection.message,
-        /^the pod's volumes and mounts are \d+ KiB of JSON, and 256 is the most/,
+        /^the pod's volumes and mounts are \d+ KiB of JSON, and the limit is 256/,
       );
   });
 }

@@ -190,7 +190,7 @@ function checkVariableKeys(container: Container, sources: readonly Source[]): st
     const source = sourceIn(sources, { kind, name });
     if (!source?.keys || (key !== undefined && source.keys.includes(key))) continue;
     const read = key === undefined ? 'every key' : `the key ${key}`;
-    return `container ${container.name} takes its ${what} from ${read} of ${describeSource(source)}, and the policy takes only ${source.keys.join(', ')} of it: let the policy take more keys`;
+    return `container ${container.name} takes its ${what} from ${read} of ${describeSource(source)}, and the policy takes only ${source.keys.join(', ')} of it: add the keys to the policy`;
   }
   return null;
 }

@@ -232,7 +232,7 @@ export function pathIn(resource: Resource, namespace: string | null): string {
 
 function segment(what: string, text: string): string {
   if (text === '' || text === '.' || text === '..')
-    throw new Error(`'${text}' is no ${what} of a Kubernetes object`);
+    throw new Error(`'${text}' is not a valid ${what} for a Kubernetes object`);
   return encodeURIComponent(text);
 }
 

@@ -160,7 +160,7 @@ export function troubleOf(podStatus: PodStatus): Trouble | null {
     ({ type, status }) => type === 'PodScheduled' && status === 'False',
   );
   if (unscheduled) {
-    const message = `no node takes it (${unscheduled.reason})`;
+    const message = `it cannot be scheduled (${unscheduled.reason})`;
     return {
       cause: 'outside',
       message,
@@ -178,7 +178,7 @@ function containerTrouble({ name, state, lastState }: ContainerStatus): Trouble 
   if (waiting && IMAGE_REASONS.has(waiting.reason ?? ''))
     return {
       cause: 'outside',
-      message: `the image of container ${name} is not there (${waiting.reason})`,
+      message: `the image of container ${name} is not available (${waiting.reason})`,
       words: cleanMessage(waiting.message),
       ...(isSidecar(name) && { isSidecar: true }),
     };

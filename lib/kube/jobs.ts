@@ -105,7 +105,7 @@ export function lastLines(text: string): string | null {
 /** Returns why the API server refuses a Job, and what to do. Returns null if a retry may succeed. */
 export function refusalIn(error: KubeError): string | null {
   if (isJobForbidden(error))
-    return 'the operator may not make Jobs here: set jobGate: true in the values of its Helm release';
+    return 'the operator may not create Jobs here: set jobGate: true in the values of its Helm release';
   return error.status === 400 || error.status === 403 || error.status === 422
     ? `its Job is refused: ${messageForUser(error)}`
     : null;

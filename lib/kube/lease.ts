@@ -105,7 +105,7 @@ export function elect(options: ElectOptions) {
       } catch (error) {
         if (signal.aborted) return null;
         if (isKube(error, 'Conflict', 'AlreadyExists'))
-          log.debug({ path, err: error }, 'another took the Lease first');
+          log.debug({ path, err: error }, 'another replica acquired the Lease first');
         else log.warn({ path, err: error }, 'the Lease could not be read or taken');
       }
       await waitForRetry(signal);
@@ -146,7 +146,7 @@ export function elect(options: ElectOptions) {
       current = null;
       log.info(
         { path, transitions: leadership.transitions, message: String(over.signal.reason) },
-        'we lead no more',
+        'this replica is no longer the leader',
       );
       await options.onLost();
       // Release the Lease only if we were told to stop. In any other case it is lost already.

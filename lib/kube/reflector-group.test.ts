@@ -40,7 +40,7 @@ test('a forbidden namespace is logged once and does not block others', async (t)
   assert.notEqual(seesSince('policies', 'blog'), null);
   await until(() => asked.filter((it) => it === 'pods in shop').length > 1);
   assert.deepEqual(errors, [
-    'there is no right to list pods in shop: its policies are left alone, until a Role there grants it',
+    'permission is missing to list pods in shop: its policies are left alone, until a Role there grants it',
   ]);
 });
 
@@ -60,7 +60,7 @@ test('a namespace syncs even if its Secrets are forbidden', async (t) => {
     [true, false, true, false],
   );
   assert.deepEqual(errors, [
-    'there is no right to list secrets in shop: policies that name them are paused, until a Role there grants it',
+    'permission is missing to list secrets in shop: policies that name them are paused, until a Role there grants it',
   ]);
 });
 

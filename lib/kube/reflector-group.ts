@@ -85,7 +85,7 @@ export function createReflectors(
           : 'its policies are left alone';
       base.log.error(
         { namespace: scope },
-        `there is no right to list ${label}: ${consequence}, until a Role there grants it`,
+        `permission is missing to list ${label}: ${consequence}, until a Role there grants it`,
       );
     };
     const after = Promise.all(prerequisites.map((it) => it.ready));

@@ -206,7 +206,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
     } finally {
       watchdog.end();
     }
-    if (version === null) throw interrupted(path, 'Closed', 'ended before its list was whole');
+    if (version === null) throw interrupted(path, 'Closed', 'ended before its list was complete');
     if (performance.now() - startedAt < tuning.paceMs)
       throw interrupted(path, 'Closed', 'closed at once');
     failuresInARow = 0;
@@ -296,7 +296,7 @@ type Line = {
 
 function eventOf<R extends KubeObject>(requestLabel: string, text: string): WatchEvent<R> {
   const line = parseJson(text);
-  if (!isObject(line)) throw garbled('is no JSON object');
+  if (!isObject(line)) throw garbled('is not a JSON object');
   const { type, object } = line as Line;
   if (type === 'ERROR') throw refusalOf(requestLabel, 500, (object ?? null) as ApiStatus | null);
   const { name, uid, resourceVersion: version, annotations } = object?.metadata ?? {};
@@ -311,7 +311,7 @@ function eventOf<R extends KubeObject>(requestLabel: string, text: string): Watc
   if (type === 'ADDED' || type === 'MODIFIED')
     return { kind: 'put', object: object as unknown as R, version };
   if (type === 'DELETED') return { kind: 'drop', object: object as unknown as R, version };
-  throw garbled('is of no known type');
+  throw garbled('has an unknown type');
 }
 
 /** The longest line of a watch. An object has up to 3 MB, and its managedFields as much. */

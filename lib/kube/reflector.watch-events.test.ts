@@ -55,12 +55,12 @@ test('an ERROR event throws its Status', async () => {
 });
 
 for (const [line, message] of [
-  ['{"type":"ADDED","object":{"data":{"password":"hunter2"', 'is no JSON object'],
-  ['"hunter2"', 'is no JSON object'],
-  ['null', 'is no JSON object'],
+  ['{"type":"ADDED","object":{"data":{"password":"hunter2"', 'is not a JSON object'],
+  ['"hunter2"', 'is not a JSON object'],
+  ['null', 'is not a JSON object'],
   ['{"type":"ADDED","object":{}}', 'has no resourceVersion'],
   ['{"type":"ADDED","object":{"metadata":{"resourceVersion":"1"}}}', 'has no name or uid'],
-  [`{"type":"RENAMED","object":{"metadata":${JSON.stringify(metadata)}}}`, 'is of no known type'],
+  [`{"type":"RENAMED","object":{"metadata":${JSON.stringify(metadata)}}}`, 'has an unknown type'],
 ] as const) {
   test(`a line that ${message} ends the watch, and is not quoted: ${line.slice(0, 20)}`, async () => {
     await assert.rejects(read(line), { reason: 'Garbled', message: `a watch line ${message}` });

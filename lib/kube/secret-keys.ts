@@ -76,7 +76,7 @@ export async function readSecret(
   try {
     const secret = await kube.get<Secret>(pathOf(SECRETS, { namespace, name }));
     if (secret === null)
-      return new Problem(`Secret ${name} is not there: make it, with the key ${key}`);
+      return new Problem(`Secret ${name} does not exist: create it with the key ${key}`);
     const message = checkAllowed(secret);
     if (message !== null) return new Problem(message);
     const base64 = secret.data?.[key];
@@ -86,7 +86,7 @@ export async function readSecret(
   } catch (error) {
     if (isKube(error, 'Forbidden'))
       return new Problem(
-        `the operator has no right to Secret ${name}: grant it by the chart's value secrets`,
+        `the operator is not allowed to read Secret ${name}: grant access with the chart's value secrets`,
       );
     throw error;
   }

@@ -188,7 +188,7 @@ export function createCall(transport: Transport, defaultTimeoutMs: number) {
       const json = parseJson(text);
       if (json !== undefined) return json as T;
       // The error does not quote the text, which may be a part of a Secret.
-      throw new KubeError(`${label}: the answer of ${text.length} characters is no JSON`, {
+      throw new KubeError(`${label}: the answer of ${text.length} characters is not valid JSON`, {
         status: null,
         reason: 'Garbled',
       });

@@ -27,24 +27,21 @@ type Entry<Field extends keyof Details> = {
 
 /** Every pod runs the present content. */
 const HEALTHY = {
-  UpToDate: reason(
-    ['revision'],
-    ({ revision }) => `${revision} is stable, and is what the sources say`,
-  ),
+  UpToDate: reason(['revision'], ({ revision }) => `${revision} is stable and matches the sources`),
   Succeeded: reason(['revision', 'text'], ({ revision, text }) => `${revision} is stable: ${text}`),
   Adopted: reason(
     ['revision'],
-    ({ revision }) => `the sources say ${revision}, and no pod is known to run anything else`,
+    ({ revision }) => `the sources are at ${revision}, and no pod is known to run anything else`,
   ),
   AdoptedUnproved: reason(
     ['revision'],
     ({ revision }) =>
-      `the sources say ${revision}, and the last pod that ran anything else is gone`,
+      `the sources are at ${revision}, and the last pod that ran anything else is gone`,
   ),
   AdoptedRelease: reason(
     ['revision'],
     ({ revision }) =>
-      `${revision} is stable without waves: Kubernetes released it while a part of Fleet Reload was away`,
+      `${revision} is stable without waves: Kubernetes released it while a part of Fleet Reload was unavailable`,
   ),
   AdoptedLive: reason(
     ['revision'],
@@ -80,7 +77,7 @@ const PROGRESSING = {
   Baking: reason(
     ['revision', 'wave', 'waves', 'names'],
     ({ revision, names, ...wave }) =>
-      `${sayWave(wave)} bakes: its pods run ${revision} and are Ready${names.length > 0 ? `, and these gates have to hold: ${names.join(', ')}` : ''}`,
+      `${sayWave(wave)} is baking: its pods run ${revision} and are Ready${names.length > 0 ? `, and these gates must pass: ${names.join(', ')}` : ''}`,
   ),
   PodRestarting: reason(
     ['wave', 'waves', 'text'],
@@ -106,7 +103,7 @@ const PROGRESSING = {
     ({ revision, names }) =>
       `${revision} is stable, and these do not run it yet: ${sayNames(names)}`,
   ),
-  RevisionWaits: introduction(['revision'], ({ revision }) => `${revision} waits`),
+  RevisionWaits: introduction(['revision'], ({ revision }) => `${revision} is waiting`),
   RevisionComesNext: introduction(['revision'], ({ revision }) => `${revision} comes next`),
   RevisionComesAfter: reason(
     ['revision'],
@@ -127,19 +124,23 @@ const PROGRESSING = {
     ({ names }) =>
       `policy ${sayNames(names)} reads the same source and has the edit first: its first wave has to pass`,
   ),
-  PromotionHeld: reason(['by'], ({ by }) => `the promotion by ${by} waits for this hold`),
+  PromotionHeld: reason(
+    ['by'],
+    ({ by }) => `the promotion by ${by} is waiting for this hold to end`,
+  ),
   RenewalWaits: reason(
     ['at'],
     ({ at }) => `the next renewal may begin at ${at} (trigger.renewalInterval)`,
   ),
-  RenewalComesAfter: reason([], () => 'a renewal waits for an edit that is rolling out'),
+  RenewalComesAfter: reason([], () => 'a renewal is waiting for an edit that is rolling out'),
   Pinning: reason(
     [],
     () => 'pods that read the live objects are replaced in waves, by pods that have a pin',
   ),
   Leaving: reason(
     [],
-    () => 'the policy leaves: its pods are replaced in waves by pods that read the live objects',
+    () =>
+      'the policy is leaving: its pods are being replaced in waves by pods that read the live objects',
   ),
   PreflightRunning: reason(['text'], ({ text }) => text),
   GateUnknown: reason(['text'], ({ text }) => text),
@@ -149,11 +150,11 @@ const PROGRESSING = {
   ),
   SourcesFailedBefore: reason(
     ['revision'],
-    ({ revision }) => `the sources went on to ${revision}, which failed before`,
+    ({ revision }) => `the sources changed to ${revision}, which failed before`,
   ),
   GoingBack: reason(
     ['revision'],
-    ({ revision }) => `its pods go back to ${revision}, which is stable`,
+    ({ revision }) => `its pods are returning to ${revision}, which is stable`,
   ),
   Suspected: reason(['revision', 'text'], ({ text }) => text),
   Undecided: reason(['revision', 'text'], ({ text }) => text),
@@ -161,11 +162,12 @@ const PROGRESSING = {
   AwaitingEdit: reason([], () => 'an edit may follow the new pod template, as in a helm upgrade'),
   CanaryFailing: reason(
     ['revision', 'text'],
-    ({ revision, text }) => `pods fail on ${revision}, and get some time to recover: ${text}`,
+    ({ revision, text }) =>
+      `pods are failing on ${revision}, and have some time to recover: ${text}`,
   ),
   NoWaves: reason(
     ['names', 'text'],
-    ({ names, text }) => `${sayNames(names)} goes without waves: ${text}`,
+    ({ names, text }) => `${sayNames(names)} is rolling out without waves: ${text}`,
   ),
 } as const;
 
@@ -177,7 +179,7 @@ const PAUSED = {
   ),
   BudgetExhausted: reason(
     ['names'],
-    ({ names }) => `no disruption is left by PodDisruptionBudget ${sayNames(names)}`,
+    ({ names }) => `no disruptions are allowed by PodDisruptionBudget ${sayNames(names)}`,
   ),
   RefusedElsewhere: reason(
     ['names'],
@@ -193,22 +195,22 @@ const PAUSED = {
   RolloutPaused: reason(['by', 'text'], ({ by, text }) => `paused by ${by}${text && `: ${text}`}`),
   Frozen: reason(['text'], ({ text }) => text),
   WindowClosed: reason(['at'], ({ at }) => `the next window opens at ${at}`),
-  AwaitingApproval: reason(['wave', 'waves'], (wave) => `${sayWave(wave)} waits for approval`),
+  AwaitingApproval: reason(['wave', 'waves'], (wave) => `${sayWave(wave)} is waiting for approval`),
   NoWayBack: reason(
     [],
     () =>
-      'this rollout does not go back by itself. It goes on when the pods recover, after a fix, or by kubectl reload promote',
+      'this rollout is not rolled back automatically. It continues when the pods recover, after a fix, or with kubectl reload promote',
   ),
   BringsBackUndone: reason(
     ['text'],
     ({ text }) => `it brings back a change that was undone: ${text}`,
   ),
-  AwaitingDecision: reason([], () => 'it waits for a person to promote, abort or retry it'),
-  AwaitingGateFix: reason([], () => 'it waits for a person'),
+  AwaitingDecision: reason([], () => 'it is waiting for a person to promote, abort or retry it'),
+  AwaitingGateFix: reason([], () => 'it is waiting for a person'),
   WebhookUnreachable: reason(
     ['names', 'at'],
     ({ names, at }) =>
-      `new pods came without a pin, and so read the live objects: ${sayNames(names)}. Check whether the webhook's pods are Ready. One of these pods is replaced at ${at}, to see whether it gets a pin`,
+      `new pods started without a pin, and so read the live objects: ${sayNames(names)}. Check whether the webhook's pods are Ready. One of these pods is replaced at ${at}, to see whether it gets a pin`,
   ),
   PodUnpinnable: reason(['text'], ({ text }) => text),
   NoRoom: reason(
@@ -261,7 +263,7 @@ const DEGRADED = {
     ['revision', 'text'],
     ({ revision, text }) => `these are not back on ${revision}: ${text}`,
   ),
-  PreflightFailed: reason(['text'], ({ text }) => `preflight holds the edit: ${text}`),
+  PreflightFailed: reason(['text'], ({ text }) => `preflight blocked the edit: ${text}`),
   WindowInvalid: reason(['text'], ({ text }) => text),
   RefusedEditLive: reason(
     [],
@@ -271,7 +273,7 @@ const DEGRADED = {
   TemplateRefused: reason(
     ['names', 'text'],
     ({ names, text }) =>
-      `the new template of ${text} is held back${names.length > 0 ? `, but Kubernetes made these pods on it: ${sayNames(names)}` : ''}. Roll the release back, or release a fix`,
+      `the new template of ${text} is held back${names.length > 0 ? `, but Kubernetes created these pods on it: ${sayNames(names)}` : ''}. Roll the release back, or release a fix`,
   ),
   InQuarantine: introduction(['revision'], ({ revision }) => `${revision} is in quarantine`),
   NoStable: introduction(

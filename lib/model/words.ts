@@ -61,9 +61,9 @@ export function sayStart(startedBy: StartCause | null): string {
     case 'Pin':
       return 'pods are to be pinned';
     case 'Repin':
-      return 'pods started while the webhook was away';
+      return 'pods started while the webhook was unavailable';
     case 'Leave':
-      return 'the policy leaves';
+      return 'the policy is leaving';
     case 'Renewal':
       return 'a machine renewed a source';
     case 'SecondTry':
@@ -115,4 +115,4 @@ export function earliest(times: readonly (Millis | null)[]): Millis | null {
 }
 
 /** The unit of an error rate, as it follows a number in a message. */
-export const RATE_UNITS = { Percent: '%', PerPodPerMinute: 'per pod and minute' } as const;
+export const RATE_UNITS = { Percent: '%', PerPodPerMinute: 'per pod per minute' } as const;

@@ -53,7 +53,7 @@ test('the error for an unusable CA Secret gives the cause and the remedy, but no
   });
   await assert.rejects(keepAuthority(kube, 'fleet-reload-system', NOW), {
     message:
-      'Secret fleet-reload-system/fleet-reload-ca: tls.key does not belong to tls.crt. Put a CA there, or delete it: then a new one is made, and pods dial again once they have it',
+      'Secret fleet-reload-system/fleet-reload-ca: tls.key does not belong to tls.crt. Put a CA there, or delete it: then a new one is created, and pods reconnect once they have it',
   });
 });
 

@@ -97,7 +97,7 @@ function trustedOf(state: CaState, namespace: string, now: number): Trusted {
   const fault = faultOf(state.authority, now);
   if (fault)
     throw new Error(
-      `Secret ${namespace}/${CA_SECRET}: ${fault}. Put a CA there, or delete it: then a new one is made, and pods dial again once they have it`,
+      `Secret ${namespace}/${CA_SECRET}: ${fault}. Put a CA there, or delete it: then a new one is created, and pods reconnect once they have it`,
     );
   return { authority: state.authority, bundle: bundleOf(state, now) };
 }

@@ -162,7 +162,7 @@ function parseOpening(
   const timezone = canonicalZone(timeZone);
   if (timezone === null)
     return new Problem(
-      `${field}.timeZone "${timeZone}" is not understood: it is no time zone such as Europe/Berlin`,
+      `${field}.timeZone "${timeZone}" is not understood: use a time zone such as Europe/Berlin`,
     );
   const year = new Date(now).getUTCFullYear();
   try {
@@ -177,7 +177,7 @@ function parseOpening(
     const cron = new Cron(`0 ${text} ${year - 1}-${year + YEARS_AHEAD}`, options);
     if (cron.nextRun(new Date(now)) !== null) return { cron, lastsMs: millis(duration) };
     return new Problem(
-      `${field}.cron "${text}" never opens in the next ${YEARS_AHEAD} years: name a day and a time that come, or remove it`,
+      `${field}.cron "${text}" never opens in the next ${YEARS_AHEAD} years: use a date and time that exist, or remove it`,
     );
   } catch (error) {
     return new Problem(

@@ -185,7 +185,7 @@ test('a cron that never opens is refused, with what to do about it', () => {
   for (const cron of ['0 0 31 2 *', '59 23 31 2,4,6,9,11 *', '* 2 * 3 0#2'])
     assert.equal(
       never(cron),
-      `spec.windows[1].cron "${cron}" never opens in the next 4 years: name a day and a time that come, or remove it`,
+      `spec.windows[1].cron "${cron}" never opens in the next 4 years: use a date and time that exist, or remove it`,
     );
 });
 

@@ -164,12 +164,12 @@ const EMPTY_SPEC = ReloadPolicySpec.parse({
 export function tooLarge(spec: unknown): string | undefined {
   const bytes = JSON.stringify(spec ?? null).length;
   if (bytes > MAX_SPEC_BYTES)
-    return `spec has ${bytes} characters, and at most ${MAX_SPEC_BYTES} are served: shorten it, and the template of gates.job first`;
+    return `spec has ${bytes} characters, and at most ${MAX_SPEC_BYTES} are allowed: shorten it, and the template of gates.job first`;
   const conditions = conditionsIn(
     (spec as Partial<ReloadPolicySpec> | undefined)?.targets?.selector ?? {},
   );
   if (conditions > MAX_CONDITIONS)
-    return `spec.targets.selector has ${conditions} labels and values, and at most ${MAX_CONDITIONS} are served: give these pods one label in common`;
+    return `spec.targets.selector has ${conditions} labels and values, and at most ${MAX_CONDITIONS} are allowed: give these pods one label in common`;
   return undefined;
 }
 

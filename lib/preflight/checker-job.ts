@@ -89,7 +89,7 @@ export function createCheck(
     const template = owner === null ? null : await readTemplate(owner);
     if (template === null)
       return failed(
-        'no Deployment, StatefulSet or DaemonSet makes the pods, which would say what to run',
+        'no Deployment, StatefulSet or DaemonSet owns the pods, so there is no template to run',
       );
     const spec = buildPodSpec(template, '');
     if (spec instanceof Problem) return failed(spec.message);
@@ -98,7 +98,7 @@ export function createCheck(
     if (job === null) return await createJob(template, fingerprint);
     if (job.metadata.deletionTimestamp !== undefined) return RUNNING;
     if (job.metadata.labels?.[MANAGED_BY] !== 'fleet-reload')
-      return failed(`a Job ${name} is there that is not ours: delete it`);
+      return failed(`a Job ${name} already exists and is not ours: delete it`);
     if (job.metadata.annotations?.[MADE_FOR_ANNOTATION] !== fingerprint) {
       await kube.remove(path, {
         propagationPolicy: 'Background',
@@ -137,7 +137,7 @@ export function createCheck(
     const [pod] = await listJobPods(kube, job);
     podProblem =
       pod === undefined
-        ? 'no pod was made for it, which kubectl describe job explains'
+        ? 'no pod was created for it: see kubectl describe job'
         : (troubleOf(pod)?.message ?? null);
     if (checker.staysUp === undefined || pod?.phase !== 'Running') return RUNNING;
     podRunningSince ??= Date.now();
@@ -195,7 +195,7 @@ export function createCheck(
           preconditions: { uid: metadata.uid },
         });
         return failed(
-          `somebody else made ${source.kind} ${copyName(copySuffix, i)}, which the check would read`,
+          `somebody else created ${source.kind} ${copyName(copySuffix, i)}, which the check would read`,
         );
       }
     }
@@ -257,6 +257,6 @@ export function createCheck(
 }
 
 function checkerIn({ spec }: ReloadPolicy): Checker {
-  if (spec.preflight.command === undefined) throw new Error('nothing is to be run');
+  if (spec.preflight.command === undefined) throw new Error('there is nothing to run');
   return spec.preflight.command;
 }

@@ -39,7 +39,7 @@ export function compareWithStable(
 function changesIn(before: Source, after: Source, { maxGrowth, allow }: Limits): readonly string[] {
   if (after.files.length === 0 && before.files.length > 1 && !allow.includes('Empty'))
     return [
-      `${before.kind} ${before.name}: the edit leaves it empty (preflight.allow: Empty lets it)`,
+      `${before.kind} ${before.name}: the edit leaves it empty (preflight.allow: Empty allows this)`,
     ];
   const files = new Map(after.files.map((file) => [file.key, file]));
   const maxGrowthFactor = 1 + Number.parseInt(maxGrowth, 10) / 100;
@@ -51,7 +51,7 @@ function changesIn(before: Source, after: Source, { maxGrowth, allow }: Limits):
     if (isBlank(newFile) && !isBlank(oldFile))
       return allow.includes('Empty')
         ? []
-        : [`${label}: the edit leaves it empty (preflight.allow: Empty lets it)`];
+        : [`${label}: the edit leaves it empty (preflight.allow: Empty allows this)`];
     if (
       newFile.bytes.length <= SMALL_BYTES ||
       newFile.bytes.length <= oldFile.bytes.length * maxGrowthFactor

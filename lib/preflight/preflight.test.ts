@@ -46,7 +46,7 @@ test('a check rejects a foreign ConfigMap that has the name of its input', async
   await pass(0);
   assert.match(
     JSON.stringify(verdict()),
-    /somebody else made ConfigMap web-preflight-[0-9a-f]{8}-0, which the check would read/,
+    /somebody else created ConfigMap web-preflight-[0-9a-f]{8}-0, which the check would read/,
   );
   assert.equal(jobs.isThere, false, 'the next Job reads an object of another name');
 

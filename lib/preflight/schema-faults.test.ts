@@ -50,7 +50,7 @@ const rows: readonly (readonly [
     'truncated JSON',
     'app.json',
     '{"limits":',
-    `${WHERE} app.json: it is no JSON: Unexpected end of JSON input`,
+    `${WHERE} app.json: it is not valid JSON: Unexpected end of JSON input`,
   ],
   [
     'a key that no source has',
@@ -87,7 +87,7 @@ test('a schema error does not quote a Secret', () => {
   const message = faultsBySchema(
     buildSchemaInput(sources, [{ source: 'login', key: 'users.json', schema }]),
   );
-  assert.equal(message, 'Secret login, key users.json: it is not what its JSON Schema asks for');
+  assert.equal(message, 'Secret login, key users.json: it does not match its JSON Schema');
 });
 
 test('a schema with an unresolved reference is reported as unusable', () => {

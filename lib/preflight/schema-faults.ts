@@ -60,9 +60,7 @@ export function faultsBySchema({ sources, schemas }: SchemaInput): string | null
     const fault = faultIn(file.text, key, schema);
     if (fault === null) return [];
     return [
-      source.kind === 'Secret'
-        ? `${what}: it is not what its JSON Schema asks for`
-        : `${what}: ${fault}`,
+      source.kind === 'Secret' ? `${what}: it does not match its JSON Schema` : `${what}: ${fault}`,
     ];
   });
   return found.length === 0 ? null : sentence(found);
@@ -73,7 +71,7 @@ function faultIn(text: string, key: string, schema: Schema): string | null {
   try {
     document = key.endsWith('.json') ? JSON.parse(text) : parse(text);
   } catch (error) {
-    return `it is no ${key.endsWith('.json') ? 'JSON' : 'YAML'}: ${firstLine((error as Error).message, MAX_MESSAGE_LENGTH)}`;
+    return `it is not valid ${key.endsWith('.json') ? 'JSON' : 'YAML'}: ${firstLine((error as Error).message, MAX_MESSAGE_LENGTH)}`;
   }
   try {
     const draft = DRAFTS.find(([pattern]) => pattern.test(schema.$schema ?? ''))?.[1] ?? '2020-12';
@@ -154,7 +152,9 @@ export function validateInChildProcess(
       } else if (error.signal != null) resolve({ kind: 'too slow', message: TOO_SLOW_MESSAGE });
       else
         reject(
-          new Error(`the JSON Schemas could not be asked: ${stderr.slice(-500) || error.message}`),
+          new Error(
+            `the JSON Schemas could not be evaluated: ${stderr.slice(-500) || error.message}`,
+          ),
         );
     });
     killWhenLarge(child);

@@ -159,7 +159,7 @@ export async function digestKeyOf(
   const key = Buffer.from(secret.data?.key ?? '', 'base64');
   if (key.length < 32)
     throw new Error(
-      `Secret ${DIGEST_KEY_SECRET} has no usable key: delete it, and the next start makes one`,
+      `Secret ${DIGEST_KEY_SECRET} has no usable key: delete it, and the next start creates one`,
     );
   return key;
 }

@@ -65,7 +65,7 @@ test('another source, or other keys of the same one, make another revision', asy
 
 test('a missing required source holds the policy until it exists', async () => {
   const { edit, read } = start();
-  assert.equal(nameOf(await read(web)), 'ConfigMap web is not there: the pods keep their config');
+  assert.equal(nameOf(await read(web)), 'ConfigMap web does not exist: the pods keep their config');
   edit('web', { a: '1' });
   assert.equal((await read(web)).kind, 'present');
 });

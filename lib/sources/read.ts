@@ -144,7 +144,7 @@ export function sourceReader(
     if (missing.length > 0)
       return held(
         'SourceMissing',
-        `${missing.toSorted().join(', ')} is not there: the pods keep their config`,
+        `${missing.toSorted().join(', ')} does not exist: the pods keep their config`,
       );
 
     const overMemoryLimit = found.find(({ object }) => object?.isLeftOut)?.source;

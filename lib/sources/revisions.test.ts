@@ -24,11 +24,11 @@ test('a copy whose content does not match the digest in its name is rejected', a
   store.objects.set(at(name), { metadata: { name, labels: MARK }, data: { 'app.conf': 'evil' } });
   assert.match(
     String(await revisions.store('shop', sourceOf('good'))),
-    /has other content than its name says/,
+    /does not match the digest in its name/,
   );
   assert.match(
     JSON.stringify(await revisions.load('shop', sources)),
-    /has other content than its name says/,
+    /does not match the digest in its name/,
   );
   assert.match(
     JSON.stringify(
@@ -47,7 +47,7 @@ test('a foreign object is rejected as a revision even if its content matches', a
   const message = `ConfigMap ${name} is not ours, and has the name of a revision`;
   assert.equal(
     await revisions.store('shop', sourceOf('good')),
-    `${message}: delete it, and it is made anew`,
+    `${message}: delete it, and it will be recreated`,
   );
   assert.deepEqual(await revisions.load('shop', sources), new Problem(message));
 });
@@ -71,7 +71,7 @@ test('a tampered copy is rejected even if it claims another digest key', async (
   );
   assert.match(
     String(await createRevisions(store, key, () => false).store('shop', sourceOf('good'))),
-    /cannot be checked: delete it, and it is made anew$/,
+    /cannot be checked: delete it, and it will be recreated$/,
   );
 });
 

@@ -197,7 +197,7 @@ export function createRevisions(
         deletions.delete(cacheKey);
         const existing = await readSource(namespace, { kind, name, digest });
         return existing instanceof Problem
-          ? `${existing.message}: delete it, and it is made anew`
+          ? `${existing.message}: delete it, and it will be recreated`
           : null;
       }
       if (error instanceof KubeError && error.kind === 'refusal')
@@ -242,7 +242,7 @@ export function createRevisions(
       };
     const copyKeyFingerprint = object.metadata.annotations?.[KEY_ANNOTATION];
     return copyKeyFingerprint === undefined || copyKeyFingerprint === keyFingerprint
-      ? new Problem(`${kind} ${copyName} has other content than its name says`)
+      ? new Problem(`${kind} ${copyName} does not match the digest in its name`)
       : new Problem(
           `${kind} ${copyName} was named with another digest key, and so its content cannot be checked`,
         );

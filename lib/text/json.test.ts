@@ -22,5 +22,5 @@ for (const [path, found] of [
 
 for (const path of ['', 'a', '.a', '$a', '$..a', '$.a[*]', '$.a[', "$['a]", '$.a b', '$[?(@.x)]']) {
   test(`${JSON.stringify(path)} is not a valid path`, () =>
-    assert.throws(() => atPath(value, path), /is none: write such as/));
+    assert.throws(() => atPath(value, path), /is not valid: use a path such as/));
 }

@@ -32,7 +32,7 @@ export function parseJsonFlag<Schema extends z.ZodType>(
   text: string,
 ): z.output<Schema> {
   const json = parseJson(text);
-  if (json === undefined) throw new Error('is no JSON');
+  if (json === undefined) throw new Error('is not valid JSON');
   const parsed = schema.safeParse(json);
   if (parsed.success) return parsed.data;
   throw new Error(describeIssues(parsed.error));
@@ -70,7 +70,7 @@ function parsePath(path: string): string[] {
     });
   if (!path.startsWith('$') || rest !== '')
     throw new Error(
-      `jsonPath ${JSON.stringify(path.slice(0, 80))} is none: write such as $.a.b[0]['c']`,
+      `jsonPath ${JSON.stringify(path.slice(0, 80))} is not valid: use a path such as $.a.b[0]['c']`,
     );
   return steps;
 }

@@ -310,7 +310,7 @@ export function createDetached(context: DetachedContext, time?: Time) {
     onError: (pod, error, retryMs) =>
       log.warn(
         { pod, message: String(error), retryInMs: Math.round(retryMs) },
-        'a pod without its ReplicaSet could not be ended yet',
+        'a pod without its ReplicaSet could not be deleted yet',
       ),
   });
   /** Queues a pod by its `namespace/name`. */

@@ -136,7 +136,7 @@ export function sweepBounds(
         continue;
       log.info(
         { namespace, replicaSet: set.name },
-        'no rollout looks after the ReplicaSet: it loses its bound',
+        'no rollout manages the ReplicaSet: removing its bound',
       );
       // A refusal for one set does not stop the others.
       await removeBound(kube, set).catch(warn);

@@ -296,7 +296,7 @@ test('a failed cleanup is logged and does not throw', async () => {
   keep();
   gates.forget('policy-1');
   await settled();
-  assert.deepEqual(warned, ['what a gate left behind could not be taken away']);
+  assert.deepEqual(warned, ['could not clean up after a gate']);
 });
 
 /** Fake gates. The test completes their measurements in the order in which they started. */

@@ -170,7 +170,7 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
       const { namespace, name: policy } = bake.policy.metadata;
       log.warn(
         { namespace, policy, gate: gate.name, err: error },
-        'what a gate left behind could not be taken away',
+        'could not clean up after a gate',
       );
     });
   }

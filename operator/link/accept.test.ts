@@ -271,7 +271,7 @@ test('repeated rejections are logged once a minute, without the token', async ()
 test('a pod that keeps reconnecting is throttled after ten connections, keeps one stream, and is accepted a second later', async () => {
   const { link, clock, join, dial, counted, streams } = await leading();
   for (let i = 0; i < 10; i++) await join('1');
-  assert.equal(await refusal(dial(tokenOf('1'))), '503 too many dial at once');
+  assert.equal(await refusal(dial(tokenOf('1'))), '503 too many connections at once');
   assert.equal(counted.at(-1), 'refused busy');
   await until(() => streams() === 1);
   await join('2');

@@ -50,7 +50,7 @@ export const REFUSALS = {
   },
   unknown_pod: { status: 503, says: 'the pod is not known here yet' },
   review_failed: { status: 503, says: 'the token could not be reviewed' },
-  busy: { status: 503, says: 'too many dial at once' },
+  busy: { status: 503, says: 'too many connections at once' },
   [NOT_LEADER]: { status: 503, says: 'not leader' },
 } as const;
 

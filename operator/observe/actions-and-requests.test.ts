@@ -64,7 +64,7 @@ test('kept revisions include the live ones, those in the history, and the predec
 test('a request for a revision that is not kept gets a list of the kept ones', () =>
   assert.equal(
     requestsFor(aReload('web-x', { revision: 'r9' }))[0]?.missing,
-    `revision r9 is not kept: kept are r3, ${r2}, ${r1}, ${r0}`,
+    `revision r9 is not kept: the available revisions are r3, ${r2}, ${r1}, ${r0}`,
   ));
 
 test('the sources listed in a request are ignored, because they could name another Secret', () =>

@@ -95,7 +95,7 @@ function readRequest(reload: Reload, kept: readonly Revision[]): RevisionRequest
 function notKept(revision: Revision, kept: readonly Revision[]): string {
   const more =
     kept.length > MAX_NAMED_REVISIONS ? `, and ${kept.length - MAX_NAMED_REVISIONS} more` : '';
-  return `revision ${revision} is not kept: ${kept.length === 0 ? 'none is' : `kept are ${kept.slice(0, MAX_NAMED_REVISIONS).join(', ')}${more}`}`;
+  return `revision ${revision} is not kept: ${kept.length === 0 ? 'none is' : `the available revisions are ${kept.slice(0, MAX_NAMED_REVISIONS).join(', ')}${more}`}`;
 }
 
 /** The fields of a Reload's spec that a person writes. `revision` and `retry` are requests, and the others are actions. */

@@ -157,7 +157,7 @@ test('a requested revision is reported missing if its content does not match its
   );
   assert.equal(
     missing.get('f'.repeat(16)),
-    `revision ${'f'.repeat(16)} is not what it says: its content is that of ${r3.name}`,
+    `revision ${'f'.repeat(16)} does not match its name: its content is that of ${r3.name}`,
   );
   assert.deepEqual(names, [r1.name, r2.name]);
 });

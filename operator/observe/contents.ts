@@ -154,7 +154,7 @@ async function loadRevision(
   // The operator wrote the names in the status. A name from a Reload may be forged, so it is verified.
   if (recorded === undefined && content.name !== name)
     return new Problem(
-      `revision ${name} is not what it says: its content is that of ${content.name}`,
+      `revision ${name} does not match its name: its content is that of ${content.name}`,
     );
   // The object is reused if possible, because several policies share it.
   return content.name === name ? content : { ...content, name };

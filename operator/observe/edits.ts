@@ -184,7 +184,7 @@ export function heldByPreflight(
   const guess = guessedCheck && stable && { command: guessedCheck, stable };
   const verdict = checks.verdictOn(policy, comparisonFault === null ? edit : null, pods, guess);
   if (verdict.kind === 'running')
-    return heldBy('PreflightRunning', 'preflight checks the edit before any pod gets it');
+    return heldBy('PreflightRunning', 'preflight is checking the edit before any pod gets it');
   return heldBy(
     'PreflightFailed',
     comparisonFault ?? (verdict.kind === 'failed' ? verdict.message : null),

@@ -88,7 +88,7 @@ async function withDiscoveredSources(
     // The policy keeps the sources that it had: the API server refuses a status with more.
     policy: withSourceList(policy, sourcesOfPolicy(policy)),
     found,
-    tooManyMessage: `its pods refer to ${count} ConfigMaps and Secrets, and a policy has at most ${SOURCES_MAX} sources: name those that matter in spec.sources, or make a policy for each app`,
+    tooManyMessage: `its pods refer to ${count} ConfigMaps and Secrets, and a policy has at most ${SOURCES_MAX} sources: name those that matter in spec.sources, or create a policy for each app`,
   });
   if (found.size > MAX_REFERENCES) return tooMany(`more than ${MAX_REFERENCES}`);
   const workloads = [...distinctOwners(pods).values()].flatMap(

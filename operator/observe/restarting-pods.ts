@@ -150,7 +150,7 @@ export function leavingPod(pod: Pod, managed: boolean, input: PodInput): TargetP
   const converted = restartingPod(pod, input);
   const workload = pod.owner === null ? undefined : input.workloadOf(pod.owner.key);
   const withSidecar = workload?.hasSidecar
-    ? `${workload.owner.key} has the sidecar in its own template: take it out there`
+    ? `${workload.owner.key} has the sidecar in its own template: remove it there`
     : null;
   const stranded =
     workload === undefined ? 'no controller recreates it: delete the pod yourself' : withSidecar;

@@ -31,13 +31,13 @@ const cases: readonly (readonly [
     'an optional Secret still needs access to Secrets',
     BY_SECRET,
     noSecrets,
-    /no right to Secrets in shop, such as the source tls: .*value secrets$/,
+    /not allowed to read Secrets in shop, such as the source tls: .*value secrets$/,
   ],
   [
     'a wave over zones needs Nodes',
     over('topology.kubernetes.io/zone'),
     noNodes,
-    /no right to Nodes.*topology\.kubernetes\.io\/zone.*kubernetes\.io\/hostname$/,
+    /not allowed to read Nodes.*topology\.kubernetes\.io\/zone.*kubernetes\.io\/hostname$/,
   ],
   [
     'a wave spread over hosts needs no Nodes, because a pod names its node',

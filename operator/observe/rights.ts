@@ -47,12 +47,12 @@ export function missingRight(
     kind === 'Secret' ? [name] : [],
   );
   if (secrets.length > 0 && !sees.secrets(namespace))
-    return `the operator has no right to Secrets in ${namespace}, such as the source ${secrets[0]}: grant it by the chart's value secrets`;
+    return `the operator is not allowed to read Secrets in ${namespace}, such as the source ${secrets[0]}: grant access with the chart's value secrets`;
   const spread = spec.waves.find(
     (wave) => wave.spread !== undefined && wave.spread !== HOSTNAME,
   )?.spread;
   if (spread !== undefined && !sees.nodes)
-    return `the operator has no right to Nodes, and so knows no ${spread} to spread a wave over: spread it over ${HOSTNAME}`;
+    return `the operator is not allowed to read Nodes, so it cannot spread a wave over ${spread}: spread it over ${HOSTNAME}`;
   return null;
 }
 

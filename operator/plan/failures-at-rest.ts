@@ -47,7 +47,7 @@ function sayFailing(
   if (first === undefined || failing.length < total * FAILING_SHARE) return [];
   const example = `${first.name}: ${first.message}`;
   const text = mayUndo(progress)
-    ? `${failing.length} of ${total} pods fail since revision ${stable} (${example}). If that revision is the cause, kubectl reload undo goes back`
+    ? `${failing.length} of ${total} pods have been failing since revision ${stable} (${example}). If that revision is the cause, kubectl reload undo goes back`
     : `${failing.length} of ${total} pods fail (${example})`;
   return [{ reason: 'PodsFailing', text }];
 }

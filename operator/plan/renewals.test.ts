@@ -92,7 +92,7 @@ test('renewals replace pods at most once in ten minutes', async () => {
   fleet.secret = 'p3';
   await fleet.runs(500);
   assert.equal(countWith(fleet, 'p3'), 0);
-  assert.match(fleet.message, /waits: the next renewal may begin at /);
+  assert.match(fleet.message, /is waiting: the next renewal may begin at /);
   assert.notEqual(fleet.progress?.phase, 'Healthy');
   assert.ok(await fleet.runs(200, isReplaced(fleet)));
   assert.ok((fleet.progress?.renewedAt ?? 0) >= at + 600_000);
@@ -143,7 +143,7 @@ test('a renewal ignores windows and approvals, but waits during a freeze', async
   fleet.secret = 'p2';
   await fleet.runs(60);
   assert.equal(countWith(fleet, 'p2'), 0);
-  assert.match(fleet.message, /waits: the namespace shop is frozen: sale$/);
+  assert.match(fleet.message, /is waiting: the namespace shop is frozen: sale$/);
   assert.equal(fleet.last?.isRenewalStopped, true);
   fleet.freeze = null;
   assert.ok(await fleet.runs(60, isReplaced(fleet)), fleet.message);
@@ -155,7 +155,7 @@ test('a renewal must pass the same gates as an edit', async () => {
   fleet.secret = 'p2';
   await fleet.runs(600);
   assert.equal(countWith(fleet, 'p2'), 1);
-  assert.match(fleet.message, /these gates have to hold: health/);
+  assert.match(fleet.message, /these gates must pass: health/);
 });
 
 test('a rollout that waits for approval does not hold a renewal', async () => {
@@ -163,12 +163,12 @@ test('a rollout that waits for approval does not hold a renewal', async () => {
   fleet.policy = { ...fleet.policy, waves: waves.map((wave, i) => ({ ...wave, approval: i > 0 })) };
   fleet.text = 'good 2';
   await fleet.runs(60);
-  assert.match(fleet.message, /waits for approval/);
+  assert.match(fleet.message, /is waiting for approval/);
   fleet.secret = 'p2';
   assert.ok(await fleet.runs(100, isReplaced(fleet)), JSON.stringify(fleet.told.slice(-9)));
   await fleet.runs(40);
   assert.deepEqual([fleet.with('good 1'), fleet.with('good 2')], [3, 1]);
-  assert.match(fleet.message, /waits for approval$/);
+  assert.match(fleet.message, /is waiting for approval$/);
 });
 
 for (const replicas of [1, 4])
@@ -207,7 +207,7 @@ test('a renewal that is stuck on an unschedulable pod does not block an edit', a
   await fleet.runs(60);
   fleet.secret = 'p2';
   await fleet.runs(60);
-  assert.match(fleet.message, /until web-5 is Ready: no node takes it /);
+  assert.match(fleet.message, /until web-5 is Ready: it cannot be scheduled /);
   fleet.text = 'good 2';
   assert.ok(await fleet.runs(30, () => fleet.progress?.startedBy?.kind === 'Edit'), fleet.message);
 });
@@ -244,7 +244,7 @@ test('when the stable certificate expires, the refused one is retried without au
   assert.equal(fleet.progress?.outcome, 'RolledBack');
   await fleet.runs(100);
   assert.equal(countWith(fleet, 'p2'), 1);
-  assert.match(fleet.message, /does not go back by itself/);
+  assert.match(fleet.message, /is not rolled back automatically/);
 });
 
 for (const edit of ['good 1', 'bad 2'])

@@ -272,7 +272,7 @@ test('a canary in a crash loop is named while its wave waits', async () => {
 test('pods that fail after a success are counted, and the message names the revision and undo', () => {
   assert.equal(
     judge(['crashing', 'crashing', 'pinned']).message,
-    '2 of 3 pods fail since revision r2 (web-1: container app ended with exit code 1). If that revision is the cause, kubectl reload undo goes back',
+    '2 of 3 pods have been failing since revision r2 (web-1: container app ended with exit code 1). If that revision is the cause, kubectl reload undo goes back',
   );
   assert.doesNotMatch(judge(['crashing'], { progress: { outcome: 'RolledBack' } }).message, /undo/);
 });

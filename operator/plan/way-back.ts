@@ -28,7 +28,7 @@ export const NO_WAVES = {
   GoingBack: { goesBack: false, words: 'it was stable before' },
   NeverReady: { goesBack: false, words: 'no pod has ever been Ready' },
   Together: { goesBack: true, words: 'a source has together: true' },
-  Unhealthy: { goesBack: false, words: 'most pods were unhealthy already' },
+  Unhealthy: { goesBack: false, words: 'most pods were already unhealthy' },
   NoPods: { goesBack: false, words: 'it had no pods' },
   Recreate: { goesBack: false, words: 'its strategy is Recreate' },
   Driven: { goesBack: false, words: 'Flagger or Kruise drives it' },

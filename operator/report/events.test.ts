@@ -109,7 +109,7 @@ const cases: [before: Progress | null, after: Progress, reason: string | null, w
   ],
   [
     rolling,
-    withAction(rolling, 'approve', 'wave 2 is open already'),
+    withAction(rolling, 'approve', 'wave 2 is already open'),
     'VerbRefused',
     'an action is invalid',
   ],
@@ -148,7 +148,7 @@ test('an answered request emits an Event with its result or the reason for refus
   });
   assert.equal(
     taken?.message,
-    'the retry on Reload web-1 (again: now) is taken up: r2 may be rolled out again',
+    'the retry on Reload web-1 (again: now) was accepted: r2 may be rolled out again',
   );
   const again = {
     ...lifted,
@@ -170,11 +170,11 @@ test('the Event for an action includes its author and reason', () => {
   assert.equal(event?.message, 'rollout 1: wave 2 approved by alice: late');
   const [refused] = transitionsOf(
     rolling,
-    withAction(rolling, 'approve', 'wave 2 is open already'),
+    withAction(rolling, 'approve', 'wave 2 is already open'),
   );
   assert.equal(
     refused?.message,
-    'rollout 1: approve wave 2 by alice: late is refused: wave 2 is open already',
+    'rollout 1: approve wave 2 by alice: late is refused: wave 2 is already open',
   );
 });
 
@@ -269,6 +269,6 @@ test('a rollout that keeps the revision names no editor, and does not say that s
   });
   assert.match(
     refused?.message ?? '',
-    /^rollout 1: the new pod template goes to nobody any more: /,
+    /^rollout 1: the new pod template will not reach any more pods: /,
   );
 });

@@ -137,7 +137,7 @@ function actionEvent(before: Progress, after: Progress, answer: Plan['answer']):
   if (answer === null || before.request === answer.reload) return null;
   return normal(
     'RequestTaken',
-    `${sayRequest(answer.reload)} is taken up: ${describeRequestEffect(before, after)}`,
+    `${sayRequest(answer.reload)} was accepted: ${describeRequestEffect(before, after)}`,
   );
 }
 
@@ -185,7 +185,7 @@ function failedEvent(before: Progress, after: Progress): Event | null {
       newlyQuarantined.revision === stable ? 'the new pod template' : newlyQuarantined.revision;
     return warning(
       newlyQuarantined.reason,
-      `rollout ${rollout}: ${refused} goes to nobody any more: ${message}`,
+      `rollout ${rollout}: ${refused} will not reach any more pods: ${message}`,
     );
   }
   if (failed !== null && before.failed === null)
@@ -221,7 +221,7 @@ function outcomeEvent(
     case 'RolledBack':
       return warning(
         'RolledBack',
-        `rollout ${rollout}: all asked pods are back on ${stable}: ${message}`,
+        `rollout ${rollout}: all updated pods are back on ${stable}: ${message}`,
       );
     case 'RollbackFailed':
       return warning('RollbackFailed', `rollout ${rollout}: ${message}`);

@@ -66,7 +66,7 @@ test('a policy with a 1.4 MB Job template is refused and cached without the temp
   assert.ok(entry.kind === 'policy' && JSON.stringify(entry).length < MAX_SPEC_BYTES);
   assert.match(
     entry.refused ?? '',
-    /^spec has 14\d{5} characters, and at most 65536 are served: shorten it/,
+    /^spec has 14\d{5} characters, and at most 65536 are allowed: shorten it/,
   );
 });
 

@@ -121,7 +121,7 @@ test('a policy whose status has another digest key starts over, above the record
     [phase, stableRevision, digestKey, raised],
     ['Healthy', r1.name, '01234567', [7]],
   );
-  assert.match(String(message), /^the sources say /);
+  assert.match(String(message), /^the sources are at /);
 });
 
 test('a policy that returns after leaving starts over, because its copies were deleted', async () => {

@@ -33,19 +33,19 @@ for (const [what, container, volumes, message] of [
     'a variable of another key',
     ref('c'),
     [],
-    `container app takes its variable LEVEL from the key c of ConfigMap web, ${ONLY}: let the policy take more keys`,
+    `container app takes its variable LEVEL from the key c of ConfigMap web, ${ONLY}: add the keys to the policy`,
   ],
   [
     'variables of all keys',
     all,
     [],
-    `container app takes its variables (envFrom) from every key of ConfigMap web, ${ONLY}: let the policy take more keys`,
+    `container app takes its variables (envFrom) from every key of ConfigMap web, ${ONLY}: add the keys to the policy`,
   ],
   [
     'a file of another key',
     {},
     shows('a', 'c'),
-    `volume conf shows the key c of ConfigMap web, ${ONLY}: name these in the volume's items, or let the policy take more keys`,
+    `volume conf shows the key c of ConfigMap web, ${ONLY}: name these in the volume's items, or add the keys to the policy`,
   ],
 ] as const)
   test(`if a source lists its keys, a pod with ${what} is ${message === null ? 'pinned' : 'refused'}`, async () => {

@@ -101,7 +101,7 @@ describe('a pod that is given an assignment', () => {
     }
     assert.equal(
       outcomes(fleet).at(-1),
-      'r2 refused attempt 2.1 of revision r2 was made before, and it is not what runs: ask with a new attempt',
+      'r2 refused attempt 2.1 of revision r2 was already made, and is not what is running: send a new attempt',
     );
     assert.deepEqual(fleet.fires, ['r2 2.1', 'r3 2.1']);
   });

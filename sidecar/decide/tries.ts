@@ -31,7 +31,7 @@ export function beginTry(state: SidecarState, assign: Assign, now: number): Deci
     return adopt(state, lastGood, assign, now);
   // This try has reloaded the app before, and must not reload it twice.
   if (journal.fired.includes(`${assign.content} ${assign.attempt}`)) {
-    const because = `attempt ${assign.attempt} of revision ${assign.revision} was made before, and it is not what runs: ask with a new attempt`;
+    const because = `attempt ${assign.attempt} of revision ${assign.revision} was already made, and is not what is running: send a new attempt`;
     return { state, effects: [ack(journal, assign, { kind: 'refused', because, agoMs: 0 })] };
   }
   return enter(state, { step: 'stage', assign }, now);

@@ -91,7 +91,7 @@ export function removeAll(folder: Folder, name: string, depth = 0): void {
     // unlink fails on a folder with EISDIR or EPERM, depending on the file system. An immutable file gives EPERM, too.
     if (!isCode(error, 'EISDIR', 'EPERM') || !isFolder(folder, name)) throw error;
   }
-  if (depth > MAX_DEPTH) throw new Error(`${name} lies deeper than ${MAX_DEPTH} folders`);
+  if (depth > MAX_DEPTH) throw new Error(`${name} is nested deeper than ${MAX_DEPTH} folders`);
   inSubfolder(folder, name, (inner) =>
     eachName(inner, (each) => removeAll(inner, each, depth + 1)),
   );

@@ -152,7 +152,7 @@ describe('with several volumes', () => {
     assert.deepEqual([missingFiles.map(({ key }) => key), placed.content], [['a'], wanted.content]);
     assert.throws(
       () => readText(folders, placed, 'configmaps/web', 'hidden'),
-      /configmaps\/web\/hidden is shown by no volume of this pod/,
+      /configmaps\/web\/hidden is not in any volume of this pod/,
     );
   });
 });

@@ -137,7 +137,7 @@ function findInvalidFile(
     // In a manifest written by hand, a source without a folder is a mistake. An injected pod may leave a source out.
     if (volumes.every(isByHand) && !volumes.some(({ name }) => name === source))
       return `${source} has no folder in this pod: mount a volume at volumes/${source} in the sidecar, and with subPath files in the app`;
-    if (seen.has(`${source}/${key}`)) return `${source}: key ${JSON.stringify(key)} is there twice`;
+    if (seen.has(`${source}/${key}`)) return `${source}: key ${JSON.stringify(key)} appears twice`;
     seen.add(`${source}/${key}`);
   }
   return null;

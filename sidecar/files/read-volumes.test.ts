@@ -35,7 +35,7 @@ test('the volume list that the webhook writes is parsed and normalized', () => {
 const source = (more: object) =>
   JSON.stringify([{ name: 'conf', sources: [{ source: 'configmaps/web', ...more }] }]);
 for (const [title, text, because] of [
-  ['no JSON', '[{', /it is no JSON/],
+  ['no JSON', '[{', /it is not valid JSON/],
   ['no list', '{}', /volumes must be a list, not \{\}/],
   ['an empty list', '[]', /names no volume/],
   [
@@ -52,22 +52,22 @@ for (const [title, text, because] of [
   [
     'a mount point that is no path',
     '[{"name":"x","mountPoints":[7],"sources":[{"source":"secrets/a"}]}]',
-    /mount point 7: it is no path/,
+    /mount point 7: it is not a path/,
   ],
   [
     'the same volume twice',
     source({}).replace(/^\[(.*)\]$/, '[$1,$1]'),
-    /volume conf is there twice/,
+    /volume conf appears twice/,
   ],
   [
     'a source of no known kind',
     source({ source: 'pods/x' }),
-    /source "pods\/x" is no configmaps\/NAME/,
+    /source "pods\/x" is not configmaps\/NAME/,
   ],
   [
     'a source that leads elsewhere',
     source({ source: 'configmaps/../x' }),
-    /is no configmaps\/NAME/,
+    /is not configmaps\/NAME/,
   ],
   ['a mode beyond 0777', source({ mode: 0o1000 }), /mode 512 must be 0 to 511/],
   ['optional as a word', source({ optional: 'yes' }), /has optional "yes"/],

@@ -22,11 +22,11 @@ export function volumesByHand(root: string, optional: ReadonlySet<string>): Volu
 /** Parses FLEETRELOAD_VOLUMES, which the webhook sets. Throws on any error, because a pod must not start with only some of its files. */
 export function parseVolumes(text: string): Volume[] {
   const json = parseJson(text);
-  if (json === undefined) throw invalidVolumes('it is no JSON');
+  if (json === undefined) throw invalidVolumes('it is not valid JSON');
   const volumes = requireList(json, 'volumes').map(parseVolume);
   const names = volumes.map(({ name }) => name);
   const duplicate = names.find((name, i) => names.indexOf(name) < i);
-  if (duplicate !== undefined) throw invalidVolumes(`volume ${duplicate} is there twice`);
+  if (duplicate !== undefined) throw invalidVolumes(`volume ${duplicate} appears twice`);
   if (volumes.length === 0) throw invalidVolumes('it names no volume');
   return volumes;
 }
@@ -52,7 +52,7 @@ function parseVolume(value: unknown): Volume {
 }
 
 function parsePath(value: unknown, where: string): string {
-  const because = typeof value === 'string' ? findPathError(value) : 'it is no path';
+  const because = typeof value === 'string' ? findPathError(value) : 'it is not a path';
   if (typeof value !== 'string' || because !== null)
     throw invalidVolumes(`${where} ${describeValue(value)}: ${because}`);
   return cleanPath(value);
@@ -67,7 +67,7 @@ function parseSource(value: unknown, volume: string): VolumeSource {
   } = requireObject(value, `a source of volume ${volume}`);
   const where = `volume ${volume}: source ${describeValue(source)}`;
   if (typeof source !== 'string' || !isSourcePath(source))
-    throw invalidVolumes(`${where} is no configmaps/NAME or secrets/NAME`);
+    throw invalidVolumes(`${where} is not configmaps/NAME or secrets/NAME`);
   if (typeof optional !== 'boolean')
     throw invalidVolumes(`${where} has optional ${describeValue(optional)}`);
   const itemList = requireList(items ?? [], `${where}: its items`).map((each) =>
@@ -116,7 +116,7 @@ function describeValue(value: unknown): string {
 
 function invalidVolumes(because: string): Error {
   return new Error(
-    `FLEETRELOAD_VOLUMES cannot be used: ${because}. Injection writes it: make the pod anew`,
+    `FLEETRELOAD_VOLUMES cannot be used: ${because}. Injection writes it: recreate the pod`,
   );
 }
 

@@ -134,7 +134,7 @@ describe('a file that is already on disk', () => {
       missingFiles.map(({ key }) => key),
       ['a', 'b'],
     );
-    assert.match(findDamage(folders, one) ?? '', /"a" has other bytes/);
+    assert.match(findDamage(folders, one) ?? '', /"a" has different content/);
   });
 
   test('is fetched again, without being read in full, if it has grown huge', (t) => {
@@ -208,7 +208,7 @@ describe('a file is refused', () => {
     };
     assert.throws(
       () => begin().write(Buffer.from('XXXX')),
-      /configmaps\/web\/a came with other bytes than were announced/,
+      /configmaps\/web\/a does not match its announced digest/,
     );
     assert.throws(() => begin().write(Buffer.from('AAAAB')), /came with more than its 4 bytes/);
     const receiver = begin();
@@ -216,12 +216,15 @@ describe('a file is refused', () => {
       ['A', 'AAA', 'B'].map((piece) => receiver.write(Buffer.from(piece))),
       [false, false, true],
     );
-    assert.throws(() => receiver.write(Buffer.from('B')), /more bytes came than were asked for/);
+    assert.throws(
+      () => receiver.write(Buffer.from('B')),
+      /received more bytes than were requested/,
+    );
     const twice = {
       ...wanted,
       files: [entryOf('configmaps/web', 'c', ''), entryOf('configmaps/web', 'c', '')],
     };
-    assert.throws(() => stage(folders, twice, [], NOW), /configmaps\/web: key "c" is there twice/);
+    assert.throws(() => stage(folders, twice, [], NOW), /configmaps\/web: key "c" appears twice/);
   });
 });
 

@@ -222,10 +222,9 @@ export function receive(
   };
   const openNextFile = (): OpenFile => {
     const file = remainingFiles.shift();
-    if (file === undefined) throw new Error('more bytes came than were asked for');
+    if (file === undefined) throw new Error('received more bytes than were requested');
     const location = locations.get(nameOf(file))?.[0];
-    if (location === undefined)
-      throw new Error(`${nameOf(file)} is shown by no volume of this pod`);
+    if (location === undefined) throw new Error(`${nameOf(file)} is not in any volume of this pod`);
     const { fd } = atLocation(folders, placed, location, createFile);
     return { file, location, fd, hash: createHash('sha256'), rest: file.bytes };
   };
@@ -272,7 +271,7 @@ function appendPiece(openFile: OpenFile, piece: Uint8Array): void {
   writePiece(fd, piece);
   if (openFile.rest > 0) return;
   if (hash.digest('hex') !== file.sha256)
-    throw new Error(`${nameOf(file)} came with other bytes than were announced`);
+    throw new Error(`${nameOf(file)} does not match its announced digest`);
   finishFile(fd, location.mode);
 }
 

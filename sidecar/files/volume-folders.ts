@@ -187,7 +187,7 @@ export function readText(
   const location = locateRevision(folders, placed).find(
     ({ file }) => file.source === source && file.key === key,
   );
-  if (location === undefined) throw new Error(`${source}/${key} is shown by no volume of this pod`);
+  if (location === undefined) throw new Error(`${source}/${key} is not in any volume of this pod`);
   return atLocation(folders, placed, location, readBytes).toString('utf8');
 }
 
@@ -211,7 +211,7 @@ function damageAt(folders: Folders, placed: DiskRevision, location: FileLocation
     if (size !== bytes) return `has ${size} bytes, and had ${bytes}`;
     return atLocation(folders, placed, location, digestOf) === sha256
       ? null
-      : 'has other bytes than it had';
+      : 'has different content';
   } catch (error) {
     if (isCode(error, 'ENOENT')) return 'is missing';
     if (isCode(error, 'ELOOP', 'ENOTDIR')) return 'is a symlink now, or below one';

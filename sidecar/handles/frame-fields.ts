@@ -12,25 +12,25 @@ import { isSourcePath } from '../files/read-volumes.ts';
 export type Fields = Readonly<Record<string, unknown>>;
 
 export function object(value: unknown, name: string): Fields {
-  if (!isObject(value) || Array.isArray(value)) throw new Error(`${name} is no object`);
+  if (!isObject(value) || Array.isArray(value)) throw new Error(`${name} is not an object`);
   return value;
 }
 
 export function list(value: unknown, name: string, max: number): readonly unknown[] {
   if (!Array.isArray(value) || value.length > max)
-    throw new Error(`${name} is no list of at most ${max}`);
+    throw new Error(`${name} is not a list of at most ${max}`);
   return value;
 }
 
 export function string(value: unknown, name: string, max: number): string {
   if (typeof value !== 'string' || value.length > max)
-    throw new Error(`${name} is no string of at most ${max} characters`);
+    throw new Error(`${name} is not a string of at most ${max} characters`);
   return value;
 }
 
 export function integer(value: unknown, name: string, min: number, max: number): number {
   if (typeof value !== 'number' || !Number.isInteger(value) || value < min || value > max)
-    throw new Error(`${name} is no whole number from ${min} to ${max}`);
+    throw new Error(`${name} is not a whole number from ${min} to ${max}`);
   return value;
 }
 
@@ -41,7 +41,7 @@ export function boolean(value: unknown, name: string): boolean {
 
 export function oneOf<T extends string>(value: unknown, name: string, allowed: readonly T[]): T {
   const found = allowed.find((each) => each === value);
-  if (found === undefined) throw new Error(`${name} is none of ${allowed.join(', ')}`);
+  if (found === undefined) throw new Error(`${name} is not one of ${allowed.join(', ')}`);
   return found;
 }
 
@@ -53,7 +53,7 @@ export function path(value: unknown): string {
 
 export function sourcePath(value: unknown): SourcePath {
   const text = string(value, 'source', 300);
-  if (!isSourcePath(text)) throw new Error('source is no configmaps/NAME or secrets/NAME');
+  if (!isSourcePath(text)) throw new Error('source is not configmaps/NAME or secrets/NAME');
   return text;
 }
 

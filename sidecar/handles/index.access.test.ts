@@ -55,7 +55,7 @@ const wrong: readonly (readonly [
     { auth: BASIC },
     403,
     'no hunter2',
-    'answered 403 to the login in Secret prometheus-login: correct the Secret, or give its user the right to do this',
+    'answered 403 to the login in Secret prometheus-login: correct the Secret, or give its user permission to do this',
   ],
   [
     'an app that wants a login',
@@ -83,7 +83,7 @@ const wrong: readonly (readonly [
     { auth: BASIC, expect: { matches: '^ok$' } },
     200,
     'hunter2',
-    'answered what does not match',
+    'answered with a body that does not match',
   ],
   [
     'a 2xx that says nothing',
@@ -148,7 +148,7 @@ test("with a CA, the certificate's signature is checked but not its name; withou
     { port, scheme: 'HTTPS', ca, auth: BASIC },
     { 'configmaps/own-ca/ca.crt': other.ca },
   );
-  assert.match(because, /could not be connected: ca did not sign the certificate \(/);
+  assert.match(because, /could not connect: ca did not sign the certificate \(/);
   assert.equal(asked().length, 2);
 });
 
@@ -157,7 +157,7 @@ test('HTTPS to a plain HTTP port is reported clearly', async (t) => {
   const because = await reload(t, { port, scheme: 'HTTPS' });
   assert.equal(
     because,
-    `POST 127.0.0.1:${port}/-/reload could not be connected: the port speaks no TLS, see scheme`,
+    `POST 127.0.0.1:${port}/-/reload could not connect: the port does not use TLS, see scheme`,
   );
 });
 

@@ -88,42 +88,42 @@ const REFUSED: readonly (readonly [title: string, behaves: Behaves, because: str
     (socket) => (
       says(`${OK}Transfer-Encoding: chunked\r\n\r\n0\r\n`)(socket), repeat(socket, 'X: y\r\n')
     ),
-    /^answered no HTTP: .*overflow/i,
+    /^did not answer with HTTP: .*overflow/i,
   ],
   [
     'has an invalid chunk',
     says(`${OK}Transfer-Encoding: chunked\r\n\r\nzz\r\nxx\r\n`),
-    /^answered no HTTP: Parse Error: Invalid character in chunk size$/,
+    /^did not answer with HTTP: Parse Error: Invalid character in chunk size$/,
   ],
   [
     'has headers without an end',
     (socket) => (says(OK)(socket), repeat(socket, 'X: y\r\n')),
-    /^answered no HTTP: Parse Error: Header overflow$/,
+    /^did not answer with HTTP: Parse Error: Header overflow$/,
   ],
   [
     'has a header that is too large',
     says(`${OK}X: ${'y'.repeat(20_000)}\r\n\r\n`),
-    /^answered no HTTP: Parse Error: Header overflow$/,
+    /^did not answer with HTTP: Parse Error: Header overflow$/,
   ],
   [
     'has an invalid status line',
     says('HELLO\r\n\r\n'),
-    /^answered no HTTP: Parse Error: Expected HTTP\//,
+    /^did not answer with HTTP: Parse Error: Expected HTTP\//,
   ],
   [
     'has an invalid length',
     says(`${OK}Content-Length: -1\r\n\r\n`),
-    /^answered no HTTP: Parse Error: Invalid character in Content-Length$/,
+    /^did not answer with HTTP: Parse Error: Invalid character in Content-Length$/,
   ],
   [
     'has two lengths',
     says(`${OK}Content-Length: 1\r\nContent-Length: 2\r\n\r\nxx`),
-    /^answered no HTTP: Parse Error/,
+    /^did not answer with HTTP: Parse Error/,
   ],
   [
     'sends more than it promises',
     says(`${OK}Content-Length: 2\r\n\r\nok, and more of it`),
-    /^answered no HTTP: Parse Error: Expected HTTP\//,
+    /^did not answer with HTTP: Parse Error: Expected HTTP\//,
   ],
   [
     'promises more than it sends',
@@ -181,7 +181,7 @@ test('a server that resets the connection at once fails the request, but does no
   assert.ok(answer.kind === 'failed' && answer.absent !== true, JSON.stringify(answer));
   assert.match(
     answer.because,
-    /(could not be connected: connect|broke off: read) ECONNRESET|broke off: socket hang up/,
+    /(could not connect: connect|broke off: read) ECONNRESET|broke off: socket hang up/,
   );
 });
 
@@ -197,7 +197,7 @@ test('plain HTTP to a TLS port fails', async (t) => {
   assert.ok(answer.kind === 'failed', JSON.stringify(answer));
   assert.match(
     answer.because,
-    /\/-\/reload (answered no HTTP: Parse Error: Expected HTTP\/.*|broke off: .*)$/,
+    /\/-\/reload (did not answer with HTTP: Parse Error: Expected HTTP\/.*|broke off: .*)$/,
   );
 });
 
@@ -223,7 +223,7 @@ const UNPROVED: readonly (readonly [
     '"[',
   ],
   ['an inherited key', '', '{"__proto__":{"version":"r2"}}', 'nothing at $.version'],
-  ['bytes that are no UTF-8', '', Buffer.from([0x7b, 0xff, 0xfe]), 'bytes that are no UTF-8'],
+  ['bytes that are not UTF-8', '', Buffer.from([0x7b, 0xff, 0xfe]), 'bytes that are not UTF-8'],
   [
     'gzip that nobody asked for',
     'Content-Encoding: gzip',

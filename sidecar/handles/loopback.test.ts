@@ -65,7 +65,7 @@ test('a closed port means that the app is absent and was not reached', async () 
   });
   assert.deepEqual(result, {
     kind: 'failed',
-    because: `POST 127.0.0.1:${port}/-/reload could not be connected: connect ECONNREFUSED 127.0.0.1:${port}`,
+    because: `POST 127.0.0.1:${port}/-/reload could not connect: connect ECONNREFUSED 127.0.0.1:${port}`,
     appReached: false,
     absent: true,
   });
@@ -164,7 +164,12 @@ for (const [title, jsonPath, body, because] of [
     'r1 of hunter2',
     'answered something else for 0.1s, not "r2"',
   ],
-  ['an answer that is no JSON', '$.version', 'hunter2', 'answered no JSON for 0.1s, not "r2"'],
+  [
+    'an answer that is not valid JSON',
+    '$.version',
+    'hunter2',
+    'answered no JSON for 0.1s, not "r2"',
+  ],
 ] as const) {
   test(`verify over http: ${title} is not quoted where the app has a Secret`, async (t) => {
     const port = await serve(t, (_, response) => response.end(body));

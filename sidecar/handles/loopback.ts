@@ -124,7 +124,7 @@ function askAt(
     const options = { host, port, path, method, agent: false, headers: allHeaders };
     let connected = false;
     const onTimeout = () => {
-      const what = connected ? 'did not answer' : 'could not be connected';
+      const what = connected ? 'did not answer' : 'could not connect';
       end({
         ...failed(`${description} ${what} within ${seconds(timeoutMs)}`, { appReached: connected }),
         late: true,
@@ -153,7 +153,7 @@ function askAt(
       connected
         ? fail(explainResponseError(error), true)
         : fail(
-            `could not be connected: ${explainConnectError(error)}`,
+            `could not connect: ${explainConnectError(error)}`,
             false,
             isCode(error, 'ECONNREFUSED'),
           ),
@@ -188,7 +188,8 @@ function askAt(
               encoding: response.headers['content-encoding'],
             });
           },
-          (error: unknown) => fail(`answered what cannot be judged: ${errorSummary(error)}`, true),
+          (error: unknown) =>
+            fail(`returned a response that cannot be evaluated: ${errorSummary(error)}`, true),
         );
       });
     });
@@ -209,7 +210,7 @@ function standardHeaders(method: string, authority: string, body: string): strin
 
 /** A TLS error usually comes from a mistake in the policy, so the message names the field. */
 function explainConnectError(error: Error): string {
-  if (isCode(error, 'EPROTO')) return 'the port speaks no TLS, see scheme';
+  if (isCode(error, 'EPROTO')) return 'the port does not use TLS, see scheme';
   const isCertificate =
     'code' in error &&
     /^(UNABLE_TO_|SELF_SIGNED|DEPTH_ZERO|CERT_|ERR_TLS|INVALID_CA)/.test(String(error.code));
@@ -222,7 +223,7 @@ function explainConnectError(error: Error): string {
 function explainResponseError(error: Error): string {
   const isParsing = 'code' in error && String(error.code).startsWith('HPE_');
   return isParsing
-    ? `answered no HTTP: ${errorSummary(error)}`
+    ? `did not answer with HTTP: ${errorSummary(error)}`
     : `broke off: ${errorSummary(error)}`;
 }
 

@@ -219,7 +219,7 @@ function valueIn(
       shown: `a body in ${quoteOr(encoding, quote, 'an encoding')} (the sidecar does not decode it)`,
     };
   // Invalid bytes could decode to the expected text.
-  if (!isUtf8(body)) return { value: null, shown: 'bytes that are no UTF-8' };
+  if (!isUtf8(body)) return { value: null, shown: 'bytes that are not UTF-8' };
   const text = body.toString('utf8');
   if (jsonPath === null) return reportText(text, quote);
   const value = parseJson(text);

@@ -54,21 +54,21 @@ test('an unknown frame type is ignored', () =>
   assert.equal(parseOperatorFrame('{"type":"from the future"}'), null));
 
 for (const [broken, because] of [
-  [{ epoch: [1] }, /epoch is no whole number/],
+  [{ epoch: [1] }, /epoch is not a whole number/],
   [{ epoch: [1, -1] }, /epoch/],
   [{ content: 'x' }, /content is not that of the files/],
-  [{ files: 'x' }, /files is no list/],
+  [{ files: 'x' }, /files is not a list/],
   [{ files: [{ ...good.files[0], sha256: 'x' }] }, /sha256 is not 64 hex digits/],
-  [{ files: [{ ...good.files[0], bytes: 5e6 }] }, /bytes is no whole number from 0 to 4194304/],
+  [{ files: [{ ...good.files[0], bytes: 5e6 }] }, /bytes is not a whole number from 0 to 4194304/],
   [{ files: [{ ...good.files[0], mode: 0o4755 }] }, /mode/],
-  [{ files: [{ ...good.files[0], source: 'configmaps/../x' }] }, /source is no configmaps\/NAME/],
-  [{ sources: ['/etc'] }, /source is no/],
-  [{ handle: { ...good.handle, signal: 'SIGKILL' } }, /signal is none of SIGHUP/],
+  [{ files: [{ ...good.files[0], source: 'configmaps/../x' }] }, /source is not configmaps\/NAME/],
+  [{ sources: ['/etc'] }, /source is not/],
+  [{ handle: { ...good.handle, signal: 'SIGKILL' } }, /signal is not one of SIGHUP/],
   [{ handle: { ...http, path: 'example.com' } }, /path does not begin with/],
   [{ handle: { ...http, port: 70000 } }, /port/],
   [{ timeoutMs: 0 }, /timeoutMs/],
-  [{ enclosed: 'one' }, /enclosed is no object/],
-  [{ enclosed: { [good.files[0]?.sha256 ?? '']: 1 } }, /enclosed is no string/],
+  [{ enclosed: 'one' }, /enclosed is not an object/],
+  [{ enclosed: { [good.files[0]?.sha256 ?? '']: 1 } }, /enclosed is not a string/],
 ] as const) {
   test(`an assignment with ${JSON.stringify(broken).slice(0, 60)} is malformed`, () => {
     assert.throws(() => parseOperatorFrame(JSON.stringify({ ...good, ...broken })), because);

@@ -57,7 +57,7 @@ export function parseOperatorFrame(text: string): FromOperator | null {
 
 function requireJson(text: string): unknown {
   const json = parseJson(text);
-  if (json === undefined) throw new Error('a text frame that is no JSON');
+  if (json === undefined) throw new Error('a text frame that is not valid JSON');
   return json;
 }
 

@@ -145,9 +145,7 @@ test('connecting to an unresponsive address, such as a deleted pod, times out qu
   t.after(() => waiting.map((socket) => socket.destroy()));
   await once(waiting[0] as Socket, 'connect');
   const { said } = aSession(t, `127.0.0.1:${String(port)}`, () => ['a CA'], { connectMs: 200 });
-  await until('it is given up', () =>
-    said.some((line) => line.includes('nobody answers there within')),
-  );
+  await until('it is given up', () => said.some((line) => line.includes('no answer within')));
 });
 
 test('pings from the operator keep the stream open', async (t) => {

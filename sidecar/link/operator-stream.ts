@@ -196,7 +196,7 @@ function connectWithin(ms: number, options: ConnectionOptions): TLSSocket {
   const socket = connectByTls({ ...options, path: undefined, servername: isIP(host) ? '' : host });
   socket.once('connectionAttempt', () => {
     const timeout = setTimeout(
-      () => socket.destroy(new Error(`nobody answers there within ${seconds(ms)}`)),
+      () => socket.destroy(new Error(`no answer within ${seconds(ms)}`)),
       ms,
     );
     socket.once('connect', () => clearTimeout(timeout));

@@ -33,11 +33,7 @@ describe('after a restart', () => {
   });
 
   for (const [title, harm, because] of [
-    [
-      'has another byte',
-      (file: string) => fs.writeFileSync(file, 'X'),
-      'has other bytes than it had',
-    ],
+    ['has another byte', (file: string) => fs.writeFileSync(file, 'X'), 'has different content'],
     ['was cut off', (file: string) => fs.truncateSync(file), 'has 0 bytes, and had 1'],
     ['grew', (file: string) => fs.appendFileSync(file, 'X'), 'has 2 bytes, and had 1'],
     ['was removed', (file: string) => fs.rmSync(file), 'is missing'],

@@ -84,7 +84,7 @@ export function awaitFiles({
     if (currentTry === null) {
       try {
         const placed = bootstrap(folders, bootstrapRoot, new Date(), liveRoot);
-        log('info', 'took the bootstrap volume: no assignment came', {
+        log('info', 'using the bootstrap volume: no assignment arrived', {
           files: placed.files.length,
         });
         return post({ kind: 'bootstrapped', placed });

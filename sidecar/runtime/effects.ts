@@ -86,7 +86,7 @@ export function createEffectRunner(dependencies: EffectDependencies) {
     let isComplete = false;
     for (const { sha256 } of missingFiles)
       isComplete = receiver.write(Buffer.from(files[sha256] ?? '', 'base64'));
-    return isComplete ? { kind: 'received' } : failed('the files in its assignment are not whole');
+    return isComplete ? { kind: 'received' } : failed('the files in its assignment are incomplete');
   };
   /** Without a result, the transfer was abandoned. */
   const stopReceiving = (result?: WorkResult): void => {
@@ -117,7 +117,7 @@ export function createEffectRunner(dependencies: EffectDependencies) {
           return writeEnclosedFiles(staged, work.missingFiles);
         const receiver = receive(folders, staged, work.missingFiles);
         const silence = setTimeout(
-          () => stopReceiving(failed(`its files did not come within ${seconds(SILENCE_MS)}`)),
+          () => stopReceiving(failed(`its files did not arrive within ${seconds(SILENCE_MS)}`)),
           SILENCE_MS,
         );
         receiving = { receiver, isShared: work.assign.list !== undefined, ticket, silence };

@@ -29,7 +29,7 @@ for (const [message, sentence, isSame, reason] of [
   ['… waits for approval', '… waits for that', false, 'they differ'],
   [
     '… is away',
-    '… was asked and has been away since',
+    '… was asked and has been disconnected since',
     false,
     'a very short text must match exactly',
   ],

@@ -4,7 +4,7 @@ import { ask } from './live.mjs';
 const labelOf = ({ name }) => name[0].toUpperCase() + name.slice(1);
 
 const QUESTIONS = {
-  required: 'Why should it go well now?',
+  required: 'Why should it succeed now?',
   optional: 'Why? (optional, others see it)',
 };
 
@@ -106,7 +106,7 @@ export function offer({ namespace, name }, actionName) {
   const submit = async (event) => {
     event.preventDefault();
     act.disabled = true;
-    show(statusLine, 'The operator is told…');
+    show(statusLine, 'Sending the request…');
     const { effect, target } = action;
     show(
       statusLine,
@@ -127,6 +127,6 @@ async function done(agreed) {
     const { stdout = '', stderr = [], message = '' } = await response.json();
     return [stdout, ...stderr, message].filter((it) => it !== '').join(' ');
   } catch {
-    return 'The program does not answer. Whether it was done is not known: look at the rollout.';
+    return 'The program does not answer. The action may not have been applied: check the rollout.';
   }
 }

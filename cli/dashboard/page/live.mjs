@@ -40,7 +40,7 @@ export async function listen(onLine, onAway) {
     }
     clearTimeout(timer);
     onAway(
-      'The page has lost its program. Is `kubectl reload dashboard` still running in your terminal? It connects again by itself.',
+      'The page has lost its connection. Is `kubectl reload dashboard` still running in your terminal? It connects again by itself.',
     );
     await new Promise((resolve) =>
       setTimeout(resolve, AGAIN_MS[Math.min(failures, AGAIN_MS.length - 1)]),

@@ -43,7 +43,7 @@ for (;;) {
     .then((response) => response.json())
     .catch(() => ({
       message:
-        'The page has lost its program. Is `kubectl reload dashboard` still running in your terminal?',
+        'The page has lost its connection. Is `kubectl reload dashboard` still running in your terminal?',
     }));
   show(document.getElementById('notice'), answer.message);
   show(document.getElementById('overview'), answer.clusters && table(answer));

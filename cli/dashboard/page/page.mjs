@@ -94,7 +94,7 @@ function draw() {
       pill(policy.phase),
       h('span.muted', {}, policy.namespace),
     ),
-    h('p.lead', { 'aria-live': 'polite' }, policy.message || 'No operator has looked at it yet.'),
+    h('p.lead', { 'aria-live': 'polite' }, policy.message || 'It has not been reconciled yet.'),
     state.seen.canAct && buttons(policy),
     policy.unproved && h('p.unproved', {}, `${policy.unproved}.`),
     h('div.cards', { 'data-key': 'cards' }, h('div.column', {}, left), h('div.column', {}, right)),

@@ -71,8 +71,8 @@ function bars({ pods, bake }, onCandidate, now) {
     bake.startTime === null ? 0 : Math.min(bake.ms, Math.max(0, now - Date.parse(bake.startTime)));
   const saysBake =
     bakedMs < bake.ms
-      ? `bakes: ${span(bakedMs)} of ${span(bake.ms)}`
-      : 'baked: the gates are looked at';
+      ? `baking: ${span(bakedMs)} of ${span(bake.ms)}`
+      : 'baked: checking the gates';
   return [
     // The pods are not counted yet.
     reached !== null &&
@@ -167,7 +167,7 @@ function plot(name, shapes, left, right) {
 
 /** The error rates of the last intervals, on one scale from 0. */
 function ratesChart(name, { unit, canary, stable }) {
-  const suffix = unit === 'Percent' ? '%' : 'per pod and minute';
+  const suffix = unit === 'Percent' ? '%' : 'per pod per minute';
   const high = Math.max(...canary, ...stable) || 1;
   const points = (rates) =>
     rates
@@ -200,7 +200,9 @@ export function history({ history: all, failed }, compared, now) {
   const items = all.map((it) => historyItem(it, { failed, compared, now }));
   return [
     h('h2', {}, 'History'),
-    all.length === 0 ? h('p.muted', {}, 'There was no rollout yet.') : h('ol.history', {}, items),
+    all.length === 0
+      ? h('p.muted', {}, 'There has been no rollout yet.')
+      : h('ol.history', {}, items),
   ];
 }
 
@@ -254,6 +256,6 @@ export function diff(rollout, lines) {
           { tabindex: '0', role: 'region', 'aria-label': 'Changed lines' },
           lines.map(diffLine),
         )
-      : h('p.muted', {}, lines ?? 'It is being compared…'),
+      : h('p.muted', {}, lines ?? 'Comparing…'),
   ];
 }

@@ -23,7 +23,7 @@ export function aBakingShop(size: number): Api {
     ...rolling,
     revisions,
     failedPods: [],
-    message: `wave 2 of 3 bakes: its pods run ${CANDIDATE} and are Ready, and these gates have to hold: health, errors`,
+    message: `wave 2 of 3 is baking: its pods run ${CANDIDATE} and are Ready, and these gates must pass: health, errors`,
     startTime: ago(6 * MINUTE),
     bakeStartTime: ago(50),
     waves: [
@@ -31,8 +31,8 @@ export function aBakingShop(size: number): Api {
       { upTo: '50%', pods: reach, openTime: ago(2 * MINUTE), approvedBy: 'alice' },
     ],
     gates: [
-      { name: 'errors', verdict: 'Pass', message: 'holds' },
-      { name: 'health', verdict: 'Pass', message: 'holds' },
+      { name: 'errors', verdict: 'Pass', message: 'passed' },
+      { name: 'health', verdict: 'Pass', message: 'passed' },
     ],
   };
   const web = aPolicy(status, 'web', {

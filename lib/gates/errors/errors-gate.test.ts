@@ -133,7 +133,7 @@ test('a canary that logs errors is suspect, and the verdict does not quote its l
   assert.equal(state, 'suspect');
   assert.equal(
     message,
-    'web-7 had 80 errors (120 per pod and minute); 2 pods on stable had 0, by log lines at error level',
+    'web-7 had 80 errors (120 per pod per minute); 2 pods on stable had 0, by log lines at error level',
   );
 });
 

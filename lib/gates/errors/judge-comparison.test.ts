@@ -239,7 +239,7 @@ for (const [source, intervals, message] of [
   [
     LINES,
     times(6, [9, 0, 0, 0]),
-    'web-7 had 54 errors (54 per pod and minute); 4 pods on stable had 0, by log lines at error level',
+    'web-7 had 54 errors (54 per pod per minute); 4 pods on stable had 0, by log lines at error level',
   ],
 ] as const)
   test(`the verdict says: ${message}`, () =>

@@ -107,7 +107,7 @@ test('the response is not quoted if a source is a Secret', async (t) => {
     secret,
   );
   assert.deepEqual(failureMessages(other.outcome), [
-    'web-1:8080/health answered what does not match',
+    'web-1:8080/health answered with a body that does not match',
   ]);
 });
 
@@ -275,7 +275,7 @@ test('a missing login Secret is reported as a mistake, and no pod is probed', as
   );
   assert.deepEqual(outcome, {
     kind: 'unknown',
-    message: 'Secret login is not there: make it, with the key token',
+    message: 'Secret login does not exist: create it with the key token',
     mistake: true,
   });
   assert.deepEqual(server.asked, []);
@@ -439,7 +439,10 @@ for (const [text, value, expected, title] of matchCases) {
 
 test('an unsupported expression is reported', () => {
   const problem = expressionOf('(?=ahead)', pLimit(1));
-  assert.match(problem instanceof Problem ? problem.message : '', /^matches is no expression: /);
+  assert.match(
+    problem instanceof Problem ? problem.message : '',
+    /^matches is not a valid expression: /,
+  );
 });
 
 function parsed(text: string): Expression {

@@ -232,6 +232,6 @@ export function expressionOf(text: string, inTurn: InTurn): Expression | Problem
     // A compiled expression may take a megabyte, and a namespace may have thousands of gates: none is kept.
     return { probe: (value) => inTurn(async () => matchExpression(RE2JS.compile(text), value)) };
   } catch (error) {
-    return new Problem(`matches is no expression: ${reasonOf(error)}`);
+    return new Problem(`matches is not a valid expression: ${reasonOf(error)}`);
   }
 }

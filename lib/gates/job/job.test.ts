@@ -208,7 +208,7 @@ test('a Job of that name that is not ours is left alone', async () => {
     kube.job = { metadata };
     assert.deepEqual(await poll(), {
       kind: 'unknown',
-      message: `a Job ${NAME} is there that is not ours: delete it`,
+      message: `a Job ${NAME} already exists and is not ours: delete it`,
       mistake: true,
     });
     await leave();
@@ -224,7 +224,7 @@ const refusals: readonly [string, KubeError, string, boolean][] = [
       'Forbidden',
       'jobs.batch is forbidden: User "fleet-reload" cannot create resource "jobs" in API group "batch"',
     ),
-    'the operator may not make Jobs here: set jobGate: true in the values of its Helm release',
+    'the operator may not create Jobs here: set jobGate: true in the values of its Helm release',
     true,
   ],
   [
@@ -242,7 +242,7 @@ const refusals: readonly [string, KubeError, string, boolean][] = [
   [
     'nobody answers',
     new KubeError('GET /x: no answer: reset', { status: null, reason: 'ECONNRESET' }),
-    'its Job cannot be looked at: no answer: reset',
+    'its Job cannot be read: no answer: reset',
     false,
   ],
 ];

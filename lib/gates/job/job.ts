@@ -75,7 +75,7 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
     const job = await kube.get<Job>(jobPath(bake));
     if (job === null) return await createJob(bake);
     if (!isOwnedByPolicy(job, bake.policy))
-      return mistake(`a Job ${jobName(bake)} is there that is not ours: delete it`);
+      return mistake(`a Job ${jobName(bake)} already exists and is not ours: delete it`);
     if (job.metadata.deletionTimestamp !== undefined) return RUNNING;
     // The Job is from an earlier bake of this wave, or from another template. The next poll creates a new one.
     if (job.metadata.annotations?.[MADE_FOR_ANNOTATION] !== fingerprint(spec, bake)) {
@@ -129,7 +129,7 @@ function outcomeOfError(error: unknown): Outcome {
   if (error.reason === 'AlreadyExists') return RUNNING;
   const refusal = refusalIn(error);
   if (refusal !== null) return mistake(refusal);
-  return unknown(`its Job cannot be looked at: ${messageForUser(error)}`);
+  return unknown(`its Job cannot be read: ${messageForUser(error)}`);
 }
 
 /** Returns a name such as `web-3-w1-gate`. It becomes a label of the Job's pod, so it has at most 63 characters. */

@@ -237,7 +237,7 @@ for (const [why, example, status, body, expected, path] of [
     DATADOG,
     403,
     { errors: ['hunter2'] },
-    'ORIGIN gives no JSON: see json.url and its login',
+    'ORIGIN did not return JSON: see json.url and its login',
     /./,
   ],
 ] as const)
@@ -275,7 +275,7 @@ for (const [why, example, status, body, expected, path] of [
 
 const unreadable = (address: string) => ({
   kind: 'unknown',
-  message: `Prometheus at ${address} gives no answer that can be read: see prometheus.address, prometheus.token and prometheus.ca, and whether the query has very many values`,
+  message: `Prometheus at ${address} returned an unreadable response: see prometheus.address, prometheus.token and prometheus.ca, and whether the query has very many values`,
   mistake: false,
 });
 
@@ -339,18 +339,18 @@ test('the error for a Secret without send-to reveals nothing about its content',
 });
 
 const secrets: readonly [string, Record<string, string> | Error | null, string][] = [
-  ['it does not exist', null, 'Secret prom is not there: make it, with the key token'],
+  ['it does not exist', null, 'Secret prom does not exist: create it with the key token'],
   ['it has no such key', { other: 'x' }, 'Secret prom has no key token'],
   ['it is empty', { token: '\n' }, 'the key token of Secret prom is empty'],
   [
     'its value is not a valid token',
     { token: 'two\nlines' },
-    'the key token of Secret prom is no token',
+    'the key token of Secret prom is not a valid token',
   ],
   [
     'it may not be read',
     new KubeError('403', { status: 403, reason: 'Forbidden' }),
-    "the operator has no right to Secret prom: grant it by the chart's value secrets",
+    "the operator is not allowed to read Secret prom: grant access with the chart's value secrets",
   ],
 ];
 for (const [title, data, expected] of secrets) {
@@ -545,7 +545,7 @@ const unknowns: readonly [string, number, string, string, boolean][] = [
     'a range',
     200,
     ofType('matrix', []),
-    'the query answers a matrix: an instant vector or a scalar is needed',
+    'the query returns a matrix: an instant vector or a scalar is needed',
     true,
   ],
 ];

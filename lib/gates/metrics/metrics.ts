@@ -116,7 +116,7 @@ function compareCounters({ errors = '', requests }: PrometheusSpec, podOf: PodOf
       if (outcome.kind !== 'values') return outcome;
       if (outcome.values.length > 1)
         return mistake(
-          'prometheus.errors and prometheus.requests must each answer one value: use sum()',
+          'prometheus.errors and prometheus.requests must each return one value: use sum()',
         );
       totals.push(outcome.values[0]);
     }
@@ -127,7 +127,7 @@ function compareCounters({ errors = '', requests }: PrometheusSpec, podOf: PodOf
       return compare({ sides, at, totals: totals.map((total) => total ?? 0) });
     const isTooEarly = hasStable && at < measure.since + 2 * MAX_SCRAPE_MS;
     return isTooEarly
-      ? unknown('Prometheus has no data of the pods with the edit yet')
+      ? unknown('Prometheus has no data for the pods with the edit yet')
       : { kind: 'values', values: [] };
   };
 }
@@ -154,13 +154,16 @@ async function askJson(
   );
   const origin = cut(server.url.origin, MAX_ORIGIN_LENGTH);
   if (expanded.length > MAX_QUERY_LENGTH)
-    return mistake(`${origin} is never asked: json.url is too long with the names of pods in it`);
+    return mistake(
+      `${origin} cannot be queried: json.url is too long with the names of pods in it`,
+    );
   const { pathname, search } = new URL(expanded);
   return await server.ask(pathname + search, null, (answer) => {
     if (answer.kind === 'never asked') return mistake(`${origin} ${answer.message}`);
     const body =
       answer.kind === 'answer' && answer.status === 200 ? parseJson(answer.body) : undefined;
-    if (body === undefined) return unknown(`${origin} gives no JSON: see json.url and its login`);
+    if (body === undefined)
+      return unknown(`${origin} did not return JSON: see json.url and its login`);
     let value = atPath(body, jsonPath);
     while (Array.isArray(value)) value = value.at(-1);
     return valuesOf([{ value: [0, typeof value === 'number' ? String(value) : value] }]);
@@ -198,7 +201,7 @@ export function readAnswer(answer: HttpAnswer, origin: string, mayQuoteErrors: b
   if (answer.kind === 'never asked') return mistake(`${server} ${answer.message}`);
   const body = answer.kind === 'answer' ? ((parseJson(answer.body) ?? null) as Body | null) : null;
   if (answer.kind !== 'answer' || !isPrometheusBody(body))
-    return unknown(`${server} gives no answer that can be read: ${HINT}`);
+    return unknown(`${server} returned an unreadable response: ${HINT}`);
   if (body.status === 'error') {
     const detail =
       mayQuoteErrors && typeof body.error === 'string'
@@ -214,7 +217,7 @@ export function readAnswer(answer: HttpAnswer, origin: string, mayQuoteErrors: b
   if (resultType === 'vector' && Array.isArray(result))
     return valuesOf(result as readonly Sample[]);
   return mistake(
-    `the query answers a ${firstLine(String(resultType), 20)}: an instant vector or a scalar is needed`,
+    `the query returns a ${firstLine(String(resultType), 20)}: an instant vector or a scalar is needed`,
   );
 }
 
@@ -332,7 +335,7 @@ async function readHeaders(
     const found = secret ? await read(secret) : null;
     if (found instanceof Problem) return found;
     if (found && !VALID_HEADER.test(found.value))
-      return new Problem(`the key ${secret?.key} of Secret ${secret?.name} is no token`);
+      return new Problem(`the key ${secret?.key} of Secret ${secret?.name} is not a valid token`);
     headers[name.toLowerCase()] = value + (found?.value ?? '');
   }
   if (basicAuth === undefined) return headers;

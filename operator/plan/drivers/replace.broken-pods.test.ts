@@ -58,7 +58,9 @@ test('an unschedulable pod from a scale-up does not keep an edit from the other 
   await fleet.runs(1);
   const { uid = '' } = fleet.pods.at(-1) ?? {};
   fleet.app.stuck.add(uid);
-  fleet.change(uid, { trouble: { cause: 'outside', message: 'no node takes it', words: null } });
+  fleet.change(uid, {
+    trouble: { cause: 'outside', message: 'it cannot be scheduled', words: null },
+  });
   fleet.freeze = null;
   assert.ok(
     await fleet.runs(200, () => fleet.progress?.outcome === 'Succeeded'),

@@ -60,7 +60,7 @@ test('a workload with the sidecar in its own template is reported, and its pods 
   assert.equal(fleet.with('good 1'), 2);
   assert.match(
     fleet.message,
-    /^web-1 is not replaced, since Deployment web has the sidecar in its own template: take it out there/,
+    /^web-1 is not replaced, since Deployment web has the sidecar in its own template: remove it there/,
   );
 });
 

@@ -51,7 +51,7 @@ test('if new pods get no pin, one pod at a time is retried with backoff until th
   );
   assert.match(
     fleet.message,
-    /^new pods came without a pin, and so read the live objects: web-\d+/,
+    /^new pods started without a pin, and so read the live objects: web-\d+/,
   );
   fleet.cluster.webhook = 'answers';
   assert.ok(

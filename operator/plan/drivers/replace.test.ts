@@ -143,7 +143,7 @@ test('20 pods that are created at once never exceed the wave', async () => {
 });
 
 for (const [what, breaks, expected] of [
-  ['node', { node: false }, /no node takes it/],
+  ['node', { node: false }, /it cannot be scheduled/],
   ['quota', { quota: true }, /exceeded quota/],
 ] as const)
   test(`a missing ${what} holds the rollout, and quarantines nothing`, async () => {
@@ -206,7 +206,7 @@ test('a rollout reports and waits for a StatefulSet pod that is stuck terminatin
   await fleet.runs(300);
   assert.match(
     fleet.message,
-    /^StatefulSet web can make no pod: web-0 was deleted, and is still there/,
+    /^StatefulSet web cannot create pods: web-0 was deleted, and is still there/,
   );
   fleet.cluster.lingering.clear();
   assert.ok(await fleet.runs(100, () => fleet.progress?.outcome === 'Succeeded'), fleet.message);
@@ -225,7 +225,7 @@ test('an unpinned pod stops holding the rollout once another new pod is pinned',
   fleet.cluster.webhook = 'unreachable';
   fleet.text = 'good 2';
   await fleet.runs(10);
-  assert.match(fleet.message, /came without a pin/);
+  assert.match(fleet.message, /started without a pin/);
   fleet.cluster.webhook = 'answers';
   fleet.change('web-1', { terminating: true });
   assert.ok(await fleet.runs(20, () => fleet.with('good 2') > 0), fleet.message);
@@ -252,7 +252,7 @@ test('if the webhook is unreachable, the rollout stops after one pod and resumes
   fleet.text = 'good 2';
   await fleet.runs(100);
   assert.deepEqual([fleet.with('live'), fleet.with('good 1')], [1, 3]);
-  assert.match(fleet.message, /came without a pin/);
+  assert.match(fleet.message, /started without a pin/);
   fleet.cluster.webhook = 'answers';
   assert.ok(
     await fleet.runs(200, () => fleet.with('good 2') === 4),

@@ -53,7 +53,7 @@ test('a pod that disconnects after its assignment fails one timeout after the di
   );
   assert.deepEqual(lost(T + 30_000), {
     kind: 'failed',
-    failure: { reason: 'PodLost', message: 'pod-1 was asked and has been away since' },
+    failure: { reason: 'PodLost', message: 'pod-1 was asked and has been disconnected since' },
   });
 });
 

@@ -117,10 +117,10 @@ function judgeReadiness(
     const mayBeTheImage = pod.role === 'released' && !trouble.isUnschedulable;
     if (mayBeTheImage)
       return failAt(bornAt + IMAGE_TIMEOUT_MS, `does not start: ${trouble.message}`);
-    return awaitOutsideCause(`${name} waits: ${trouble.message}`);
+    return awaitOutsideCause(`${name} is waiting: ${trouble.message}`);
   }
   if (begunAt === null) {
-    const stuck = awaitOutsideCause(`${name} waits: none of its containers has started`);
+    const stuck = awaitOutsideCause(`${name} is waiting: none of its containers has started`);
     return awaitUntil(pod, now, bornAt + timeoutMs(policy), stuck);
   }
   if (hasLostReadiness(pod)) {
@@ -143,12 +143,12 @@ function awaitUntil(
   const { name, pin, startedAt: restarts } = pod;
   const isInTrouble = afterwards.kind === 'failed' && (pin.trouble !== null || restarts.length > 0);
   if (isInTrouble) return { kind: 'awaited', until, message: `${name}: ${sayTrouble(pin)}` };
-  const state = hasLostReadiness(pod) ? 'is not Ready for a moment' : 'is starting';
+  const state = hasLostReadiness(pod) ? 'is temporarily not Ready' : 'is starting';
   return { kind: 'awaited', until, message: `${name} ${state}` };
 }
 
 function sayTrouble({ trouble }: Pin): string {
-  return trouble?.message ?? 'its container started again';
+  return trouble?.message ?? 'its container restarted';
 }
 
 function awaitOutsideCause(message: string): PodAnswer {

@@ -49,7 +49,7 @@ export function readSidecarAnswer(
   const disconnectedAt = awaySince(pod, leaderSince);
   if (disconnectedAt !== null) {
     const lastSeen = hasApplied ? `applied ${revision},` : 'was asked';
-    const message = `${name} ${lastSeen} and has been away since`;
+    const message = `${name} ${lastSeen} and has been disconnected since`;
     return failAfterTimeout(snapshot, disconnectedAt, 'PodLost', message);
   }
   if (!hasApplied) {
@@ -71,7 +71,7 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
   const restarts = [...restartsSince(pod, appliedAt - SECOND_MS), ...endedAt];
   const isInAllowedRestart = restarts.length > 0 && restarts.length <= policy.restarts;
   if (isInAllowedRestart) {
-    const message = `${name} restarted after it applied ${revision}, and is not Ready since`;
+    const message = `${name} restarted after it applied ${revision}, and has not been Ready since`;
     return failAfterTimeout(snapshot, Math.max(...restarts), 'PodNotReady', message);
   }
 

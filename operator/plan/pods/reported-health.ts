@@ -77,7 +77,7 @@ function failingPeriod(pod: PodVitals, takeoverAt: Millis | undefined) {
   const stoppedAt = unreadySince ?? bornAt;
   // A loop that ended before the pod became unready does not explain why it is unready.
   const isLooping = loopEnds.some((end) => end > stoppedAt);
-  const symptom = isLooping ? 'it restarts again and again' : 'it is not Ready any more';
+  const symptom = isLooping ? 'it keeps restarting' : 'it is not Ready any more';
   const until = isDown ? OPEN_END : Math.max(...loopEnds);
   const period = { name, message: trouble?.message ?? symptom, until, isNew: !wasReadyOnce(pod) };
   if (period.isNew) return { ...period, from: bornAt + FIRST_START_MS };

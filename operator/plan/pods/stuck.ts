@@ -29,7 +29,7 @@ export function findObstacles(
     ...outside,
     ...snapshot.owners
       .filter(({ stuck }) => stuck !== null)
-      .map(({ name, stuck }) => `${name} can make no pod: ${stuck}`),
+      .map(({ name, stuck }) => `${name} cannot create pods: ${stuck}`),
     ...next.flatMap(sayUnreplaceable),
     ...sayUnhealthyNeighbours(snapshot, toEvict),
     ...sayLostNodes(snapshot, toEvict),

@@ -125,7 +125,7 @@ function whyWaveCannotOpen(
 ): string | null {
   const opened = openedWaves(view.rollout);
   const { waves } = view.policy;
-  if (wave !== null && wave <= opened) return `wave ${wave} is open already`;
+  if (wave !== null && wave <= opened) return `wave ${wave} is already open`;
   // If the policy was edited, more waves may be open than it has now.
   if (wave !== null && wave > Math.max(waves.length, opened + 1))
     return `there is no wave ${wave}: the policy has ${waves.length}`;

@@ -44,7 +44,7 @@ export function judgeFaults(
   const faultsToFail = gate.kind === 'job' ? 1 : gate.failures;
   return consecutiveFaults >= faultsToFail
     ? verdictOf(gate, 'fail', fault)
-    : verdictOf(gate, 'wait', 'its last measurement did not hold');
+    : verdictOf(gate, 'wait', 'its last measurement failed');
 }
 
 /** Why the measurement fails the gate. Null if it passes, or is unknown. */
@@ -90,7 +90,7 @@ function faultInValues(
  * if it can pass.
  */
 function whyIncomplete(last: Measurement, canary: readonly TargetPod[]): string | null {
-  if (last.kind === 'job') return last.state === 'succeeded' ? null : 'its Job runs';
+  if (last.kind === 'job') return last.state === 'succeeded' ? null : 'its Job is running';
   if (last.kind !== 'answers') return null;
   const asked = new Set(last.asked);
   const isSample = asked.size < canary.length && asked.size >= SAMPLE_SIZE;

@@ -47,7 +47,7 @@ function describePodsBehind(view: View, stable: Revision): readonly string[] {
   const skipping = new Set(podsThatSkipStable(view));
   const described = behind.flatMap((pod) =>
     skipping.has(pod)
-      ? `${pod.name} waits while the pods on stable crash`
+      ? `${pod.name} is waiting because the pods on stable are crashing`
       : (whyBehind(view, pod, mayReload) ?? []),
   );
   return [...described, ...describeDepartedOffStable(view, stable)];

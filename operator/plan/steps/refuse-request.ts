@@ -36,9 +36,9 @@ function whyNoUndo(view: View, { revision, missing }: RevisionRequest): string |
     return 'the policy needs a stable revision before it can go to another revision';
   if (revision === stable) {
     const hasSomethingToUndo = isChangingTarget(view) || pendingEdit(view) !== null;
-    return hasSomethingToUndo ? null : `${revision} is stable already`;
+    return hasSomethingToUndo ? null : `${revision} is already stable`;
   }
-  if (revision === candidate) return `${revision} is rolling out already`;
+  if (revision === candidate) return `${revision} is already rolling out`;
   const failed = quarantined.find((entry) => entry.revision === revision);
   if (failed !== undefined) {
     const advice =

@@ -66,12 +66,13 @@ function sayChecked(view: ActiveView): string {
   const promoter = findPromoter(rollout);
   if (rollout.isAtZero) return 'nothing was checked, since there are no replicas';
   if (rollout.noWaves !== null)
-    return `${pods} got Ready; no bake and no gate ran, since ${NO_WAVES[rollout.noWaves].words}`;
+    return `${pods} became Ready; no bake and no gate ran, since ${NO_WAVES[rollout.noWaves].words}`;
   if (promoter !== null)
-    return `${pods} got Ready; ${promoter} skipped the last bake and its gates`;
-  if (rollout.isUrgent) return `${pods} got Ready; bakes were skipped, since the edit was urgent`;
+    return `${pods} became Ready; ${promoter} skipped the last bake and its gates`;
+  if (rollout.isUrgent)
+    return `${pods} became Ready; bakes were skipped, since the edit was urgent`;
   if (rollout.isCure)
-    return `${pods} got Ready; bakes were skipped, since pods on stable were failing`;
+    return `${pods} became Ready; bakes were skipped, since pods on stable were failing`;
 
   const elapsedSeconds = Math.floor((now - (bakingSince(rollout) ?? now)) / 1000);
   const baked = formatDuration(Math.min(openBakeMs(view), elapsedSeconds * 1000));

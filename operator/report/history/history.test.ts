@@ -233,7 +233,7 @@ test('accepted and refused actions stay on the record until they are withdrawn',
     ...rolling,
     heard: [
       acknowledged('pause'),
-      acknowledged('approve', { wave: 1, refused: 'wave 1 is open already' }),
+      acknowledged('approve', { wave: 1, refused: 'wave 1 is already open' }),
     ],
   };
   await shop.pass(policy, rolling, { progress: recorded });
@@ -244,7 +244,7 @@ test('accepted and refused actions stay on the record until they are withdrawn',
       wave: 1,
       by: 'alice',
       time: '2026-02-01T00:00:00.000Z',
-      refused: 'wave 1 is open already',
+      refused: 'wave 1 is already open',
     },
   ]);
   await shop.pass(policy, recorded, { progress: recorded });

@@ -133,7 +133,11 @@ function endOfRequest({ answer }: ReloadStatus, transition: Transition): ReloadS
   const { policy, after, statusOfRollout } = transition;
   const { rollout } = answer;
   if (rollout === undefined)
-    return { outcome: 'Succeeded', message: 'the fleet stays on what is stable', completionTime };
+    return {
+      outcome: 'Succeeded',
+      message: 'the pods stay on the stable revision',
+      completionTime,
+    };
   if (rollout === after.rollout) return outcomeFields(after, transition);
   const outcome = statusOfRollout(rollout)?.outcome ?? 'Superseded';
   return {

@@ -18,18 +18,18 @@ for (const [receivers, expected] of [
 
 test('an empty option means no receivers, and invalid JSON is rejected', () => {
   assert.deepEqual(parseMessages(''), { cluster: '', receivers: [] });
-  assert.throws(() => parseMessages('{'), { message: 'is no JSON' });
+  assert.throws(() => parseMessages('{'), { message: 'is not valid JSON' });
 });
 
 test('an address is read from the mounted Secret and never appears in an error', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'messages-'));
   t.after(() => rmSync(folder, { recursive: true }));
-  assert.match(errorMessage(await readAddress(team, folder)), /its Secret is not there/);
+  assert.match(errorMessage(await readAddress(team, folder)), /its Secret does not exist/);
   mkdirSync(join(folder, 'team'));
   writeFileSync(join(folder, 'team/url'), 'hooks.example/hunter2\n');
   assert.match(
     errorMessage(await readAddress(team, folder)),
-    /is no http:\/\/ or https:\/\/ address$/,
+    /is not an http:\/\/ or https:\/\/ address$/,
   );
   writeFileSync(join(folder, 'team/url'), 'https://hooks.example/hunter2\n');
   const bus = { ...team, relay: 'http://relay/team' };

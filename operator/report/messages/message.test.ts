@@ -93,7 +93,7 @@ test('an approval message is one line and includes the command to approve', () =
   const message = dueMessages(reload, waits, { name: 'team' }, 'prod')[0]?.message;
   assert.equal(
     message?.text,
-    'prod: shop/web, rollout 3 waits for approval of wave 2: kubectl reload approve web -n shop --wave 2',
+    'prod: shop/web, rollout 3 is waiting for approval of wave 2: kubectl reload approve web -n shop --wave 2',
   );
   assert.equal(message?.reason, 'the sources changed');
   assert.equal(message?.id, 'uid-web-3-AwaitingApproval-2');

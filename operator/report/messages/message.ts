@@ -140,13 +140,13 @@ function messageOf(
       case 'Started':
         return `began with ${revision}: ${reason}${changedBy === undefined ? '' : ` (edited by ${oneLine(changedBy)})`}`;
       case 'AwaitingApproval':
-        return `waits for approval of wave ${wave}: ${command}`;
+        return `is waiting for approval of wave ${wave}: ${command}`;
       case 'Succeeded':
         return `succeeded: ${reason}`;
       case 'RolledBack':
         return `failed, and was rolled back${from === undefined ? '' : ` to ${from}`}: ${reason}`;
       case 'RollbackFailed':
-        return `failed, and could not be rolled back. A person has to look: ${reason}`;
+        return `failed, and could not be rolled back. It needs attention: ${reason}`;
       case 'Aborted':
         return `was aborted: ${reason}`;
       case 'Superseded':
@@ -291,12 +291,12 @@ export async function readAddress(
     return key
       ? { url: new URL(relay), key, ca: null }
       : new Problem(
-          'its Secret is not there, or has no entry named key: messages to a broker must be signed',
+          'its Secret does not exist, or has no entry named key: messages to a broker must be signed',
         );
-  if (!address) return new Problem('its Secret is not there, or has no key url');
+  if (!address) return new Problem('its Secret does not exist, or has no key url');
   const url = URL.parse(address);
   // The message does not quote the URL, because anybody who has it can write to the channel.
   if (url === null || !/^https?:$/.test(url.protocol))
-    return new Problem('the key url of its Secret is no http:// or https:// address');
+    return new Problem('the key url of its Secret is not an http:// or https:// address');
   return { url, key: key || null, ca: ca || null };
 }

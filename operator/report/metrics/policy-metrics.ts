@@ -213,7 +213,7 @@ function policyGauges(
   register(
     'observed_edits',
     ['result'],
-    'Edits of the last 30 days that a policy with mode: Observe has seen. stopped: a wave would have stopped it. passed: its pods got Ready. unknown: no pod started on it, or nobody can tell.',
+    'Edits of the last 30 days that a policy with mode: Observe has seen. stopped: a wave would have stopped it. passed: its pods became Ready. unknown: no pod started on it, or nobody can tell.',
     ({ edits }) =>
       edits.length === 0
         ? []

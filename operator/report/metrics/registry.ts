@@ -181,7 +181,7 @@ function certificateMetrics({ gauge }: Metered) {
   const start = gauge(
     'certificate_start_timestamp_seconds',
     ['certificate'],
-    `From when a certificate is good: ${which}`,
+    `When a certificate becomes valid: ${which}`,
   );
   const expiry = gauge(
     'certificate_expiry_timestamp_seconds',

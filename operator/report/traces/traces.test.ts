@@ -36,7 +36,7 @@ test('an unsupported protocol or endpoint is reported', () => {
   );
   assert.match(
     JSON.stringify(endpointIn({ OTEL_EXPORTER_OTLP_ENDPOINT: 'otel:4318' })),
-    /is no http/,
+    /is not an http/,
   );
 });
 

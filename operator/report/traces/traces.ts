@@ -18,7 +18,7 @@ export function endpointIn(env: NodeJS.ProcessEnv): URL | Problem | null {
     return null;
   const url = URL.parse(text);
   if (url === null || !/^https?:$/.test(url.protocol))
-    return new Problem('the endpoint is no http:// or https:// address');
+    return new Problem('the endpoint is not an http:// or https:// address');
   if (
     (env['OTEL_EXPORTER_OTLP_TRACES_PROTOCOL'] || env['OTEL_EXPORTER_OTLP_PROTOCOL'])?.trim() ===
     'grpc'
@@ -72,7 +72,7 @@ export async function createTraces(url: URL, clock: Clock, log: Log): Promise<Tr
       const batch = buffered.slice(0, BATCH_SIZE);
       const failure = await sendBatch(batch);
       if (failure !== null && failure.message !== lastLoggedError)
-        log.warn({ message: failure.message }, 'traces do not arrive');
+        log.warn({ message: failure.message }, 'traces could not be exported');
       lastLoggedError = failure?.message;
       // After an outage the batch is sent again later. A refused batch is dropped.
       if (failure !== null && !failure.isRefused) return;

@@ -253,12 +253,12 @@ export function keepCaBundle({
       const patch = bundlePatch(configurations.get(name), bundle);
       if (patch.length === 0 || !isLeading()) return;
       await kube.patch(pathOf(CONFIGURATIONS, { name }), patch, 'json');
-      log.info({ configuration: name }, 'the API server is told our CA');
+      log.info({ configuration: name }, 'updated the CA bundle of the webhook');
     },
     onError: (_name, error) =>
       log.warn(
         { configuration: name, message: String(error) },
-        'the API server could not be told our CA yet',
+        'could not update the CA bundle of the webhook yet',
       ),
   });
   const sync = () => queue.add(name);

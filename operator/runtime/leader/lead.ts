@@ -83,7 +83,7 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
       if (podName !== null) void keepLabelling(leadership, podName);
     },
     end: async () => {
-      log.info({}, 'leading no more');
+      log.info({}, 'stopped leading');
       metrics.leads(false);
       const endedLeadership = leadership;
       leadership = null;
@@ -94,7 +94,7 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
     resign: async () => {
       if (podName === null || watches === null) return;
       await labelPod(kube, operatorNamespace, podName, null).catch((error: unknown) =>
-        log.debug({ message: String(error) }, 'the leader label was not taken off'),
+        log.debug({ message: String(error) }, 'the leader label could not be removed'),
       );
     },
     /** The slots for new pods. Null while another replica leads. */

@@ -60,15 +60,12 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
       // A conflict and a short outage of the API server are normal, so they are not logged as errors. A conflict that lasts is not normal.
       const isLasting = now() >= (cache.failingSince.get(uidOf(key) ?? '') ?? now()) + LASTING_MS;
       if (isKube(error, 'Conflict') && !isLasting)
-        log.debug(fields, 'status was changed meanwhile: looking again');
+        log.debug(fields, 'status was changed concurrently: retrying');
       else if (isKube(error, 'NamespaceTerminating'))
-        log.info(fields, 'its namespace is being deleted: nothing can be made there any more');
+        log.info(fields, 'its namespace is being deleted: nothing more can be created there');
       else if (error instanceof KubeError && error.kind === 'outage')
-        log.warn(
-          { ...fields, message: error.message },
-          'the API server does not answer: looking again',
-        );
-      else log.error({ ...fields, err: error }, 'the reconcile failed: trying again');
+        log.warn({ ...fields, message: error.message }, 'the API server does not answer: retrying');
+      else log.error({ ...fields, err: error }, 'the reconcile failed: retrying');
     },
   });
   metrics.queue(queue.depth);

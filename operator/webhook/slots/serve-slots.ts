@@ -121,7 +121,7 @@ export async function serveSlots({
       return { status: 404, body: `there is POST ${SLOT_PATH} and POST ${HOLD_PATH}` };
     const leaderSlots = slots();
     // The webhook connects again, and the Service routes the new connection to the leader.
-    if (leaderSlots === null) return { status: 503, body: 'this replica does not lead' };
+    if (leaderSlots === null) return { status: 503, body: 'this replica is not the leader' };
     const json = parseJson((await readAtMost(request, MAX_BYTES))?.toString('utf8') ?? '');
     if (isHold) {
       const question = HoldQuestion.safeParse(json).data;
@@ -159,7 +159,7 @@ export async function serveSlots({
     decide: (isHurried: boolean) => Promise<unknown>,
   ): Promise<HttpReply> {
     const namespace = namespaceByPolicy.get(policy) ?? findNamespace(policy);
-    if (!mayAsk(namespace)) return { status: 429, body: 'too many questions of this namespace' };
+    if (!mayAsk(namespace)) return { status: 429, body: 'too many requests from this namespace' };
     const reservation = waiting.reserve(namespace);
     try {
       return { status: 200, body: JSON.stringify(await decide(isHurried || !reservation.fits(1))) };

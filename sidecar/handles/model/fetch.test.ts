@@ -202,7 +202,7 @@ test('a file with the wrong sha256 is discarded', async (t) => {
   const wrong = { ...FILES, '/w': Buffer.from('another') };
   await assert.rejects(
     host.fetchVersion('1', BOTH, {}, wrong),
-    /^Error: 1\/model\.onnx has the sha256 [0-9a-f]{64} in place of [0-9a-f]{64}: it was thrown away$/,
+    /^Error: 1\/model\.onnx has the sha256 [0-9a-f]{64} in place of [0-9a-f]{64}: it was discarded$/,
   );
   assert.ok(!existsSync(join(host.models, 'fraud-1')));
   assert.deepEqual(readdirSync(join(host.models, '.fleet-reload')), []);
@@ -232,7 +232,7 @@ test('redirects are followed only over HTTPS to allowed hosts, without forwardin
   );
   await assert.rejects(
     host.fetchVersion('1', { m: '/away' }),
-    /evil\.example is none of handle\.model\.fetch\.hosts/,
+    /evil\.example is not one of handle\.model\.fetch\.hosts/,
   );
   await assert.rejects(host.fetchVersion('1', { m: '/round' }), /redirects more than 5 times/);
   host.asked.splice(0);

@@ -165,7 +165,7 @@ async function download(
   if (actual !== file.sha256) {
     remove(store, part);
     throw new Error(
-      `${file.path} has the sha256 ${actual} in place of ${file.sha256}: it was thrown away`,
+      `${file.path} has the sha256 ${actual} in place of ${file.sha256}: it was discarded`,
     );
   }
   diskOperation(spec.volume, () => {
@@ -305,7 +305,7 @@ async function requestFile(
         `${firstUrl.host} leads to ${url.protocol}//${url.host}, and only HTTPS is followed`,
       );
     if (!hosts.includes(url.hostname))
-      throw new PermanentError(`${url.hostname} is none of handle.model.fetch.hosts`);
+      throw new PermanentError(`${url.hostname} is not one of handle.model.fetch.hosts`);
     const headers = {
       'Accept-Encoding': 'identity',
       ...(offset > 0 && { Range: `bytes=${offset}-` }),
@@ -319,7 +319,9 @@ async function requestFile(
       );
       request
         .on('error', reject)
-        .on('timeout', () => request.destroy(new Error(`nothing came for ${seconds(SILENCE_MS)}`)));
+        .on('timeout', () =>
+          request.destroy(new Error(`no data received for ${seconds(SILENCE_MS)}`)),
+        );
     });
     const { statusCode = 0, headers: responseHeaders } = response;
     if (statusCode < 300 || statusCode >= 400 || responseHeaders.location === undefined)

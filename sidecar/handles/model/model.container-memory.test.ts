@@ -64,7 +64,7 @@ test('a version that does not fit in memory is refused before loading, unless un
   const appWith = (memory: string, more: object = {}) =>
     appAt(server.port, more, { proc, pointer: { memory } });
   const because =
-    'fraud-1 serves on: measure fraud-2: it takes 500 MiB, and of the 1000 MiB of its container 400 MiB are free: raise the limit, or set handle.model.unloadFirst';
+    'fraud-1 is still serving: measure fraud-2: it takes 500 MiB, and of the 1000 MiB of its container 400 MiB are free: raise the limit, or set handle.model.unloadFirst';
   assert.deepEqual(await appWith('500Mi').precheck('2'), {
     kind: 'failed',
     because,

@@ -36,7 +36,7 @@ test('a version that fails to load is refused, and the old one keeps serving', a
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': null }, ['fraud-1']);
   const app = appAt(server.port);
   await app.fire('1');
-  const because = `fraud-1 serves on: load fraud-2: POST 127.0.0.1:${server.port}/v2/repository/models/fraud-2/load answered 400: {"error":"no such model"}`;
+  const because = `fraud-1 is still serving: load fraud-2: POST 127.0.0.1:${server.port}/v2/repository/models/fraud-2/load answered 400: {"error":"no such model"}`;
   assert.deepEqual(await app.precheck('2'), { kind: 'failed', because, appReached: false });
   assert.equal(server.answerOf('fraud'), 1);
 });
@@ -46,7 +46,7 @@ test("a load that hangs is refused within the operator's extra two seconds after
   await appAt(server.port).fire('1');
   const app = appAt(server.port, {}, { timeoutMs: 1_000 });
   const began = performance.now();
-  assert.match(JSON.stringify(await app.precheck('2')), /fraud-1 serves on: load fraud-2: /);
+  assert.match(JSON.stringify(await app.precheck('2')), /fraud-1 is still serving: load fraud-2: /);
   const tookMs = performance.now() - began;
   assert.ok(tookMs < 3_000, `after ${tookMs} ms`);
 });
@@ -56,7 +56,7 @@ test('a version whose answers differ from the serving version is refused, naming
   const app = appAt(server.port, { tolerance: 0.1 });
   await app.fire('1');
   const because =
-    'fraud-1 serves on: compare fraud-2: sample 1: the answer[0].data[0] is 5 in place of 1, which fraud-1 answers';
+    'fraud-1 is still serving: compare fraud-2: sample 1: the answer[0].data[0] is 5 in place of 1, which fraud-1 answers';
   assert.deepEqual(await app.precheck('2'), { kind: 'failed', because, appReached: false });
   assert.equal(server.answerOf('fraud-2'), null, 'it is unloaded again');
   assert.deepEqual(await app.precheck('3'), { kind: 'seen', before: null });

@@ -109,7 +109,7 @@ async function loadAndTest(handle: ModelHandle, context: HandleContext): Promise
     }
     // The server's error comes last, because a long message is cut at its end.
     throw new Error(
-      `${others.join(', ')} ${handle.unloadFirst ? 'is loaded again' : 'serves on'}: ${errorSummary(error)}`,
+      `${others.join(', ')} ${handle.unloadFirst ? 'is loaded again' : 'is still serving'}: ${errorSummary(error)}`,
       {
         cause: error,
       },

@@ -48,7 +48,7 @@ export function parseModel(text: string, key: string): Model {
     throw new Error(
       `${key}: version must begin with a digit, and have only letters, digits, . and _, such as "2" or "v1.4"`,
     );
-  if (uri !== null && typeof uri !== 'string') throw new Error(`${key}: uri must be a text`);
+  if (uri !== null && typeof uri !== 'string') throw new Error(`${key}: uri must be a string`);
   return {
     name,
     version: versionText,

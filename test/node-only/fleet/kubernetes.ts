@@ -207,14 +207,14 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
   if (pod.begunAt === undefined && (!cluster.node || cluster.unschedulable.has(pod.name)))
     return {
       ...pod,
-      trouble: { cause: 'outside', message: 'no node takes it (Unschedulable)', words: null },
+      trouble: { cause: 'outside', message: 'it cannot be scheduled (Unschedulable)', words: null },
     };
   if (pod.begunAt === undefined && fleet.pods.filter((it) => it.begunAt).length >= cluster.places)
     return {
       ...pod,
       trouble: {
         cause: 'outside',
-        message: 'no node takes it',
+        message: 'it cannot be scheduled',
         words: null,
         isUnschedulable: true,
       },

@@ -54,7 +54,10 @@ rest`;
 test('a new leader measures the default gate again, and the wave still waits for approval', async () => {
   const { failure, told } = await retell(NEW_LEADER_BEFORE_APPROVAL.split('\n'), true);
   assert.equal(failure, null);
-  assert.match(told.findLast((line) => line.includes('recorded:')) ?? '', /waits for approval/);
+  assert.match(
+    told.findLast((line) => line.includes('recorded:')) ?? '',
+    /is waiting for approval/,
+  );
 });
 
 /** Two pods run good-1. Before that, good-0 was stable. */

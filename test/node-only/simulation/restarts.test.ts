@@ -348,7 +348,7 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   if (
     fleet.progress?.candidate != null &&
     fleet.progress.phase === 'Degraded' &&
-    /waits for a person|after a fix/.test(fleet.message)
+    /waiting for a person|after a fix/.test(fleet.message)
   ) {
     fleet.text = 'good again';
     await settle(fleet);

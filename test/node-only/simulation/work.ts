@@ -48,7 +48,7 @@ export function resultOf(context: Context, pod: Pod): WorkResult | null {
       return { kind: 'staged', placed, missingFiles: isHere ? [] : files };
     }
     case 'receive':
-      return { kind: 'failed', because: 'its files did not come within 30s', appReached: false };
+      return { kind: 'failed', because: 'its files did not arrive within 30s', appReached: false };
     case 'precheck':
       if (!app.alive && !isWatching(pod)) return NOBODY;
       return { kind: 'seen', before: null };

@@ -60,7 +60,9 @@ test('a replica writes nothing until it becomes the leader', async (t) => {
 test('an unreadable CA is written as soon as it can be read', async (t) => {
   const { state, logged } = aKeeper(t, { bundle: null });
   await make();
-  await until('it says so', () => logged.includes('the API server could not be told our CA yet'));
+  await until('it says so', () =>
+    logged.includes('could not update the CA bundle of the webhook yet'),
+  );
   state.bundle = first;
   await until('it is ours', has(first));
 });

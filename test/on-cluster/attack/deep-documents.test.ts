@@ -40,7 +40,8 @@ attack(
       await tenant.edit(`${name}-config`, { [key]: text });
     for (const name of Object.keys(DOCUMENTS)) {
       const isHeld = async () =>
-        (await tenant.policy(name))?.status?.message?.includes('preflight holds the edit') === true;
+        (await tenant.policy(name))?.status?.message?.includes('preflight blocked the edit') ===
+        true;
       await until(`policy ${name} holds the edit`, isHeld, 120_000);
     }
   },

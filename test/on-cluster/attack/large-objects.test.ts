@@ -41,7 +41,7 @@ attack(
       aPolicy('selector', { targets: { selector } }),
     );
     for (const [policy, says] of [
-      ['job', /^spec has \d{7} characters, and at most \d+ are served/],
+      ['job', /^spec has \d{7} characters, and at most \d+ are allowed/],
       [
         'keys',
         /^ConfigMap keys-config has more than \d+ keys, the limit for all sources of a policy together: remove keys/,

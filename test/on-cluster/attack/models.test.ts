@@ -31,7 +31,7 @@ const ATTACKS = [
     version: '3',
     uri: '/elsewhere',
     path: '1/m',
-    refused: /elsewhere\.example is none of handle\.model\.fetch\.hosts/,
+    refused: /elsewhere\.example is not one of handle\.model\.fetch\.hosts/,
   },
   {
     version: '4',
@@ -43,7 +43,7 @@ const ATTACKS = [
     version: '5',
     uri: '/api',
     path: '1/m',
-    refused: /kubernetes\.default\.svc is none of handle\.model\.fetch\.hosts/,
+    refused: /kubernetes\.default\.svc is not one of handle\.model\.fetch\.hosts/,
   },
   { version: '6', uri: '/endless', path: '1/m', refused: /larger than the 1048576 bytes/ },
   { version: '7', uri: '/fine', path: '1/m', refused: /fraud-7: volume "models": ENOTDIR/ },

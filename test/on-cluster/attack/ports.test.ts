@@ -23,7 +23,7 @@ attack(
       );
     const host = operator.leader().status?.podIP ?? '';
     const open = await answerOf(tenant, host, 9091);
-    assert.match(open, /gives no answer that can be read/);
+    assert.match(open, /returned an unreadable response/);
     assert.equal(await answerOf(tenant, host, 9), open);
   },
 );
@@ -42,7 +42,7 @@ async function answerOf(tenant: Tenant, host: string, port: number): Promise<str
   const isHeld = async () => {
     message = (await tenant.policy('web'))?.status?.message ?? '';
     // A message that only lists the gate means that it has not been measured yet.
-    return message.includes(name) && !message.includes('these gates have to hold');
+    return message.includes(name) && !message.includes('these gates must pass');
   };
   await until(`the gate on ${host}:${port} answers`, isHeld, 60_000);
   return message.replaceAll(name, 'NAME').replaceAll(`:${port}`, ':PORT');

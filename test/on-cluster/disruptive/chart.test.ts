@@ -41,7 +41,7 @@ withTwoPods(
         await withOtherReplicas(fleet.operator, () => applyOperator(['logLevel=debug']));
 
         await fleet.until(
-          'it waits for a person',
+          'it is waiting for a person',
           ({ reasons }) => reasons?.[0]?.reason === 'AwaitingApproval',
         );
         await kubectl([

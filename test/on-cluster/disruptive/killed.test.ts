@@ -98,7 +98,7 @@ story(
     assert.ok(endedNow >= 3, `${endedNow} streams ended`);
     assert.equal(await counted(frozen, 'link_streams'), 0);
     const log = linesOf(frozen, 'operator');
-    const end = log.findLastIndex((line) => line.includes('"leading no more"'));
+    const end = log.findLastIndex((line) => line.includes('"stopped leading"'));
     assert.notEqual(end, -1);
     assert.deepEqual(
       log.slice(end).filter((line) => line.includes('"rollout":')),

@@ -132,7 +132,7 @@ story(
         assert.match(
           (await policy(beside, 'tls')).status?.message ?? '',
           new RegExp(
-            `^the operator has no right to Secrets in ${beside}, such as the source tls: grant it by the chart's value secrets`,
+            `^the operator is not allowed to read Secrets in ${beside}, such as the source tls: grant access with the chart's value secrets`,
           ),
         );
         assert.equal(
@@ -161,7 +161,7 @@ story(
         );
         assert.match(
           (await policy(beside, 'zones')).status?.message ?? '',
-          /no right to Nodes.*topology\.kubernetes\.io\/zone/,
+          /not allowed to read Nodes.*topology\.kubernetes\.io\/zone/,
         );
       },
     );

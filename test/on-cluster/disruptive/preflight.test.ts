@@ -33,7 +33,7 @@ withFleet(
     await fleet.edit('2');
     assert.match(
       await held(fleet),
-      /the operator may not make Jobs here: set jobGate: true in the values of its Helm release$/,
+      /the operator may not create Jobs here: set jobGate: true in the values of its Helm release$/,
     );
     await applyOperator(MAY_MAKE_JOBS);
     await runs(fleet, '2');
@@ -49,7 +49,7 @@ withFleet(
     await fleet.edit('bad');
     assert.match(
       await held(fleet),
-      /^preflight holds the edit: a trial start did not stay up for 10s: no such setting: bad bad bad$/,
+      /^preflight blocked the edit: a trial start did not stay up for 10s: no such setting: bad bad bad$/,
     );
     assert.deepEqual(await fleet.says(), Array(REPLICAS).fill('1 1 1'));
     const made = [...fleet.seen().values()].filter(({ metadata }) => !before.has(metadata.uid));
@@ -84,7 +84,7 @@ withFleet(
       plugin(['plan', 'web', '-n', fleet.namespace, '--with', '-', '--check'], { input });
     const bad = await plan(asked.replace('"3"', '"worse"'));
     assert.equal(bad.status, 1, bad.stderr);
-    assert.match(bad.stderr, /preflight would hold this edit: .*line 1: worse/);
+    assert.match(bad.stderr, /preflight would block this edit: .*line 1: worse/);
     assert.equal((await plan(asked)).status, 0);
     await fleet.edit('3');
     await runs(fleet, '3');

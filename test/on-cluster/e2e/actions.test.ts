@@ -34,7 +34,7 @@ withFourPods(
   async (fleet) => {
     await admitAlice(fleet);
     await fleet.patch({ waves: APPROVED });
-    const rollout = await startRollout(fleet, page('v2'), /waits for approval/);
+    const rollout = await startRollout(fleet, page('v2'), /is waiting for approval/);
     assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
     await assert.rejects(
       patchActions(fleet, rollout, { approve: { wave: 2, by: 'bob' } }, AS_ALICE),
@@ -73,7 +73,7 @@ withFourPods(
 withTwoPods('an approval without a name is attributed to its field manager', async (fleet) => {
   await fleet.patch({ waves: [QUICK[0], { ...QUICK[1], approval: 'Required' }] });
   const before = fleet.told();
-  const rollout = await startRollout(fleet, page('v2'), /waits for approval/);
+  const rollout = await startRollout(fleet, page('v2'), /is waiting for approval/);
   await patchActions(fleet, rollout, { approve: { wave: 2 } });
   const { status } = await fleet.ended(rollout);
   assert.equal(status?.waves?.[1]?.approvedBy, 'field manager kubectl-patch');
@@ -85,7 +85,7 @@ withTwoPods(
   async (fleet) => {
     const before = fleet.told();
     await fleet.patch({ waves: SLOW });
-    const rollout = await startRollout(fleet, page('v2'), /bakes/);
+    const rollout = await startRollout(fleet, page('v2'), /is baking/);
     await patchActions(fleet, rollout, { pause: { reason: 'lunch' } });
     await fleet.until(
       'it is paused',
@@ -125,7 +125,7 @@ withFourPods(
   async (fleet) => {
     const before = fleet.told();
     await fleet.patch({ waves: SLOW });
-    const rollout = await startRollout(fleet, page('v2'), /bakes/);
+    const rollout = await startRollout(fleet, page('v2'), /is baking/);
     await patchActions(fleet, rollout, { promote: { wave: 2 } });
     await fleet.until(
       'wave 2 bakes',
@@ -135,7 +135,7 @@ withFourPods(
     await patchActions(fleet, rollout, { promote: { wave: 1 } });
     assert.equal(
       (await acknowledged(fleet, rollout, 'promote', ({ wave }) => wave === 1)).refused,
-      'wave 1 is open already',
+      'wave 1 is already open',
     );
 
     await patchActions(fleet, rollout, { promote: { wave: null, reason: 'now' } });
@@ -150,7 +150,7 @@ withTwoPods(
     await admitAlice(fleet);
     await fleet.patch({ waves: SLOW });
     const before = fleet.told();
-    const rollout = await startRollout(fleet, page('v2'), /bakes/);
+    const rollout = await startRollout(fleet, page('v2'), /is baking/);
     await patchActions(
       fleet,
       rollout,
@@ -179,7 +179,7 @@ withTwoPods(
 withTwoPods('an aborted revision can be retried with a reason', async (fleet) => {
   await admitAlice(fleet);
   await fleet.patch({ waves: SLOW });
-  const rollout = await startRollout(fleet, page('v2'), /bakes/);
+  const rollout = await startRollout(fleet, page('v2'), /is baking/);
   await patchActions(fleet, rollout, { abort: { reason: 'wrong day' } });
   await fleet.ended(rollout);
   const before = fleet.told();
@@ -269,8 +269,8 @@ withOnePod(
     const before = fleet.told();
     const { rollout, stableRevision = '' } = fleet.status();
     for (const [revision, message] of [
-      ['0123456789abcdef', /^revision 0123456789abcdef is not kept: kept are /],
-      [stableRevision, /is stable already$/],
+      ['0123456789abcdef', /^revision 0123456789abcdef is not kept: the available revisions are /],
+      [stableRevision, /is already stable$/],
     ] as const) {
       const { answer, outcome } = await answered(
         fleet,

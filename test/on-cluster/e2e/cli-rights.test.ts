@@ -91,7 +91,7 @@ async function waiting(fleet: Fleet, content: string): Promise<string> {
   await fleet.edit(content);
   await fleet.until(
     'it waits for approval',
-    (it) => it.rollout === rollout && /waits for approval/.test(it.message ?? ''),
+    (it) => it.rollout === rollout && /is waiting for approval/.test(it.message ?? ''),
   );
   await until('its Reload is there', async () => (await fleet.reload(rollout)) !== null);
   return fleet.status().candidateRevision ?? '';

@@ -134,7 +134,7 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
   );
 
   await step('a rollout that waits for approval, and is followed', async () => {
-    const rollout = await begun(fleet, page('v2'), /waits for approval/);
+    const rollout = await begun(fleet, page('v2'), /is waiting for approval/);
     await reload('get web');
     await reload('wait web --timeout=1s');
     await reload('approve web --wave 3');
@@ -161,7 +161,7 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
 
   await step('a rollout that is paused, resumed, promoted and aborted', async () => {
     await fleet.patch({ waves: SLOW });
-    const first = await begun(fleet, page('v3'), /bakes/);
+    const first = await begun(fleet, page('v3'), /is baking/);
     await reload("pause web --reason 'we look at errors'");
     await reload('resume web');
     await reload('resume web');
@@ -172,7 +172,7 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
     );
     await reload('promote web --full');
     assert.equal((await fleet.ended(first)).status?.outcome, 'Succeeded');
-    const second = await begun(fleet, page('v4'), /bakes/);
+    const second = await begun(fleet, page('v4'), /is baking/);
     await reload("abort web --reason 'wrong day'");
     assert.equal((await fleet.ended(second)).status?.outcome, 'Aborted');
     await reload('get web');

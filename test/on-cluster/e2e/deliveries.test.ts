@@ -225,7 +225,7 @@ suite('deliveries', { concurrency: 4 }, () => {
     await shop.haveFiles('2,2');
 
     await shop.apply(configOf('files', '3'));
-    await shop.says(/wave 1 of 2 bakes/);
+    await shop.says(/wave 1 of 2 is baking/);
     await shop.haveFiles('2,3');
   });
 

@@ -107,7 +107,7 @@ story(
     const said = fleet.statuses().flatMap(({ message }) => message ?? []);
     assert.ok(
       said.some((message) =>
-        message.startsWith(`wave 1 of 2 bakes: ${canary} restarted after it applied`),
+        message.startsWith(`wave 1 of 2 is baking: ${canary} restarted after it applied`),
       ),
       'it was said',
     );

@@ -56,7 +56,7 @@ withoutPods('a policy whose spec has not been reconciled yet is in progress', as
 
 withOnePod('a stable policy is healthy for Argo CD, kstatus and kubectl wait', async (fleet) => {
   const policy = await policyOf(fleet);
-  await assertHealth(policy, { argoCd: 'Healthy', kstatus: 'Current' }, /^the sources say /);
+  await assertHealth(policy, { argoCd: 'Healthy', kstatus: 'Current' }, /^the sources are at /);
   assert.deepEqual(await enabled(policy), ['pause']);
   await assertCondition(fleet, 'Ready');
 });
@@ -65,9 +65,9 @@ withTwoPods(
   'during a bake, the policy and the Reload that it owns are in progress',
   async (fleet) => {
     await fleet.patch({ waves: waves('1h') });
-    const rollout = await startRollout(fleet, 'v2', /bakes/);
+    const rollout = await startRollout(fleet, 'v2', /is baking/);
     const policy = await policyOf(fleet);
-    await assertHealth(policy, { argoCd: 'Progressing', kstatus: 'InProgress' }, /bakes/);
+    await assertHealth(policy, { argoCd: 'Progressing', kstatus: 'InProgress' }, /is baking/);
     const reload = await reloadOf(fleet, rollout);
     await assertHealth(reload, { argoCd: 'Progressing' }, /^the sources changed$/);
     assert.deepEqual(await enabled(reload), ['abort', 'approve', 'pause', 'promote', 'retry']);
@@ -84,7 +84,7 @@ withTwoPods(
   'the pause action suspends a rollout, and the resume action continues it',
   async (fleet) => {
     await fleet.patch({ waves: waves('1h') });
-    const rollout = await startRollout(fleet, 'v2', /bakes/);
+    const rollout = await startRollout(fleet, 'v2', /is baking/);
     await act(fleet, rollout, 'pause', { reason: 'we look at errors' });
     await fleet.until('it is paused', ({ phase }) => phase === 'Paused');
     await assertHealth(
@@ -113,11 +113,11 @@ withTwoPods(
 withTwoPods(
   'a wave that waits for approval is suspended; the action approves no wave but the one that is named',
   async (fleet) => {
-    const rollout = await startRollout(fleet, 'v2', /waits for approval/);
+    const rollout = await startRollout(fleet, 'v2', /is waiting for approval/);
     await assertHealth(
       await policyOf(fleet),
       { argoCd: 'Suspended', kstatus: 'InProgress' },
-      /wave 2 of 2 waits for approval/,
+      /wave 2 of 2 is waiting for approval/,
     );
     await assert.rejects(act(fleet, rollout, 'approve'), /say which wave may open/);
     await act(fleet, rollout, 'approve', { wave: '2', reason: 'the canary looks good' });
@@ -138,7 +138,7 @@ withTwoPods(
   'the promote action finishes a rollout, overriding an earlier promotion by another user',
   async (fleet) => {
     await fleet.patch({ waves: waves('1h') });
-    const rollout = await startRollout(fleet, 'v2', /bakes/);
+    const rollout = await startRollout(fleet, 'v2', /is baking/);
     const said = JSON.stringify({ spec: { promote: { wave: 1, by: 'kubernetes-admin' } } });
     await kubectl([
       'patch',
@@ -198,7 +198,7 @@ withOnePod(
 
 withTwoPods('the abort action rolls back and leaves the policy degraded', async (fleet) => {
   await fleet.patch({ waves: waves('1h') });
-  const rollout = await startRollout(fleet, 'v2', /bakes/);
+  const rollout = await startRollout(fleet, 'v2', /is baking/);
   await act(fleet, rollout, 'abort', { reason: 'wrong cluster' });
   const aborted = await fleet.ended(rollout);
   assert.equal(aborted.status?.outcome, 'Aborted');

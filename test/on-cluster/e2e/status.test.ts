@@ -39,7 +39,7 @@ story(
     );
     assert.match(
       fleet.status().message ?? '',
-      /^1 of 2 pods fail since revision [0-9a-f]{16} .* kubectl reload undo/,
+      /^1 of 2 pods have been failing since revision [0-9a-f]{16} .* kubectl reload undo/,
     );
     const [waited, doctor, tree] = await Promise.all(
       ['wait web', 'doctor', 'get web'].map((line) => reload(namespace, line)),

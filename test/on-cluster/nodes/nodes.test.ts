@@ -89,7 +89,7 @@ test('placement', { concurrency: true }, async (t) => {
       const pair = await createPair('reverted', { podSpec: ONE_TO_A_NODE });
       const before = pair.ours.uids();
       await pair.edit('two');
-      await pair.says(/no node takes it/);
+      await pair.says(/it cannot be scheduled/);
       await pair.edit('one');
       await Promise.all([pair.ours, pair.twin].map(awaitAvailable));
       assert.deepEqual(pair.ours.uids(), before);

@@ -84,7 +84,7 @@ story(
     const { rollout } = fleet.status();
     await kubectl(['delete', 'configmap', 'web-config', '-n', fleet.namespace]);
     await fleet.until('the policy is Paused', ({ phase }) => phase === 'Paused');
-    assert.match(fleet.status().message ?? '', /ConfigMap web-config is not there/);
+    assert.match(fleet.status().message ?? '', /ConfigMap web-config does not exist/);
     await fleet.serves('v1');
 
     await fleet.edit(page('v1'));

@@ -133,6 +133,6 @@ test('an application that was deployed without a config is not taken away', asyn
   const fired = await app.fire('2');
   assert.match(
     fired.kind === 'failed' ? fired.because : '',
-    /application scoring was not deployed from a config, and would be taken away$/,
+    /application scoring was not deployed from a config, and would be removed$/,
   );
 });

@@ -109,7 +109,7 @@ const Vllm: ModelServer = {
     return { loaded: ids.filter((id) => isVersionOf(name, id)), serving: undefined };
   },
   load: (id, { uri }, { send }) => {
-    if (uri === null) throw new Error('uri is missing, which says where the adapter is');
+    if (uri === null) throw new Error('uri is missing: set it to the location of the adapter');
     return send({
       method: 'POST',
       path: '/v1/load_lora_adapter',
@@ -276,7 +276,7 @@ function withVersion(details: Fields, { name, version, uri }: Model): Fields {
     const config = application['deployed_app_config'];
     if (!config)
       throw new Error(
-        `application ${textIn(application['name'])} was not deployed from a config, and would be taken away`,
+        `application ${textIn(application['name'])} was not deployed from a config, and would be removed`,
       );
     const others = records(record(config)['deployments']).filter(
       (deployment) => deployment['name'] !== name,

@@ -111,7 +111,7 @@ test('a version is loaded beside the old one, and gets the label when it is avai
 
   const refused = await app.precheck('9');
   const because =
-    'fraud-2 serves on: load fraud-9: TensorFlow Serving says NOT_FOUND: no saved_model.pb';
+    'fraud-2 is still serving: load fraud-9: TensorFlow Serving says NOT_FOUND: no saved_model.pb';
   assert.deepEqual(refused, { kind: 'failed', because, appReached: false });
   assert.deepEqual(configs.at(-1), { versions: [2], stable: 2 }, 'it is wanted no more');
 });

@@ -77,7 +77,8 @@ function reload(
   labelled: string | null,
   { grpc }: Connection,
 ): Promise<void> {
-  if (uri === null) throw new Error('uri is missing, which says in which folder the versions are');
+  if (uri === null)
+    throw new Error('uri is missing: set it to the folder that contains the versions');
   if (!/^\d{1,18}$/.test(version))
     throw new Error('TensorFlow Serving has whole numbers for versions');
   const numberOf = (id: string) => BigInt(id.slice(name.length + 1));
