@@ -47,6 +47,7 @@ export function checkPhase(
   const isOnlyUnmanaged = proposed === 'Paused' && codeOf(reasons) === 'Unmanaged';
   const claimsAllIsWell = (proposed === 'Healthy' && !isCatchingUp) || isOnlyUnmanaged;
 
+  // `failuresAtRest` finds nothing unless the proposed phase is Healthy or Paused.
   const degraded = fromFindings('Degraded', failuresAtRest(situation, progress, health.failing));
   if (degraded !== null) return claimsAllIsWell ? degraded : appendReasons(degraded, reasons);
   if (codeOf(reasons) === 'AwaitingNextStart') return fromReasons('Healthy', reasons);
@@ -78,7 +79,7 @@ function summarizeRevert({ source }: Situation, progress: Progress): Summary | n
   if (stable === null || source.kind !== 'present') return null;
   const failure = findReportedFailure(progress);
   if (failure === undefined || isQuarantined(progress, source.revision)) return null;
-  // If a template failed with stable's content, the template is reverted and the sources stay.
+  // `kubectl rollout undo` is a revert too, although it leaves the sources as they are.
   const isReverted = source.revision !== failure.revision || failure.reason === 'ReleaseUndone';
   if (!isReverted) return null;
   const message = sayReasons([{ reason: 'GoingBack', revision: stable }, ...reasons]);

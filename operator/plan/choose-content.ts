@@ -60,6 +60,7 @@ export function chooseContent(choice: ContentChoice): 'renewal' | 'live' | 'spen
 
   const hasTryLeft = tries.length < MAX_TRIES && !tries.some(({ reason }) => isByPerson(reason));
   if (liveFailure === undefined && hasTryLeft) return 'live';
+  // The gate `errors` has only suspected the edit, and tries the same revision once more.
   const awaitsSecondTry = liveFailure?.reason === 'Suspected';
   // All has failed. The planner gets the refused renewal, which it tries again if stable breaks.
   if (isRenewed && !awaitsSecondTry) return 'renewal';
@@ -78,7 +79,8 @@ function mustRollOutTogether(choice: ContentChoice, hasEditFailed: boolean): boo
   if (hasEditFailed) return hasNewRelease && hasNewSpec;
   // The edit may be the fix for what stops the renewal.
   if (hasNewRelease || isEditedWhileStuck) return true;
-  // The renewal alone would give the new pod spec the old config.
+  // The renewal alone would give the new pod spec the old config. With several workloads, the
+  // digest does not tell whose spec is new.
   return hasNewSpec && workloads.length === 1 && !workloads.some(canMakeOldPods);
 }
 

@@ -6,6 +6,9 @@
  *
  * For example, r1 was stable with template A. A release brought r2 with B, and then an edit brought
  * r3. The history is now r2 (`templates: null`, because no template changed) and r1 (`templates: A`).
+ *
+ * A target knows only pod specs. `templates` also tells apart templates that differ in a checksum
+ * or a restart, which `kubectl rollout undo` needs. For `heldBack`, see targets.ts.
  */
 
 import type { EarlierTarget, Millis, Owner, Revision } from '../../lib/model/situation.ts';
@@ -19,8 +22,8 @@ const DAY_MS: Millis = 24 * 3_600_000;
 const MAX_EARLIER = 10;
 
 /**
- * Whether the revision was stable before, in the pod specs that the workloads have now. The
- * workloads of `heldBack` count with their old template.
+ * Whether going to the revision is a return: it was stable recently, in the pod specs that the
+ * workloads have now, and is not stable now.
  */
 export function wasStable(
   snapshot: Snapshot,
@@ -34,7 +37,11 @@ export function wasStable(
   return state.earlier.some((it) => isSameTarget(it, target) && isRecent(snapshot, it));
 }
 
-/** Whether the sources go back without waves. Without a template, they may do so only for a day. */
+/**
+ * Whether the sources go back without waves. After a day, old content alone is more likely an
+ * ordinary edit, such as a flag that is switched again. With its template it is still a
+ * rollback.
+ */
 export function isRevert(snapshot: Snapshot, revision: Revision): boolean {
   const { state, releases, now } = snapshot;
   const bringsTemplate = releases.some(({ stage }) => stage !== 'passed');
@@ -94,13 +101,18 @@ export function historyAfterAdvance(
   const { state, stable, workloads, now } = snapshot;
   const isUnchanged = revision === stable && releases.length === 0;
   if (stable === null || isUnchanged) return state.earlier;
+  // The entry describes the time before the releases, so their workloads count with the old
+  // templates.
   const heldBack = [...releases, ...snapshot.releases.filter(({ stage }) => stage === 'waiting')];
   const templates = releases.length === 0 ? null : digestNames(workloads, releases);
   const left = { ...targetOf(snapshot, stable, heldBack), templates, leftAt: now };
   return [left, ...state.earlier].slice(0, MAX_EARLIER);
 }
 
-/** The history after going back to `revision`. The target that was left needs its waves again. */
+/**
+ * The history after going back to `revision`. That target is stable again, so its entry goes.
+ * The target that was left gets no entry, so that it needs its waves again.
+ */
 export function historyAfterReturn(facts: Facts, revision: Revision): State['earlier'] {
   const target = targetOf(facts, revision);
   const names = digestNames(facts.workloads);

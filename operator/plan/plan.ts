@@ -113,7 +113,9 @@ function advance(view: View): StepResult & Pick<Plan, 'answer'> {
   const adopted = adoptForNewWorkload(view);
   if (adopted !== null) return { state: adopted, wakeAt: now, answer: null };
 
-  // After any other step, the drivers would start the old template again. Only an abort wants that.
+  // The next release has come in the last bake: see early-success.ts. This goes before people's
+  // actions, because the drivers would meanwhile scale the previous template up. An abort wants
+  // that.
   if (hasCandidate(view) && view.actions?.abort == null && isCompleteAndOvertaken(view))
     return { state: succeed(view), wakeAt: now, answer: null };
 
@@ -149,6 +151,7 @@ function timersOfSteps(view: View, gates: Plan['gates']): readonly (Millis | nul
     // The status of a rollout changes when its window closes.
     view.candidate === null ? null : view.window.changesAt,
     ...pairingTimes(view),
+    // A certificate of stable expires.
     view.expiries?.get(view.stable ?? '') ?? null,
     nextRecoveryDeadline(view),
     findOnRefusedContent(view)?.nextTestAt ?? null,

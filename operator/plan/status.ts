@@ -14,8 +14,9 @@ import { findGaps, sayProtection, type StatusInput, whyAllLive } from './protect
 
 export function judgeStatus(situation: Situation, progress: Progress, input: StatusInput): Verdict {
   const { pods, now } = situation;
-  const targets = new Set(pods.map(({ uid }) => uid));
-  const vitals = input.serving.filter(({ uid }) => targets.has(uid));
+  // The input also has detached and terminating pods. Their health does not count.
+  const selected = new Set(pods.map(({ uid }) => uid));
+  const vitals = input.serving.filter(({ uid }) => selected.has(uid));
   const health = judgeHealth(vitals, now);
   const { failing, changesAt } = health;
   const inactive = whyInactive(progress);
@@ -26,6 +27,8 @@ export function judgeStatus(situation: Situation, progress: Progress, input: Sta
   const summary = withOtherVerdict(withDeliveryNote(ownSummary, situation, input), input);
   const protection = isInForce ? sayProtection(gaps, input) : sayInactive(inactive);
   const conditions = [...conditionsOfPhase(summary), protection];
+  // Pods with a pin or a sidecar (`guarded`) count as protected only if edits really go through us:
+  // the operator can see all sources, and the pods do not read them live.
   const followsSources = isInForce && input.unseen.length === 0 && whyAllLive(input) === null;
   const protectedCount = followsSources ? input.guarded.size : 0;
   const { phase, findings, message } = summary;
@@ -53,6 +56,7 @@ function withDeliveryNote(
   };
 }
 
+/** Adds what another policy has decided about the same edit. */
 function withOtherVerdict(summary: Summary, { otherVerdict }: StatusInput): Summary {
   return otherVerdict ? { ...summary, message: `${summary.message}; ${otherVerdict}` } : summary;
 }
@@ -61,6 +65,8 @@ function withOtherVerdict(summary: Summary, { otherVerdict }: StatusInput): Summ
 function conditionsOfPhase({ phase, findings, reason, message }: Summary): readonly Condition[] {
   const statusIf = (isTrue: boolean) =>
     ({ status: isTrue ? 'True' : 'False', reason, message: isTrue ? message : '' }) as const;
+  // Findings come from looking at the pods. They pause a policy only if we cannot know what pods
+  // run.
   const isInDoubt = phase === 'Paused' && findings.length > 0;
   const notReady = isInDoubt ? 'Unknown' : 'False';
   return [

@@ -15,6 +15,7 @@ import type { ActiveView, Facts, PlanInput, Snapshot, View } from './snapshot.ts
 export function createView(situation: PlanInput, state: State, before?: View): View {
   const facts = withState(situation, state);
   const releases = findReleases(facts);
+  // `selectParticipants` fills `owners` in, if the rollout replaces any pods.
   const snapshot = selectParticipants({
     ...facts,
     policy: effectivePolicy(facts),

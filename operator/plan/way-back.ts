@@ -79,11 +79,13 @@ export function isReportOnly(snapshot: Snapshot): boolean {
   if (!hasWayBack(snapshot)) return true;
   const open = releases.filter(({ stage }) => stage === 'open');
   const replacesPods = driver.replacesPods || open.length > 0;
+  // We use a surge if there is one. In a release, the controller also uses `maxUnavailable`.
   const stopsOnlyPod =
     workloads.some(({ wanted, surge }) => wanted === 1 && surge === 0) ||
     open.some(({ owner }) => owner.wanted === 1 && owner.unavailable > 0);
   const startsOldImage = open.some(({ template, from }) => template.images !== from.images);
-  return replacesPods && (harm !== undefined || stopsOnlyPod || startsOldImage);
+  const isRestartHarmful = harm !== undefined;
+  return replacesPods && (isRestartHarmful || stopsOnlyPod || startsOldImage);
 }
 
 /**
@@ -100,6 +102,7 @@ export function isOldSpecLost({
   if (!isActive(rollout) || stable?.specs === undefined || workloads.length !== 1) return false;
   const { revision, specs = stable.specs } = rollout.candidate;
   const changesBoth = revision !== stable.revision && specs !== stable.specs;
+  // `from` is the new template itself if Kubernetes has deleted the old one.
   const hasOldTemplate = releases.some(
     ({ driver, from, template }) => driver.keepsOldTemplate && from !== template,
   );

@@ -16,11 +16,15 @@ export type LastKnown = {
 /** `spec` is the digest of the template's pod spec, or null if that could not be read. */
 export type NewPod = { readonly template: string | null; readonly spec: string | null };
 
-/** A new pod starts on stable, except that a new pod spec never gets older content. */
+/**
+ * A new pod starts on stable. But a new pod spec gets the content that came with it, unless
+ * that content was refused, or we cannot tell that the spec is new.
+ */
 export function startWithoutLeader(
   { progress, isLiveRefused, isNeverReplaced, podSpecs }: LastKnown,
   { template, spec }: NewPod,
 ): 'stable' | 'candidate' | 'live' {
+  // Without a wave, the release is still waiting for its approval.
   const isOfOpenRelease = isReleased(progress, template ?? undefined) && progress.waves.length > 0;
   if (isOfOpenRelease && progress.candidateSpecs !== progress.stableSpecs) return 'candidate';
   if (isNeverReplaced && !isLiveRefused) return 'live';

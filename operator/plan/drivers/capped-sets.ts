@@ -17,7 +17,7 @@ import { hasLostReadiness, isFullyReady } from '../pods/pod-health.ts';
 import type { Release } from '../snapshot.ts';
 import { floorOf, type Sized, sizeOf } from './stable-set.ts';
 
-/** `spareReady` is the number of Ready pods that the Deployment can lose after the caps. */
+/** `dispensable` is the number of Ready pods that the Deployment can lose after the caps. */
 export function capOtherSets(release: Release, pods: readonly TargetPod[], reach: number) {
   const { owner, template, from } = release;
   const capped: Sized[] = [];
@@ -31,9 +31,13 @@ export function capOtherSets(release: Release, pods: readonly TargetPod[], reach
     capped.push({ set, bound: boundOf(release, set, cap), size: Math.min(sizeOf(set), cap) });
     shortfall -= Math.min(cap, available);
   }
-  return { capped, spareReady: Math.max(0, -shortfall) };
+  return { capped, dispensable: Math.max(0, -shortfall) };
 }
 
+/**
+ * An older set keeps the pods that cover the shortfall now. It also keeps Ready pods for a
+ * shortfall that is about to come: if A in the table may still fall to 4 pods, B keeps 3.
+ */
 function capOfOlderSet(
   release: Release,
   set: Template,
@@ -41,8 +45,10 @@ function capOfOlderSet(
   shortfall: number,
 ): number {
   const available = countAvailable(pods, set);
-  // Until the newest template has its rollout, pods that are starting are the quickest way to get more.
-  const starting = release.triedWith === null ? countStarting(pods, set) : 0;
+  const isAwaitingRollout = release.triedWith === null;
+  // Until then the newest set has no pods, so those that are starting are the quickest way to get
+  // more.
+  const starting = isAwaitingRollout ? countStarting(pods, set) : 0;
   const neededNow = Math.min(available + starting, shortfall, sizeOf(set));
   const neededSoon = Math.min(available, shortfall + countStableAtRisk(release, pods));
   return Math.max(0, neededNow, neededSoon);
@@ -54,7 +60,10 @@ function countStableAtRisk(release: Release, pods: readonly TargetPod[]): number
   return Math.max(0, countAvailable(pods, release.from) - floorOf(release));
 }
 
-/** The controller never grows an older set that is empty, so that one needs no bound. */
+/**
+ * Both roles are caps. `refused` marks a set whose template is on its way out. An older set
+ * that goes to zero needs no bound, because the controller never grows it again.
+ */
 function boundOf(
   { template, stage, triedWith }: Release,
   set: Template,

@@ -5,25 +5,19 @@
  * A "slot" is the permission for one new pod to start on the candidate. A wave of 3 pods, of which
  * one is Ready on the candidate, has 2 slots left. The webhook hands them out as pods are created.
  *
- * | Who asks                           | About a pod          | Answered by          |
- * | ---------------------------------- | -------------------- | -------------------- |
- * | the webhook, before the pod exists | in a release         | `startsOnByTemplate` |
- * | the webhook, before the pod exists | in any other rollout | `slotsLeft`          |
- * | a sidecar, for its first files     | in a release         | `bootsOnCandidate`   |
+ * This file counts the slots. Two kinds of pods need none: those of a release (new-release-pods.ts),
+ * and those that we never replace (next-start.ts).
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
-import type { Restarts } from '../../../lib/model/situation.ts';
 import { currentRestart } from '../causes.ts';
 import { wasEverReady } from '../pods/pod-health.ts';
 import { departsWithCandidate, runsStable } from '../pods/pod-revision.ts';
 import { hasSlot } from '../pods/reached-pods.ts';
 import { isInWaves, servingDetached } from '../pods/state.ts';
 import { waveSize } from '../pods/waves.ts';
-import { isUnbounded } from '../releases/find-releases.ts';
-import { allowedInRelease, releasedPods } from '../releases/reach.ts';
 import { isActive } from '../rollout.ts';
-import type { Release, Snapshot, View } from '../snapshot.ts';
+import type { View } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 
 /**
@@ -36,46 +30,6 @@ export function revisionOfNewPod(
 ): 'candidate' | 'stable' | 'slot' {
   if (rule !== 'waves') return rule;
   return freeSlots > 0 ? 'slot' : 'stable';
-}
-
-/** In an open release, all templates start on stable, except a new one that may have more pods. */
-export function startsOnByTemplate(view: View): Restarts['startsOn'] {
-  const startsOn = new Map<string, 'candidate' | 'stable'>();
-  for (const release of view.releases.filter(({ stage }) => stage === 'open'))
-    for (const template of release.owner.templates) {
-      const getsCandidate = template === release.template && shouldPinToCandidate(view, release);
-      startsOn.set(template.name, getsCandidate ? 'candidate' : 'stable');
-    }
-  return startsOn;
-}
-
-/** For the next pod of the new template, which the webhook is about to pin. */
-function shouldPinToCandidate(view: View, release: Release): boolean {
-  if (view.rollout.kind === 'Pending') return false;
-  // The bound of a ReplicaSet has limited its pods before they are made.
-  if (release.driver.keepsOldTemplate || mustHaveCandidate(view, release)) return true;
-  // All missing pods may be made before the next reconcile, so the wave needs room for each.
-  const coming = Math.max(1, release.owner.missing);
-  return releasedPods(view, release).length + coming <= allowedInRelease(view, release);
-}
-
-/**
- * For a pod of the new template that exists already, and whose sidecar is waiting for its first
- * files.
- */
-export function bootsOnCandidate(view: View, release: Release): boolean {
-  if (release.stage !== 'open' || view.rollout.kind === 'Pending') return false;
-  if (mustHaveCandidate(view, release)) return true;
-  // During a hold, no further pod may get the candidate. A Deployment's bounds already ensure that.
-  if (!release.driver.keepsOldTemplate && currentHold(view) !== null) return false;
-  // The pod is one of the released pods already.
-  return releasedPods(view, release).length <= allowedInRelease(view, release);
-}
-
-function mustHaveCandidate({ rollout }: View, release: Release): boolean {
-  // Kubernetes gives each new pod the new spec, and a new spec never gets older content.
-  const isForcedOnNewSpec = !release.driver.keepsOldTemplate && !release.isSameSpec;
-  return isForcedOnNewSpec || isUnbounded(release, rollout);
 }
 
 /** How many more pods may start on the candidate. */
@@ -116,18 +70,4 @@ function countDetachedCanaries(view: View): number {
   if (isLastWave(rollout)) return 0;
   const detached = owners.flatMap((owner) => servingDetached(view, owner));
   return detached.filter((pod) => departsWithCandidate(pod, view)).length;
-}
-
-/** Whether a pod that starts now gets the candidate, whatever the wave: see next-start.ts. */
-export function doAllStartOnCandidate(snapshot: Snapshot): boolean {
-  const { harm, rollout, releases, workloads, pods } = snapshot;
-  // An only pod is the canary anyway. It may be unable to start on stable.
-  const isOnlyPodStarting =
-    workloads[0]?.wanted === 1 && pods.length === 1 && pods[0]?.phase === 'booting';
-  const isOpen = isActive(rollout) && rollout.kind !== 'Pending';
-  // In a release, the content belongs to the template.
-  const isBareEdit = releases.every(({ stage }) => stage === 'passed');
-  const isNeverReplaced = harm !== undefined;
-  if (!isNeverReplaced && !isOnlyPodStarting) return false;
-  return isOpen && isBareEdit && currentHold(snapshot) === null;
 }

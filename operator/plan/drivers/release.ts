@@ -46,7 +46,8 @@ function nextInRelease(
 
   const isMovedByController = driver.keepsOldTemplate || isUnbounded(release, view.rollout);
   if (isMovedByController) {
-    // We replace only the pods that it made before the content came, once the set fits the wave.
+    // We replace only the pods that it made before the content came. Each successor gets the
+    // candidate, so the set has to shrink to the wave first.
     const fitsWave = (template.size ?? 0) <= allowed;
     return fitsWave ? behind.filter(hasNewTemplate) : [];
   }
@@ -71,8 +72,9 @@ function fillWave(
   const coming = isBlockedByOneOf(view, owner, behind) ? 0 : owner.missing;
   const free = allowed - released.length - coming;
   const next = pickNext(view, released, behind, free);
-  // An "old canary" has the candidate on an old template. If all of them go now, their successors
-  // take their slots. Otherwise they use up a part of the wave.
+  // An "old canary" has the candidate on an old template. If all of them are among the next pods,
+  // they only hand their slots to their successors. Otherwise we pick again, and to be safe count
+  // each as a used slot: with 2 free slots and 3 old canaries, no pod goes.
   const staying = [...new Set(view.pods).difference(new Set(next))];
   if (countOldCanaries(view, release, staying) === 0) return next;
   return pickNext(view, released, behind, free - countOldCanaries(view, release));
@@ -102,6 +104,8 @@ export function replaceForReleases(view: View): readonly Replacement[] {
 function abandonedPods(view: View): readonly TargetPod[] {
   return view.releases.flatMap((release) => {
     const { owner, template, stage } = release;
+    // A release without waves is meant to end an outage. The pod serves nobody, so no limit
+    // applies.
     const isFixOrUndo = stage === 'open' || template.isBack;
     if (owner.kind !== 'StatefulSet' || !isFixOrUndo || !isUnbounded(release, view.rollout))
       return [];

@@ -11,7 +11,7 @@ import { isPinnedTo } from '../pods/pod-revision.ts';
 import { cutOffAt } from '../pods/sidecar-reports.ts';
 import { reloadsInPlace, timeoutMs } from '../pods/state.ts';
 import type { Driver, View } from '../snapshot.ts';
-import { bootsOnCandidate } from './new-pods.ts';
+import { bootsOnCandidate } from './new-release-pods.ts';
 import { replaceForReleases } from './release.ts';
 
 export const reloadDriver: Driver = {

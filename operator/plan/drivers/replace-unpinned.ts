@@ -68,8 +68,9 @@ export function firstPodIfDue(
 }
 
 /**
- * At most one pod, whose successor shows whether the webhook is back. It is a pod without a pin,
- * unless failing pods leave no budget for that. Replacing one of those costs no availability.
+ * At most one pod, whose successor shows whether the webhook is back. Usually it is a pod
+ * without a pin. If failing pods have used up the budget, a failing pod goes instead, which
+ * needs no budget.
  */
 export function podToTestWebhook(view: View): readonly TargetPod[] {
   const { pods, order, now, rollout } = view;
@@ -77,8 +78,10 @@ export function podToTestWebhook(view: View): readonly TargetPod[] {
   const unpinned = unpinnedSince(pods, rollout.startedAt);
   const due = unpinned === null ? [] : firstPodIfDue(unpinned, now);
   const isBlocked = due.some(isServing) && limitReplacements(view, due).length === 0;
+  // A missing pod is about to test the webhook anyway. The limits then drop the blocked pod.
   if (!isBlocked || countMissing(view) > 0) return due;
-  // A canary stays until it is judged. A restart keeps the content, so it has no canaries.
+  // A failing canary stays until its failure is recorded, or forgiven by a promotion. A restart
+  // keeps the content, so it has no canaries.
   const isRestart = currentRestart(rollout) !== null;
   const isJudged = rollout.failed !== null || rollout.forgiven > 0;
   const mayGo = (pod: TargetPod) => isRestart || isJudged || runsStable(pod, view);

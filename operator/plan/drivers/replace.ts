@@ -6,6 +6,7 @@
  */
 
 import type { Assignment, Millis, Restarts, TargetPod } from '../../../lib/model/situation.ts';
+import { doAllStartOnCandidate } from '../next-start.ts';
 import { endDetachedPods } from '../pods/detached.ts';
 import { limitReplacements } from '../pods/limits.ts';
 import { deleteLostPods } from '../pods/lost.ts';
@@ -19,9 +20,10 @@ import type { Driver, Snapshot, View } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 import { findRollingUpdates, withoutBusyWorkloads } from './busy-workloads.ts';
 import { findShielded, judgeDeletions } from './judge-deletions.ts';
-import { doAllStartOnCandidate, slotsLeft, startsOnByTemplate } from './new-pods.ts';
+import { slotsLeft } from './new-pods.ts';
+import { startsOnByTemplate } from './new-release-pods.ts';
 import { replaceForReleases } from './release.ts';
-import { podToTestWebhook, harmedUnpinnedPod } from './replace-unpinned.ts';
+import { harmedUnpinnedPod, podToTestWebhook } from './replace-unpinned.ts';
 
 /**
  * After a leader change, pods that got a slot from the previous leader may still appear for this
@@ -57,7 +59,8 @@ function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
     replace: [],
     ...endDetachedPods(view),
   };
-  // No more pods than MAX_MISSING are counted as missing, so that many slots serve them all.
+  // Where every new pod starts on the candidate (see next-start.ts), slots are unlimited, whatever
+  // the wave says below. Everywhere else this is 0.
   const slotsForAll = doAllStartOnCandidate(view) ? MAX_MISSING : 0;
   if (view.now < replacementsBeginAt(view)) return { ...idle, slots: slotsForAll };
   const forReleases = replaceForReleases(view);
@@ -100,9 +103,11 @@ function podsToReplace(
   );
   const due = new Set([
     ...harmedUnpinnedPod(view),
+    // The workload reads its sources live by now, so no fix would reach this pinned pod.
     ...pods.filter((pod) => pod.pin?.isLeftover === true && isFailing(pod, view)),
     ...podToTestWebhook(view),
     ...toStable.toSorted(highestOrdinalFirst),
+    // Failed pods that start once more on the candidate: see pods/trial.ts.
     ...(trial?.restart ?? []),
     ...toCandidate.slice(0, freeSlots),
   ]);

@@ -33,6 +33,7 @@ export const scaleDriver: Driver = {
 function sizeSets(view: View): readonly SetChange[] {
   // Without the webhook no bound holds, and the controller would undo each write.
   if (view.isWebhookAway === true) return [];
+  // With `Unbounded`, any bounds belong to another policy, so we must not even clear them.
   const deployments = view.workloads.filter(
     (owner) => view.driverOfRelease(owner) === scaleDriver && owner.ownPace !== 'Unbounded',
   );
@@ -97,6 +98,7 @@ function setsOutsideWaves({ templates, surge, wanted, ownPace }: Owner): readonl
     ownPace === undefined &&
     templates.slice(1).every((set) => sizeOf(set) === 0);
   return templates.map((set, i) => {
+    // The floor "at rest" comes when the set is complete, and then stays through each scaling.
     const hasFloor =
       needsFloor && i === 0 && (sizeOf(set) === wanted || set.bound?.role === 'rest');
     return { set, bound: hasFloor ? { role: 'rest', pods: 0 } : null, size: sizeOf(set) };

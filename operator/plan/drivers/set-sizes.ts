@@ -10,6 +10,9 @@
  * | waits, or has failed | 0     | no pod    | 10                            |
  * | is in a wave of 30%  | 3     | at most 3 | at least 7, and one spare pod |
  * | has passed           |       | no bound  | no bound                      |
+ *
+ * capped-sets.ts computes the column "New set", and stable-set.ts the column "Stable set". The
+ * spare pod keeps the Deployment from looking complete before the verdict.
  */
 
 import { byOwner } from '../pods/state.ts';
@@ -30,9 +33,10 @@ export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
     Math.min(sizeOf(template), allowed),
     allowed - countOldCanaries(view, release),
   );
-  const { capped, spareReady } = capOtherSets(release, pods, reach);
+  const { capped, dispensable } = capOtherSets(release, pods, reach);
 
-  // Recreate never runs two templates at once, and makes no new set while the old one has pods.
+  // Recreate never runs two templates at once, and makes no new set while the old one has pods. So
+  // the stable set gets no floor while another set has pods, or a new template is on its way.
   const isSwitching = view.isChanging === true || capped.some(({ set }) => set.hasPods);
   if (owner.ownPace === 'Recreate' && isSwitching)
     return [...capped, { set: from, bound: null, size: sizeOf(from) }];
@@ -40,9 +44,11 @@ export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
   const isUnschedulable = pods.some(
     ({ role, pin }) => role === 'released' && pin?.trouble?.isUnschedulable,
   );
-  // The controller lowers the stable set only when the surge is used up, which a quota may prevent.
-  const evictable = owner.stuck !== null || isUnschedulable ? spareReady : 0;
+  // The controller lowers the stable set only when the surge is used up. If a quota or full nodes
+  // prevent that, we lower it ourselves, as far as `maxUnavailable` allows.
+  const evictable = owner.stuck !== null || isUnschedulable ? dispensable : 0;
   const elsewhere = capped.reduce((sum, { bound }) => sum + (bound?.pods ?? 0), 0);
+  // After a passed wave, the last one keeps no spare pod.
   const isProved = stage === 'open' && isInProvedLastWave(view.rollout);
   return [...capped, sizeStableSet(release, { reach, elsewhere, evictable, isProved })];
 }

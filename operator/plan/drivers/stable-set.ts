@@ -15,13 +15,17 @@ type PodCounts = {
   readonly reach: number;
   /** The pods that other sets may have. In a rollback these are more than the reach. */
   readonly elsewhere: number;
-  /** The stable pods that may go to make room for new ones. */
+  /** The Ready pods that may go to make room for new ones. It falls to 0 once they are gone. */
   readonly evictable: number;
-  /** An earlier wave has passed, so the last bake need not hold the Deployment. */
+  /** This is the last wave, and an earlier one has passed. The Deployment may look complete now. */
   readonly isProved: boolean;
 };
 
-/** With 10 replicas, 3 pods elsewhere and one spare, the floor is 8. The bound is then 2. */
+/**
+ * With 10 replicas, 3 pods elsewhere and one spare, the floor is 8. A set of 6 is raised to 8
+ * at once. A set of 10 is left for the controller to lower, unless pods are evictable: with 1,
+ * it goes to 9.
+ */
 export function sizeStableSet(release: Release, counts: PodCounts): Sized {
   const { owner, from } = release;
   const { wanted, isPaused } = owner;
@@ -47,7 +51,8 @@ function countExtraPods(
   const isRollingBack = elsewhere > reach;
   if (isRollingBack) return owner.surge;
   if (isProved) return 0;
-  // One spare pod stays. Otherwise the Deployment would be complete before the verdict.
+  // One spare pod stays, or the Deployment would be complete before the verdict. But where pods
+  // have to be evicted, there is no room for it.
   const mayHaveSpare = owner.surge > 0 && !mustRunAlone(owner) && evictable === 0;
   // Once the new set has pods, a spare that is gone is not started again.
   const hasBegun = sizeOf(template) > 0;

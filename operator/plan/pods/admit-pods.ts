@@ -64,7 +64,10 @@ export function admitPods(
   return admitPods(view, candidate, remaining);
 }
 
-/** Returns the pod's attempt at the candidate, or null if there is no budget for it. */
+/**
+ * Returns the pod's attempt at the candidate. Without budget, a pod that is new to the wave
+ * gets null, and one that is in it keeps its last attempt.
+ */
 function tryToAdmit(
   view: View,
   pod: TargetPod,

@@ -29,6 +29,7 @@ export function readAnswer(snapshot: Snapshot, observed: TargetPod, revision: Re
     ? readPodState(snapshot, pod, revision)
     : readSidecarAnswer(snapshot, pod, revision);
 
+  // A sealed Vault is unready until a person acts. That is no failure of the revision.
   const isOnlyUnready = answer.kind === 'failed' && answer.failure.reason === 'PodNotReady';
   return isOnlyUnready && awaitsPerson(snapshot, pod)
     ? awaitOutsideCause(answer.failure.message)
@@ -108,6 +109,7 @@ function judgeReadiness(
   const failAt = (at: Millis, what: string) =>
     awaitUntil(pod, now, at, failedAnswer('PodNotReady', `${name} ${what}`));
   if (ready) return { kind: 'applied' };
+  // `ready` includes `minReadySeconds`, which end at `readyAt`.
   if (readyAt !== null) {
     const message = `${name} is Ready, and has to stay so for its minReadySeconds`;
     return { kind: 'awaited', until: readyAt, message };

@@ -1,6 +1,7 @@
 /**
  * A pod is "broken" if it is down on stable. Where a workload has a surge, replacing other pods takes
  * no capacity away. So broken pods are mostly "tolerated": they do not use up the budget.
+ * The caller checks that there is a surge.
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
@@ -47,6 +48,8 @@ function toleratedInRollback(
   owner: Owner,
   broken: readonly TargetPod[],
 ): number {
+  // If the cluster's clocks are behind ours, a successor seems older than the rollout. So the
+  // youngest pods count as new, too.
   const youngest = findAwaitedSuccessors(snapshot, owner);
   const isNew = (pod: TargetPod) =>
     youngest.includes(pod) || !wasUnreadyBefore(snapshot.rollout, pod);

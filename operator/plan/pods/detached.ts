@@ -40,6 +40,7 @@ function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPo
   const replacedCount = findSpare(snapshot, owner) === undefined ? surplus : 0;
   const inTheWayCount = countInTheWay(snapshot, owner, pods, surplus);
   const isFull = hasNoRoom(owner, pods);
+  // The rollout has given up waiting for a node, and tries again later: see no-room.ts.
   const triesLater = currentNoRoom(snapshot)?.owner === owner.name;
 
   const {
@@ -65,8 +66,10 @@ function isUnreadyCanary(snapshot: Snapshot, uid: Uid): boolean {
 }
 
 /**
- * The pod was on its way back from the candidate, which is now tried again. It fills a slot of the
- * wave, and would do so for ever if its successor fails on stable.
+ * The pod was on its way back from the candidate, which is now tried again. If its successor
+ * fails on stable, it would fill a slot for ever without being judged. Back in its ReplicaSet,
+ * it is an ordinary canary. A pod without a pin does not qualify, because its content is only a
+ * guess.
  */
 function isCanaryAgain(
   snapshot: Snapshot,
@@ -128,6 +131,7 @@ function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod
   const extra = Math.max(0, pods.length - wanted);
   const stayingBroken = Math.max(0, broken - extra);
   const readyCount = pods.length - unready.length;
+  // Detached pods count whether they are Ready or not. One then goes only for each Ready successor.
   return readyCount + stayingBroken + detached.length - wanted;
 }
 

@@ -41,6 +41,7 @@ export function limitReleaseReplacements(
   snapshot: Snapshot,
   due: readonly TargetPod[],
 ): readonly Replacement[] {
+  // A pod that has the new template can only be due because it lacks the content.
   const isEarly = (pod: TargetPod) =>
     snapshot.releases.some(({ template }) => template.name === pod.template);
   const replacements = applyLimits(snapshot, due, { budgets: [], isEarly });
@@ -102,7 +103,7 @@ function replaceServing(
  */
 function wayToReplace(snapshot: Snapshot, owner: Owner, pod: TargetPod): Replacement['way'] {
   const { state, candidate } = snapshot;
-  // The spare serves until the successor is Ready.
+  // An only pod's predecessor is still serving (see spare.ts), so this pod is not missed.
   if (findSpare(snapshot, owner) !== undefined) return 'delete';
   if (owner.surge > 0) return 'detach';
   const isOfFailedRelease = state.releases.some(

@@ -46,6 +46,7 @@ function mayGiveUpPods(owner: Owner, pods: readonly TargetPod[]): boolean {
 
 /** Canaries go first. Other pods go only while the wave needs their budget. */
 function nextLostPods(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]) {
+  // Only pods that are replaced have a `pin`. A reload never deletes a pod.
   const lost = pods.filter(
     ({ isLost, managed, pin }) => isLost && managed && pin?.blocked === null,
   );
@@ -56,7 +57,11 @@ function nextLostPods(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod
   return [...new Set([...canaries, ...others])].slice(0, Math.max(0, atOnce - starting));
 }
 
-/** The last failure, if it was the silence of pods, and a node was lost at about that time. */
+/**
+ * The last failure, if a node was lost at about that time. A pod on a dead node stops answering
+ * us and the gates before Kubernetes notices. So the edit gets a second try, unless it has had
+ * one.
+ */
 export function findLostNodeFailure(snapshot: Snapshot): Failure | null {
   const { rollout, workloads } = snapshot;
   const failure = lastFailure(snapshot);

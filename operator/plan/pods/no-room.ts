@@ -23,6 +23,7 @@ export function recordNoRoom(snapshot: ActiveSnapshot): ActiveRollout['noRoom'] 
   const pod = findUnscheduled(snapshot).find(({ bornAt }) => now >= bornAt + AWAIT_NODE_MS);
   if (pod === undefined) return null;
 
+  // Waiting as long again as the wave has been open doubles the wait with each try.
   const triedMs = now - (rollout.waves.at(-1)?.openedAt ?? now);
   return {
     owner: pod.owner ?? '',
@@ -37,7 +38,7 @@ export function currentNoRoom(snapshot: Snapshot): ActiveRollout['noRoom'] {
   const noRoom = isActive(rollout) ? rollout.noRoom : null;
   if (noRoom === null || now >= noRoom.until) return null;
   const owner = owners.find(({ name }) => name === noRoom.owner);
-  return owner !== undefined && cannotMakeRoom(snapshot, owner) ? noRoom : null;
+  return owner !== undefined && shouldReattach(snapshot, owner) ? noRoom : null;
 }
 
 /** When each pending successor has waited long enough. */
@@ -49,13 +50,16 @@ function findUnscheduled(snapshot: Snapshot): readonly TargetPod[] {
   const { owners, rollout } = snapshot;
   if (!isActive(rollout)) return [];
   return owners
-    .filter((owner) => owner.detached.length > 0 && cannotMakeRoom(snapshot, owner))
+    .filter((owner) => owner.detached.length > 0 && shouldReattach(snapshot, owner))
     .flatMap((owner) => findAwaitedSuccessors(snapshot, owner))
     .filter(({ pin }) => pin?.trouble?.isUnschedulable);
 }
 
-/** With several templates, the old ReplicaSet might delete a pod that goes back. */
-function cannotMakeRoom(snapshot: Snapshot, owner: Owner): boolean {
+/**
+ * No pod may stop to make room, and going back is safe. With several templates it is not: the old
+ * ReplicaSet might delete the pod.
+ */
+function shouldReattach(snapshot: Snapshot, owner: Owner): boolean {
   const hasOneTemplate = owner.templates.slice(1).every(({ hasPods }) => !hasPods);
   return hasOneTemplate && maxUnavailablePods(snapshot, owner) === 0;
 }

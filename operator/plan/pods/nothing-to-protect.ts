@@ -1,6 +1,9 @@
 /**
  * Waves exist to protect pods that serve on stable. This file finds where there is nothing to
  * protect: a workload has no pods, or its pods were failing before the change.
+ *
+ * The parameter `pods` has the pods of one workload. `facts.pods` and `situation.pods` have those
+ * of the whole policy.
  */
 
 import type { Millis } from '../../../lib/model/policy.ts';
@@ -23,6 +26,7 @@ const INSTALL_MS: Millis = 60_000;
 export function isScaledToZero({ situation }: View): boolean {
   const { pods, workloads } = situation;
   if (pods.length > 0 || workloads.length === 0) return false;
+  // If we cannot read a workload (`isUnseen`), its 0 is only a placeholder.
   return workloads.every(({ wanted, isUnseen }) => wanted === 0 && !isUnseen);
 }
 
@@ -44,9 +48,11 @@ function areMostFailing(facts: Facts, owner: Owner, pods: readonly TargetPod[]):
   // Our own canary is no evidence that stable fails. The detached pod that it replaces counts
   // instead.
   const isCanary = (pod: TargetPod) => isPinnedTo(pod, candidate) && !isPinnedTo(pod, stable);
+  const withoutCanary = pods.filter((pod) => !isCanary(pod));
   // Nor are the pods of earlier candidates, as long as some pod serves.
-  const judged = pods.some(isServing) ? pods.filter((pod) => mayRunStable(pod, facts)) : pods;
-  const others = judged.filter((pod) => !isCanary(pod));
+  const others = pods.some(isServing)
+    ? withoutCanary.filter((pod) => mayRunStable(pod, facts))
+    : withoutCanary;
   const failingDetached = owner.detached.length - owner.detachedReady;
   const failing = others.filter((pod) => isFailing(pod, facts)).length + failingDetached;
   const total = others.length + owner.detached.length;
@@ -72,6 +78,7 @@ function isStillInstalling(
   pods: readonly TargetPod[],
 ): boolean {
   const isNew = createdAt !== undefined && now < createdAt + INSTALL_MS;
+  // A new leader has seen no pod Ready, so the pod's own timestamps have to agree.
   const hasNotServed = (pod: TargetPod) => !wasEverReady(pod) && isYetToServe(pod);
   return isNew && pods.length > 1 && detached.length === 0 && pods.every(hasNotServed);
 }

@@ -68,13 +68,14 @@ export function freshPods(snapshot: Snapshot): readonly TargetPod[] {
   return [...new Map(oldestFirst.map((pod) => [pod.owner, pod])).values()];
 }
 
-/** A failing pod gets the change first, whenever it began to fail. */
+/** A failing pod gets the change first, unless it may be a standby, which the waves skip. */
 export function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
   const { rollout } = snapshot;
   if (pod.ready) return false;
   const wasUnhealthy = isActive(rollout) && rollout.unhealthy.includes(pod.name);
   if (isCrashing(pod) || wasUnhealthy) return true;
-  // Any other unready pod may be a standby, which the waves skip.
+  // A pod that lacks the template or the pin has to be replaced anyway, standby or not. A new pod
+  // that never started on stable has nothing to lose, and would block a workload without a surge.
   const failsFromItsStart = !reloadsInPlace(pod) && isLate(pod, rollout) && isYetToServe(pod);
   return (pod.isBehind === true || failsFromItsStart) && isFailing(pod, snapshot);
 }

@@ -36,11 +36,13 @@ export function findOtherCause(snapshot: Snapshot): Failure | null {
 function podsToCompare({ pods, now, stable, rollout }: Snapshot): readonly TargetPod[] {
   const startedAt = rollout.startedAt ?? 0;
   const healthyBefore = startedPods(pods).filter((pod) => !wasUnhealthyBefore(pod, startedAt));
+  // An only pod cannot show that a failure is shared.
   if (healthyBefore.length < 2) return [];
   const neverEdited = healthyBefore.filter(
     ({ running }) => running?.revision === stable && running.at < startedAt,
   );
   if (neverEdited.length > 0) return neverEdited;
+  // The edit may have damaged all pods for good. That is unlikely only if it has passed a wave.
   const hasPassedAWave = rollout.waves.some(({ passedAt }) => passedAt !== null);
   const hadTimeToRecover = healthyBefore
     .map((pod) => recoveryDeadline(pod, stable))

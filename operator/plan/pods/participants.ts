@@ -16,6 +16,7 @@ import { assignRoles } from './roles.ts';
 export function selectParticipants(snapshot: Snapshot): Snapshot {
   const { driver, rollout, releases, workloads, now } = snapshot;
   const hasUnhealthyPods = isActive(rollout) && rollout.unhealthy.length > 0;
+  // A shortcut for large fleets that reload. Lost pods need no role: `startedPods` leaves them out.
   const needsRoles = driver.replacesPods || releases.length > 0 || hasUnhealthyPods;
   if (!needsRoles) return snapshot;
 
@@ -30,6 +31,8 @@ export function selectParticipants(snapshot: Snapshot): Snapshot {
   const affected = pods.filter((pod) => releasing.has(pod.owner) || isAffected(snapshot, pod));
   // If the candidate changes nothing for any pod, they all take part, and are on it already.
   const participants = affected.length > 0 || open.length > 0 ? affected : pods;
+  // Placeholders are for the waves' own pods. A release counts its share from the replicas, and an
+  // unaffected workload has no share. Both stay in `owners`, since they may have detached pods.
   const leftOut = ownerNames(pods).difference(ownerNames(participants));
   const inWaves = owners.filter(({ name }) => !releasing.has(name) && !leftOut.has(name));
   return { ...snapshot, owners, pods: [...participants, ...missingPods(inWaves, now)] };
@@ -37,6 +40,7 @@ export function selectParticipants(snapshot: Snapshot): Snapshot {
 
 function hasPodsToReplace({ driver, rollout }: Snapshot, { templates, stuck }: Owner): boolean {
   if (!driver.replacesPods) return false;
+  // A workload that a person updates pod by pod, as with OnDelete, lists no templates.
   const hasPods = templates.length === 0 || templates.some((it) => it.hasPods);
   // A workload whose only pod is being replaced has none for a moment. Its next pod needs a slot.
   return hasPods || (isActive(rollout) && stuck === null);

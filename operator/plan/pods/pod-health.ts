@@ -10,6 +10,10 @@
  * | has a container that has exited  | yes      | yes         | yes          |
  *
  * Only a pod that is replaced has a `pin`, which records how its start went.
+ *
+ * `ready` is the planner's main question. For a pod that is replaced, it means Available: Ready for
+ * `minReadySeconds`. `pin.readyAt` is when that is reached, and null while the pod is not Ready.
+ * For a pod that reloads, it means that the app's containers are ready.
  */
 
 import type { Millis, Policy, TargetPod } from '../../../lib/model/situation.ts';
@@ -64,7 +68,8 @@ export function isDown(pod: TargetPod, { policy, now }: Pick<Snapshot, 'policy' 
 /** The pod fails in a way that other config may cure. */
 export function isFailing(pod: TargetPod, snapshot: Pick<Snapshot, 'policy' | 'now'>): boolean {
   const { pin, ready, endedAt, startedAt } = pod;
-  // An unready pod that reloads may be a standby, so only a crash loop counts.
+  // An unready pod that reloads may be a standby, so only a crash loop counts: a container is down
+  // now, and there was more than one start.
   if (reloadsInPlace(pod)) return !ready && endedAt.length > 0 && startedAt.length > 1;
   return isDown(pod, snapshot) && pin?.trouble?.cause !== 'outside';
 }

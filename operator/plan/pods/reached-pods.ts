@@ -24,7 +24,8 @@ export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): re
   const slotHolders = inWaves.filter((pod) => hasSlot(snapshot, pod));
   const takesAll =
     areAllPodsDown(snapshot) || (rollout.noWaves !== null && snapshot.driver.replacesPods);
-  // Nothing catches up with a restart later, so its last wave skips no pod.
+  // A skipped pod catches up with content later, but never with a pin. So the last wave of a
+  // restart takes every pod that `isBehind`.
   const isDue = (pod: TargetPod) =>
     pod.ready ||
     takesAll ||
@@ -34,6 +35,8 @@ export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): re
     (pod) => !hasSlot(snapshot, pod) && pod.link.kind === 'connected' && isDue(pod),
   );
   const next = pickNext(snapshot, slotHolders, eligible, waveSize(snapshot) - slotHolders.length);
+  // The pods of a release are judged with the wave, but have their own share: see
+  // releases/reach.ts.
   return [...order.filter(({ role }) => role === 'released'), ...slotHolders, ...next];
 }
 

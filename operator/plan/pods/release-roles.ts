@@ -13,6 +13,9 @@
  *
  * The columns differ because a Deployment can still create pods of its old template
  * (`keepsOldTemplate`). The other two create each pod from the newest one.
+ *
+ * `released` pods are judged as canaries, `stable` pods are sent to stable, and `ignored` pods are
+ * left alone. Without a role, the waves pick the pod, unless it is marked as `blocked`.
  */
 
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
@@ -66,6 +69,7 @@ function placeNewPod(snapshot: Snapshot, pod: TargetPod): TargetPod {
   const released: TargetPod = { ...countAs(pod, candidate), role: 'released' };
   if (runsCandidate(pod, snapshot)) return released;
 
+  // The pod's sidecar has not said which revision it has.
   const hasSilentSidecar = bootsFromSidecar(pod) && pod.pin?.on === null;
   // A sidecar that starts in this rollout gets the content of its template.
   const startsInRollout =
@@ -103,7 +107,8 @@ function placeInPassedRelease(
   // But a StatefulSet waits for an unready pod, which may need stable to start or to recover.
   const needsStable = pod.phase === 'booting' || isFailing(pod, snapshot);
   if (owner.kind === 'StatefulSet' && needsStable) return pod;
-  // During another rollout, the waves pick the pod as usual. But undone content returns at once.
+  // The pod is ignored wherever it would otherwise be sent to stable: between rollouts, and if it
+  // reloads content that was undone. In any other case the waves pick it as usual.
   const isUndone = snapshot.quarantined.some(
     (it) => it.revision === revision && it.reason === 'ReleaseUndone',
   );

@@ -68,6 +68,7 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
   const { policy, now, rollout } = snapshot;
   const { name, endedAt, unreadySince } = pod;
   const { revision, at: appliedAt } = running;
+  // The restarts that are done, and the containers that are still waiting for theirs.
   const restarts = [...restartsSince(pod, appliedAt - SECOND_MS), ...endedAt];
   const isInAllowedRestart = restarts.length > 0 && restarts.length <= policy.restarts;
   if (isInAllowedRestart) {
@@ -106,6 +107,7 @@ function failAfterTimeout(
 
 /** An app that boots starts after its files are in place: only a start after a reload is a restart. */
 function restartsSince({ startedAt, running }: TargetPod, since: Millis): readonly Millis[] {
+  // `Booted` and `Adopted` mean that the app has had these files from its start.
   const hasReloaded = running?.proof !== 'Booted' && running?.proof !== 'Adopted';
   return hasReloaded ? startedAt.filter((start) => start > since) : [];
 }

@@ -27,9 +27,11 @@ export function replacementBudget(
 ): number {
   const { policy, pods } = snapshot;
   const { name, wanted, missing, stranded = 0, surge, kind } = owner;
+  // A due pod may be within its `minReadySeconds`. It must not block its own replacement.
   const unready = pods.filter((pod) => pod.owner === name && !pod.ready && !due.includes(pod));
   // Without a surge, each replacement takes a serving pod away, so every unready pod counts.
   const tolerated = surge > 0 ? countTolerated(snapshot, owner, unready) : 0;
+  // With a surge, the replaced pod serves on, so it does not matter which others are about to go.
   const leaving = surge > 0 ? 0 : countLeaving(snapshot, owner);
   // `stranded` counts the pods of a DaemonSet on lost nodes.
   const downCount = missing + stranded + unready.length + leaving - tolerated;

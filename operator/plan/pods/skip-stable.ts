@@ -15,6 +15,7 @@ import { isOnSuperseded, returnsAtOnce, runsStable } from './pod-revision.ts';
 /** The pods that get no assignment for now. A pod on a failed revision is never among them. */
 export function podsThatSkipStable(view: View): readonly TargetPod[] {
   if (view.driver.replacesPods) return [];
+  // First the pods that would reload stable, and then those of them for which that is a risk.
   const serving = view.pods.filter(
     (pod) => pod.ready && (isOnSuperseded(pod, view) || isOldCanaryWithoutWaves(pod, view)),
   );
@@ -26,12 +27,18 @@ export function podsThatSkipStable(view: View): readonly TargetPod[] {
     .filter((pod) => !returnsAtOnce(pod, view));
 }
 
-/** The pod got the candidate, which then turned out to belong to a newer template. */
+/**
+ * An "old canary" got an edit, which then turned out to belong to a newer template. It runs the
+ * candidate, but its role says that it should be on stable.
+ */
 export function isOldCanary({ role, running }: TargetPod, { candidate }: View): boolean {
   return role === 'stable' && running?.revision === candidate;
 }
 
-/** Without waves, the new template does not need the slot of an old canary, so that may stay. */
+/**
+ * In waves, an old canary always goes back, to free its slot. Without waves it is like a
+ * superseded pod.
+ */
 function isOldCanaryWithoutWaves(pod: TargetPod, view: View): boolean {
   if (!isOldCanary(pod, view)) return false;
   return view.releases.some((it) => it.owner.name === pod.owner && isUnbounded(it, view.rollout));

@@ -46,8 +46,8 @@ export function findUnhealthy(view: View): readonly string[] {
   const { situation, rollout } = view;
   const pods = startedPods(situation.pods);
   if (!pods.some(({ ready }) => ready)) return [];
-  // A pod may fail because of the candidate that is superseded now. It counts only if it was failing
-  // before that one too. A pod without a pin never counts, because it may have read the edit.
+  // A pod may fail because of the candidate that is superseded now. It is listed only if it was
+  // failing before that one too. A pod without a pin is never listed: it may have read the edit.
   const excused = isActive(rollout) ? rollout.unhealthy : [];
   const readsLive = ({ pin }: TargetPod) => pin?.isPinned === false;
   const failing = pods

@@ -108,6 +108,7 @@ function isInRollout(record: ReleaseRecord, { name }: Template, rollout: Rollout
 
 /** The release's controller moves the pods at its own pace. */
 export function isUnbounded({ stage, noWaves, owner }: Release, rollout: Rollout): boolean {
+  // Flagger or Kruise drives the workload, or the policy leaves its templates to Kubernetes.
   const isNeverHeld = owner.ownPace === 'Driven' || owner.ownPace === 'Unbounded';
   if (stage === 'passed' || isNeverHeld) return true;
   const hasBegun = stage === 'open' && rollout.kind !== 'Pending';

@@ -54,6 +54,8 @@ export function needsRollout(facts: Facts, release: NewRelease, past: WorkloadPa
     case 'held':
       return OUR_FAULTS.includes(source.reason) ? 'no' : 'cannot tell yet';
     case 'present':
+      // This very template has had a rollout. `past.unfinished` may also be about the one before
+      // it.
       if (release.triedWith !== null) return needsAnotherRollout(source, facts, release);
       return needsFirstRollout(source, facts, release, past);
   }
@@ -77,11 +79,12 @@ function needsFirstRollout(
   const { policy, stable, now } = facts;
   if (isAwaitingEdit(release, now)) return 'cannot tell yet';
 
-  // A person may need a restart while the sources have a refused edit. Its pods start on stable.
+  // A person may run `kubectl rollout restart` while the sources have a refused edit. Its pods start on stable.
   // After a refused renewal, a restart asks for the new password, which may be valid by now.
   const hasRefusedEdit = isQuarantined(facts, source.revision) && !source.isRenewal;
   if (isRestart(release) && hasRefusedEdit) return 'no';
 
+  // These two need a rollout even where it can have no waves, as with the strategy Recreate.
   if (hasPendingEdit(source, stable, past.pods)) return 'yes';
   if (hasUnprovedSpec(release, past.unfinished)) return 'yes';
   const canGoInWaves = release.owner.ownPace === undefined;
@@ -113,9 +116,10 @@ function hasPendingEdit(
   stable: Revision | null,
   pods: readonly TargetPod[],
 ): boolean {
+  // An edit is waiting behind a renewal, and `revision` does not show it: see renewals.ts.
   if (hidesEdit) return true;
   if (revision === stable) return false;
-  // The edit may be of a source that only other workloads read.
+  // The edit may be of a source that only other workloads read. Then a pin fits both revisions.
   const isUnaffected = (pod: TargetPod) => isPinnedTo(pod, revision) && isPinnedTo(pod, stable);
   return pods.length === 0 || !pods.every(isUnaffected);
 }

@@ -45,7 +45,8 @@ export function allowedInRelease(snapshot: Snapshot, release: Release): number {
   // Pods that have not reported to a new leader may have the candidate.
   if (currentHold(snapshot) !== null || unreportedPods(snapshot).length > 0)
     return Math.min(reach, released.length);
-  // A wave that a person has promoted proves nothing, nor does one whose failures were forgiven.
+  // A wave that a person has promoted proves nothing, and gets no `passedAt`. If that promotion
+  // forgave failed pods, later waves prove nothing either.
   const isForgiven = isActive(rollout) && rollout.forgiven > 0;
   const hasWavePassed = !isForgiven && rollout.waves.some(({ passedAt }) => passedAt !== null);
   const isProved = hasWavePassed || released.some(wasEverReady);

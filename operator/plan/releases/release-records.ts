@@ -5,6 +5,10 @@
  *
  * Each reconcile computes a release's `stage` again. A record's `isPassed` remembers that the stage
  * has reached `passed`.
+ *
+ * A record's `revision` is the content with which the template was tried or let through. If the
+ * sources have another one while a passed template has no Ready pod, find-releases.ts takes the two
+ * for one release, and decides again.
  */
 
 import type { Progress, ReleaseRecord, Revision } from '../../../lib/model/situation.ts';
@@ -14,7 +18,10 @@ import type { Facts, Release, Snapshot } from '../snapshot.ts';
 /** Further workloads wait until the rollout has ended. A Reload has room for as many templates. */
 export const MAX_RELEASES = 50;
 
-/** The records of the present releases. One that has just passed is recorded with `revision`. */
+/**
+ * The records of the present releases. One that has just passed did so without a rollout, since
+ * succeed.ts records the others. `revision` is the sources' revision.
+ */
 export function refreshRecords(
   { state, releases }: Snapshot,
   revision: Revision,
@@ -49,11 +56,12 @@ export function recordOpened(
   const opened = releases.map((it) => toRecord(it, candidate.revision, number));
   const others = records.filter(({ owner }) => !opened.some((it) => it.owner === owner));
   const unfinished = others.filter(({ isPassed }) => !isPassed);
-  // A template that has passed is not decided again for this edit, even if the edit crashes its pods.
+  // This edit may crash all pods of a passed template. They must not look like one release then.
   const inSources = undone ?? candidate.revision;
   const passed = others
     .filter(({ isPassed }) => isPassed)
     .map((it) => ({ ...it, revision: inSources }));
+  // If there are too many, the passed ones are dropped: they hold nothing back.
   return [...unfinished, ...opened, ...passed].slice(0, MAX_RELEASES);
 }
 

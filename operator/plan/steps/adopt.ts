@@ -4,6 +4,8 @@
  * - The kubelet delivers the edit, because no pod of a generated policy has a working sidecar.
  *
  * A new policy adopts a target too: see first-stable.ts.
+ *
+ * A rollout that is running for such a change ends as a success.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
@@ -52,14 +54,14 @@ function runsLiveContent(view: View): boolean {
   const { workloads } = situation;
   if (!driver.replacesPods || workloads.length === 0) return false;
   const podsOf = byOwner(situation.pods);
-  const readsLive = ({ managed, pin }: TargetPod) =>
+  const startedOnLive = ({ managed, pin }: TargetPod) =>
     managed && pin?.isPinned === false && !pin.mayBeOlder;
   return workloads.every((owner) => {
     const newPods = podsOf(owner).filter(({ template }) => template === owner.templates[0]?.name);
     const hasOldPods = newPods.length < podsOf(owner).length;
     const canStillBeHeld = hasOldPods && releases.some((it) => it.owner.name === owner.name);
     const isHealthy = newPods.some(isServing) && !newPods.some((pod) => isFailing(pod, view));
-    return isHealthy && newPods.every(readsLive) && !canStillBeHeld;
+    return isHealthy && newPods.every(startedOnLive) && !canStillBeHeld;
   });
 }
 
@@ -79,6 +81,8 @@ export function adoptLiveEdit(view: View): State | null {
   if (needsNewPods && !hasCandidate(view)) return null;
 
   const adopted = adopt(view, live, 'AdoptedLive');
+  // A rollout cannot reach these pods, so it ends. If the sources have moved on from its candidate,
+  // the next reconcile adopts them.
   if (hasCandidate(view)) return { ...succeed(view), reasons: adopted.reasons };
   // A template may follow, and its pods would have the sidecar.
   const mayAdopt = live !== stable && rollout.kind === 'Idle' && holdForPair(view) === null;

@@ -48,6 +48,7 @@ export function renewalRetryAt(view: View): Millis | null {
  */
 function mayRescue(view: View, { revision, reason, isFinal }: Quarantined): boolean {
   const { rollout, stable } = view;
+  // No rescue follows another one. Nor does one follow a second try, whose failure `isFinal`.
   const hasHadItsTry = causeOf(rollout).wasRefused;
   if (hasHadItsTry || revision === stable || waitingReleases(view).length > 0) return false;
   return isHealthFailure(reason) && !isFinal && isStableDown(view);
@@ -58,7 +59,8 @@ export function hasOtherTemplate(snapshot: Snapshot, failure: Quarantined): bool
   const { revision, reason } = failure;
   const untried = waitingReleases(snapshot).filter(({ triedWith }) => triedWith !== revision);
   if (untried.length === 0) return false;
-  // A refused password may be valid by now, so any new template asks for it again.
+  // A refused password may be valid by now, so a template that never had a rollout asks for it
+  // again.
   if (isRenewal(snapshot))
     return untried.some((it) => it.triedWith === null && rollsOutWith(snapshot, revision, it));
   // The content of a release that was undone has not failed.

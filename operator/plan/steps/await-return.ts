@@ -24,8 +24,9 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
   const deadline = earliest(answers.map((it) => (it.kind === 'awaited' ? it.until : null)));
   const isWaiting = awaited.length > 0 || describeDepartedOffStable(view, stable).length > 0;
 
-  // The rollback may never end if its wait has no deadline, or if another policy has taken all pods
-  // over. A fault of the sources is then the more useful thing to report.
+  // A fault of the sources is reported in place of a wait without a deadline. It also keeps the
+  // rollback open if no pod is left, because another policy may have taken them before they were
+  // back.
   const isOpenEnded = isWaiting ? deadline === null : pods.length === 0;
   if (source.kind === 'held' && isOpenEnded)
     return withReasons(state, [{ reason: source.reason, text: source.message }]);
@@ -67,6 +68,7 @@ function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
   if (isBack || isLeftToController(view, pod)) return false;
   switch (link.kind) {
     case 'connected':
+      // A pod that only lags behind since an earlier rollout is no part of this rollback.
       return returnsAtOnce(pod, view) || isRefusing;
     case 'away':
       return asked !== null || (running?.at ?? 0) >= (view.rollout.startedAt ?? 0);

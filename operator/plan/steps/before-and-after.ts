@@ -40,9 +40,11 @@ export function planRecheck(snapshot: Snapshot): Measure | null {
     rollout: rollout.number,
     wave: rollout.wave,
     since,
+    // The gate compares its `canary` with the baseline, so the pods on stable take that part here.
     candidate: stable,
     canary: controlPods(snapshot),
     control: [],
+    // No other gate is measured.
     resting: policy.gates.filter(({ kind }) => kind !== 'errors').map(({ name }) => name),
     isAfterRollback: true,
   };
@@ -53,6 +55,7 @@ export function findPersistingFailure(snapshot: Snapshot): Failure | null {
   const { measured, rollout } = snapshot;
   if (measured?.rollout !== rollout.number || measured.since !== returnedAt(snapshot)) return null;
   const last = lastComparison(measured.measurements.get(findErrorsGate(snapshot) ?? '') ?? []);
+  // Only pods that are certainly still worse than the baseline clear the change.
   if (last?.state !== 'certain') return null;
   return { reason: 'Undecided', message: `the rollback did not help: ${last.message}` };
 }
@@ -75,6 +78,7 @@ function returnedAt(snapshot: Snapshot): Millis | null {
 function findDoubtfulFailure(snapshot: Snapshot) {
   const failure = lastFailure(snapshot);
   if (failure === undefined || causeOf(snapshot.rollout).isLastTry) return undefined;
+  // `Undecided` needs no further check, but its second try needs the same baseline.
   const isDoubtful = failure.reason === 'WorseThanBefore' || failure.reason === 'Undecided';
   return isDoubtful && snapshot.now < failure.at + FORGET_MS ? failure : undefined;
 }

@@ -45,7 +45,7 @@ function reportPendingRevision(view: View, revision: Revision): StepResult {
   if (failed !== undefined) return reportFailure(view, failed);
 
   const hold = holdBeforeStart(view);
-  // The first stable target is chosen when the sidecars have said what they run: see first-stable.ts.
+  // Without a hold, only missing reports can delay the first stable target: see first-stable.ts.
   const awaitsFirstReports = stable === null && (hold === null || unreportedPods(view).length > 0);
   if (awaitsFirstReports)
     return withReasons(state, [{ reason: 'AwaitingReports' }], reportsDeadline(view));
@@ -108,7 +108,8 @@ function reportOnStable(view: View, stable: Revision): StepResult {
     return withReasons(state, [
       { reason: 'PodRefused', revision: stable, text: sentence(refusals) },
     ]);
-  // No pod is managed, so the kubelets deliver every edit to all pods at once.
+  // No pod is managed, so the kubelets deliver every edit to all pods at once. A generated policy
+  // expects that of pods that are older than the label (`readsLive`), and adopts such edits.
   if (areAllUnmanaged(pods) && !pods.every(({ readsLive }) => readsLive))
     return withReasons(state, [{ reason: 'Unmanaged' }]);
   const isBehind = started.some(({ running }) => running !== null && running.revision !== stable);

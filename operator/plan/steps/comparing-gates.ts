@@ -11,6 +11,9 @@
  *
  * A suspect canary may only be warming up. So where possible it is rolled back, and the edit gets a
  * "second try" next to that pod, which is then warming up too.
+ *
+ * `rising`, `suspect` and `certain` are growing degrees of evidence that the canary has more
+ * errors. A comparison `isAgainstBefore` if no pod is left on stable: see before-and-after.ts.
  */
 
 import type {
@@ -113,6 +116,7 @@ function gathersEvidenceUntil(
   if (state !== 'suspect') return null;
   // A second try tells a warm-up apart only if it reads a pod on stable. Otherwise time has to tell.
   const readsStablePods = !isScraped && !isAgainstBefore;
+  // This is the second try, or one will follow.
   const usesSecondTry = causeOf(view.rollout).comparesFreshPods || hasSecondTry(view);
   return usesSecondTry && readsStablePods ? null : since + longestComparisonMs(view);
 }
@@ -126,6 +130,7 @@ export function reasonOfFailedGates(
   failed: readonly GateVerdict[],
 ): 'WorseThanBefore' | 'Suspected' | 'GateFailed' {
   if (failed.every(({ isAgainstBefore }) => isAgainstBefore)) return 'WorseThanBefore';
+  // Even a certain difference may be a warm-up, so each failure of the gate `errors` counts.
   const isSuspicion = failed.every(({ gate }) =>
     view.policy.gates.some(({ kind, name }) => name === gate && kind === 'errors'),
   );

@@ -42,6 +42,7 @@ function awaitRecovery(view: ActiveView, latest: Failure): StepResult {
   const { rollout, candidate, now, situation } = view;
   const isOfGate = latest.reason === 'GateFailed' || latest.reason === 'WorseThanBefore';
   // A gate's counts change in each round. The first message stays, so that there is only one Event.
+  // It comes from the status, because wave.ts has cleared `rollout.failed` for the new verdict.
   const first = situation.progress?.failed;
   const failure = isOfGate && first?.reason === latest.reason ? first : latest;
   // Pods that recover have to bake again. But a gate is measured only during a bake.
@@ -80,6 +81,7 @@ export function missDeadline(view: ActiveView, { until, reasons }: Wait): StepRe
     waitsFor: sayNoWayBack(candidate, failure),
     until,
   });
+  // `Held` would stop the deadline, and the next reconcile would forget that it was missed.
   return { state: { ...state, rollout: { ...rollout, pace: 'Overdue' } }, wakeAt };
 }
 

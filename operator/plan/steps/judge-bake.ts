@@ -28,7 +28,8 @@ export function judgeBake(
   } as const;
   if (now < endsAt) return { ...wait, until: endsAt };
 
-  // Gates are measured only during a bake, so even a bake of 0 s has to begin.
+  // Gates are measured only during a bake, so even a bake of 0 s has to begin. The gate `errors` is
+  // left out, because it has no result in so short a time.
   const needsMeasurement =
     !isPromoted(rollout) && policy.gates.some(({ kind }) => kind !== 'errors');
   if (needsMeasurement && rollout.kind !== 'Baking') return { ...wait, until: now };

@@ -66,6 +66,7 @@ function hasTooManyFailures({ policy, pods, rollout, answers }: ActiveView): boo
   const allowed = allowedFailures(policy.maxFailures, startedPods(pods).length) + rollout.forgiven;
   // `maxFailures` may allow all pods of a small wave to fail. But then the wave proves nothing.
   const haveAllFailed = failures > 0 && failures === answers.length;
+  // Forgiven pods let the next wave open. But a target on which no pod works never becomes stable.
   const isForgiven = failures <= rollout.forgiven && !isLastWave(rollout);
   return failures > allowed || (haveAllFailed && !isForgiven);
 }
@@ -77,6 +78,7 @@ function hasTooManyFailures({ policy, pods, rollout, answers }: ActiveView): boo
 function findEvicted(view: ActiveView): Failure | null {
   const { departed, rollout, candidate } = view;
   const { canaries, startedAt, forgiven } = rollout;
+  // A restart keeps the content, which therefore cannot be the cause.
   if (currentRestart(rollout) !== null) return null;
   const startedOnCandidate = (pod: DepartedPod) =>
     departsWithCandidate(pod, view) && isSince(pod.bornAt, startedAt ?? 0);

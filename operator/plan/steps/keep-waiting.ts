@@ -19,7 +19,8 @@ export function keepWaiting(
   const hold = currentHold(view);
   const next = queuedRevision(view, hold);
   const reasons = joinReasons(hold?.reasons, waitsFor, next?.reasons);
-  // A short hold hides what the rollout was waiting for, so it does not mean that the rollout moves.
+  // A hold with the phase Progressing, such as the 2 s before the next revision, replaces the
+  // reason for which the rollout stood still. The rollout does not move because of that.
   const staysHeld = view.rollout.pace === 'Held' && hold !== null;
   const pace = isHeldBy(reasons) || staysHeld ? 'Held' : 'Moving';
   return {

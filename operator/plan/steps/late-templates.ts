@@ -8,6 +8,9 @@
  * | comes in the first wave, or keeps the pod spec | takes it in, and begins its bake again    |
  * | brings a new pod spec in a later wave          | begins again with it, at the first wave   |
  * | comes during an undo                           | ends first, unless the template blocks it |
+ *
+ * The rollout also begins again if it has failed, or if the template changes whether it is a
+ * revert.
  */
 
 import { openedWaves } from '../../../lib/model/progress.ts';
@@ -29,6 +32,7 @@ import { succeed } from './succeed.ts';
 /** Templates came after their content. They join the rollout, or it begins again with them. */
 export function addTemplates(view: ActiveView): State | null {
   const { state, rollout, candidate, releases } = view;
+  // A template for which the status has no room waits for the next rollout.
   const fitsInStatus = ({ owner }: Release) =>
     state.releases.length < MAX_RELEASES || state.releases.some((it) => it.owner === owner.name);
   const added = waitingReleases(view).filter(
@@ -54,7 +58,8 @@ function mayJoin(view: ActiveView, added: readonly Release[]): boolean {
   // Waves that have passed prove nothing about another pod spec.
   const areWavesStillValid =
     openedWaves(rollout) <= 1 || added.every(({ isSameSpec }) => isSameSpec);
-  // The templates may turn an edit into a revert, or a revert into a new target.
+  // `wasStable` looks at the newest templates, which include the added ones. They may turn an edit
+  // into a revert, or a revert into a new target.
   const keepsDirection = wasStable(view, candidate) === (rollout.noWaves === 'GoingBack');
   return areWavesStillValid && keepsDirection && rollout.failed === null;
 }
@@ -67,7 +72,8 @@ export function followTemplateInUndo(view: ActiveView, live: Revision): State | 
   const blocking = blockingReleases(view);
   if (blocking.length === 0) return null;
   const failure = view.quarantined.find(({ revision }) => revision === live);
-  // Content that has not failed enters the quarantine only when the undo ends.
+  // If the undone content has failed, only another pod spec is worth a try. If not, the template
+  // must be newer than the undo, or it is just what the person has undone.
   const cameAfterUndo = ({ template }: Release) => template.since > (view.rollout.startedAt ?? 0);
   const deservesTry =
     failure === undefined ? blocking.some(cameAfterUndo) : hasOtherTemplate(view, failure);

@@ -49,6 +49,7 @@ function hadOwnBake(view: View): boolean {
   if (rollout.wave === 0) return true;
   const wasMeasured = policy.gates.some(({ name }) => measurementsOf(view, name).length > 0);
   const openedAt = rollout.waves.at(-1)?.openedAt ?? 0;
+  // A wave that stays open for long enough gets results of its own, even in a continued bake.
   const continuesBake =
     (bakingSince(rollout) ?? now) < openedAt && now < openedAt + MIN_JUDGED_BAKE_MS;
   return wasMeasured && !continuesBake;
@@ -59,6 +60,7 @@ function isDryRun(gate: Gate): boolean {
 }
 
 function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[]): GateVerdict {
+  // This gate is on by default, so it must never pause an app that it cannot measure.
   if (gate.kind === 'errors') return judgeComparison(view, gate, measurements);
   const needsStablePods = gate.kind === 'values' && gate.comparesControl;
   if (needsStablePods && controlPods(view).length === 0)
@@ -74,6 +76,7 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
     );
   if (last.kind === 'unknown')
     return verdictOf(gate, last.mistake ? 'pause' : 'unknown', last.message);
+  // A metrics gate may compare error rates, too.
   if (last.kind === 'compared') return judgeComparison(view, gate, measurements);
 
   return judgeFaults(view, gate, measurements, last);

@@ -1,6 +1,8 @@
 /**
  * Begins and ends restarts: rollouts that replace pods although the target stays the same.
  * `mode: Pin` asks for one to pin all pods, and `mode: Leave` to remove our pins and sidecars.
+ *
+ * The cause Repin restores pins after a cold start: see repin.ts.
  */
 
 import { CAUSES, currentRestart, type Restart } from '../causes.ts';

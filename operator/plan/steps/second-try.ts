@@ -40,8 +40,8 @@ export function reconsiderFailure(snapshot: Snapshot): State | null {
 export function secondTryAt(snapshot: Snapshot): Millis | null {
   const since = healthySince(snapshot);
   if (since === null) return null;
-  // The second canary is compared with the pod that went back, so the two must be of about the same
-  // age.
+  // The gate `errors` may have mistaken a warm-up for a fault. The second canary is compared with
+  // the first, which is now warming up on stable. So this try begins at once.
   if (snapshot.quarantined.at(-1)?.reason === 'Suspected') return since;
   return since + Math.max(UNREADY_MS, snapshot.policy.waves[0]?.bakeMs ?? 0);
 }

@@ -62,8 +62,8 @@ export function startRollout(view: View, state: State, start: Start): State {
   const taken = takesTemplates ? unfinished.filter((it) => rollsOutWith(view, revision, it)) : [];
   const heldBack = unfinished.filter((it) => !taken.includes(it));
   const rollout = createRollout(view, start, heldBack);
-  // The revision leaves the quarantine for this try. But its entry may stand for a template that failed
-  // with it. If this rollout does not take that template, the entry has to stay.
+  // The revision leaves the quarantine for this try. But its entry may stand for a template that
+  // failed with it. So it stays during an undo or a restart, which take no templates.
   const isTriedAgain = (it: Quarantined) => takesTemplates && it.revision === revision;
   const pending = createView(view.situation, {
     ...state,
@@ -98,7 +98,7 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
     heard: [],
     uncured: [],
     unhealthy: findUnhealthy(view),
-    // Without replicas a rollout passes at once, unless its content has failed before.
+    // Without replicas a rollout passes at once. But a last try has to prove itself on a pod.
     isAtZero: isScaledToZero(view) && !causeOf(start).isLastTry,
   };
 }
@@ -110,6 +110,7 @@ function whyNoWaves(view: View, start: Start, heldBack: readonly Release[]): NoW
   if (restart !== null || wasRefused) return null;
   if (skipsWaves === 'always') return 'GoingBack';
   if (skipsWaves === 'ifStableBefore' && wasStable(view, revision, heldBack)) return 'GoingBack';
+  // With `together: true`, pods must not differ in that source, as with a key that they share.
   const isOfSources = source.kind === 'present' && source.revision === revision;
   if (isOfSources && source.isTogether) return 'Together';
   return hasNeverServed(view) ? 'NeverReady' : null;

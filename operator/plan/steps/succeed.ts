@@ -19,8 +19,8 @@ export function succeed(view: ActiveView): State {
   const { state, rollout, candidate, stable, now } = view;
   const isSameContent = candidate === stable;
   const since = isSameContent ? (state.stable?.since ?? null) : now;
-  // A passed template is recorded with the revision that the sources have, or that would look like a
-  // new edit for it. After an undo, the sources still have what was undone.
+  // A record has the sources' revision, so that a later edit can be recognized. After an undo, that
+  // is the revision that was undone.
   const inSources = rollout.undone ?? candidate;
   const passed = { revision: inSources, isPassed: true };
   // Stable's content is in quarantine only if a template has failed with it. With other content as
@@ -51,6 +51,7 @@ function historyAfterSuccess(view: ActiveView): State['earlier'] {
   return historyAfterAdvance(view, candidate, moved);
 }
 
+/** A machine has renewed a source, alone or together with an edit. */
 function hasNewSecret(source: Source): boolean {
   return (
     source.kind === 'present' && (source.isRenewal === true || source.includesRenewal === true)

@@ -36,6 +36,7 @@ export function followDuringRollout(view: ActiveView, live: Revision): State | n
   // The rollout is an undo, and the sources still have what it undoes.
   if (live === rollout.undone) return followTemplateInUndo(view, live);
   if (live !== candidate) return followNewerEdit(view, live);
+  // A new policy has lost all its pods, and the next ones need something to start on.
   if (stable === null && startedPods(pods).length === 0) return adoptCandidate(view);
   return addTemplates(view);
 }
@@ -43,7 +44,8 @@ export function followDuringRollout(view: ActiveView, live: Revision): State | n
 /** The rollout was only for a template, which is no longer wanted. */
 function isTemplateWithdrawn(view: ActiveView): boolean {
   const { candidate, stable, releases } = view;
-  // Our template stays `open` until the rollout ends. One that has `passed` must have replaced it.
+  // While the workload has our template, its release is `open`. So it has left that template if
+  // there is no release, or only one that needed no rollout.
   const hasNoTemplateLeft = releases.every(({ stage }) => stage === 'passed');
   if (followsRolloutUndo(view)) return hasNoTemplateLeft || hasWorkloadMovedOn(view);
   const isTemplateAlone = candidate === stable;
@@ -72,6 +74,7 @@ function followNewerEdit(view: ActiveView, revision: Revision): State | null {
   const waitsForFinish = finishesFirst(view) && failed === null && causeOf(start).waitsForFinish;
   if (waitsForFinish || holdBeforeStart(view) !== null) return null;
 
+  // A rollout that has failed never succeeds early, so neither case has a failure to keep.
   if (isRolledOutByKubernetes(view)) {
     // The success and the next start are one step. Between two steps, the controller would make
     // pods of the next template on stable.

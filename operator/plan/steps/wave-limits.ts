@@ -1,6 +1,8 @@
 /**
- * A wave without a verdict cannot wait for ever. It has a deadline, and a limited number of
- * canaries.
+ * A wave without a verdict cannot wait for ever. It has a deadline.
+ *
+ * A wave of up to three pods also has a limited number of canaries. For example, if the only canary
+ * is deleted three times before its bake ends, no fourth pod gets the candidate.
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
@@ -28,17 +30,22 @@ const MAX_RECORDED_REACH = 3;
 export function recordCanaries(view: ActiveView): readonly Uid[] {
   const { rollout, reached } = view;
   const { canaries, failed, kind } = rollout;
-  const isInDoubt = failed !== null || kind === 'Comparing';
-  if (reached.length > MAX_RECORDED_REACH || isInDoubt || currentRestart(rollout)) return canaries;
+  // After a failure, a person or a trial deletes pods on purpose. A restart risks no new content.
+  const expectsDeletions =
+    failed !== null || kind === 'Comparing' || currentRestart(rollout) !== null;
+  if (reached.length > MAX_RECORDED_REACH || expectsDeletions) return canaries;
   const present = reached.filter((pod) => runsCandidate(pod, view)).map(({ uid }) => uid);
-  // Each slot has its lost pods, and the present one.
+  // Each slot has the pods that are gone, and the present one.
   const maxRecorded = (PODS_PER_SLOT + 1) * MAX_RECORDED_REACH;
   // A pod that no node takes has risked nothing.
   const pending = reached.filter(({ pin }) => pin?.trouble?.isUnschedulable).map(({ uid }) => uid);
   return [...new Set([...canaries, ...present]).difference(new Set(pending))].slice(-maxRecorded);
 }
 
-/** The failure of a wave that has lost too many canaries, or null. */
+/**
+ * The failure of a wave in which too many recorded canaries are gone, or null. The last wave
+ * has no such limit, because every pod gets the candidate there anyway.
+ */
 export function judgeLostCanaries({
   rollout,
   candidate,

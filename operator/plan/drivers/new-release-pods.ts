@@ -1,0 +1,57 @@
+/**
+ * Decides which revision a new pod starts on during a release. Pods of old templates start on stable.
+ * A pod of the new template starts on the candidate if the wave has room for it.
+ *
+ * Each pod is decided once: by the webhook if it gets a pin, or else when its sidecar asks for its
+ * first files. The webhook asks before the pod exists, and the sidecar afterwards, so they count
+ * differently.
+ *
+ * A Deployment (`keepsOldTemplate`) creates only as many new pods as its bounds allow. A StatefulSet or
+ * DaemonSet creates every pod from the new template, also after a drain.
+ */
+
+import type { Restarts } from '../../../lib/model/situation.ts';
+import { isUnbounded } from '../releases/find-releases.ts';
+import { allowedInRelease, releasedPods } from '../releases/reach.ts';
+import type { Release, View } from '../snapshot.ts';
+import { currentHold } from '../steps/holds.ts';
+
+/** In an open release, all templates start on stable, except a new one that may have more pods. */
+export function startsOnByTemplate(view: View): Restarts['startsOn'] {
+  const startsOn = new Map<string, 'candidate' | 'stable'>();
+  for (const release of view.releases.filter(({ stage }) => stage === 'open'))
+    for (const template of release.owner.templates) {
+      const getsCandidate = template === release.template && shouldPinToCandidate(view, release);
+      startsOn.set(template.name, getsCandidate ? 'candidate' : 'stable');
+    }
+  return startsOn;
+}
+
+/** For the next pod of the new template, which the webhook is about to pin. */
+function shouldPinToCandidate(view: View, release: Release): boolean {
+  if (view.rollout.kind === 'Pending') return false;
+  // The bound of a ReplicaSet has limited its pods before they are made.
+  if (release.driver.keepsOldTemplate || mustHaveCandidate(view, release)) return true;
+  // All missing pods may be made before the next reconcile, so the wave needs room for each.
+  const coming = Math.max(1, release.owner.missing);
+  return releasedPods(view, release).length + coming <= allowedInRelease(view, release);
+}
+
+/**
+ * For a pod of the new template that exists already, and whose sidecar is waiting for its first
+ * files.
+ */
+export function bootsOnCandidate(view: View, release: Release): boolean {
+  if (release.stage !== 'open' || view.rollout.kind === 'Pending') return false;
+  if (mustHaveCandidate(view, release)) return true;
+  // During a hold, no further pod may get the candidate. A Deployment's bounds already ensure that.
+  if (!release.driver.keepsOldTemplate && currentHold(view) !== null) return false;
+  // The pod is one of the released pods already.
+  return releasedPods(view, release).length <= allowedInRelease(view, release);
+}
+
+function mustHaveCandidate({ rollout }: View, release: Release): boolean {
+  // Kubernetes gives each new pod the new spec, and a new spec never gets older content.
+  const isForcedOnNewSpec = !release.driver.keepsOldTemplate && !release.isSameSpec;
+  return isForcedOnNewSpec || isUnbounded(release, rollout);
+}
