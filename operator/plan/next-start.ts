@@ -13,9 +13,7 @@ import { currentRestart } from './causes.ts';
 import { hasLostReadiness, isCrashing } from './pods/pod-health.ts';
 import { runsCandidate } from './pods/pod-revision.ts';
 import { reloadsInPlace } from './pods/state.ts';
-import { isActive } from './rollout.ts';
 import type { ActiveSnapshot, Facts, Snapshot } from './snapshot.ts';
-import { currentHold } from './steps/holds.ts';
 
 /** Edits reach only new pods. */
 export function isNextStart({ harm, driver, isLeaving }: Facts): boolean {
@@ -46,18 +44,4 @@ export function awaitsPerson(snapshot: Snapshot, pod: TargetPod): boolean {
   if (!reloadsInPlace(pod)) return !hasLostReadiness(pod);
   const wasUnreadyBeforeReload = (pod.unreadySince ?? 0) <= (pod.running?.at ?? 0);
   return wasUnreadyBeforeReload;
-}
-
-/** Whether a pod that starts now gets the candidate, whatever the wave. */
-export function doAllStartOnCandidate(snapshot: Snapshot): boolean {
-  const { harm, rollout, releases, workloads, pods } = snapshot;
-  // An only pod is the canary anyway. It may be unable to start on stable.
-  const isOnlyPodStarting =
-    workloads[0]?.wanted === 1 && pods.length === 1 && pods[0]?.phase === 'booting';
-  const isOpen = isActive(rollout) && rollout.kind !== 'Pending';
-  // In a release, the content belongs to the template.
-  const isBareEdit = releases.every(({ stage }) => stage === 'passed');
-  const isNeverReplaced = harm !== undefined;
-  if (!isNeverReplaced && !isOnlyPodStarting) return false;
-  return isOpen && isBareEdit && currentHold(snapshot) === null;
 }

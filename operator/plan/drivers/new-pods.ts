@@ -17,7 +17,7 @@ import { hasSlot } from '../pods/reached-pods.ts';
 import { isInWaves, servingDetached } from '../pods/state.ts';
 import { waveSize } from '../pods/waves.ts';
 import { isActive } from '../rollout.ts';
-import type { View } from '../snapshot.ts';
+import type { Snapshot, View } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 
 /**
@@ -70,4 +70,18 @@ function countDetachedCanaries(view: View): number {
   if (isLastWave(rollout)) return 0;
   const detached = owners.flatMap((owner) => servingDetached(view, owner));
   return detached.filter((pod) => departsWithCandidate(pod, view)).length;
+}
+
+/** Whether a pod that starts now gets the candidate, whatever the wave: see next-start.ts. */
+export function doAllStartOnCandidate(snapshot: Snapshot): boolean {
+  const { harm, rollout, releases, workloads, pods } = snapshot;
+  // An only pod is the canary anyway. It may be unable to start on stable.
+  const isOnlyPodStarting =
+    workloads[0]?.wanted === 1 && pods.length === 1 && pods[0]?.phase === 'booting';
+  const isOpen = isActive(rollout) && rollout.kind !== 'Pending';
+  // In a release, the content belongs to the template.
+  const isBareEdit = releases.every(({ stage }) => stage === 'passed');
+  const isNeverReplaced = harm !== undefined;
+  if (!isNeverReplaced && !isOnlyPodStarting) return false;
+  return isOpen && isBareEdit && currentHold(snapshot) === null;
 }

@@ -5,8 +5,13 @@
  * the candidate (see new-pods.ts).
  */
 
-import type { Assignment, Millis, Restarts, TargetPod } from '../../../lib/model/situation.ts';
-import { doAllStartOnCandidate } from '../next-start.ts';
+import type {
+  Assignment,
+  Millis,
+  Replacement,
+  Restarts,
+  TargetPod,
+} from '../../../lib/model/situation.ts';
 import { endDetachedPods } from '../pods/detached.ts';
 import { limitReplacements } from '../pods/limits.ts';
 import { deleteLostPods } from '../pods/lost.ts';
@@ -20,7 +25,7 @@ import type { Driver, Snapshot, View } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 import { findRollingUpdates, withoutBusyWorkloads } from './busy-workloads.ts';
 import { findShielded, judgeDeletions } from './judge-deletions.ts';
-import { slotsLeft } from './new-pods.ts';
+import { doAllStartOnCandidate, slotsLeft } from './new-pods.ts';
 import { startsOnByTemplate } from './new-release-pods.ts';
 import { replaceForReleases } from './release.ts';
 import { harmedUnpinnedPod, podToTestWebhook } from './replace-unpinned.ts';
@@ -36,6 +41,8 @@ const SETTLE_MS: Millis = 10_000;
  * replaced once more.
  */
 const WEBHOOK_LAG_MS: Millis = 2_000;
+/** As many as there can be missing pods. */
+const SLOTS_FOR_ALL = MAX_MISSING;
 
 /** The controller of a StatefulSet or DaemonSet creates each successor from the newest template. */
 export const replaceDriver: Driver = {
@@ -49,39 +56,41 @@ export const replaceDriver: Driver = {
   wakeTimes: replacementTimes,
 };
 
-/**
- * Plans the replacements that bring every pod to its assigned revision, and to its new template.
- */
+/** Plans the replacements that bring every pod to its assigned revision, and to its new template. */
 function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
-  const idle = {
-    slots: 0,
+  const hasBegun = view.now >= replacementsBeginAt(view);
+  // `view.driver` is the driver for content. If pods reload it, only a new template replaces them.
+  const slots = hasBegun && view.driver.replacesPods ? slotsLeft(view) : 0;
+  return {
+    slots: slotsToOffer(view, slots),
     startsOn: startsOnByTemplate(view),
-    replace: [],
+    replace: hasBegun ? chooseReplacements(view, assignments, slots) : [],
     ...endDetachedPods(view),
   };
-  // Where every new pod starts on the candidate (see next-start.ts), slots are unlimited, whatever
-  // the wave says below. Everywhere else this is 0.
-  const slotsForAll = doAllStartOnCandidate(view) ? MAX_MISSING : 0;
-  if (view.now < replacementsBeginAt(view)) return { ...idle, slots: slotsForAll };
+}
+
+/** The offered slots alone limit a wave: a successor that gets none starts on stable. */
+function slotsToOffer(view: View, slots: number): number {
+  if (view.driver.replacesPods && doAllStartOnCandidate(view)) return SLOTS_FOR_ALL;
+  // Each missing pod may still have a slot from the previous leader, so there must be enough for all.
+  const isLeaderNew = view.now < view.leaderSince + SETTLE_MS;
+  return isLeaderNew && countMissing(view) > slots ? 0 : slots;
+}
+
+function chooseReplacements(
+  view: View,
+  assignments: readonly Assignment[],
+  slots: number,
+): readonly Replacement[] {
   const forReleases = replaceForReleases(view);
   const lost = currentHold(view) === null ? deleteLostPods(view) : [];
-  // `view.driver` is the driver for content. If pods reload it, only a new template replaces them.
-  if (!view.driver.replacesPods) return { ...idle, replace: [...lost, ...forReleases] };
+  if (!view.driver.replacesPods) return [...lost, ...forReleases];
 
-  const slots = slotsLeft(view);
-  // Pods that are yet to be made take slots, too. With 3 slots and 1 missing pod, 2 pods are due.
-  const missing = countMissing(view);
-  const due = podsToReplace(view, assignments, Math.max(0, slots - missing - lost.length));
-  const mayOfferSlots = isSettled(view) || missing <= slots;
-  return {
-    ...idle,
-    slots: mayOfferSlots ? Math.max(slotsForAll, slots) : slotsForAll,
-    replace: [
-      ...lost,
-      ...forReleases,
-      ...limitReplacements(view, withoutBusyWorkloads(view, due, forReleases)),
-    ],
-  };
+  // Pods that are coming anyway take slots, too. With 3 slots and 1 missing pod, 2 pods are due.
+  const coming = countMissing(view) + lost.length;
+  const due = podsToReplace(view, assignments, Math.max(0, slots - coming));
+  const forContent = limitReplacements(view, withoutBusyWorkloads(view, due, forReleases));
+  return [...lost, ...forReleases, ...forContent];
 }
 
 /** All pods that are due for other content, the most urgent one first. */
@@ -125,14 +134,6 @@ function replacementsBeginAt(snapshot: Snapshot): Millis {
   const settledAt = isCaughtUp && !haveSidecars ? leaderSince : leaderSince + SETTLE_MS;
   if (!isLeaving) return settledAt;
   return Math.max(settledAt, (rollout.startedAt ?? 0) + WEBHOOK_LAG_MS);
-}
-
-/**
- * Before this time, each missing pod may have a slot from the previous leader. Slots are then
- * offered only if the wave has enough for all missing pods.
- */
-function isSettled({ leaderSince, now }: View): boolean {
-  return now >= leaderSince + SETTLE_MS;
 }
 
 /** The times at which a pod may become replaceable without an event. */

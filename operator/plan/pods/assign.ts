@@ -6,7 +6,7 @@
  */
 
 import type { Assignment, TargetPod } from '../../../lib/model/situation.ts';
-import { doAllStartOnCandidate } from '../next-start.ts';
+import { doAllStartOnCandidate } from '../drivers/new-pods.ts';
 import type { View } from '../snapshot.ts';
 import { type Admission, admitNobody, admitPods } from './admit-pods.ts';
 import { createAssignment, needsSending } from './attempts.ts';

@@ -22,6 +22,7 @@ export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): re
   const { rollout } = snapshot;
   const inWaves = order.filter(isInWaves);
   const slotHolders = inWaves.filter((pod) => hasSlot(snapshot, pod));
+  // Unready pods are not skipped if no other pod is left to try a fix on, or if there are no waves.
   const takesAll =
     areAllPodsDown(snapshot) || (rollout.noWaves !== null && snapshot.driver.replacesPods);
   // A skipped pod catches up with content later, but never with a pin. So the last wave of a

@@ -8,7 +8,8 @@
  * Most roles come from a new pod template: see release-roles.ts. A pod also leaves the waves if it
  * fails with and without the candidate (uncured.ts), or if its node is lost (lost.ts).
  *
- * The pods are copies, and `view.situation.pods` keeps the originals. Two more fields are filled in:
+ * The pods are copies, and `view.situation.pods` keeps the originals. Three more fields may change:
+ * - `managed`, for the new pods of a policy that leaves.
  * - `running`, for a pod that has no sidecar to report it.
  * - `isBehind`, for a pod that lacks the candidate's template or pin, whatever content it has.
  */
@@ -58,6 +59,8 @@ function markIfContentStays(
     // With `mode: Leave`, new pods are unmanaged on purpose. They still have to be judged.
     return { ...pod, isBehind: restart.isBehind(pod), managed: pod.managed || isLeaving };
   }
+  // Stable and the candidate have the same content, so the pods of other workloads would pass for
+  // canaries. They stay on stable, and count as lacking the template.
   const isTemplateAlone = candidate !== null && candidate === stable;
   const isOfOtherWorkload = isTemplateAlone && release?.stage !== 'open';
   return isOfOtherWorkload ? { ...pod, role: pod.role ?? 'stable', isBehind: true } : pod;

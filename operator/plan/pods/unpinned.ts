@@ -56,6 +56,7 @@ export function unpinnedSince(allPods: readonly TargetPod[], since: Millis): Unp
   };
 }
 
+/** The pod has no pin, and replacing it would help: it can be pinned, and its node answers. */
 export function missedItsPin({ managed, pin, isLost }: TargetPod): boolean {
   return managed && pin?.isPinned === false && pin.unpinnable == null && !isLost;
 }

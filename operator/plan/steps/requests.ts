@@ -12,7 +12,7 @@ import { inServingSpecs } from '../targets.ts';
 import { followTarget, mayRollbackHang } from './follow-target.ts';
 import { addToQuarantine } from './quarantine.ts';
 import { isChangingTarget, waitsForDecision, whyRefused, whyStopped } from './refuse-request.ts';
-import { failCandidate, rememberUndone } from './roll-back.ts';
+import { failCandidate, rememberTakenBack } from './roll-back.ts';
 import { startRollout } from './start.ts';
 
 /** `state` is null for no change. `answer` is null if there is nothing to reply yet. */
@@ -92,7 +92,7 @@ function undoTo(view: View, { revision, by, reason }: RevisionRequest): State {
   // The candidate is undone, too. Its entry names its own rollout, on whose Reload a retry is
   // written.
   if (isChangingTarget(view)) state = addToQuarantine(view, state, view.rollout.candidate, failure);
-  return startRollout(view, rememberUndone(state, stable, revision), {
+  return startRollout(view, rememberTakenBack(state, stable, revision), {
     revision,
     startedBy,
     undone,

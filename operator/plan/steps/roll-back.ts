@@ -1,6 +1,9 @@
 /**
  * Gives a candidate up, so that its pods go back to stable. Two records keep a change from coming
  * back by accident: the quarantine, and `takenBack` for what a person has aborted or undone.
+ *
+ * "Undone" is about the sources: `rollout.undone` is the revision that they still have during an
+ * undo. "Taken back" is about the future: a later edit may contain the same change again.
  */
 
 import type { Failure, Reason, Revision } from '../../../lib/model/situation.ts';
@@ -27,7 +30,7 @@ export function failCandidate(view: ActiveView, state: State, fullFailure: Failu
 
   const isTakenBack = failure.reason === 'Aborted' || failure.reason === 'Undone';
   const hadPodsOnEdit = rollout.kind !== 'Pending' && !causeOf(rollout).bypassesSources;
-  return isTakenBack && hadPodsOnEdit ? rememberUndone(returning, candidate, stable) : returning;
+  return isTakenBack && hadPodsOnEdit ? rememberTakenBack(returning, candidate, stable) : returning;
 }
 
 /**
@@ -50,6 +53,7 @@ export function quarantineUndone(view: ActiveView, state: State): State {
   if (undone === null || state.quarantined.some(({ revision }) => revision === undone))
     return state;
   const failure = { reason: causeOf(rollout).undoesAs, message: sayStart(startedBy) };
+  // The workloads have the candidate's pod specs now, so that is the target that must not roll out.
   return addToQuarantine(view, state, { ...candidate, revision: undone }, failure);
 }
 
@@ -57,7 +61,7 @@ export function quarantineUndone(view: ActiveView, state: State): State {
  * Records that a person has left `revision` for `base`. A later rollout that brings this change
  * back needs an approval.
  */
-export function rememberUndone(
+export function rememberTakenBack(
   state: State,
   revision: Revision | null,
   base: Revision | null,
