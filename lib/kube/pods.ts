@@ -165,7 +165,7 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
       .filter(({ name }) => !isSidecar(name))
       .slice(0, MAX_CONTAINERS)
       .map((container) => containerOf(container, known)),
-    ...findInitializing(status),
+    ...findInitializing(status, before?.initializing),
     ...nativeSidecarsOf(spec, status, before?.nativeSidecars),
     ...configOf(metadata, spec, sidecars.managed || sidecars.sidecars !== undefined, before),
     ...healthOf(status, before),
@@ -176,16 +176,16 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
   return isMarkedLost(status) ? asLost(pod, pod.unreadySince) : pod;
 }
 
-function findInitializing({
-  phase,
-  initContainerStatuses = [],
-}: PodStatus = {}): Pick<Pod, 'initializing'> {
+function findInitializing(
+  { phase, initContainerStatuses = [] }: PodStatus = {},
+  before?: Container,
+): Pick<Pod, 'initializing'> {
   if (phase !== 'Pending') return {};
   const last = initContainerStatuses.findLast(
     (it) => startsOf([it.state, it.lastState]).length > 0,
   );
   if (last === undefined || last.ready || isSidecar(last.name)) return {};
-  return { initializing: containerOf(last, new Map()) };
+  return { initializing: containerOf(last, byName(before && [before])) };
 }
 
 function recallLoss(before?: Pod): Pick<Pod, 'wasLostAt'> {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Pod } from '../../lib/kube/pods.ts';
+import { type Pod, stripPod } from '../../lib/kube/pods.ts';
 import { type PodInput, restartingPod } from './restarting-pods.ts';
 
 const INPUT: PodInput = {
@@ -72,4 +72,25 @@ for (const [cause, refersTo, message, why] of [
       trouble: { cause, message: 'it ended', words: 'bad key' },
     };
     assert.equal(restartingPod(pod as unknown as Pod, INPUT).pin?.trouble?.message, message);
+  });
+
+for (const [what, phase, restartPolicy] of [
+  ['an init container', 'Pending', undefined],
+  ['a native sidecar before the app starts', 'Pending', 'Always'],
+  ['a native sidecar beside the app', 'Running', 'Always'],
+] as const)
+  test(`each failed start counts once: ${what}`, () => {
+    const afterCrash = (before: Pod | undefined, at: number) => {
+      const state = { terminated: { exitCode: 1, startedAt: new Date(at).toISOString() } };
+      const raw = {
+        metadata: { name: 'web-1', uid: 'u', resourceVersion: '1' },
+        spec: { initContainers: [{ name: 'setup', restartPolicy }] },
+        status: { phase, initContainerStatuses: [{ name: 'setup', state }] },
+      };
+      return stripPod(raw, before);
+    };
+    const restarts = [2_000, 12_000, 32_000];
+    const pod = restarts.reduce(afterCrash, afterCrash(undefined, 1_000));
+    assert.deepEqual(restartingPod(pod, INPUT).startedAt, restarts);
+    assert.deepEqual(restartingPod({ ...pod, firstReadyAt: 1_500 }, INPUT).startedAt, []);
   });

@@ -40,7 +40,6 @@ export type PodInput = {
 export function restartingPod(pod: Pod, input: PodInput): TargetPod {
   const {
     owner,
-    containers,
     slot,
     unpinnable,
     readySince,
@@ -63,7 +62,7 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
     phase: 'running',
     ready: readyAt !== null && readyAt <= input.now,
     unreadySince: pod.unreadySince,
-    startedAt: containers.flatMap(({ starts }) => starts.slice(1)),
+    startedAt: listRestarts(pod),
     endedAt: [],
     topology: input.topologyOf(pod),
     link: { kind: 'connected' },
@@ -94,6 +93,18 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
             },
     },
   };
+}
+
+/** Until the pod is first Ready, the init containers that it waits for count like the app's. */
+function listRestarts({
+  containers,
+  initializing,
+  nativeSidecars = [],
+  firstReadyAt,
+}: Pod): readonly Millis[] {
+  const awaited = initializing ? [initializing] : nativeSidecars.filter(({ ready }) => !ready);
+  const counted = firstReadyAt === undefined ? [...awaited, ...containers] : containers;
+  return counted.flatMap(({ starts }) => starts.slice(1));
 }
 
 /** `running`: the revision that the pod's sidecar reported, or undefined. `startedAt`: the start of the rollout. */
