@@ -98,6 +98,22 @@ export function variablesIn({
   return [...keys].toSorted();
 }
 
+/** The keys without which the kubelet cannot mount the pod's volumes: `ConfigMap/NAME/KEY`. It skips unused volumes. */
+export function requiredItemsIn({
+  volumes = [],
+  initContainers = [],
+  containers = [],
+}: Referring): readonly string[] {
+  const mounts = [...initContainers, ...containers].flatMap((it) => it.volumeMounts ?? []);
+  const mounted = new Set(mounts.map(({ name }) => name));
+  const keys = new Set<string>();
+  const used = volumes.filter(({ name }) => mounted.has(name));
+  forEachReference({ volumes: used }, (object, { optional, items = [] }: ShownKeys) => {
+    if (!optional) for (const { key } of items) keys.add(`${object}/${key}`);
+  });
+  return [...keys];
+}
+
 /** `what` names the variable for a message. Without a `key`, the container takes all keys. */
 type VariableSource = {
   readonly what: string;

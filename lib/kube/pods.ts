@@ -27,6 +27,7 @@ import {
   type PodSpec,
   readOnceIn,
   referencesIn,
+  requiredItemsIn,
   variablesIn,
 } from './pod-spec.ts';
 import {
@@ -87,6 +88,8 @@ export type Pod = {
   readonly optional?: readonly string[];
   /** The keys that a pod with a sidecar takes variables from, such as `ConfigMap/web/LEVEL`. */
   readonly variables?: readonly string[];
+  /** The keys that the volumes of a pinned pod need, in the same form. Absent once a container has started. */
+  readonly awaitedKeys?: readonly string[];
   /** Set if the webhook pinned the pod to immutable copies of its config. The slot is the leader's permission for that. */
   readonly slot?: string;
   /** While its workload has this generation, the workload's controller may not delete it. */
@@ -173,7 +176,13 @@ export function stripPod({ metadata, spec, status }: RawPod, before?: Pod): Pod 
     ...usersIn(spec, status),
     ...recallLoss(before),
   };
-  return isMarkedLost(status) ? asLost(pod, pod.unreadySince) : pod;
+  return isMarkedLost(status) ? asLost(pod, pod.unreadySince) : withAwaitedKeys(pod, spec);
+}
+
+function withAwaitedKeys(pod: Pod, spec: Partial<PodSpec> = {}): Pod {
+  if (pod.slot === undefined || pod.begunAt !== undefined) return pod;
+  const awaitedKeys = boundReferences(requiredItemsIn(spec));
+  return awaitedKeys.length === 0 ? pod : { ...pod, awaitedKeys };
 }
 
 function findInitializing(

@@ -13,6 +13,7 @@ import {
 import type { Reading } from '../../lib/sources/read.ts';
 import { isPin, pinnedName, withoutDigest } from '../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
+import { withMissingKeys } from './missing-keys.ts';
 import { isOnlyPinned } from './observe-deliveries.ts';
 import { newestTemplates, templateOfPod, type Workloads } from './observe-workloads.ts';
 import {
@@ -64,7 +65,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const { namespace } = policy.metadata;
   const { restart, restartOn } = policy.spec.handle;
   const { selected } = workloads;
-  const pods = hasConflict ? [] : selected.filter(isTargetPod);
+  const pods = hasConflict ? [] : withMissingKeys(selected.filter(isTargetPod), contents);
   const addresses = addressesIn(pods, policy);
   // A new leader does not read failed revisions. It knows their pods by the name that the sidecar was told.
   const failed = progress?.quarantined

@@ -101,6 +101,7 @@ const SHARED_FIELDS = [
   'startsOn',
   'optional',
   'variables',
+  'awaitedKeys',
   'unpinnable',
   'leftOut',
   'users',
