@@ -4,7 +4,13 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { countUnprotected, readProtectable } from '../../lib/policy/protection.ts';
 import { aPolicy, healthy, STABLE } from '../testing/objects.ts';
-import { describeWorkload, type WorkloadState } from './protection.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import {
+  checkProtection,
+  describeWorkload,
+  readProtection,
+  type WorkloadState,
+} from './protection.ts';
 
 const container = { name: 'app', readinessProbe: {}, envFrom: [{ configMapRef: { name: 'web' } }] };
 const template = {
@@ -129,4 +135,26 @@ test('the metric counts the same gaps', () => {
     Object.values(countUnprotected([workload], policies)).join(),
   );
   assert.deepEqual(counts, ['1,0', '0,0', '0,1']);
+});
+
+test('a workload without config is listed only while it is broken, and lacks no policy', async () => {
+  const aDeployment = (name: string, replicas: number) => ({
+    metadata: { name, namespace: 'shop' },
+    spec: { replicas, template: { spec: { containers: [{ name: 'app' }] } } },
+  });
+  const deployments = [aDeployment('cache', 1), aDeployment('idle', 0)];
+  const list = async (path: string) => ({
+    metadata: {},
+    items: path.endsWith('/shop/deployments') ? deployments : [],
+  });
+  const cluster = {
+    namespace: 'shop',
+    kube: { list, get: async () => null },
+  } as unknown as Cluster;
+  const rows = await readProtection(cluster);
+  assert.deepEqual(
+    rows.map((row) => [row.workload, row.problem?.message, row.gap?.message, row.judgedBy]),
+    [['deployment/cache', 'is down (0 of 1 pods are Ready)', 'it reads no config', []]],
+  );
+  assert.equal((await checkProtection(cluster)).problem, null);
 });

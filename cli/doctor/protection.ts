@@ -1,6 +1,6 @@
 /**
  * A workload is protected if a bad edit of its config would be stopped before it reaches all pods. This file makes one row for each
- * workload that reads config. `kubectl reload status` prints the rows, and `doctor` sums them up.
+ * workload that reads config or is broken. `kubectl reload status` prints the rows, and `doctor` sums them up.
  */
 
 import { z } from 'zod';
@@ -127,9 +127,18 @@ export async function readProtection(
   ]);
   const livePods = pods.filter(({ terminating, phase }) => !terminating && phase !== 'ended');
   const podsByOwner = Map.groupBy(livePods, (pod) => `${pod.namespace} ${pod.owner?.key}`);
-  const configReaders = workloads.flat().filter(({ workload }) => workload.readsConfig);
+  const podsOf = ({ namespace, workload }: Pick<WorkloadState, 'namespace' | 'workload'>) =>
+    podsByOwner.get(`${namespace} ${workload.owner.key}`) ?? [];
+  // A broken workload without config may be the reason why the others fail.
+  const shown = workloads
+    .flat()
+    .filter(
+      (it) =>
+        it.workload.readsConfig ||
+        findProblem({ ...it, policies: [], pods: podsOf(it) }, it.workload.ref.name) !== null,
+    );
   const rows: ProtectionRow[] = [];
-  for (const [namespace, found] of Map.groupBy(configReaders, (it) => it.namespace)) {
+  for (const [namespace, found] of Map.groupBy(shown, (it) => it.namespace)) {
     if (namespace === 'kube-system' || namespace === operatorNamespace) continue;
     const namespaceObject = await getNamespace(cluster, namespace).catch(() => null);
     const namespaceLabels = namespaceObject && (namespaceObject.metadata.labels ?? {});
@@ -137,19 +146,18 @@ export async function readProtection(
       policies.filter(({ metadata }) => metadata.namespace === namespace),
     );
     const needsPreview = ({ workload }: (typeof found)[number]) =>
-      policiesOf(workload).length === 0;
+      workload.readsConfig && policiesOf(workload).length === 0;
     const surroundings = {
       ...(found.some(needsPreview) ? await readSurroundings(cluster, namespace) : NO_SURROUNDINGS),
       className: namespaceObject?.metadata.annotations?.[CLASS_ANNOTATION],
     };
     for (const it of found) {
-      const ownPods = podsByOwner.get(`${namespace} ${it.workload.owner.key}`) ?? [];
       rows.push(
         describeWorkload({
           ...it,
           namespaceLabels,
           policies: policiesOf(it.workload),
-          pods: ownPods,
+          pods: podsOf(it),
           preview: needsPreview(it) ? it.previewIn(surroundings) : undefined,
         }),
       );
@@ -256,7 +264,12 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
 
 /** The pods are read directly, because a policy reports failing pods only after a while, and may not exist. */
 function findProblem(
-  { namespace, policies, pods, wanted = 0 }: WorkloadState,
+  {
+    namespace,
+    policies,
+    pods,
+    wanted = 0,
+  }: Pick<WorkloadState, 'namespace' | 'policies' | 'pods' | 'wanted'>,
   name: string,
 ): ProtectionRow['problem'] {
   const ready = pods.filter(isReady).length;
@@ -391,6 +404,7 @@ function explainMissingPolicy(
 ): ProtectionRow['gap'] {
   const gap = gapIn(namespace);
   const protect = `label namespace ${namespace} ${PROTECT_LABEL}=true --overwrite`;
+  if (!workload.readsConfig) return { message: 'it reads no config', command: '', isChosen: true };
   if (workload.isOptedOut) return { ...gap('it opts out', `edit ${name}`), isChosen: true };
   if (namespaceLabels?.[PROTECT_LABEL] === 'false')
     return { ...gap('its namespace opts out', protect), isChosen: true };
