@@ -1,3 +1,5 @@
+/** The entry point of the admission webhook, which runs as its own Deployment. */
+
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { injectEach } from '../lib/inject/inject.ts';

@@ -1,7 +1,9 @@
+/** Reads the sidecar's settings from the environment variables in its pod's manifest. */
+
 import path from 'node:path';
 import { parseVolumes } from './files/read-volumes.ts';
 
-/** The sidecar's settings. They come from environment variables in the pod's manifest. Throws if one is invalid. */
+/** Throws if a setting is invalid. */
 export function readOptions(env: Readonly<Record<string, string | undefined>>) {
   const root = env['FLEETRELOAD_ROOT'] ?? '/fleet';
   const operator = env['FLEETRELOAD_OPERATOR'] ?? 'fleet-reload.fleet-reload-system.svc:8443';
@@ -9,10 +11,7 @@ export function readOptions(env: Readonly<Record<string, string | undefined>>) {
   const healthPort = port === 'none' ? null : Number(port);
   if (!/^[^\s/:]+:\d{1,5}$/.test(operator))
     throw new Error(`FLEETRELOAD_OPERATOR must be HOST:PORT, not ${JSON.stringify(operator)}`);
-  if (
-    healthPort !== null &&
-    (!Number.isInteger(healthPort) || healthPort < 0 || healthPort > 65535)
-  )
+  if (healthPort !== null && !isPort(healthPort))
     throw new Error('FLEETRELOAD_HEALTH_PORT must be a port from 0 to 65535, or none');
   return {
     /** HOST:PORT of the operator's stream Service. */
@@ -45,4 +44,8 @@ export function readOptions(env: Readonly<Record<string, string | undefined>>) {
     /** For pods that were not injected: the sources that may be missing at the start, such as `secrets/a,secrets/b`. */
     optional: new Set((env['FLEETRELOAD_OPTIONAL'] ?? '').split(',').map((each) => each.trim())),
   };
+}
+
+function isPort(value: number): boolean {
+  return Number.isInteger(value) && value >= 0 && value <= 65535;
 }

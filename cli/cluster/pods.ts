@@ -129,9 +129,8 @@ function reportFromPin(
   const refersOnlyTo = ({ kind, name, digest }: (typeof revisions)[number]['sources'][number]) =>
     refersTo.every((ref) => {
       const object = ref.slice(kind.length + 1);
-      return (
-        !ref.startsWith(`${kind}/`) || !isPinOf(name, object) || object === pinnedName(name, digest)
-      );
+      const isCopyOfSource = ref.startsWith(`${kind}/`) && isPinOf(name, object);
+      return !isCopyOfSource || object === pinnedName(name, digest);
     });
   const runsRevision = (revision: string | undefined) =>
     revisions.find(({ name }) => name === revision)?.sources.every(refersOnlyTo);

@@ -1,3 +1,5 @@
+/** The command `kubectl reload dashboard` and its options. dashboard.ts has the dashboard itself. */
+
 import { once } from 'node:events';
 import { InvalidArgumentError, Option } from 'commander';
 import { listPolicies, listPoliciesIn, listReloads } from '../cluster/objects.ts';

@@ -1,3 +1,5 @@
+/** Renders a failure for the terminal: the app's log, and what to do next. */
+
 import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import type { Failure } from '../cluster/failure.ts';

@@ -83,9 +83,9 @@ function rolloutBranch(
       branches: podBranches(podsOfWave, status),
     };
   });
-  const remainingWaves = (
-    rememberedIn(status).noWaves === null ? spec.waves.slice(waves.length) : []
-  ).map(
+  const usesWaves = rememberedIn(status).noWaves === null;
+  const unopenedWaves = usesWaves ? spec.waves.slice(waves.length) : [];
+  const remainingWaves = unopenedWaves.map(
     ({ upTo, approval }, i): Branch => ({
       line: [
         ['dim', `○ wave ${waves.length + i + 1}  up to ${upTo}`],
@@ -120,14 +120,13 @@ function gateBranch({
   message,
   rates,
 }: NonNullable<ReloadPolicyStatus['gates']>[number]): Branch {
-  const sides = rates === undefined ? [] : (['canary', 'stable'] as const);
-  const row = (side: 'canary' | 'stable') =>
-    `${side}${rates?.[side].map((rate) => String(rate).padStart(5)).join('')} ${rates && RATE_UNITS[rates.unit]}`;
-  return {
-    line: [`gate ${oneLine(name)}  ${verdict}`],
-    message,
-    branches: sides.map((side) => ({ line: [row(side)] })),
+  const line = [`gate ${oneLine(name)}  ${verdict}`];
+  if (rates === undefined) return { line, message, branches: [] };
+  const rateRow = (side: 'canary' | 'stable'): Branch => {
+    const columns = rates[side].map((rate) => String(rate).padStart(5));
+    return { line: [`${side}${columns.join('')} ${RATE_UNITS[rates.unit]}`] };
   };
+  return { line, message, branches: [rateRow('canary'), rateRow('stable')] };
 }
 
 /** Returns [pods on the candidate, managed pods]. The pods' reports are counted. If a report is missing, the status gives the numbers. */
@@ -188,14 +187,9 @@ function podListBranch(
   pods: readonly ObservedPod[],
   status: ReloadPolicyStatus,
 ): readonly Branch[] {
-  return pods.length === 0
-    ? [{ line: [['yellow', 'no pod is selected']] }]
-    : [
-        {
-          line: [`${pods.length} ${pods.length === 1 ? 'pod' : 'pods'}`],
-          branches: podBranches(pods, status),
-        },
-      ];
+  if (pods.length === 0) return [{ line: [['yellow', 'no pod is selected']] }];
+  const title = `${pods.length} ${pods.length === 1 ? 'pod' : 'pods'}`;
+  return [{ line: [title], branches: podBranches(pods, status) }];
 }
 
 /** Pods with a problem are shown first. Pods beyond this limit are only counted. */
@@ -269,13 +263,10 @@ function currentRefusal(
   { refused, running }: PodReport,
   { rollout = 0, outcome }: ReloadPolicyStatus,
 ): string | null {
-  if (
-    refused === null ||
-    !refused.attempt.startsWith(`${rollout}.`) ||
-    running?.revision === refused.revision
-  )
-    return null;
-  return outcome === 'Succeeded' || outcome === 'Superseded'
-    ? null
-    : `refused ${refused.revision}: ${refused.message}`;
+  if (refused === null) return null;
+  const isFromThisRollout = refused.attempt.startsWith(`${rollout}.`);
+  const hasAppliedSince = running?.revision === refused.revision;
+  const endedWithoutFailure = outcome === 'Succeeded' || outcome === 'Superseded';
+  if (!isFromThisRollout || hasAppliedSince || endedWithoutFailure) return null;
+  return `refused ${refused.revision}: ${refused.message}`;
 }

@@ -5,7 +5,7 @@
 
 import { connect as connectPlain, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import type { V1ServiceSpec } from '@kubernetes/client-node';
+import type { V1EndpointSlice, V1ServiceSpec } from '@kubernetes/client-node';
 import type { ApiJson } from '../../lib/kube/api-types.ts';
 import {
   assertMayAsk,
@@ -36,7 +36,7 @@ export type Locate = (url: URL, namespace: string) => Promise<Destination | Prob
 export function createLocate(kube: Pick<Kube, 'get' | 'list'>, allowed: readonly string[]): Locate {
   const isInAllowedNetwork = createNetworkCheck(allowed);
   return async (url, namespace) => {
-    const service = serviceIn(url.hostname, namespace);
+    const service = parseServiceHost(url.hostname, namespace);
     const address = service === null ? null : await findServiceIp(kube, namespace, service);
     if (address instanceof Problem) return address;
     if (address !== null) return toDestination(url, isAllowedAddress, address.ip);
@@ -62,31 +62,24 @@ export function toDestination(url: URL, mayAsk: MayAsk, ip?: string): Destinatio
 }
 
 /** Recognizes a Service of the namespace: `consul`, `consul.shop` or `consul.shop.svc`. `kafka-0.kafka.shop.svc` names one pod of a Service. */
-function serviceIn(
+function parseServiceHost(
   host: string,
   namespace: string,
 ): { readonly name: string; readonly pod?: string } | null {
-  const suffix =
-    [`.${namespace}.svc.cluster.local`, `.${namespace}.svc`, `.${namespace}`].find((each) =>
-      host.endsWith(each),
-    ) ?? '';
+  const suffixes = [`.${namespace}.svc.cluster.local`, `.${namespace}.svc`, `.${namespace}`];
+  const suffix = suffixes.find((each) => host.endsWith(each)) ?? '';
   const labels = host.slice(0, host.length - suffix.length).split('.');
   const [name = '', ...otherLabels] = labels.toReversed();
   const [pod] = otherLabels;
   // An IPv6 address has no dot, either.
-  if (name === '' || host.startsWith('[') || otherLabels.length > (suffix.includes('.svc') ? 1 : 0))
-    return null;
+  const isIpv6 = host.startsWith('[');
+  const maxPodLabels = suffix.includes('.svc') ? 1 : 0;
+  if (name === '' || isIpv6 || otherLabels.length > maxPodLabels) return null;
   return pod === undefined ? { name } : { name, pod };
 }
 
 type Service = { readonly spec: ApiJson<V1ServiceSpec> };
-type EndpointSlice = {
-  readonly endpoints?: readonly {
-    readonly addresses: readonly string[];
-    readonly hostname?: string;
-    readonly conditions?: { readonly ready?: boolean };
-  }[];
-};
+type EndpointSlice = ApiJson<Partial<V1EndpointSlice>>;
 
 /** Asks the API server and not DNS, because in DNS an ExternalName Service can point anywhere. */
 async function findServiceIp(
@@ -103,8 +96,9 @@ async function findServiceIp(
     return new Problem(
       `${serviceName} is an ExternalName Service: write its externalName into address`,
     );
-  if (pod === undefined && service.spec.clusterIP && service.spec.clusterIP !== 'None')
-    return { ip: service.spec.clusterIP };
+  const { clusterIP } = service.spec;
+  const isHeadless = !clusterIP || clusterIP === 'None';
+  if (pod === undefined && !isHeadless) return { ip: clusterIP };
   const slices = await kube.list<EndpointSlice>(
     pathOf({ apiVersion: 'discovery.k8s.io/v1', plural: 'endpointslices' }, { namespace }),
     {

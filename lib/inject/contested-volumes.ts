@@ -12,7 +12,7 @@ import { allContainers, type PodManifest, type Volume } from '../kube/pod-spec.t
 import { describeSource } from './eligibility.ts';
 import { byName } from '../kube/containers.ts';
 
-/** Volumes that show sources of this policy and belong to another one: the volume's name, and the other policy's. */
+/** Volumes that contain sources of this policy and belong to another one: the volume's name, and the other policy's. */
 export type Contested = ReadonlyMap<string, string>;
 
 /** By volume: the sources in it, such as `configmaps/web`. The volume shows them itself, or one of our sidecars writes them there. */
@@ -46,12 +46,9 @@ export function contestedIn(
       const uncontested = volumes.filter(
         ({ claimants }) => claimants.length === 1 && claimants[0] === policy,
       );
-      return [
-        policy,
-        new Set(
-          container === undefined ? uncontested.flatMap(({ apps }) => [...apps]) : [container],
-        ),
-      ];
+      const ownApps =
+        container === undefined ? uncontested.flatMap(({ apps }) => [...apps]) : [container];
+      return [policy, new Set(ownApps)];
     }),
   );
   const owners = volumes.flatMap(({ volume, apps, claimants }) => {
@@ -61,18 +58,15 @@ export function contestedIn(
     const soleUsers = claimants.filter(
       (policy) => apps.size > 0 && apps.isSubsetOf(appsByPolicy.get(policy) ?? new Set()),
     );
-    return [
-      { volume, claimants, owner: soleUsers.length === 1 && soleUsers[0] ? soleUsers[0] : oldest },
-    ];
+    const soleUser = soleUsers.length === 1 ? soleUsers[0] : undefined;
+    return [{ volume, claimants, owner: soleUser ?? oldest }];
   });
-  return (policy) =>
-    new Map(
-      owners.flatMap(({ volume, claimants, owner }) =>
-        owner !== policy && claimants.includes(policy)
-          ? [[volume, owner.metadata.name] as const]
-          : [],
-      ),
+  return (policy) => {
+    const lost = owners.filter(
+      ({ claimants, owner }) => owner !== policy && claimants.includes(policy),
     );
+    return new Map(lost.map(({ volume, owner }) => [volume, owner.metadata.name]));
+  };
 }
 
 /** A real pod has one sidecar for each policy. The limit keeps a forged pod with thousands from blocking the webhook. */
@@ -94,9 +88,9 @@ export function checkContested(
   contested: Contested,
 ): string | null {
   if (contested.size === 0) return null;
-  const shown = sourcesByVolume(pod);
+  const byVolume = sourcesByVolume(pod);
   for (const source of sources) {
-    const volumes = [...shown].flatMap(([volume, paths]) =>
+    const volumes = [...byVolume].flatMap(([volume, paths]) =>
       paths.includes(pathOfSource(source)) ? volume : [],
     );
     const [firstVolume] = volumes;
@@ -122,9 +116,9 @@ export function withoutVolumes(pod: PodManifest, contested: Contested) {
 }
 
 function sourcesByVolume(pod: PodManifest): SourcesByVolume {
-  const shown = new Map<string, SourcePath[]>();
+  const byVolume = new Map<string, SourcePath[]>();
   const add = (volume: string, path: SourcePath) =>
-    shown.get(volume)?.push(path) ?? shown.set(volume, [path]);
+    byVolume.get(volume)?.push(path) ?? byVolume.set(volume, [path]);
   for (const volume of pod.spec.volumes ?? [])
     for (const it of shownBy(volume)) if (it !== null) add(volume.name, pathOfSource(it));
   const sidecars = new Set(allContainers(pod).flatMap(({ name }) => (isSidecar(name) ? name : [])));
@@ -134,5 +128,5 @@ function sourcesByVolume(pod: PodManifest): SourcesByVolume {
       for (const volume of found.filled)
         for (const { source } of volume.sources) add(volume.name, source);
   }
-  return shown;
+  return byVolume;
 }

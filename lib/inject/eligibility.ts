@@ -55,7 +55,7 @@ function checkNode({ pod: { spec } }: InjectionInput): string | null {
 /** Containers and volumes of ours are known by their names alone, so nobody else may use these names. */
 function checkNames(input: InjectionInput): string | null {
   const { pod, found, container } = input;
-  if (found.kind === 'stranger')
+  if (found.kind === 'foreign')
     return `the pod has a container ${container} that is not ours, and the sidecar needs that name: rename the container`;
   if (found.kind === 'injected') return null;
   const sidecarVolumes = new Set(ownVolumes(input).map(({ volume }) => volume.name));
@@ -97,7 +97,9 @@ function checkProcesses({ pod: { spec }, handle }: InjectionInput): string | nul
 function checkDns({ pod: { spec }, options: { operator } }: InjectionInput): string | null {
   const { hostNetwork = false, dnsPolicy = 'ClusterFirst' } = spec;
   if (!operator.includes('.svc') || !usesNodeDns(spec)) return null;
-  return `the pod asks its node's DNS (${hostNetwork ? 'hostNetwork: true, ' : ''}dnsPolicy: ${dnsPolicy}), which does not know ${operator}: set dnsPolicy to ${hostNetwork ? 'ClusterFirstWithHostNet' : 'ClusterFirst'}`;
+  const settings = `${hostNetwork ? 'hostNetwork: true, ' : ''}dnsPolicy: ${dnsPolicy}`;
+  const neededPolicy = hostNetwork ? 'ClusterFirstWithHostNet' : 'ClusterFirst';
+  return `the pod asks its node's DNS (${settings}), which does not know ${operator}: set dnsPolicy to ${neededPolicy}`;
 }
 
 /** Ten times the size of 400 files with an item and a mount each. The API server allows 3 MiB. */
@@ -118,9 +120,9 @@ function checkPodSize({ pod, found }: InjectionInput): string | null {
 
 /** Refuses a mount inside a filled volume if the sidecar cannot create its folder, because the name is taken. */
 function checkMountPoints({ pod, sources, found }: InjectionInput): string | null {
-  for (const { name, sources: shown, mountPoints = [] } of allFilledBy(sources, pod, found)) {
+  for (const { name, sources: mounted, mountPoints = [] } of allFilledBy(sources, pod, found)) {
     const items = new Map(
-      shown.flatMap(({ items = [] }) =>
+      mounted.flatMap(({ items = [] }) =>
         items.map(({ path }) => [firstSegment(posix.normalize(path)), path]),
       ),
     );
@@ -190,16 +192,16 @@ function volumesWithSources(
   { spec: { volumes = [] } }: PodManifest,
   sources: readonly Source[],
 ): readonly Volume[] {
-  return volumes.filter((volume) => shownBy(volume).some((shown) => sourceIn(sources, shown)));
+  return volumes.filter((volume) => shownBy(volume).some((mounted) => sourceIn(sources, mounted)));
 }
 
 /** Refuses a container that takes an environment variable from a source. */
 function checkVariables(container: Container, sources: readonly Source[]): string | null {
   for (const { what, kind, name, key } of variableSources(container)) {
     const source = sourceIn(sources, { kind, name });
-    // The policy does not roll out keys that it does not take.
-    if (source === undefined || (key !== undefined && source.keys?.includes(key) === false))
-      continue;
+    if (source === undefined) continue;
+    const isKeyExcluded = key !== undefined && source.keys?.includes(key) === false;
+    if (isKeyExcluded) continue;
     return `container ${container.name} takes its ${what} from ${describeSource(source)}, and variables never change in a running container: read a file instead, take it from an object that is not a source, or set handle.restartOn.variables`;
   }
   return null;
@@ -224,24 +226,24 @@ export function describeSource({ kind, name }: Pick<Source, 'kind' | 'name'>): s
 
 /** Refuses a projected volume that mixes the policy's sources with anything else. */
 function checkProjection({ name, projected }: Volume, sources: readonly Source[]): string | null {
-  const shown = shownBy({ name, projected } as Volume);
-  const otherIndex = shown.findIndex((each) => !sourceIn(sources, each));
+  const mounted = shownBy({ name, projected } as Volume);
+  const otherIndex = mounted.findIndex((each) => !sourceIn(sources, each));
   if (otherIndex === -1) return null;
-  const other = shown[otherIndex]
-    ? describeSource(shown[otherIndex])
+  const other = mounted[otherIndex]
+    ? describeSource(mounted[otherIndex])
     : `a ${Object.keys(projected?.sources?.[otherIndex] ?? {}).join()}`;
   return `the projected volume ${name} shows ${other} beside the policy's sources, and the sidecar has these only: split it into two volumes`;
 }
 
 /** Refuses a volume that shows keys which the policy does not take. A volume without items shows every key. */
 export function checkVolumeKeys(volume: Volume, sources: readonly Source[]): string | null {
-  for (const shown of shownBy(volume)) {
-    const keys = sourceIn(sources, shown)?.keys ?? null;
-    if (shown === null || keys === null) continue;
-    const { items = [] } = shown;
+  for (const mounted of shownBy(volume)) {
+    const keys = sourceIn(sources, mounted)?.keys ?? null;
+    if (mounted === null || keys === null) continue;
+    const { items = [] } = mounted;
     const missing = items.find(({ key }) => !keys.includes(key));
     if (missing !== undefined || items.length === 0)
-      return `volume ${volume.name} shows ${missing ? `the key ${missing.key}` : 'every key'} of ${describeSource(shown)}, and the policy takes only ${keys.join(', ')} of it: name these in the volume's items, or add the keys to the policy`;
+      return `volume ${volume.name} shows ${missing ? `the key ${missing.key}` : 'every key'} of ${describeSource(mounted)}, and the policy takes only ${keys.join(', ')} of it: name these in the volume's items, or add the keys to the policy`;
   }
   return null;
 }

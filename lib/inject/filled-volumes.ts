@@ -31,15 +31,15 @@ const LOGIN_VOLUME = /^fleet-([0-9a-f]{8}-)?logins$/;
 /** A volume of the app that the sidecar fills. */
 export type FilledVolume = {
   readonly name: string;
-  /** A projected volume may show several sources. A later source's file replaces an earlier one's of the same path. */
-  readonly sources: readonly ShownSource[];
+  /** A projected volume may contain several sources. A later source's file replaces an earlier one's of the same path. */
+  readonly sources: readonly FilledSource[];
   /** Folders that the sidecar makes, since the pod mounts something there. */
   readonly mountPoints?: readonly string[];
   /** Paths that a container mounts by subPath: their files are written in place. */
   readonly alone?: readonly string[];
 };
 
-type ShownSource = {
+type FilledSource = {
   readonly source: SourcePath;
   /** The pod may start without the source, and without any of its items. */
   readonly optional: boolean;
@@ -47,10 +47,10 @@ type ShownSource = {
   readonly items?: readonly Item[];
 };
 
-/** A ConfigMap or Secret that a volume shows, with the keys that it shows. */
+/** A ConfigMap or Secret that a volume contains, with the keys that it contains. */
 export type Shown = ShownKeys & { readonly kind: Source['kind']; readonly name: string };
 
-/** The ConfigMaps and Secrets that a volume shows, in order. Null stands for anything else in a projected volume, such as a token. */
+/** The ConfigMaps and Secrets that a volume contains, in order. Null stands for anything else in a projected volume, such as a token. */
 export function shownBy(volume: Volume): readonly (Shown | null)[] {
   const { configMap, secret, projected } = volume;
   // These are a sidecar's own volumes, which a second review of the pod must not take for the app's.
@@ -66,47 +66,50 @@ export function shownBy(volume: Volume): readonly (Shown | null)[] {
 
 export function sourceIn(
   sources: readonly Source[],
-  shown: { readonly kind: string; readonly name: string } | null,
+  mounted: { readonly kind: string; readonly name: string } | null,
 ): Source | undefined {
-  return sources.find(({ kind, name }) => kind === shown?.kind && name === shown.name);
+  return sources.find(({ kind, name }) => kind === mounted?.kind && name === mounted.name);
 }
 
-/** The volumes that show sources, which the sidecar is going to fill. `owner`: the user that the sidecar runs as. Files are that user's. */
+/** The volumes that contain sources, which the sidecar is going to fill. `owner`: the user that the sidecar runs as. Files are that user's. */
 export function filledBy(
   sources: readonly Source[],
   pod: PodManifest,
   owner?: number,
 ): readonly FilledVolume[] {
-  const isReadByOwnerAlone = readByOwnerAlone(pod, owner);
+  const isOwnerSoleReader = createSoleReaderCheck(pod, owner);
   return (pod.spec.volumes ?? []).flatMap((volume) => {
-    const shown = shownBy(volume).filter(
+    const mounted = shownBy(volume).filter(
       (each) => each !== null && sourceIn(sources, each) !== undefined,
     ) as readonly Shown[];
-    if (shown.length === 0) return [];
-    const modeOf = modeFor(pod.spec.securityContext?.fsGroup, isReadByOwnerAlone(volume.name));
-    const mode = modeOf(
+    if (mounted.length === 0) return [];
+    const adjustMode = createModeAdjuster(
+      pod.spec.securityContext?.fsGroup,
+      isOwnerSoleReader(volume.name),
+    );
+    const mode = adjustMode(
       (volume.configMap ?? volume.secret ?? volume.projected)?.defaultMode ?? 0o644,
     );
     const describe = (it: Shown) => ({
       source: pathOfSource(it),
       optional: it.optional ?? false,
       mode,
-      ...itemsOf(it, modeOf),
+      ...itemsOf(it, adjustMode),
     });
-    return [{ name: volume.name, sources: shown.map(describe) }];
+    return [{ name: volume.name, sources: mounted.map(describe) }];
   });
 }
 
 function itemsOf(
   { items = [] }: Shown,
-  modeOf: (mode: number) => number,
+  adjustMode: (mode: number) => number,
 ): { readonly items?: readonly Item[] } {
   if (items.length === 0) return {};
   return {
     items: items.map(({ key, path, mode }) => ({
       key,
       path,
-      ...(typeof mode === 'number' && { mode: modeOf(mode) }),
+      ...(typeof mode === 'number' && { mode: adjustMode(mode) }),
     })),
   };
 }
@@ -117,20 +120,20 @@ function itemsOf(
  * their own user's key only with 0600.
  * So a file that is not world-readable loses its group's rights if its owner is the only reader.
  */
-function modeFor(
+function createModeAdjuster(
   fsGroup: number | undefined,
-  isReadByOwnerAlone: boolean,
+  isOwnerSoleReader: boolean,
 ): (mode: number) => number {
   return (mode) => {
     const kubeletMode = typeof fsGroup === 'number' ? mode | 0o440 : mode;
-    return isReadByOwnerAlone && (kubeletMode & 0o007) === 0
+    return isOwnerSoleReader && (kubeletMode & 0o007) === 0
       ? (kubeletMode & 0o700) | 0o400
       : kubeletMode;
   };
 }
 
 /** Whether all containers that mount a volume run as the owner of its files. It is false for root, whose files keep the kubelet's modes. */
-function readByOwnerAlone(
+function createSoleReaderCheck(
   pod: PodManifest,
   owner: number | undefined,
 ): (volume: string) => boolean {
@@ -159,22 +162,22 @@ export type FoundSidecar =
   /** Somebody wrote our sidecar into the manifest: we change nothing of it. */
   | { readonly kind: 'byHand' }
   /** Another container has that name. */
-  | { readonly kind: 'stranger' };
+  | { readonly kind: 'foreign' };
 
 export function findSidecar(pod: PodManifest, container: string): FoundSidecar {
   const sidecar = allContainers(pod).find(({ name }) => name === container);
   if (!sidecar) return { kind: 'nothing' };
   const text = sidecar.env?.find(({ name }) => name === VOLUMES_VARIABLE)?.value;
-  if (text === undefined)
-    return {
-      kind: sidecar.volumeMounts?.some(({ mountPath }) => mountPath === '/fleet/state')
-        ? 'byHand'
-        : 'stranger',
-    };
+  if (text === undefined) {
+    const mountsOurState = sidecar.volumeMounts?.some(
+      ({ mountPath }) => mountPath === '/fleet/state',
+    );
+    return { kind: mountsOurState ? 'byHand' : 'foreign' };
+  }
   const filled = filledVolumesIn(text);
   return filled !== null && pod.spec.initContainers?.includes(sidecar)
     ? { kind: 'injected', sidecar, filled }
-    : { kind: 'stranger' };
+    : { kind: 'foreign' };
 }
 
 /** The volumes in a sidecar's variable; null where the text is no such list. */
@@ -226,7 +229,7 @@ export function alreadyFilled(found: FoundSidecar): ReadonlySet<string> {
   return new Set(found.kind === 'injected' ? found.filled.map(({ name }) => name) : []);
 }
 
-/** All volumes that the sidecar fills after the injection, with their mount points and the paths that containers mount alone. */
+/** All volumes that the sidecar fills after the injection, with their mount points and the paths that containers mount by subPath. */
 export function allFilledBy(
   sources: readonly Source[],
   pod: PodManifest,
@@ -258,15 +261,14 @@ export function withReadOnlyMounts(
 ): Container {
   const asReadOnly = (mount: Mount): Mount => {
     if (!volumes.has(mount.name)) return mount;
-    const alone = singlePathOf(mount, filled.has(mount.name));
-    const subPath = alone === null ? ALL_FILES_SUB_PATH : SINGLE_PATH_PREFIX + alone;
+    const singlePath = singlePathOf(mount, filled.has(mount.name));
+    const subPath = singlePath === null ? ALL_FILES_SUB_PATH : SINGLE_PATH_PREFIX + singlePath;
     if (mount.readOnly === true && mount.subPath === subPath) return mount;
     return { ...mount, readOnly: true, subPath };
   };
   const volumeMounts = container.volumeMounts?.map(asReadOnly);
-  return (volumeMounts?.every((mount, i) => mount === container.volumeMounts?.[i]) ?? true)
-    ? container
-    : { ...container, volumeMounts };
+  const hasChanged = volumeMounts?.some((mount, i) => mount !== container.volumeMounts?.[i]);
+  return hasChanged ? { ...container, volumeMounts } : container;
 }
 
 /**

@@ -82,14 +82,12 @@ function identityForSignal(
 /** The `runAsUser` that all containers share, or else root if one of them may be root. Without `runAsUser` and `runAsNonRoot`, it may. */
 function identityFromSpec(users: readonly User[]): Identity | null {
   const [first] = users;
-  if (
-    typeof first?.runAsUser === 'number' &&
-    users.every(({ runAsUser }) => runAsUser === first.runAsUser)
-  )
+  const haveSameUser = users.every(({ runAsUser }) => runAsUser === first?.runAsUser);
+  if (haveSameUser && typeof first?.runAsUser === 'number')
     return knownIdentity(first.runAsUser, first.runAsGroup);
-  return users.some(({ runAsUser, runAsNonRoot }) => (runAsUser ?? 0) === 0 && !runAsNonRoot)
-    ? knownIdentity(0, undefined)
-    : null;
+  const mayRunAsRoot = ({ runAsUser, runAsNonRoot }: User) =>
+    (runAsUser ?? 0) === 0 && !runAsNonRoot;
+  return users.some(mayRunAsRoot) ? knownIdentity(0, undefined) : null;
 }
 
 /** The containers that run as long as the pod does: also native sidecars, which are among the init containers. */
@@ -131,9 +129,11 @@ export function usersOf({ spec }: ReloadPolicy, pods: readonly RunningPod[]): Co
   const target = signalTarget(spec.handle);
   if (target === null) return [];
   const users = new Map<string, ContainerUsers[number]>();
-  for (const pod of pods.toSorted((a, b) => a.bornAt - b.bornAt || (a.uid < b.uid ? -1 : 1)))
+  const oldestFirst = pods.toSorted((a, b) => a.bornAt - b.bornAt || (a.uid < b.uid ? -1 : 1));
+  const isSignalled = (container: string) => (target.container ?? container) === container;
+  for (const pod of oldestFirst)
     for (const [container, user] of Object.entries(pod.users ?? {}))
-      if (pod.owner !== null && (target.container ?? container) === container)
+      if (pod.owner !== null && isSignalled(container))
         users.set(`${pod.owner.key}/${container}`, { owner: pod.owner.key, container, user });
   return [...users].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, user]) => user);
 }
@@ -163,15 +163,14 @@ export function checkProcessSharing(
   { signal }: ReloadPolicy['spec']['handle'],
 ): string | null {
   const { spec, metadata } = pod;
-  if (
-    !signal ||
+  const hasOptedIn =
     spec.shareProcessNamespace === true ||
-    metadata?.annotations?.[SHARE_PROCESSES_ANNOTATION] === 'true'
-  )
-    return null;
+    metadata?.annotations?.[SHARE_PROCESSES_ANNOTATION] === 'true';
+  if (!signal || hasOptedIn) return null;
   if (!appsOf(pod).some((app) => hasSecret(pod, app))) return null;
   const apps = appsOf(pod).map((app) => userOf(pod, app));
-  if (new Set(apps.map(({ runAsUser }) => runAsUser)).size === apps.length) return null;
+  const allUsersDiffer = new Set(apps.map(({ runAsUser }) => runAsUser)).size === apps.length;
+  if (allUsersDiffer) return null;
   const names = apps.map(({ name }) => name).join(', ');
   return `for the signal of its policy, containers ${names} would see each other's processes, and those of one user each other's environment and Secrets: allow this with the annotation ${SHARE_PROCESSES_ANNOTATION}: "true", or reload by http`;
 }

@@ -53,12 +53,9 @@ export function pinPod(
   const optional = new Set(optionalIn(pod.spec));
   /** The names by which the pod refers to a source before it is pinned. */
   const namesOf = (source: SourceRef): readonly string[] => {
-    const live = [
-      source.name,
-      ...(objects[`${source.kind}/${source.name}`] ?? []).map((object) =>
-        object.slice(source.kind.length + 1),
-      ),
-    ];
+    const aliases = objects[`${source.kind}/${source.name}`] ?? [];
+    const withoutKind = (reference: string) => reference.slice(source.kind.length + 1);
+    const live = [source.name, ...aliases.map(withoutKind)];
     if (sidecar === undefined) return live;
     const own = stableNameFor(source.name, sidecar.policy);
     const bootstrapName = refersTo.has(`${source.kind}/${own}`) ? own : stableName(source.name);
@@ -76,10 +73,10 @@ export function pinPod(
       ({ source, names, pinPrefix }) =>
         source.kind === kind && (pinPrefix === prefix || names.includes(name)),
     )?.source;
+    if (source === undefined) return null;
     // A required source that is absent keeps its name. The pod then waits for it, and starts as soon as it is created.
-    if (source === undefined || (source.digest == null && !optional.has(`${kind}/${name}`)))
-      return null;
-    return pinnedName(source.name, source.digest);
+    const isRequiredButAbsent = source.digest == null && !optional.has(`${kind}/${name}`);
+    return isRequiredButAbsent ? null : pinnedName(source.name, source.digest);
   });
   if (renamed === null) return null;
   const annotations = {
@@ -114,17 +111,9 @@ export function withRenamedSources(
     return { ...holder, [field]: { ...ref, [nameField]: newName } };
   };
   const renameInEnv = (variable: EnvVar): EnvVar => {
-    const { valueFrom } = variable;
-    return valueFrom
-      ? {
-          ...variable,
-          valueFrom: renameIn(
-            renameIn(valueFrom, 'configMapKeyRef', 'ConfigMap'),
-            'secretKeyRef',
-            'Secret',
-          ),
-        }
-      : variable;
+    if (!variable.valueFrom) return variable;
+    const withConfigMap = renameIn(variable.valueFrom, 'configMapKeyRef', 'ConfigMap');
+    return { ...variable, valueFrom: renameIn(withConfigMap, 'secretKeyRef', 'Secret') };
   };
   const renameInContainer = (before: Container): Container => ({
     ...before,
@@ -153,20 +142,16 @@ export function withRenamedSources(
   return hasRenamed ? { ...pod, spec } : null;
 }
 
-/** Gives references with kustomize's hash the names of their sources. `restore` gives the references that are left their names back. */
+/** Renames `web-5d9c7b8f4k`, a name with kustomize's hash, to its source `web`. `restore` reverses that for the references that remain. */
 export function withoutHashes(pod: PodManifest, sources: readonly Source[]) {
   const references = new Set(referencesIn(pod.spec));
   const objects = new Map<string, string>();
   const renamed = withRenamedSources(pod, (kind, name) => {
     const source = withoutHash(name);
     const ref = `${kind}/${source}`;
-    // A pod that uses two objects of one name does not mean the same source by them.
-    if (
-      references.has(ref) ||
-      (objects.get(ref) ?? name) !== name ||
-      !sourceIn(sources, { kind, name: source })
-    )
-      return null;
+    // Two objects whose names differ only in the hash cannot both be the source.
+    const isNameTaken = references.has(ref) || (objects.get(ref) ?? name) !== name;
+    if (isNameTaken || !sourceIn(sources, { kind, name: source })) return null;
     objects.set(ref, name);
     return source;
   });

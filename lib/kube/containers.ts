@@ -81,7 +81,7 @@ function endedWithNode(state: ContainerState | undefined): boolean {
 }
 
 /**
- * The first start of these containers after a reboot of their node. Earlier starts are no crashes.
+ * The first start of these containers after a reboot of their node. Earlier starts are not crashes.
  * Infinity if none has started yet, and 0 if there is no sign of a reboot.
  */
 export function findBoot(statuses: readonly ContainerStatus[]): number {
@@ -192,13 +192,10 @@ function containerTrouble({ name, state, lastState }: ContainerStatus): Trouble 
     const message = `container ${name} ended with exit code ${ended.exitCode}${reason}`;
     return { cause: 'ended', message, words: cleanMessage(ended.message) };
   }
-  if (
-    !waiting ||
-    STARTING_REASONS.has(waiting.reason) ||
-    SLOW_CACHE_MESSAGE.test(waiting.message ?? '')
-  )
-    return null;
-  return startTrouble(name, waiting);
+  if (!waiting) return null;
+  const isStartingNormally = STARTING_REASONS.has(waiting.reason);
+  const isKubeletSlow = SLOW_CACHE_MESSAGE.test(waiting.message ?? '');
+  return isStartingNormally || isKubeletSlow ? null : startTrouble(name, waiting);
 }
 
 /** This message of the kubelet has only names from the pod's spec, so it is safe for a pod with Secrets. */

@@ -1,3 +1,5 @@
+/** A reflector lists a collection and then watches it, to keep a local copy up to date, as in client-go. */
+
 import { setTimeout as sleep, setImmediate } from 'node:timers/promises';
 import { backoffMs, isExpired, KubeError, refusalOf, type ApiStatus } from './errors.ts';
 import { type Change, createCache, keyOf } from './cache.ts';

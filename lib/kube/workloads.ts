@@ -1,4 +1,8 @@
-/** Reduces workloads and their pod templates (ReplicaSets, ControllerRevisions) to the fields that the operator needs. */
+/**
+ * Reduces workloads and their pod templates to the fields that the operator keeps in its cache.
+ * - `stripWorkload` reduces a Deployment, StatefulSet or DaemonSet.
+ * - `stripTemplate` reduces a ReplicaSet or ControllerRevision, and digests its pod spec.
+ */
 
 import type {
   V1DaemonSetStatus,
@@ -79,10 +83,12 @@ export const WORKLOADS = [
 
 type WorkloadKind = (typeof WORKLOADS)[number]['kind'];
 
-/** `updateRevision`: the template of new pods; null where only the ControllerRevisions tell. Pods with a number below `partition` get `currentRevision`. */
+/** Which template a new pod gets, in a workload that leaves pods of older templates running. */
 export type KeepsPods = {
+  /** The newest template. Null if the workload's status does not name it. */
   readonly updateRevision: string | null;
   readonly currentRevision: string | null;
+  /** Pods with an ordinal below this get `currentRevision`. */
   readonly partition: number;
 };
 
@@ -121,7 +127,7 @@ export function stripWorkload(
 ): Workload {
   const wanted =
     kind === 'DaemonSet' ? (status?.desiredNumberScheduled ?? 0) : (spec?.replicas ?? 1);
-  const keepsPods = keepsPodsOf(kind, spec, status);
+  const keepsPods = readKeepsPods(kind, spec, status);
   const controller = controllerUid(metadata.ownerReferences);
   return {
     namespace: metadata.namespace ?? '',
@@ -162,9 +168,14 @@ function readPace(
   metadata: RawWorkload['metadata'],
   spec: RawWorkload['spec'],
 ): Pick<Workload, 'isOnDelete' | 'deadlineSeconds' | 'isPaused' | 'ownPace' | 'digest'> {
-  const isDriven =
-    metadata.ownerReferences?.some(({ apiVersion }) => apiVersion?.startsWith('flagger.app/')) ||
-    Object.keys(metadata.annotations ?? {}).some((key) => key.includes('rollouts.kruise.io/'));
+  const { ownerReferences, annotations } = metadata;
+  const isDrivenByFlagger = ownerReferences?.some(({ apiVersion }) =>
+    apiVersion?.startsWith('flagger.app/'),
+  );
+  const isDrivenByKruise = Object.keys(annotations ?? {}).some((key) =>
+    key.includes('rollouts.kruise.io/'),
+  );
+  const isDriven = isDrivenByFlagger || isDrivenByKruise;
   return {
     ...(spec?.updateStrategy?.type === 'OnDelete' && { isOnDelete: true }),
     ...(spec?.progressDeadlineSeconds !== undefined && {
@@ -241,8 +252,8 @@ function strategyLimits(
   switch (kind) {
     case 'Deployment': {
       if (type === 'Recreate') return { surge: 0, unavailable: wanted };
-      const surge = countOf(maxSurge ?? '25%', wanted, Math.ceil);
-      const unavailable = countOf(maxUnavailable ?? '25%', wanted, Math.floor);
+      const surge = resolvePercent(maxSurge ?? '25%', wanted, Math.ceil);
+      const unavailable = resolvePercent(maxUnavailable ?? '25%', wanted, Math.floor);
       return surge === 0 && unavailable === 0
         ? { surge: 0, unavailable: 1 }
         : { surge, unavailable };
@@ -253,25 +264,31 @@ function strategyLimits(
     case 'DaemonSet':
       return {
         surge: 0,
-        unavailable: Math.max(1, countOf(maxUnavailable ?? 1, wanted, Math.ceil)),
+        unavailable: Math.max(1, resolvePercent(maxUnavailable ?? 1, wanted, Math.ceil)),
       };
   }
 }
 
-function countOf(value: IntOrPercent, total: number, round: (count: number) => number): number {
+function resolvePercent(
+  value: IntOrPercent,
+  total: number,
+  round: (count: number) => number,
+): number {
   return typeof value === 'number' ? value : round((Number.parseFloat(value) * total) / 100) || 0;
 }
 
 /** Null where the controller replaces pods of older templates by itself. */
-function keepsPodsOf(
+function readKeepsPods(
   kind: WorkloadKind,
   spec: RawWorkload['spec'],
   status: RawWorkload['status'],
 ): KeepsPods | null {
   const { type, rollingUpdate } = spec?.updateStrategy ?? {};
-  const partition =
-    kind === 'StatefulSet' && type !== 'OnDelete' ? (rollingUpdate?.partition ?? 0) : 0;
-  if (kind === 'Deployment' || (type !== 'OnDelete' && partition === 0)) return null;
+  const isOnDelete = type === 'OnDelete';
+  const canHavePartition = kind === 'StatefulSet' && !isOnDelete;
+  const partition = canHavePartition ? (rollingUpdate?.partition ?? 0) : 0;
+  const keepsOldPods = isOnDelete || partition !== 0;
+  if (kind === 'Deployment' || !keepsOldPods) return null;
   return {
     updateRevision: status?.updateRevision ?? null,
     currentRevision: status?.currentRevision ?? null,
@@ -319,7 +336,7 @@ export type RawTemplate = KubeObject & {
   readonly revision?: number;
 };
 
-/** `before` is what was kept of the same object. */
+/** `before` is the cached result for the same object, whose digests are reused. */
 export function stripTemplate(
   { metadata, spec, data, revision }: RawTemplate,
   before?: Template,

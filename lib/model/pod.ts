@@ -1,3 +1,5 @@
+/** The planner's types for pods: what each pod runs, how healthy it is, and how it can be updated. */
+
 import type { Attempt, Millis, Revision, Uid } from './policy.ts';
 
 /** A pod that a policy selects, as the planner sees it. A "leader" is the operator replica that holds the Lease. */

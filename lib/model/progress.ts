@@ -1,3 +1,5 @@
+/** The planner's state between reconciles, which is stored in the policy's status. */
+
 import type { Millis, Revision, Share } from './policy.ts';
 import type { Failure, Reason } from './reasons.ts';
 

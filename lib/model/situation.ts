@@ -1,3 +1,5 @@
+/** The planner's input (`Situation`) and its output (`Plan`). */
+
 import type { Harm } from './delivery.ts';
 import type { DepartedPod, TargetPod } from './pod.ts';
 import type { Attempt, Millis, Policy, Revision, Uid } from './policy.ts';

@@ -55,7 +55,7 @@ export type StatusFacts = {
   readonly deliveries?: readonly SourceDelivery[] | undefined;
   readonly sourceRevision?: string | undefined;
   readonly pods: readonly TargetPod[];
-  /** Pods that still serve, and are no targets any more. */
+  /** Pods that still serve, although they are detached or terminating. */
   readonly departing: number;
   /** The phase, conditions and findings to show. A finding is a problem outside of a rollout, such as failing pods. */
   readonly verdict: Verdict;
@@ -70,11 +70,11 @@ export function buildStatus(
   facts: StatusFacts,
   before: ReloadPolicyStatus | undefined,
 ): ReloadPolicyStatus {
-  const { progress, verdict, generation, gates = [], deliveries = [], now } = facts;
+  const { progress, verdict, generation, gates = [], deliveries = [] } = facts;
   const stored = storeProgress(progress);
   const { phase } = progress;
   const { reasons = [] } = stored;
-  // The public phase and reasons then differ from the planner's own, which go into the memory.
+  // Findings change the public phase and reasons. The planner's own are then kept in the memory.
   const hasFindings = verdict.phase !== phase || verdict.findings.length > 0;
   const nonEmptyMemory = Object.entries(facts.memory).filter(
     ([, value]) => typeof value !== 'object' || Object.keys(value).length > 0,
@@ -97,32 +97,43 @@ export function buildStatus(
       })),
     }),
     ...(gates.length > 0 && {
-      gates: gates.map(({ gate, kind, message, rates, isUnjudged }) => ({
-        name: gate,
-        verdict: isUnjudged ? ('NotJudged' as const) : VERDICTS[kind],
-        message: cut(message, LISTED_MESSAGE_MAX),
-        ...(rates && { rates }),
-      })),
+      gates: gates.map(toGateStatus),
     }),
     failedPods: listFailedPods(facts),
-    conditions: verdict.conditions.map((it) => {
-      const last = before?.conditions?.find(
-        ({ type, status }) => type === it.type && status === it.status,
-      );
-      const lastTransitionTime = last?.lastTransitionTime ?? timeOf(now);
-      return {
-        ...it,
-        reason: toPublicReason(it.reason),
-        message: cut(it.message, MESSAGE_MAX),
-        observedGeneration: generation,
-        lastTransitionTime,
-      };
-    }),
+    conditions: buildConditions(facts, before),
     memory: {
       progress: { ...stored.memory?.progress, ...(hasFindings && { phase, reasons }) },
       ...cutTexts(Object.fromEntries(nonEmptyMemory)),
     },
   };
+}
+
+function toGateStatus({ gate, kind, message, rates, isUnjudged }: GateVerdict) {
+  return {
+    name: gate,
+    verdict: isUnjudged ? ('NotJudged' as const) : VERDICTS[kind],
+    message: cut(message, LISTED_MESSAGE_MAX),
+    ...(rates && { rates }),
+  };
+}
+
+/** A condition keeps its `lastTransitionTime` until its status changes. */
+function buildConditions(
+  { verdict, generation, now }: StatusFacts,
+  before: ReloadPolicyStatus | undefined,
+) {
+  return verdict.conditions.map((condition) => {
+    const unchanged = before?.conditions?.find(
+      ({ type, status }) => type === condition.type && status === condition.status,
+    );
+    return {
+      ...condition,
+      reason: toPublicReason(condition.reason),
+      message: cut(condition.message, MESSAGE_MAX),
+      observedGeneration: generation,
+      lastTransitionTime: unchanged?.lastTransitionTime ?? timeOf(now),
+    };
+  });
 }
 
 /** A revision as `status.revisions` lists it: without its files. */
@@ -206,19 +217,14 @@ function listFailedPods({
     progress.quarantined.at(-1)?.revision,
   ];
   const refusing = pods
-    .flatMap(({ name, refused }) =>
-      refused && relevantRevisions.includes(refused.revision)
-        ? [
-            {
-              name: name,
-              message: cut(`refused ${refused.revision}: ${refused.message}`, LISTED_MESSAGE_MAX),
-            },
-          ]
-        : [],
-    )
+    .flatMap(({ name, refused }) => {
+      if (!refused || !relevantRevisions.includes(refused.revision)) return [];
+      const message = `refused ${refused.revision}: ${refused.message}`;
+      return [{ name, message: cut(message, LISTED_MESSAGE_MAX) }];
+    })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const failing = verdict.failing.map(({ name, message }) => ({
-    name: name,
+    name,
     message: cut(message, LISTED_MESSAGE_MAX),
     failing: true,
   }));

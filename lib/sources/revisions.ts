@@ -241,11 +241,12 @@ export function createRevisions(
         labels: labelsFromCopy(kind, object.metadata.labels, labelRules),
       };
     const copyKeyFingerprint = object.metadata.annotations?.[KEY_ANNOTATION];
-    return copyKeyFingerprint === undefined || copyKeyFingerprint === keyFingerprint
-      ? new Problem(`${kind} ${copyName} does not match the digest in its name`)
-      : new Problem(
-          `${kind} ${copyName} was named with another digest key, and so its content cannot be checked`,
-        );
+    const hasOtherKey = copyKeyFingerprint !== undefined && copyKeyFingerprint !== keyFingerprint;
+    if (!hasOtherKey)
+      return new Problem(`${kind} ${copyName} does not match the digest in its name`);
+    return new Problem(
+      `${kind} ${copyName} was named with another digest key, and so its content cannot be checked`,
+    );
   }
 }
 
@@ -306,17 +307,16 @@ export function indexReferences(references: readonly string[]) {
     /** The references name the source itself. */
     isLive: ({ kind, name }: Named) => has(`${kind}/${name}`),
     /** The references to copies of the source, such as `ConfigMap/web-0123456789abcdef`, in their order. */
-    pinsOf: (source: Named) =>
-      (pins ??= Map.groupBy(references.filter(isPin), withoutDigest)).get(pinPrefixOf(source)) ??
-      [],
+    pinsOf: (source: Named) => {
+      pins ??= Map.groupBy(references.filter(isPin), withoutDigest);
+      return pins.get(pinPrefixOf(source)) ?? [];
+    },
     /** The references name an object that pods start on in place of the source, such as `ConfigMap/web-stable`. */
     hasStable: ({ kind, name }: Named) => {
       stables ??= references.filter((reference) => reference.endsWith('-stable')).toSorted();
-      return (
-        stables.length > 0 &&
-        (has(`${kind}/${stableName(name)}`) ||
-          hasPrefix(stables, `${kind}/${ownStablePrefix(name)}`))
-      );
+      if (stables.length === 0) return false;
+      const hasSharedStable = has(`${kind}/${stableName(name)}`);
+      return hasSharedStable || hasPrefix(stables, `${kind}/${ownStablePrefix(name)}`);
     },
   };
 }

@@ -130,19 +130,16 @@ export function createSourceCache(
     if (raw === null) return null;
     const { resourceVersion, managedFields = [], annotations = {} } = raw.metadata;
     const files = kinds[kind].filesOf(raw);
-    const isLeftOut =
-      [...objects.values()].reduce((sum, object) => sum + bytesOf(object.files), bytesOf(files)) >
-      MAX_NAMESPACE_BYTES;
+    const cachedBytes = [...objects.values()].reduce((sum, it) => sum + bytesOf(it.files), 0);
+    const isLeftOut = cachedBytes + bytesOf(files) > MAX_NAMESPACE_BYTES;
+    const edits = managedFields.map(({ manager, time }) => ({
+      manager: manager === undefined ? undefined : editorOf(manager, raw.metadata),
+      time,
+    }));
     const object = {
       resourceVersion,
       files: isLeftOut ? [] : files,
-      lastEdit: latestEdit(
-        managedFields.map((edit) =>
-          edit.manager === undefined
-            ? edit
-            : { ...edit, manager: editorOf(edit.manager, raw.metadata) },
-        ),
-      ),
+      lastEdit: latestEdit(edits),
       change: cut(annotations[CHANGE] ?? '', CHANGE_MAX),
       ...readUrgentMark(name, annotations[URGENT]),
       isLeftOut,

@@ -80,7 +80,7 @@ type StableObject = {
 type CachedRead = {
   /** Names the objects and their versions. */
   readonly requestKey: string;
-  /** Null if the objects are no revision. */
+  /** Null if the objects do not form a revision. */
   readonly found: { readonly policy: string; readonly stored: WeakRef<StoredStable> } | null;
 };
 
@@ -199,7 +199,7 @@ export function createStables(
   ): Promise<Problem | null> {
     const { namespace, policy } = owner;
     const { kind, digest, files, labels: copied } = source;
-    const { bodyOf, filesOf } = kinds[kind];
+    const { bodyOf } = kinds[kind];
     const rememberVersion = ({ metadata }: SourceData) =>
       writtenVersions.get(keyOf(owner))?.set(`${kind}/${stable}`, metadata.resourceVersion);
     const path = sourcePath(kind, namespace, stable);
@@ -219,24 +219,21 @@ export function createStables(
     }
     if (!isOurs(existing))
       return new Problem(`${kind} ${stable} is not ours, and pods may start on it: delete it`);
-    const writtenFor = existing.metadata.labels?.[POLICY_LABEL];
     const isUpToDate =
-      writtenFor === policy &&
-      Object.entries(ownAnnotations).every(
-        ([key, value]) => existing.metadata.annotations?.[key] === value,
-      ) &&
-      isAbsent(existing) === (digest === null) &&
-      digestOf(filesOf(existing), digestKey) === digestOf(files, digestKey);
-    const { resourceVersion } = existing.metadata;
-    rememberVersion(
-      isUpToDate
-        ? existing
-        : await kube.replace<SourceData>(path, {
-            ...body,
-            metadata: { ...body.metadata, resourceVersion },
-          }),
-    );
+      existing.metadata.labels?.[POLICY_LABEL] === policy &&
+      hasAnnotations(existing, ownAnnotations) &&
+      hasContent(existing, source);
+    const metadata = { ...body.metadata, resourceVersion: existing.metadata.resourceVersion };
+    const stored = isUpToDate
+      ? existing
+      : await kube.replace<SourceData>(path, { ...body, metadata });
+    rememberVersion(stored);
     return null;
+  }
+
+  function hasContent(object: SourceData, { kind, digest, files }: SourceContent): boolean {
+    if (isAbsent(object) !== (digest === null)) return false;
+    return digestOf(kinds[kind].filesOf(object), digestKey) === digestOf(files, digestKey);
   }
 
   /** Reads the objects one by one, because a tenant may have made 64 large ones. Stops at the first object that is not part of the same revision. */
@@ -318,6 +315,10 @@ function signSources(
 
 function keyOf({ namespace, policy }: StableOwner): string {
   return `${namespace}/${policy}`;
+}
+
+function hasAnnotations({ metadata }: SourceData, wanted: Labels): boolean {
+  return Object.entries(wanted).every(([key, value]) => metadata.annotations?.[key] === value);
 }
 
 function isOurs({ metadata }: SourceData): boolean {

@@ -24,10 +24,12 @@ import { FINDINGS } from '../../lib/model/verdict.ts';
 import type { StatusInput } from '../plan/protection-gaps.ts';
 import { isQuarantined } from '../../lib/model/progress.ts';
 
-/** `policy`: the policy after the write. `status` is newer if its write is postponed. `requeueAt`: when the status changes or is due, or null. */
 export type Recorded = {
+  /** The policy as the API server has it after the write. */
   readonly policy: ReloadPolicy;
+  /** Newer than `policy.status` if the write was postponed. */
   readonly status: ReloadPolicyStatus;
+  /** When the status next changes by itself, or a postponed write is due. */
   readonly requeueAt: Millis | null;
 };
 
@@ -60,6 +62,8 @@ export async function record(
   if (epoch > context.lead.transitions()) await context.lead.raiseAbove(epoch);
 
   const activeRevisions = [progress.stable, progress.candidate];
+  const findRevision = (name: string | null) =>
+    contents.find((it) => it.name === name) ?? before?.revisions?.find((it) => it.name === name);
   const files = maxFilesIn(contents);
   const input = collectStatusInput(observed, context);
   const verdict = judgeStatus(situation, progress, input);
@@ -86,12 +90,7 @@ export async function record(
         ? {}
         : joinBounds(context.limitRanges.list(policy.metadata.namespace)),
     },
-    revisions: activeRevisions.flatMap(
-      (name) =>
-        contents.find((it) => it.name === name) ??
-        before?.revisions?.find((it) => it.name === name) ??
-        [],
-    ),
+    revisions: activeRevisions.flatMap((name) => findRevision(name) ?? []),
     observed: observed.observedSources,
     deliveries: input.deliveries,
     pods: situation.pods,
@@ -106,44 +105,50 @@ export async function record(
   const { changesAt } = verdict;
   // A change of counts alone is written at most every 10 s. The comparison is by value: the API server reorders keys.
   if (isDeepStrictEqual(urgentFields(before), urgentFields(status))) {
-    if (isDeepStrictEqual(countsOf(before), countsOf(status)))
+    if (isDeepStrictEqual(throttledFields(before), throttledFields(status)))
       return { policy, status, requeueAt: changesAt };
     const due = (context.cache.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_INTERVAL_MS;
     if (situation.now < due) return { policy, status, requeueAt: earliest([due, changesAt]) };
   }
   // Deleting a workload starts a reconcile, and also deletes its generated policy.
-  const updated = await write(status).catch(nullIf('NotFound'));
+  const updated = await writeStatus(status, observed, context).catch(nullIf('NotFound'));
   return updated && { policy: updated, status, requeueAt: changesAt };
+}
 
-  async function write(next: ReloadPolicyStatus): Promise<ReloadPolicy> {
-    // A failed reconcile is tried again. A stored fault would stop the policy until a person acts.
-    const { fault } = readMemory(next.memory ?? {});
-    if (fault !== null) throw new Error(`the new status.memory is not valid: ${fault}`);
-    const { metadata } = policy;
-    const { namespace, name, uid, generation } = metadata;
-    const expected = {
-      '/metadata/uid': uid,
-      '/metadata/generation': generation,
-      ...statusPreconditions(observed.statusRead),
-    };
-    const tests = Object.entries(expected).map(([path, value]) => ({ op: 'test', path, value }));
-    const writes = (observed.statusRead?.memory?.writes ?? 0) + 1;
-    const counted = { ...next, memory: { ...next.memory, writes } };
-    const operations = [...tests, { op: 'add', path: '/status', value: counted }];
-    const answer = await context.kube.patch<PatchedPolicy>(
-      policiesAt(namespace, name, 'status'),
-      operations,
-      'json',
-    );
-    const { resourceVersion } = answer.metadata;
-    const written = {
-      ...policy,
-      metadata: { ...metadata, resourceVersion },
-      status: ReloadPolicyStatus.parse(answer.status),
-    };
-    context.cache.wrote(written, context.now());
-    return written;
-  }
+/** Replaces the status. The patch fails if the policy has changed since it was read. */
+async function writeStatus(
+  next: ReloadPolicyStatus,
+  observed: Observed,
+  context: ActContext,
+): Promise<ReloadPolicy> {
+  const { policy } = observed;
+  // A failed reconcile is tried again. A stored fault would stop the policy until a person acts.
+  const { fault } = readMemory(next.memory ?? {});
+  if (fault !== null) throw new Error(`the new status.memory is not valid: ${fault}`);
+  const { metadata } = policy;
+  const { namespace, name, uid, generation } = metadata;
+  const expected = {
+    '/metadata/uid': uid,
+    '/metadata/generation': generation,
+    ...statusPreconditions(observed.statusRead),
+  };
+  const tests = Object.entries(expected).map(([path, value]) => ({ op: 'test', path, value }));
+  const writes = (observed.statusRead?.memory?.writes ?? 0) + 1;
+  const counted = { ...next, memory: { ...next.memory, writes } };
+  const operations = [...tests, { op: 'add', path: '/status', value: counted }];
+  const answer = await context.kube.patch<PatchedPolicy>(
+    policiesAt(namespace, name, 'status'),
+    operations,
+    'json',
+  );
+  const { resourceVersion } = answer.metadata;
+  const written = {
+    ...policy,
+    metadata: { ...metadata, resourceVersion },
+    status: ReloadPolicyStatus.parse(answer.status),
+  };
+  context.cache.wrote(written, context.now());
+  return written;
 }
 
 /**
@@ -194,13 +199,14 @@ function collectStatusInput(observed: Observed, { sees, policies }: ActContext):
   const targets = new Map(situation.pods.map((pod) => [pod.uid, pod]));
   const serving = selected.filter((pod) => targets.has(pod.uid) || isDeparting(pod));
   // A pod that has only inline config needs no pin.
-  const needsNothing = isGenerated(policy) && policy.spec.sources.length === 0;
-  const isGuarded = (pod: Pod) =>
-    targets.get(pod.uid)?.managed !== false &&
-    (needsNothing ||
-      addresses.has(pod.uid) ||
-      pod.slot !== undefined ||
-      (pod.managed && isDeparting(pod)));
+  const needsNoPin = isGenerated(policy) && policy.spec.sources.length === 0;
+  const isGuarded = (pod: Pod) => {
+    if (targets.get(pod.uid)?.managed === false) return false;
+    const hasSidecar = addresses.has(pod.uid);
+    const isPinned = pod.slot !== undefined;
+    const isManagedAndDeparting = pod.managed && isDeparting(pod);
+    return needsNoPin || hasSidecar || isPinned || isManagedAndDeparting;
+  };
   // A policy that names no sources leaves out Secrets that the operator may not see.
   const unseen = sees.secrets(policy.metadata.namespace)
     ? []
@@ -227,7 +233,8 @@ function isDeparting(pod: Pod): boolean {
   return pod.readySince !== undefined && pod.isJob !== true && !isTargetPod(pod);
 }
 
-function countsOf({ pods, failedPods, conditions, memory }: ReloadPolicyStatus = {}) {
+/** The fields whose changes are written at most once in COUNTS_INTERVAL_MS. */
+function throttledFields({ pods, failedPods, conditions, memory }: ReloadPolicyStatus = {}) {
   return [pods, failedPods, conditions, memory?.progress?.['edits']];
 }
 

@@ -205,7 +205,7 @@ async function adopt(
 const BUDGET_LAG_MS: Millis = 3_000;
 
 /**
- * A namespace that has lost its label allows us no eviction, but the delete of a pinned pod. So a dry run asks the
+ * In a namespace that has lost its label, we may delete a pinned pod, but not evict it. So a dry run asks the
  * budgets first. It reserves nothing, so the namespace's next pod waits until the budgets have counted this one.
  */
 export async function evictOrDelete(
@@ -289,22 +289,7 @@ export function createDetached(context: DetachedContext, time?: Time) {
     work: async (key) => {
       const pod = pods.get(key);
       if (pod === undefined || !isActiveDetached(pod) || !lead.isLeading()) return;
-      const ownerUid = adopterUid(pod, context);
-      const adopted =
-        ownerUid === undefined
-          ? null
-          : await tryTo('adopt', pod, () => adopt(pod, ownerUid, context.kube), context);
-      if (adopted?.kind !== 'done' && !isReplacedByPolicy(pod, context)) {
-        const next = await nextAction(pod, context);
-        if (next !== 'wait')
-          await tryTo(
-            next,
-            pod,
-            () =>
-              next === 'delete' ? deletePod(pod, context.kube) : returnToReplicaSet(pod, context),
-            context,
-          );
-      }
+      await settleDetached(pod, context);
       queue.addAfter(key, POLL_MS);
     },
     onError: (pod, error, retryMs) =>
@@ -318,6 +303,21 @@ export function createDetached(context: DetachedContext, time?: Time) {
     queue.addAfter(key, adopterUid(pods.get(key), context) === undefined ? POLL_MS : 0);
   for (const pod of pods.list()) if (isActiveDetached(pod)) touch(`${pod.namespace}/${pod.name}`);
   return { touch, stop: queue.stop };
+}
+
+/** Gives the pod a controller if it has none. Otherwise deletes or reattaches it, unless a policy will do that. */
+async function settleDetached(pod: Pod, context: DetachedContext): Promise<void> {
+  const ownerUid = adopterUid(pod, context);
+  if (ownerUid !== undefined) {
+    const adopted = await tryTo('adopt', pod, () => adopt(pod, ownerUid, context.kube), context);
+    if (adopted.kind === 'done') return;
+  }
+  if (isReplacedByPolicy(pod, context)) return;
+  const action = await nextAction(pod, context);
+  if (action === 'wait') return;
+  const run = () =>
+    action === 'delete' ? deletePod(pod, context.kube) : returnToReplicaSet(pod, context);
+  await tryTo(action, pod, run, context);
 }
 
 /** The uid of the Deployment that is yet to become the pod's controller. */

@@ -27,6 +27,7 @@ import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { writeShield } from './shield-pods.ts';
 
 const RETRY_MS: Millis = 2_000;
+const MAX_PODS_PER_SWEEP = 10;
 
 /**
  * Writes the ReplicaSets in the order of the plan. A write that fails stops the later writes of its
@@ -78,7 +79,7 @@ export async function writeSets(
 function setPatch(set: Template, { bound, size }: SetChange, { wanted, surge }: Workload): object {
   const label = `/metadata/labels/${jsonPatch.escapePathComponent(BOUND_LABEL)}`;
   const annotation = (key: string) => `/metadata/annotations/${jsonPatch.escapePathComponent(key)}`;
-  // With old annotations, the controller takes each sync for a scaling, and rolls out no later template.
+  // With old annotations, the controller treats every sync as a scaling event, and never rolls out a later template.
   const sizing = [
     { op: 'add', path: '/spec/replicas', value: size },
     { op: 'add', path: annotation(SET_ANNOTATIONS.desired), value: `${wanted}` },
@@ -101,7 +102,7 @@ type SweepContext = Pick<
 >;
 
 /**
- * Removes the bounds that no planner would lift: no policy bounds the Deployment any more, its reconciles keep failing, or the webhook is away.
+ * Removes the bounds that no planner would lift: no policy bounds the Deployment any more, its reconciles keep failing, or the webhook is down.
  * It reads only the watches' caches.
  */
 export function sweepBounds(
@@ -129,11 +130,9 @@ export function sweepBounds(
     const byOwner = Map.groupBy(sets, ({ owner }) => owner?.key);
     for (const set of sets) {
       const policy = boundingPolicy(set, policiesOf(set), isLabelled(namespace));
-      if (
-        (policy !== null && staysBounded(policy, byOwner.get(set.owner?.key) ?? [])) ||
-        !lead.isLeading()
-      )
-        continue;
+      const setsOfOwner = byOwner.get(set.owner?.key) ?? [];
+      const keepsBound = policy !== null && staysBounded(policy, setsOfOwner);
+      if (keepsBound || !lead.isLeading()) continue;
       log.info(
         { namespace, replicaSet: set.name },
         'no rollout manages the ReplicaSet: removing its bound',
@@ -153,21 +152,20 @@ export function sweepBounds(
         (pod) => boundingPolicy(pod, policiesOf(pod), isLabelled(namespace)) === null,
       );
       // Anybody can annotate pods, so one namespace must not take up the sweep.
-      for (const pod of unattended.slice(0, 10)) await writeShield(pod, undefined, context);
+      for (const pod of unattended.slice(0, MAX_PODS_PER_SWEEP))
+        await writeShield(pod, undefined, context);
     }
   }
 
   function staysBounded(policy: ReloadPolicy, sets: readonly Template[]): boolean {
     const failingSince = cache.failingSince.get(policy.metadata.uid) ?? Number.POSITIVE_INFINITY;
-    if (now() < failingSince + UNATTENDED_MS)
-      return !webhookPods.areDown() || staysHeld(policy, sets);
+    const isStatusCurrent = now() < failingSince + UNATTENDED_MS;
+    if (isStatusCurrent) return !webhookPods.areDown() || staysHeld(policy, sets);
     // The status is old, so it says nothing about a template that came later. That template may be a fix.
-    return (
-      staysHeld(policy, sets) &&
-      !sets.some(
-        ({ bound, since }) => bound?.role === 'candidate' && since >= failingSince - RETRY_MS,
-      )
+    const hasLaterTemplate = sets.some(
+      ({ bound, since }) => bound?.role === 'candidate' && since >= failingSince - RETRY_MS,
     );
+    return staysHeld(policy, sets) && !hasLaterTemplate;
   }
 
   function warn(error: unknown): void {

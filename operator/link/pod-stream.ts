@@ -183,18 +183,16 @@ export function createSession(options: SessionOptions) {
   function handleAck(frame: Ack): void {
     const sent = inFlight;
     // Nothing was assigned on this stream yet, and the ack is for an attempt from an earlier stream. The policy still needs that result.
-    if (!sent && earlierAttempt && isSameTry(earlierAttempt, frame) && !isEpochRefusal(frame)) {
+    const isForEarlierAttempt = earlierAttempt && isSameTry(earlierAttempt, frame);
+    if (!sent && isForEarlierAttempt && !isEpochRefusal(frame)) {
       earlierAttempt = null;
       return options.ack(frame);
     }
     // Only the first ack of the current assignment counts.
-    if (
-      !sent ||
-      sent.answered ||
-      !isSameTry(sent.assign, frame) ||
-      !isEpochOfAttempt(frame.epoch, sent)
-    )
-      return counters.ignored('ack');
+    if (!sent || sent.answered) return counters.ignored('ack');
+    const isForCurrentAttempt =
+      isSameTry(sent.assign, frame) && isEpochOfAttempt(frame.epoch, sent);
+    if (!isForCurrentAttempt) return counters.ignored('ack');
     // A refusal of an epoch applies to one frame only. The assignment may have been sent again since.
     if (isEpochRefusal(frame) && compareEpochs(frame.epoch, sent.assign.epoch) !== 0)
       return counters.ignored('ack');

@@ -62,19 +62,21 @@ export function afterHello(before: Report | undefined, hello: Hello, now: number
  * While another assignment is in flight, the pod may have applied that one, so its old answer does not count.
  */
 export function afterAssign(report: Report, assignment: Assign, now: number): Report {
-  if (report.asked === null ? isSettled(report, assignment) : isSameTry(report.asked, assignment))
-    return report;
+  const { asked } = report;
+  const isAlreadyAnswered = asked === null && isSettled(report, assignment);
+  const isAlreadyInFlight = asked !== null && isSameTry(asked, assignment);
+  if (isAlreadyAnswered || isAlreadyInFlight) return report;
   return { ...report, asked: { ...tryOf(assignment), at: now } };
 }
 
 /** The report after the ack of the assignment in flight. Returns the same object if the ack changes nothing. */
 export function afterAck(report: Report, ack: Ack, now: number): Report {
   const after = withOutcome(report, ack, now);
-  return after.asked === report.asked &&
+  const isUnchanged =
+    after.asked === report.asked &&
     after.running === report.running &&
-    after.refused === report.refused
-    ? report
-    : after;
+    after.refused === report.refused;
+  return isUnchanged ? report : after;
 }
 
 function withOutcome(report: Report, ack: Ack, now: number): Report {
@@ -113,7 +115,7 @@ function withOutcome(report: Report, ack: Ack, now: number): Report {
 
 /** Times are compared roughly, since `at` includes the time that the frame took. */
 function isSameRun(a: Report['running'], b: NonNullable<Report['running']>): boolean {
-  return a?.content === b.content && a.proof === b.proof && Math.abs(a.at - b.at) < 1000;
+  return a?.content === b.content && a.proof === b.proof && Math.abs(a.at - b.at) < SAME_MOMENT_MS;
 }
 
 export function afterDisconnect(report: Report, now: number): Report {
@@ -132,7 +134,8 @@ function runningAfterRefusal(
   content: string | null,
   now: number,
 ): Report['running'] {
-  if (content === null || content === running?.content) return content === null ? null : running;
+  if (content === null) return null;
+  if (content === running?.content) return running;
   return { content, revision: null, at: now, proof: 'Adopted' };
 }
 

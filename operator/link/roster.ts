@@ -80,14 +80,14 @@ export function createRoster(options: RosterOptions) {
     if (assignPod(pod, epochs, clock.now())) onChange(uid);
   };
 
-  /** Ends the pod's stream. Since we end it, the pod does not count as away. */
+  /** Ends the pod's stream. Since we end it, the pod does not count as disconnected. */
   const endStream = (pod: PodState | undefined, ending: Ending) => {
     const session = pod?.session;
     if (pod) pod.session = null;
     session?.end(ending);
   };
 
-  const markAway = ({ uid, namespace, name }: LinkPod, state: PodState) => {
+  const markDisconnected = ({ uid, namespace, name }: LinkPod, state: PodState) => {
     state.session = null;
     if (!state.report) return;
     state.report = afterDisconnect(state.report, clock.now());
@@ -167,7 +167,7 @@ export function createRoster(options: RosterOptions) {
         hello: (hello) => handleHello(pod, state, hello, sendCa, context),
         ack: (ack) => handleAck(pod, state, ack, context),
         left: () => {
-          if (state.session === session) markAway(pod, state);
+          if (state.session === session) markDisconnected(pod, state);
         },
       });
       state.session = session;
@@ -205,11 +205,8 @@ function assignPod(pod: PodState, epochs: SeenEpochs, now: number): boolean {
   const lastSent = session.lastAssign();
   // Nothing is sent if this leader has sent the same attempt on this stream, or if the pod already runs that content.
   const isSentByUs = lastSent !== null && epochs.isOfThisLeadership(lastSent.epoch);
-  if (
-    isSentByUs &&
-    (isSameTry(lastSent, assignment) || alreadyRunsContent(report, lastSent, assignment))
-  )
-    return false;
+  if (isSentByUs && isSameTry(lastSent, assignment)) return false;
+  if (isSentByUs && alreadyRunsContent(report, lastSent, assignment)) return false;
 
   // The sidecar would refuse it: nothing is sent until the Lease is raised.
   if (epochs.isAboveOurs(pod.seen)) return false;
@@ -297,7 +294,8 @@ function handleHello(
     );
   const hasSeenHigherEpoch = epochs.record(pod, hello.epoch, 'hello');
   sendCa(hello.trusts);
-  if (assignPod(state, epochs, clock.now()) || isChanged || hasSeenHigherEpoch) onChange(pod.uid);
+  const isChangedByAssignment = assignPod(state, epochs, clock.now());
+  if (isChangedByAssignment || isChanged || hasSeenHigherEpoch) onChange(pod.uid);
 }
 
 /** Handles a sidecar's answer to its assignment. */

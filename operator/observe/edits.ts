@@ -56,13 +56,11 @@ export function burstOf(
 function needsNoRollout(revision: Revision, progress: Progress | null): boolean {
   if (progress === null) return false;
   const { stable, candidate, undone, quarantined, releases } = progress;
-  // Any other content tries a template that has not passed again.
-  if (revision !== undone && releases.some((it) => !it.isPassed && it.revision !== revision))
-    return false;
-  return (
-    [stable, candidate, undone].includes(revision) ||
-    quarantined.some((it) => it.revision === revision)
-  );
+  // A pod template that has not passed gets another try with any different content.
+  const retriesTemplate = releases.some((it) => !it.isPassed && it.revision !== revision);
+  if (retriesTemplate && revision !== undone) return false;
+  const isQuarantined = quarantined.some((it) => it.revision === revision);
+  return isQuarantined || [stable, candidate, undone].includes(revision);
 }
 
 /** For each source, keyed like `ConfigMap web`: its digest, and the times of the changes that this leader saw in the last hour. */
@@ -99,10 +97,8 @@ export function changesOf(before: Changes, sources: readonly SourceDigest[], now
       const source = `${kind} ${name}`;
       const last = before.get(source);
       const recent = (last?.times ?? []).filter((time) => time > now - HOUR_MS);
-      const times =
-        last === undefined || last.digest === digest
-          ? recent
-          : [...recent, now].slice(-MAX_PER_HOUR - 1);
+      const hasChanged = last !== undefined && last.digest !== digest;
+      const times = hasChanged ? [...recent, now].slice(-MAX_PER_HOUR - 1) : recent;
       return [source, { digest, times }];
     }),
   );
@@ -172,10 +168,8 @@ export function heldByPreflight(
 ) {
   const { spec, status } = policy;
   const stable = contents.find(({ name }) => name === status?.stableRevision);
-  const edit =
-    reading.kind === 'present' && stable !== undefined && !isKnown(reading.revision.name, status)
-      ? reading.revision
-      : null;
+  const isNewContent = reading.kind === 'present' && !isKnown(reading.revision.name, status);
+  const edit = isNewContent && stable !== undefined ? reading.revision : null;
   // Preflight has two parts. The comparison with stable comes first, and the other checks run only if it finds no fault.
   const comparisonFault =
     edit && stable && !isReleasing
@@ -200,23 +194,23 @@ export function findBroughtBack(
   if (progress === null || reading.kind !== 'present' || reading.revision.name === progress.stable)
     return undefined;
   const live = reading.revision.sources;
-  const podsGoTo =
+  const targetRevision =
     progress.startedBy?.kind === 'Undo' ? (progress.candidate ?? progress.stable) : progress.stable;
-  // Renewed sources are left out: a new certificate is no part of the change.
+  // Renewed sources are left out: a new certificate is not part of the change.
   const sourcesIn = (revision: string | null) =>
     contents
       .find(({ name }) => name === revision)
       ?.sources.filter(({ name }) => !live.some((it) => it.name === name && it.isRenewed));
-  return progress.takenBack.flatMap(({ base, revision }) => {
+  for (const { base, revision } of progress.takenBack) {
     const [before, undone] = [sourcesIn(base), sourcesIn(revision)];
-    if (
-      before === undefined ||
-      undone === undefined ||
-      findUndoneChange(before, undone, sourcesIn(podsGoTo) ?? []) !== null
-    )
-      return [];
-    return findUndoneChange(before, undone, live) ?? [];
-  })[0];
+    if (before === undefined || undone === undefined) continue;
+    const podsHaveChange =
+      findUndoneChange(before, undone, sourcesIn(targetRevision) ?? []) !== null;
+    if (podsHaveChange) continue;
+    const change = findUndoneChange(before, undone, live);
+    if (change !== null) return change;
+  }
+  return undefined;
 }
 
 function isKnown(revision: string, status: ReloadPolicy['status']): boolean {
@@ -238,7 +232,7 @@ export function editedSources(
   );
 }
 
-/** The marks of the edited sources. A new policy gets all marks, which belong to earlier edits. */
+/** The `fleetreload.dev/urgent` marks of the edited sources. A new policy gets all marks, which belong to earlier edits. */
 export function findUrgentMarks(policy: ReloadPolicy, reading: Reading): readonly string[] {
   if (reading.kind !== 'present' || policy.spec.urgentEdits === 'Forbid') return [];
   const isNewPolicy = policy.status?.stableRevision === undefined;

@@ -148,10 +148,12 @@ export function observeOwners(
       isPaused,
       createdAt,
     } = workload ?? {};
-    const templates =
-      workload === undefined || keepsPods
-        ? []
-        : (templatesByOwner.get(name) ?? []).toSorted((a, b) => b.number - a.number);
+    // A workload that leaves old pods running does not roll its templates out.
+    const rollsOutTemplates = workload !== undefined && !keepsPods;
+    const ownTemplates = rollsOutTemplates ? (templatesByOwner.get(name) ?? []) : [];
+    const templates = ownTemplates.toSorted((a, b) => b.number - a.number);
+    const [newest] = templates;
+    const isUnbounded = newest !== undefined && !isBounded(newest);
     const withPods = new Set(pods.map(templateOfPod));
     return {
       name,
@@ -160,7 +162,7 @@ export function observeOwners(
         ...template,
         hasPods: withPods.has(template.name),
       })),
-      ownPace: templates[0] === undefined || isBounded(templates[0]) ? ownPace : 'Unbounded',
+      ownPace: isUnbounded ? 'Unbounded' : ownPace,
       wanted,
       surge,
       unavailable,
@@ -235,8 +237,7 @@ export function newestTemplates(
 
 /** A workload's pods are moving to its newest template, or wait for that. */
 export function isChangingTemplate({ templates: [newest, ...older] }: Owner): boolean {
-  return (
-    newest !== undefined &&
-    ((newest.bound?.role ?? 'rest') !== 'rest' || older.some(({ hasPods }) => hasPods))
-  );
+  if (newest === undefined) return false;
+  const isBoundByRollout = (newest.bound?.role ?? 'rest') !== 'rest';
+  return isBoundByRollout || older.some(({ hasPods }) => hasPods);
 }

@@ -93,27 +93,33 @@ export function newlyAcknowledged(
 
 /** The Event for a rollout that started, opened a wave, or ended. */
 function rolloutEvent(before: Progress, after: Progress, changedBy: string | null): Event | null {
-  const { rollout, candidate, stable, outcome } = after;
-  if (rollout > before.rollout && candidate !== null) {
-    const { startedBy } = after;
-    const isEdit = startedBy === null || startedBy.kind === 'Edit';
-    const change = `${isEdit ? `${candidate} is new` : `${sayStart(startedBy)}: it goes to ${candidate}`} (stable is ${stable ?? 'none'})`;
-    const cause =
-      candidate === stable ? `${sayStart(startedBy)}: the revision stays ${stable}` : change;
-    const superseded = before.candidate === null ? '' : `, and supersedes ${before.candidate}`;
-    const edited =
-      changedBy === null || candidate === stable ? '' : `; edited by ${oneLine(changedBy)}`;
-    const waits = after.phase === 'Paused' ? `; ${sayReasons(after.reasons)}` : '';
-    return normal('RolloutStarted', `rollout ${rollout}: ${cause}${superseded}${edited}${waits}`);
-  }
+  const { rollout, candidate, outcome } = after;
+  if (rollout > before.rollout && candidate !== null)
+    return normal('RolloutStarted', describeStart(before, after, changedBy));
   if (candidate !== null && after.waves.length > before.waves.length)
     return normal(
       'WaveOpened',
       `rollout ${rollout}: wave ${after.wave + 1} opened for ${candidate}`,
     );
-  if (outcome !== null && before.outcome === null && rollout === before.rollout && rollout > 0)
-    return outcomeEvent(after, outcome);
-  return null;
+  const wasInProgress = rollout > 0 && rollout === before.rollout && before.outcome === null;
+  return wasInProgress && outcome !== null ? outcomeEvent(after, outcome) : null;
+}
+
+/** For example: `rollout 7: r2 is new (stable is r1); edited by helm`. */
+function describeStart(before: Progress, after: Progress, changedBy: string | null): string {
+  const changesContent = after.candidate !== after.stable;
+  let message = `rollout ${after.rollout}: ${describeCause(after)}`;
+  if (before.candidate !== null) message += `, and supersedes ${before.candidate}`;
+  if (changesContent && changedBy !== null) message += `; edited by ${oneLine(changedBy)}`;
+  if (after.phase === 'Paused') message += `; ${sayReasons(after.reasons)}`;
+  return message;
+}
+
+function describeCause({ startedBy, candidate, stable }: Progress): string {
+  if (candidate === stable) return `${sayStart(startedBy)}: the revision stays ${stable}`;
+  const isEdit = startedBy === null || startedBy.kind === 'Edit';
+  const change = isEdit ? `${candidate} is new` : `${sayStart(startedBy)}: it goes to ${candidate}`;
+  return `${change} (stable is ${stable ?? 'none'})`;
 }
 
 /** The Event for a person's action or request. A pause gets its Event only when the rollout is paused. */

@@ -48,10 +48,11 @@ export async function withAppLogs(
   const hints = await Promise.all(
     refusingPods.map(async (pod) => {
       const key = attemptKeyOf(pod);
-      return [
-        key,
-        cachedHints?.get(key) ?? (await logHintFor(pod, observed, readsLeft-- > 0, context)),
-      ] as const;
+      const cached = cachedHints?.get(key);
+      if (cached !== undefined) return [key, cached] as const;
+      const mayRead = readsLeft > 0;
+      readsLeft -= 1;
+      return [key, await logHintFor(pod, observed, mayRead, context)] as const;
     }),
   );
   const hintsByAttempt = new Map(hints);
@@ -105,9 +106,9 @@ export async function keepFailedLog(
     running?.revision === candidate ||
     refused?.revision === candidate;
   const canaries = situation.pods.filter(isOnCandidate);
-  const pod = pods.get(
-    (canaries.find(({ ready, refused }) => !ready || refused !== null) ?? canaries[0])?.uid ?? '',
-  );
+  const failing = canaries.find(({ ready, refused }) => !ready || refused !== null);
+  const chosen = failing ?? canaries[0];
+  const pod = chosen && pods.get(chosen.uid);
   const log = pod && (await readFailedLog(kube, pod).catch(() => null));
   if (!log || log.lines.length === 0) return;
   const logs = mayQuoteLog(pod, policies) ? cache.failedLogs : cache.logsToEncrypt;

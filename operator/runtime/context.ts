@@ -1,3 +1,5 @@
+/** The dependencies of a reconcile, and the cache that the leader keeps between reconciles. */
+
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadStatus } from '../../crds/reload.ts';
 import type { KnownWindows } from '../../lib/policy/planned-policy.ts';

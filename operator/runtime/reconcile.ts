@@ -1,3 +1,5 @@
+/** One reconcile of a policy: observe, plan, record, act and report. ARCHITECTURE.md explains each step. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { earliest } from '../../lib/model/words.ts';
 import { takeSnapshot } from '../report/metrics/policy-metrics.ts';

@@ -37,10 +37,9 @@ export async function verify(work: VerifyWork, context: HandleContext): Promise<
   const start = context.now();
   let previous: NotYet | null = null;
   for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(pause * 1.5, MAX_PAUSE_MS)) {
+    const remainingMs = Math.max(0, work.timeoutMs - (context.now() - start));
     // An abort only ends the pause.
-    await sleep(Math.max(0, Math.min(pause, work.timeoutMs - (context.now() - start))), null, {
-      signal,
-    }).catch(() => {});
+    await sleep(Math.min(pause, remainingMs), null, { signal }).catch(() => {});
     const tookMs = context.now() - start;
     // On a busy machine the last check is late. The message still shows the policy's timeout.
     const check = await checkOnce(handle.verify, work, Math.min(tookMs, work.timeoutMs), context);
@@ -48,10 +47,9 @@ export async function verify(work: VerifyWork, context: HandleContext): Promise<
     if (check.kind === 'never')
       return failed(summaryLine(check.because, 400), { appReached: true });
     // The last request may time out on a busy app. Then the previous answer is the better message.
-    const bestResult: NotYet =
-      check.late && isNearDeadline(work, tookMs) && previous !== null && !previous.absent
-        ? previous
-        : check;
+    const wasCutShort = check.late && isNearDeadline(work, tookMs);
+    const previousAnswer: NotYet | null = previous?.absent ? null : previous;
+    const bestResult: NotYet = wasCutShort ? (previousAnswer ?? check) : check;
     if (signal.aborted || tookMs >= work.timeoutMs)
       return failed(summaryLine(bestResult.because, 400), {
         appReached: true,
@@ -148,8 +146,8 @@ export function checkWorkers(
     (newWorkers.length >= before.workers.length ||
       oldWorkers.length === 0 ||
       newConfigHasFewerWorkers);
-  if (hasEnoughNewWorkers && !oldWorkers.some((child) => isServing(readTitle(proc, child.pid))))
-    return { kind: 'proved' };
+  const isStillServing = (worker: Process) => isServing(readTitle(proc, worker.pid));
+  if (hasEnoughNewWorkers && !oldWorkers.some(isStillServing)) return { kind: 'proved' };
   const state = describeWorkers(oldWorkers, newWorkers);
   return {
     kind: 'not yet',

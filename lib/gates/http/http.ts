@@ -56,7 +56,7 @@ type Probe = (pod: ReachablePod, signal: AbortSignal) => Promise<Fault | null>;
 type Fault = { readonly message: string; readonly isBlocked?: boolean };
 
 const BLOCKED_CODES = /TOO_SLOW|TIMEOUT|TIMEDOUT|RESET|SOCKET|UNREACH|EPIPE/;
-/** So many pods on stable are asked when the canary fails. */
+/** How many pods on stable are probed when the canary fails. */
 const MAX_CONTROL_PODS = 3;
 
 /** Sends a request to each canary pod. A failure counts only if a pod on stable passes the gate. The gate cannot pass without answers. */
@@ -73,41 +73,38 @@ export function httpGate(spec: HttpSpec, context: HttpGateContext): Gate {
       if (measure.canary.length === 0) return unknown('there is no pod to ask');
       const hasSidecars = policy.spec.handle.restart === undefined;
       const throughSidecar = probeThroughSidecar(spec, expect, context);
-      const probe =
-        hasSidecars && keysOf(spec).length > 0
-          ? throughSidecar
-          : await probeDirectly(spec, { policy, expect, expression }, context);
+      const sidecarHasCredentials = hasSidecars && keysOf(spec).length > 0;
+      const probe = sidecarHasCredentials
+        ? throughSidecar
+        : await probeDirectly(spec, { policy, expect, expression }, context);
       if (probe instanceof Problem) return mistake(probe.message);
-      const askAll = (pods: readonly ReachablePod[]) =>
-        probeAll(
-          pods,
-          probe,
-          hasSidecars && probe !== throughSidecar ? throughSidecar : null,
-          signal,
-        );
+      const fallback = hasSidecars && !sidecarHasCredentials ? throughSidecar : null;
+
       const pods = reachable(measure, context.podOf);
-      const wrong = await askAll(pods);
-      const control =
-        wrong.length === 0
+      const faults = await probeAll(pods, probe, fallback, signal);
+      const isBlocked = faults.length === pods.length && faults.every((it) => it.isBlocked);
+
+      const onStable =
+        faults.length === 0
           ? []
-          : reachable({ ...measure, canary: measure.control }, context.podOf).slice(
-              0,
-              MAX_CONTROL_PODS,
-            );
-      const isBlocked = wrong.length === pods.length && wrong.every((it) => it.isBlocked);
-      const controlFaults = await askAll(control);
+          : reachable({ ...measure, canary: measure.control }, context.podOf);
+      const control = onStable.slice(0, MAX_CONTROL_PODS);
+      const controlFaults = await probeAll(control, probe, fallback, signal);
       const [example] = controlFaults;
-      if (example !== undefined && controlFaults.length === control.length) {
-        const message = `${isBlocked ? 'the pods cannot be reached' : 'the gate proves nothing'}: pods on stable fail it, too: ${example.message}`;
+      const stableFailsToo = example !== undefined && controlFaults.length === control.length;
+      if (stableFailsToo) {
+        const summary = isBlocked ? 'the pods cannot be reached' : 'the gate proves nothing';
+        const message = `${summary}: pods on stable fail it, too: ${example.message}`;
         return { kind: 'unknown', message, mistake: true, ...(!isBlocked && { isOutage: true }) };
       }
-      // No pod is on stable to compare with, and no earlier wave has shown that the operator can reach a pod.
-      if (isBlocked && control.length === 0 && measure.wave === 0 && wrong[0])
-        return mistake(`the pods cannot be reached: ${wrong[0].message}`);
+      // Only a pod on stable or an earlier wave can show that the operator is able to reach pods.
+      const hasNeverReachedPods = isBlocked && control.length === 0 && measure.wave === 0;
+      if (hasNeverReachedPods && faults[0])
+        return mistake(`the pods cannot be reached: ${faults[0].message}`);
       return {
         kind: 'answers',
         asked: pods.map(({ uid }) => uid),
-        wrong: wrong.map(({ pod, message }) => ({ pod, message })),
+        wrong: faults.map(({ pod, message }) => ({ pod, message })),
       };
     },
   };
@@ -126,15 +123,9 @@ async function probeAll(
       const inside = await fallback(pod, signal);
       if (inside === null || fault.isBlocked) fault = inside;
     }
-    return fault === null
-      ? []
-      : [
-          {
-            ...fault,
-            pod: pod.name,
-            message: cut(`${pod.name}${fault.message}`, MAX_MESSAGE_LENGTH),
-          },
-        ];
+    if (fault === null) return [];
+    const message = cut(`${pod.name}${fault.message}`, MAX_MESSAGE_LENGTH);
+    return [{ ...fault, pod: pod.name, message }];
   });
   return faults.flat();
 }
@@ -210,12 +201,9 @@ async function probeDirectly(
       answer.kind === 'answer'
         ? await checkAnswer(answer, expect, judgeOptionsFor(uid))
         : answer.message;
-    return message === null
-      ? null
-      : {
-          message: `${endpoint} ${message}`,
-          isBlocked: answer.kind === 'no answer' && BLOCKED_CODES.test(answer.code ?? ''),
-        };
+    if (message === null) return null;
+    const isBlocked = answer.kind === 'no answer' && BLOCKED_CODES.test(answer.code ?? '');
+    return { message: `${endpoint} ${message}`, isBlocked };
   };
 }
 

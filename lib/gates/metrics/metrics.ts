@@ -99,12 +99,14 @@ async function askPrometheus(server: MetricsServer, query: string): Promise<Outc
   );
 }
 
-/** Each round asks for the totals of both sides, and gives their rise since the last round to the test of the gate `errors`. */
+/** Each round queries the totals of the canary and the control, and compares their increases as the gate `errors` does. */
 function compareCounters({ errors = '', requests }: PrometheusSpec, podOf: PodOf): Reader {
   const compare = createCounterComparison(requests === undefined ? 'seconds' : 'requests');
-  const queries = [errors, requests ?? []]
-    .flat()
-    .flatMap((it) => ['{{canary}}', CONTROL].map((side) => it.replaceAll('{{pods}}', side)));
+  const counters = requests === undefined ? [errors] : [errors, requests];
+  // Each counter is queried for the canary, and then for the control.
+  const queries = counters.flatMap((it) =>
+    ['{{canary}}', CONTROL].map((side) => it.replaceAll('{{pods}}', side)),
+  );
   return async (server, measure) => {
     const sides = {
       canary: podNames(measure.canary, podOf),
@@ -166,7 +168,7 @@ async function askJson(
       return unknown(`${origin} did not return JSON: see json.url and its login`);
     let value = atPath(body, jsonPath);
     while (Array.isArray(value)) value = value.at(-1);
-    return valuesOf([{ value: [0, typeof value === 'number' ? String(value) : value] }]);
+    return readSamples([{ value: [0, typeof value === 'number' ? String(value) : value] }]);
   });
 }
 
@@ -213,9 +215,9 @@ export function readAnswer(answer: HttpAnswer, origin: string, mayQuoteErrors: b
       : unknown(`${server} cannot answer now${detail}`);
   }
   const { resultType, result } = body.data ?? {};
-  if (resultType === 'scalar') return valuesOf([{ value: result }]);
+  if (resultType === 'scalar') return readSamples([{ value: result }]);
   if (resultType === 'vector' && Array.isArray(result))
-    return valuesOf(result as readonly Sample[]);
+    return readSamples(result as readonly Sample[]);
   return mistake(
     `the query returns a ${firstLine(String(resultType), 20)}: an instant vector or a scalar is needed`,
   );
@@ -239,10 +241,10 @@ function isPrometheusBody(body: Body | null): body is Body {
 /** `[time, "0.5"]`; a native histogram has none. */
 type Sample = { readonly value?: unknown };
 
-function valuesOf(samples: readonly Sample[]): Outcome {
+function readSamples(samples: readonly Sample[]): Outcome {
   const values = samples.flatMap((sample) => {
     const value: unknown = Array.isArray(sample?.value) ? sample.value[1] : undefined;
-    const number = typeof value === 'string' ? numberOf(value) : Number.NaN;
+    const number = typeof value === 'string' ? parseSampleValue(value) : Number.NaN;
     // NaN counts as no data. It comes from 0/0, when the app had no requests.
     return Number.isNaN(number) ? [] : [number];
   });
@@ -253,7 +255,7 @@ function valuesOf(samples: readonly Sample[]): Outcome {
   return { kind: 'values', values: kept };
 }
 
-function numberOf(text: string): number {
+function parseSampleValue(text: string): number {
   if (text === '+Inf') return Number.POSITIVE_INFINITY;
   if (text === '-Inf') return Number.NEGATIVE_INFINITY;
   return text === '' ? Number.NaN : Number(text);

@@ -84,28 +84,33 @@ export function rolloutSpans(input: SpanInput): readonly Span[] {
   if (before === null || before.rollout === 0 || before.outcome !== null) return [];
   const rolloutRef: Rollout = { uid: policy.uid, rollout: before.rollout };
   const isRolloutOver = after.rollout !== before.rollout || after.outcome !== null;
-  const { candidate } = before;
-  // The candidate was dropped without becoming stable: it is rolled back, or superseded.
-  const hasPassed =
-    candidate === before.stable ? after.outcome === 'Succeeded' : after.stable === candidate;
-  const isCandidateDropped = candidate !== null && after.candidate !== candidate && !hasPassed;
-  const error =
-    isCandidateDropped && after.rollout === before.rollout ? sayReasons(after.reasons) : null;
-  const isWaveOver =
-    candidate !== null &&
-    (isRolloutOver || isCandidateDropped || after.waves.length > before.waves.length);
+  const isDropped = isCandidateDropped(before, after);
+  const hasFailed = isDropped && after.rollout === before.rollout;
+  const error = hasFailed ? sayReasons(after.reasons) : null;
+  const hadOpenWave = before.candidate !== null && before.waves.length > 0;
+  const hasNextWaveOpened = after.waves.length > before.waves.length;
+  const isWaveOver = hadOpenWave && (isRolloutOver || isDropped || hasNextWaveOpened);
   const isStageOver = stage !== null && stageOf(after, stage, now) !== stage;
-  return [
-    ...(isStageOver ? [stageSpan(rolloutRef, stage, before, now)] : []),
-    ...(before.waves.length > 0 && isWaveOver
-      ? waveSpans(rolloutRef, situation, before, error)
-      : []),
-    ...(isRolloutOver ? rollbackSpans(rolloutRef, before, now) : []),
-    ...(isRolloutOver ? [rolloutSpan(rolloutRef, input, before, now)] : []),
-  ];
+
+  const spans: Span[] = [];
+  if (isStageOver) spans.push(stageSpan(rolloutRef, stage, before, now));
+  if (isWaveOver) spans.push(...waveSpans(rolloutRef, situation, before, error));
+  if (isRolloutOver) {
+    spans.push(...rollbackSpans(rolloutRef, before, now));
+    spans.push(rolloutSpan(rolloutRef, input, before, now));
+  }
+  return spans;
 }
 
-/** The span of the way back, if the rollout that has just ended had one. */
+/** Whether the candidate was given up without becoming stable: it is rolled back, or superseded. */
+function isCandidateDropped({ candidate, stable }: Progress, after: Progress): boolean {
+  if (candidate === null || after.candidate === candidate) return false;
+  const keepsContent = candidate === stable;
+  const hasPassed = keepsContent ? after.outcome === 'Succeeded' : after.stable === candidate;
+  return !hasPassed;
+}
+
+/** The span of the rollback, if the rollout that has just ended had one. */
 function rollbackSpans(rolloutRef: Rollout, before: Progress, now: Millis): readonly Span[] {
   const quarantineEntry = before.quarantined.findLast(({ rollout }) => rollout === before.rollout);
   if (before.candidate !== null || quarantineEntry === undefined) return [];

@@ -1,3 +1,5 @@
+/** The leader's work queue. It runs the reconciles of policies, paces them, and retries those that fail. */
+
 import { setImmediate } from 'node:timers/promises';
 import { isKube, KubeError } from '../../../lib/kube/errors.ts';
 import { createQueue, type Queue } from '../../../lib/kube/queue.ts';

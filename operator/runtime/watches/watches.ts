@@ -1,3 +1,5 @@
+/** Starts the operator's watches, whose caches let a reconcile read the cluster without requests. */
+
 import type { Source } from '../../../crds/source.ts';
 import { POLICIES } from '../../../lib/kube/client.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';

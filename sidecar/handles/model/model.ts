@@ -108,12 +108,8 @@ async function loadAndTest(handle: ModelHandle, context: HandleContext): Promise
       await runSteps(cleanup, [{ do: 'unload', id: run.id }]).catch(() => {});
     }
     // The server's error comes last, because a long message is cut at its end.
-    throw new Error(
-      `${others.join(', ')} ${handle.unloadFirst ? 'is loaded again' : 'is still serving'}: ${errorSummary(error)}`,
-      {
-        cause: error,
-      },
-    );
+    const state = handle.unloadFirst ? 'is loaded again' : 'is still serving';
+    throw new Error(`${others.join(', ')} ${state}: ${errorSummary(error)}`, { cause: error });
   }
 }
 
@@ -359,12 +355,8 @@ export function findDifference(
   tolerance: number,
   at = 'the answer',
 ): string | null {
-  if (
-    typeof expected === 'number' &&
-    typeof actual === 'number' &&
-    Math.abs(expected - actual) <= tolerance
-  )
-    return null;
+  const areNumbers = typeof expected === 'number' && typeof actual === 'number';
+  if (areNumbers && Math.abs(expected - actual) <= tolerance) return null;
   if (isObject(expected) && isObject(actual)) {
     if (Array.isArray(expected) && Array.isArray(actual) && expected.length !== actual.length)
       return `${at} has ${actual.length} values in place of ${expected.length}`;

@@ -1,3 +1,5 @@
+/** The handle `signal` finds the app's process in the pod, and sends it a signal such as SIGHUP. */
+
 import { oneOf, string } from '../frame-fields.ts';
 import { type FireResult, type PrecheckResult, handleRunner, type HandleContext } from '../kind.ts';
 import { isCode } from '../../files/folder.ts';

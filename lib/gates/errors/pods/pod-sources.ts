@@ -6,6 +6,9 @@ import type { PodManifest } from '../../../kube/pod-spec.ts';
 const MAX_CONTAINERS = 3;
 const MESH_CONTAINERS = ['istio-proxy', 'linkerd-proxy'];
 const METRICS_PORT = /(^|-)metrics$|^prometheus$|^linkerd-admin$/;
+const NO_PORT = 0;
+/** A slash, and up to 255 printable ASCII characters. */
+const VALID_PATH = /^\/[!-~]{0,255}$/;
 
 /** Where a pod's signals are. `page` is null if the pod names no metrics page. */
 export type PodSources = {
@@ -28,21 +31,17 @@ export function sourcesIn(
   const all = manifest.spec.containers.filter(({ name }) => !isSidecar(name));
   const apps = all.filter(({ name }) => !MESH_CONTAINERS.includes(name));
   const ports = [...apps, ...all].flatMap((it) => it.ports ?? []);
-  const namedPort =
-    ports.find(({ name = '' }) => METRICS_PORT.test(name)) ??
-    (annotation('scrape') === 'true' ? ports[0] : undefined);
-  const port =
-    counter?.port ??
-    (annotation('scrape') === 'false'
-      ? 0
-      : Number(annotation('port') ?? namedPort?.containerPort ?? profile?.port));
+  const namedPort = ports.find(({ name = '' }) => METRICS_PORT.test(name));
+  const defaultPort = annotation('scrape') === 'true' ? ports[0] : undefined;
+  const declaredPort = annotation('port') ?? (namedPort ?? defaultPort)?.containerPort;
+  const optsOut = annotation('scrape') === 'false';
+  const discoveredPort = optsOut ? NO_PORT : Number(declaredPort ?? profile?.port);
+  const port = counter?.port ?? discoveredPort;
   const path = counter?.path ?? annotation('path') ?? profile?.path ?? '/metrics';
-  const isValid =
-    Number.isInteger(port) && port > 0 && port < 65_536 && /^\/[!-~]{0,255}$/.test(path);
+  const scheme = annotation('scheme') === 'https' ? 'https' : 'http';
+  const isValidPort = Number.isInteger(port) && port > 0 && port < 65_536;
   return {
     containers: apps.slice(0, MAX_CONTAINERS).map(({ name }) => name),
-    page: isValid
-      ? { scheme: annotation('scheme') === 'https' ? 'https' : 'http', port, path }
-      : null,
+    page: isValidPort && VALID_PATH.test(path) ? { scheme, port, path } : null,
   };
 }
