@@ -12,7 +12,7 @@ import { createMetrics } from './report/metrics/registry.ts';
 import { type Options, parseOptions } from './options.ts';
 import { digestKeyOf } from '../lib/sources/content.ts';
 import { sourceReader } from '../lib/sources/read.ts';
-import { createRedactor } from './runtime/app-log.ts';
+import { createRedactor } from './runtime/redactor.ts';
 import { createRevisions } from '../lib/sources/revisions.ts';
 import { createStables } from '../lib/sources/stable.ts';
 import { serveSlots } from './webhook/slots/serve-slots.ts';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
-import { observePods, parseSidecarLog } from './pods.ts';
+import { observePods } from './pods.ts';
+import { parseSidecarLog } from './sidecar-log.ts';
 import { aPolicy, CANDIDATE, rolling, STABLE } from '../testing/objects.ts';
 import { Problem } from '../../lib/text/problem.ts';
 

@@ -5,7 +5,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import { aPolicy, CANDIDATE, healthy, rolling, STABLE } from '../testing/objects.ts';
 import { createGateLines } from './gate-lines.ts';
 import { aLog } from './testing/api.ts';
-import { parseSidecarLog } from '../cluster/pods.ts';
+import { parseSidecarLog } from '../cluster/sidecar-log.ts';
 
 const NOW = Date.parse('2026-11-02T10:45:00Z');
 const errors = (prometheus: object) => ({

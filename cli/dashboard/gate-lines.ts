@@ -2,7 +2,8 @@
 
 import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { expandQuery, sendsSecret } from '../../lib/gates/metrics/metrics.ts';
+import { expandQuery } from '../../lib/gates/metrics/metrics.ts';
+import { sendsSecret } from '../../lib/gates/metrics/metrics-server.ts';
 import type { Ask } from '../../lib/http/ask.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { parseJson } from '../../lib/text/json.ts';

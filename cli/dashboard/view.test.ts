@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ObservedPod, parseSidecarLog } from '../cluster/pods.ts';
+import type { ObservedPod } from '../cluster/pods.ts';
+import { parseSidecarLog } from '../cluster/sidecar-log.ts';
 import {
   aPolicy,
   aReload,

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { aPolicy, CANDIDATE, healthy, STABLE } from '../testing/objects.ts';
 import { checkPod } from './pod.ts';
-import type { PodReport } from '../cluster/pods.ts';
+import type { PodReport } from '../cluster/sidecar-log.ts';
 import { Problem } from '../../lib/text/problem.ts';
 
 const POLICY = aPolicy(healthy);

@@ -18,7 +18,7 @@ import {
 import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { Finding } from './checks.ts';
-import type { PodReport } from '../cluster/pods.ts';
+import type { PodReport } from '../cluster/sidecar-log.ts';
 import { DRY_RUN_INJECTION } from '../manifests/files.ts';
 import { Problem } from '../../lib/text/problem.ts';
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ObservedPod, PodReport } from '../cluster/pods.ts';
+import type { ObservedPod } from '../cluster/pods.ts';
+import type { PodReport } from '../cluster/sidecar-log.ts';
 import {
   aPolicy,
   aReload,

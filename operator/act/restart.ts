@@ -4,7 +4,7 @@
  */
 
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
-import { pathOf, PODS, findByName, pathIn } from '../../lib/kube/client.ts';
+import { pathOf, PODS } from '../../lib/kube/client.ts';
 import type { CallOptions } from '../../lib/kube/transport.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { messageForUser } from '../../lib/kube/jobs.ts';
@@ -12,18 +12,13 @@ import type { Observed } from '../observe/observe.ts';
 import type { Millis, Plan, Restarts } from '../../lib/model/situation.ts';
 import type { ActContext } from './act-context.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
-import { isLeaving, replacingPolicy, hasReason } from '../../lib/inject/claim.ts';
-import { selects, matches } from '../../lib/kube/selector.ts';
-import { createQueue, type Time } from '../../lib/kube/queue.ts';
-import { isTargetPod, isAlive } from '../observe/selected-pods.ts';
-import { policiesIn } from '../../lib/policy/read-policy.ts';
-import { fateOfDetached } from '../plan/pods/detached.ts';
+import { matches } from '../../lib/kube/selector.ts';
 import { withoutRenewed } from '../../lib/inject/pin.ts';
 
 /** After a failure, a pod is tried again this often: no watch tells when a webhook allows it. */
 const RETRY_MS: Millis = 5_000;
 
-type RestartContext = Pick<
+export type RestartContext = Pick<
   ActContext,
   'kube' | 'slots' | 'lead' | 'log' | 'now' | 'cache' | 'workloadOf' | 'templatesOf' | 'isLabelled'
 >;
@@ -172,7 +167,7 @@ function guardAgainstAdoption(
   return uid === undefined ? null : asController(owner, uid);
 }
 
-function asController(deployment: Pod['owner'], uid: string): object {
+export function asController(deployment: Pod['owner'], uid: string): object {
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
@@ -180,25 +175,6 @@ function asController(deployment: Pod['owner'], uid: string): object {
     uid,
     controller: true,
   };
-}
-
-/** `kubectl drain` refuses a node with a pod that has no controller, and a cluster autoscaler keeps it. So the Deployment itself controls the pod now. */
-async function adopt(
-  { namespace, name, uid, owner, templateHash }: Pod,
-  ownerUid: string,
-  kube: RestartContext['kube'],
-): Promise<void> {
-  const patch = [
-    { op: 'test', path: '/metadata/uid', value: uid },
-    // The pod may have been given back to its ReplicaSet in the meantime.
-    {
-      op: 'test',
-      path: `/metadata/labels/${TEMPLATE_HASH}`,
-      value: `${DETACHED_PREFIX}${templateHash}`,
-    },
-    { op: 'add', path: '/metadata/ownerReferences', value: [asController(owner, ownerUid)] },
-  ];
-  await kube.patch(pathOf(PODS, { namespace, name }), patch, 'json');
 }
 
 /** A PodDisruptionBudget counts a deleted pod well within this time. */
@@ -270,98 +246,8 @@ export async function tryTo(
   }
 }
 
-export type DetachedContext = Pick<
-  ActContext,
-  'kube' | 'pods' | 'policies' | 'workloadOf' | 'lead' | 'log' | 'now'
->;
-
-const POLL_MS = 10_000;
-
-/**
- * Polls each detached pod until it is gone, and gives it a controller. Normally the pod's policy ends it. This queue ends it if the policy was deleted, has
- * another handle or selector, or conflicts with an older policy.
- */
-export function createDetached(context: DetachedContext, time?: Time) {
-  const { pods, log, lead } = context;
-  const queue = createQueue({
-    workers: 1,
-    time,
-    work: async (key) => {
-      const pod = pods.get(key);
-      if (pod === undefined || !isActiveDetached(pod) || !lead.isLeading()) return;
-      await settleDetached(pod, context);
-      queue.addAfter(key, POLL_MS);
-    },
-    onError: (pod, error, retryMs) =>
-      log.warn(
-        { pod, message: String(error), retryInMs: Math.round(retryMs) },
-        'a pod without its ReplicaSet could not be deleted yet',
-      ),
-  });
-  /** Queues a pod by its `namespace/name`. */
-  const touch = (key: string) =>
-    queue.addAfter(key, adopterUid(pods.get(key), context) === undefined ? POLL_MS : 0);
-  for (const pod of pods.list()) if (isActiveDetached(pod)) touch(`${pod.namespace}/${pod.name}`);
-  return { touch, stop: queue.stop };
-}
-
-/** Gives the pod a controller if it has none. Otherwise deletes or reattaches it, unless a policy will do that. */
-async function settleDetached(pod: Pod, context: DetachedContext): Promise<void> {
-  const ownerUid = adopterUid(pod, context);
-  if (ownerUid !== undefined) {
-    const adopted = await tryTo('adopt', pod, () => adopt(pod, ownerUid, context.kube), context);
-    if (adopted.kind === 'done') return;
-  }
-  if (isReplacedByPolicy(pod, context)) return;
-  const action = await nextAction(pod, context);
-  if (action === 'wait') return;
-  const run = () =>
-    action === 'delete' ? deletePod(pod, context.kube) : returnToReplicaSet(pod, context);
-  await tryTo(action, pod, run, context);
-}
-
-/** The uid of the Deployment that is yet to become the pod's controller. */
-function adopterUid(pod: Pod | undefined, { workloadOf }: DetachedContext): string | undefined {
-  if (!pod?.isOrphan || pod.owner === null) return undefined;
-  return workloadOf(pod.namespace, pod.owner)?.uid;
-}
-
-function isActiveDetached(pod: Pod): boolean {
-  return pod.isDetached === true && isAlive(pod);
-}
-
-/** A policy's reconcile will end this detached pod. */
-function isReplacedByPolicy(pod: Pod, { policies }: DetachedContext): boolean {
-  const all = policiesIn(policies.list(pod.namespace));
-  if (all.some((policy) => isLeaving(policy) && selects(policy.spec.targets, pod))) return true;
-  const policy = replacingPolicy(pod, all);
-  return policy !== null && !hasReason(policy, 'PolicyConflict');
-}
-
-/** Collects the facts about a detached pod that no policy handles. The pod leaves if its Deployment is gone. */
-async function nextAction(
-  { namespace, owner, templateHash }: Pod,
-  { kube, pods, workloadOf, now }: DetachedContext,
-) {
-  if (owner === null) return 'wait';
-  const workload = workloadOf(namespace, owner);
-  if (workload === undefined) {
-    // Without a right to see Deployments, this list is refused too, and the pod stays.
-    const deployments = pathIn({ apiVersion: 'apps/v1', plural: 'deployments' }, namespace);
-    return (await findByName(kube, deployments, owner.name)) === undefined ? 'delete' : 'wait';
-  }
-  const attachedPods = pods
-    .list(namespace)
-    .filter((pod) => pod.owner?.key === owner.key && isTargetPod(pod));
-  const attached = attachedPods.map((pod) => ({
-    isReady: pod.readySince !== undefined && pod.readySince + workload.minReadyMs <= now(),
-    hasSameTemplate: pod.templateHash === templateHash,
-  }));
-  return fateOfDetached(workload.wanted, attached);
-}
-
 /** Gives the pod its old label back, so that its ReplicaSet owns it again. The ReplicaSet then deletes one pod, and prefers one that is not Ready. */
-async function returnToReplicaSet(
+export async function returnToReplicaSet(
   { namespace, name, uid, templateHash, hadSafeToEvict }: Pod,
   { kube }: Pick<ActContext, 'kube'>,
 ): Promise<void> {

@@ -5,7 +5,8 @@ import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { parseBound } from '../../lib/kube/replica-sets.ts';
 import type { Template } from '../../lib/kube/workloads.ts';
 import type { ActContext } from './act-context.ts';
-import { sweepBounds, writeSets } from './write-bounds.ts';
+import { writeSets } from './write-bounds.ts';
+import { sweepBounds } from './sweep-bounds.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { workloadId } from '../../lib/kube/workload-id.ts';
 

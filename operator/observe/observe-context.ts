@@ -19,7 +19,7 @@ import type { Stables } from '../../lib/sources/stable.ts';
 import type { Gates } from '../gates/measuring.ts';
 import type { Link } from '../link/link.ts';
 import type { Discovery } from './discover.ts';
-import type { Burst, Changes } from './edits.ts';
+import type { Burst, Changes } from './edit-times.ts';
 import type { Sees } from './rights.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { Slots } from '../webhook/slots/slots.ts';

@@ -26,7 +26,6 @@ import { withEarlierRefusal } from './earlier-stable.ts';
 import { withOwnDigests, regroup } from './derived-revisions.ts';
 import {
   changesTogether,
-  editedSince,
   findBroughtBack,
   findUrgentMarks,
   heldBy,
@@ -34,8 +33,8 @@ import {
   isNewChange,
   type Judged,
   judgedSpec,
-  restlessSources,
 } from './edits.ts';
+import { editedSince, restlessSources } from './edit-times.ts';
 import { observePods } from './observe-pods.ts';
 import { isChangingTemplate, observeWorkloads, type Workloads } from './observe-workloads.ts';
 import { toPlannerPolicy, freezeOf, windowNow } from '../../lib/policy/planned-policy.ts';

@@ -6,7 +6,8 @@ import { KubeError } from '../../lib/kube/errors.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { TargetPod } from '../../lib/model/situation.ts';
 import { createLeaderCache, type Context } from './context.ts';
-import { createRedactor, keepFailedLog, withAppLogs } from './app-log.ts';
+import { keepFailedLog, withAppLogs } from './app-log.ts';
+import { createRedactor } from './redactor.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 

@@ -1,19 +1,16 @@
 /** Quotes an app's log in a policy's status and in a Reload, to show why an edit failed. Text that could contain a Secret is left out or encrypted. */
 
 import { handleKindIn, handleKeys, signalTarget } from '../../crds/handles/handle.ts';
-import { firstLine, mayQuote, withoutQuotes } from '../../lib/text/one-line.ts';
+import { firstLine, mayQuote } from '../../lib/text/one-line.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { hasSecret } from '../../lib/kube/pod-spec.ts';
 import { selects } from '../../lib/kube/selector.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { createBuckets } from '../../lib/limits/limiters.ts';
-import type { Clock } from '../../lib/process/process.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { TargetPod, Millis, Progress } from '../../lib/model/situation.ts';
 import type { Context } from './context.ts';
 import type { PolicyEntry } from '../../lib/policy/read-policy.ts';
-import type { Watches } from './watches/watches.ts';
 import { isErrorLine, MAX_BYTES, readFailedLog, readLog } from '../../lib/kube/pod-log.ts';
 import { encryptLog } from '../../lib/policy/encrypted-log.ts';
 import { isByPerson } from '../../lib/model/reasons.ts';
@@ -175,31 +172,4 @@ async function findErrorLine(
     if (line !== undefined) return firstLine(line.replace(LEADING_TIMESTAMP, ''), MAX_LINE_LENGTH);
   }
   return null;
-}
-
-/** The rate at which refusals of one namespace may be compared with policies. 100,000 comparisons take up to 0.3 s. */
-const COMPARISON_RATE = { perSecond: 20_000, burst: 100_000 };
-
-/**
- * Returns a function that removes the app's own words from a refusal's message, if they could contain a Secret.
- * It also removes them if no policy is known for the pod, and during a flood of refusals.
- */
-export function createRedactor(
-  { podAt, policiesOf, policies }: Pick<Watches, 'podAt' | 'policiesOf' | 'policies'>,
-  clock: Pick<Clock, 'now'>,
-): (address: string, message: string) => string {
-  const mayCompare = createBuckets(COMPARISON_RATE, clock);
-  const mayQuoteApp = (pod: Pod) => {
-    if (hasSecret(pod) || !mayCompare(pod.namespace, policies.list(pod.namespace).length))
-      return false;
-    const selecting = policiesOf(pod).map((key) => policies.get(key));
-    return (
-      selecting.length > 0 &&
-      selecting.every((entry) => entry?.kind === 'policy' && mayQuote(entry.policy))
-    );
-  };
-  return (address, message) => {
-    const pod = podAt(address);
-    return pod !== undefined && mayQuoteApp(pod) ? message : withoutQuotes(message);
-  };
 }

@@ -5,7 +5,7 @@ import type { ReloadStatus } from '../../crds/reload.ts';
 import type { KnownWindows } from '../../lib/policy/planned-policy.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { ActContext } from '../act/act-context.ts';
-import type { Burst, Changes } from '../observe/edits.ts';
+import type { Burst, Changes } from '../observe/edit-times.ts';
 import type { ObserveContext } from '../observe/observe-context.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { FailedLog, PodsOnCandidate } from '../report/history/reload-status.ts';

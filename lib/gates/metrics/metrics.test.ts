@@ -10,7 +10,8 @@ import { issue, makeAuthority } from '../../pki/certificates.ts';
 import { turnedClock } from '../../process/testing/turned-clock.ts';
 import { type InTurn, createAsk } from '../../http/ask.ts';
 import type { GateContext, Outcome } from '../gate.ts';
-import { expandQuery, metricsGate, readAnswer } from './metrics.ts';
+import { expandQuery, metricsGate } from './metrics.ts';
+import { readAnswer } from './prometheus-answer.ts';
 import { aBake, aServer, podsAt, SINCE } from '../testing/a-bake.ts';
 
 const TOKEN = { secret: { name: 'prom', key: 'token' } };

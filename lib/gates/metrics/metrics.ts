@@ -3,7 +3,7 @@
  * and `{{control}}` for pods on stable.
  */
 
-import type { MetricsSpec, ServerAccess } from '../../../crds/gates/metrics.ts';
+import type { MetricsSpec } from '../../../crds/gates/metrics.ts';
 import { millis } from '../../../crds/duration.ts';
 import type { Measure } from '../../model/situation.ts';
 import { createCounterComparison, MAX_SCRAPE_MS } from './counter-comparison.ts';
@@ -16,13 +16,11 @@ import {
   type PodOf,
   unknown,
 } from '../gate.ts';
-import { type HttpAnswer, loadCa } from '../../http/ask.ts';
 import { cut } from '../../text/cut.ts';
 import { atPath, parseJson } from '../../text/json.ts';
-import { firstLine } from '../../text/one-line.ts';
-import { authorization } from '../../http/auth-headers.ts';
-import { readSecret, readSecretFor } from '../../kube/secret-keys.ts';
 import { Problem } from '../../text/problem.ts';
+import { TIMEOUT_MS, type MetricsServer, connectToServer } from './metrics-server.ts';
+import { MAX_ORIGIN_LENGTH, readAnswer, readSamples } from './prometheus-answer.ts';
 
 /** The most pod names for {{canary}}, and for {{control}}. More names make the query slow, and a sample is enough. */
 const MAX_NAMES = 100;
@@ -187,165 +185,4 @@ export function expandQuery(query: string, { canary, control }: Measure, podOf: 
   return query
     .replaceAll('{{canary}}', () => namesOf(canary))
     .replaceAll(CONTROL, () => namesOf(control));
-}
-
-const MAX_MESSAGE_LENGTH = 160;
-const MAX_ORIGIN_LENGTH = 60;
-/** If there are more values, only the smallest and the largest are kept. These two decide whether `min` and `max` hold. */
-const MAX_VALUES = 16;
-
-/**
- * Converts the answer to an instant query. `mayQuoteErrors`: errors may be quoted, because no token was sent that they could repeat.
- * All answers that are not from Prometheus get the same message. Otherwise a policy's author could scan ports through the operator.
- */
-export function readAnswer(answer: HttpAnswer, origin: string, mayQuoteErrors: boolean): Outcome {
-  const server = `Prometheus at ${cut(origin, MAX_ORIGIN_LENGTH)}`;
-  if (answer.kind === 'never asked') return mistake(`${server} ${answer.message}`);
-  const body = answer.kind === 'answer' ? ((parseJson(answer.body) ?? null) as Body | null) : null;
-  if (answer.kind !== 'answer' || !isPrometheusBody(body))
-    return unknown(`${server} returned an unreadable response: ${HINT}`);
-  if (body.status === 'error') {
-    const detail =
-      mayQuoteErrors && typeof body.error === 'string'
-        ? `: ${firstLine(body.error, MAX_MESSAGE_LENGTH)}`
-        : '';
-    const isRefused = answer.status === 400 || answer.status === 422;
-    return isRefused
-      ? mistake(`${server} refuses the query${detail}`)
-      : unknown(`${server} cannot answer now${detail}`);
-  }
-  const { resultType, result } = body.data ?? {};
-  if (resultType === 'scalar') return readSamples([{ value: result }]);
-  if (resultType === 'vector' && Array.isArray(result))
-    return readSamples(result as readonly Sample[]);
-  return mistake(
-    `the query returns a ${firstLine(String(resultType), 20)}: an instant vector or a scalar is needed`,
-  );
-}
-
-const HINT =
-  'see prometheus.address, prometheus.token and prometheus.ca, and whether the query has very many values';
-
-type Body = {
-  readonly status?: unknown;
-  readonly errorType?: unknown;
-  readonly error?: unknown;
-  readonly data?: { readonly resultType?: unknown; readonly result?: unknown };
-};
-
-function isPrometheusBody(body: Body | null): body is Body {
-  if (body?.status === 'success') return typeof body.data?.resultType === 'string';
-  return body?.status === 'error' && typeof body.errorType === 'string';
-}
-
-/** `[time, "0.5"]`; a native histogram has none. */
-type Sample = { readonly value?: unknown };
-
-function readSamples(samples: readonly Sample[]): Outcome {
-  const values = samples.flatMap((sample) => {
-    const value: unknown = Array.isArray(sample?.value) ? sample.value[1] : undefined;
-    const number = typeof value === 'string' ? parseSampleValue(value) : Number.NaN;
-    // NaN counts as no data. It comes from 0/0, when the app had no requests.
-    return Number.isNaN(number) ? [] : [number];
-  });
-  const kept =
-    values.length <= MAX_VALUES
-      ? values
-      : [values.reduce((a, b) => Math.min(a, b)), values.reduce((a, b) => Math.max(a, b))];
-  return { kind: 'values', values: kept };
-}
-
-function parseSampleValue(text: string): number {
-  if (text === '+Inf') return Number.POSITIVE_INFINITY;
-  if (text === '-Inf') return Number.NEGATIVE_INFINITY;
-  return text === '' ? Number.NaN : Number(text);
-}
-
-const TIMEOUT_MS = 10_000;
-const MAX_BODY_BYTES = 1024 * 1024;
-/** The characters that are valid in a header. */
-const VALID_HEADER = /^[ -~]+$/;
-
-type MetricsServer = Exclude<Awaited<ReturnType<typeof connectToServer>>, Problem>;
-
-type ServerContext = Pick<GateContext, 'kube' | 'ask' | 'inTurn'> & {
-  readonly namespace: string;
-  readonly signal: AbortSignal;
-};
-
-/** Reads the Secrets for one round. Returns a Problem if one cannot be read, or may not be sent to this server. */
-async function connectToServer(address: string, access: ServerAccess, context: ServerContext) {
-  const { kube, ask, inTurn, namespace, signal } = context;
-  const url = new URL(address);
-  const headers = await readHeaders(access, (secret) =>
-    readSecretFor(url.origin, kube, namespace, { secret }),
-  );
-  if (headers instanceof Problem) return headers;
-  const certificates = access.ca && (await readSecret(kube, namespace, access.ca));
-  if (certificates instanceof Problem) return certificates;
-  const secureContext = certificates && (await loadCa(certificates.value, inTurn));
-  if (secureContext instanceof Problem) return secureContext;
-  const common = {
-    origin: url.origin,
-    tls: secureContext ? { secureContext } : {},
-    timeoutMs: TIMEOUT_MS,
-    maxBytes: MAX_BODY_BYTES,
-  };
-  const formHeaders = { ...headers, 'content-type': 'application/x-www-form-urlencoded' };
-  return {
-    url,
-    /** Requests carry the content of a Secret, which an answer may repeat. */
-    hasSecret: sendsSecret(access),
-    /** Posts `form`, or sends a GET without one. An answer may take 90 ms to parse, so `read` runs in the namespace's turn. */
-    ask: async (
-      path: string,
-      form: URLSearchParams | null,
-      read: (answer: HttpAnswer) => Outcome,
-    ): Promise<Outcome> => {
-      const request = form
-        ? ({ method: 'POST', headers: formHeaders, body: form.toString() } as const)
-        : ({ method: 'GET', headers } as const);
-      const answer = await ask({ ...common, ...request, path }, signal);
-      return await inTurn(async () => read(answer));
-    },
-  };
-}
-
-export function sendsSecret({ token, basicAuth, headers = [] }: ServerAccess): boolean {
-  return (
-    token !== undefined ||
-    basicAuth !== undefined ||
-    headers.some(({ secret }) => secret !== undefined)
-  );
-}
-
-async function readHeaders(
-  { token, basicAuth, headers: wanted = [] }: ServerAccess,
-  read: (secret: {
-    readonly name: string;
-    readonly key: string;
-  }) => ReturnType<typeof readSecretFor>,
-): Promise<Readonly<Record<string, string>> | Problem> {
-  const headers: Record<string, string> = { accept: 'application/json' };
-  for (const { name, secret, value = '' } of [
-    ...wanted,
-    ...(token ? [{ name: 'authorization', value: 'Bearer ', ...token }] : []),
-  ]) {
-    // A proxy routes by this header. It could pass a Secret on to another server than the one that the Secret names.
-    if (name.toLowerCase() === 'host')
-      return new Problem('the header Host cannot be set: remove it from headers');
-    const found = secret ? await read(secret) : null;
-    if (found instanceof Problem) return found;
-    if (found && !VALID_HEADER.test(found.value))
-      return new Problem(`the key ${secret?.key} of Secret ${secret?.name} is not a valid token`);
-    headers[name.toLowerCase()] = value + (found?.value ?? '');
-  }
-  if (basicAuth === undefined) return headers;
-  const login: string[] = [];
-  for (const key of ['username', 'password']) {
-    const found = await read({ ...basicAuth.secret, key });
-    if (found instanceof Problem) return found;
-    login.push(found.value);
-  }
-  return { ...headers, authorization: authorization('Basic', login) };
 }

@@ -37,10 +37,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { askApp } from '../loopback.ts';
 import { idOf, type Model, parseModel } from './pointer.ts';
 import { SERVERS } from './servers/index.ts';
-import { parseJson, isObject } from '../../../lib/text/json.ts';
+import { parseJson } from '../../../lib/text/json.ts';
 import { nullIfFails } from '../../files/folder.ts';
 import { callGrpc } from './servers/tensorflow.ts';
 import { readContainerMemory } from '../processes.ts';
+import { findDifference } from './find-difference.ts';
 
 export const model = handleRunner({
   read: readModelHandle,
@@ -343,35 +344,4 @@ function toRequest({ method, path, body, status }: Call, port: number) {
     body: text,
     access: { ...PLAIN_HTTP, expect: { ...PLAIN_HTTP.expect, status: status ?? null } },
   };
-}
-
-/**
- * Describes the first difference, such as `outputs[0].data[3] is 5 in place of 1`, or returns null.
- * Numbers may differ by `tolerance`. All other values must be equal.
- */
-export function findDifference(
-  expected: unknown,
-  actual: unknown,
-  tolerance: number,
-  at = 'the answer',
-): string | null {
-  const areNumbers = typeof expected === 'number' && typeof actual === 'number';
-  if (areNumbers && Math.abs(expected - actual) <= tolerance) return null;
-  if (isObject(expected) && isObject(actual)) {
-    if (Array.isArray(expected) && Array.isArray(actual) && expected.length !== actual.length)
-      return `${at} has ${actual.length} values in place of ${expected.length}`;
-    for (const key of new Set([...Object.keys(expected), ...Object.keys(actual)])) {
-      const path = Array.isArray(expected) ? `${at}[${key}]` : `${at}.${key}`;
-      const found = findDifference(expected[key], actual[key], tolerance, path);
-      if (found !== null) return found;
-    }
-    return null;
-  }
-  return Object.is(expected, actual)
-    ? null
-    : `${at} is ${abbreviate(actual)} in place of ${abbreviate(expected)}`;
-}
-
-function abbreviate(value: unknown): string {
-  return (JSON.stringify(value) ?? 'not there').slice(0, 40);
 }

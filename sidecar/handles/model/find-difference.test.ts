@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findDifference } from './model.ts';
+import { findDifference } from './find-difference.ts';
 
 const cases: readonly (readonly [before: unknown, now: unknown, where: string | null])[] = [
   [[{ name: 'y', data: [1, 2] }], [{ name: 'y', data: [1.1, 1.9] }], null],

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
-import { type Burst, burstOf, type Changes, changesOf, restlessIn } from './edits.ts';
+import { type Burst, burstOf, type Changes, changesOf, restlessIn } from './edit-times.ts';
 
 const progress = {
   ...INITIAL_PROGRESS,

@@ -1,0 +1,91 @@
+/** A safety net: removes the bounds on the sizes of ReplicaSets that no rollout will lift, so that no Deployment stays blocked. */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { boundingPolicy } from '../../lib/inject/claim.ts';
+import { createQueue, type Queue } from '../../lib/kube/queue.ts';
+import { removeBound, staysHeld, UNATTENDED_MS } from '../../lib/kube/replica-sets.ts';
+import type { Template } from '../../lib/kube/workloads.ts';
+import { indexPolicies } from '../../lib/policy/protection.ts';
+import type { ActContext } from './act-context.ts';
+import { policiesIn } from '../../lib/policy/read-policy.ts';
+import { writeShield } from './shield-pods.ts';
+import { RETRY_MS } from './write-bounds.ts';
+
+const MAX_PODS_PER_SWEEP = 10;
+
+type SweepContext = Pick<
+  ActContext,
+  'kube' | 'pods' | 'policies' | 'isLabelled' | 'webhookPods' | 'cache' | 'lead' | 'log' | 'now'
+>;
+
+/**
+ * Removes the bounds that no planner would lift: no policy bounds the Deployment any more, its reconciles keep failing, or the webhook is down.
+ * It reads only the watches' caches.
+ */
+export function sweepBounds(
+  allTemplates: () => readonly Template[],
+  context: SweepContext,
+): Pick<Queue, 'stop'> {
+  const { kube, policies, isLabelled, webhookPods, cache, lead, log, now } = context;
+  const queue = createQueue({
+    workers: 1,
+    work: async (key) => {
+      const bounded = allTemplates().filter(({ bound }) => bound !== undefined);
+      for (const [namespace, inNamespace] of Map.groupBy(bounded, (set) => set.namespace))
+        await sweep(namespace, inNamespace);
+      await sweepShields();
+      queue.addAfter(key, RETRY_MS);
+    },
+    onError: (_, error) => warn(error),
+  });
+  queue.add('bounds');
+  return queue;
+
+  async function sweep(namespace: string, sets: readonly Template[]): Promise<void> {
+    const indexNow = () => indexPolicies(policiesIn(policies.list(namespace)));
+    let policiesOf = indexNow();
+    const byOwner = Map.groupBy(sets, ({ owner }) => owner?.key);
+    for (const set of sets) {
+      const policy = boundingPolicy(set, policiesOf(set), isLabelled(namespace));
+      const setsOfOwner = byOwner.get(set.owner?.key) ?? [];
+      const keepsBound = policy !== null && staysBounded(policy, setsOfOwner);
+      if (keepsBound || !lead.isLeading()) continue;
+      log.info(
+        { namespace, replicaSet: set.name },
+        'no rollout manages the ReplicaSet: removing its bound',
+      );
+      // A refusal for one set does not stop the others.
+      await removeBound(kube, set).catch(warn);
+      policiesOf = indexNow();
+    }
+  }
+
+  /** The pods of a StatefulSet or DaemonSet have annotations in place of a bound. */
+  async function sweepShields(): Promise<void> {
+    const shielded = context.pods.list().filter((pod) => pod.refusedGeneration !== undefined);
+    for (const [namespace, pods] of Map.groupBy(shielded, (pod) => pod.namespace)) {
+      const policiesOf = indexPolicies(policiesIn(policies.list(namespace)));
+      const unattended = pods.filter(
+        (pod) => boundingPolicy(pod, policiesOf(pod), isLabelled(namespace)) === null,
+      );
+      // Anybody can annotate pods, so one namespace must not take up the sweep.
+      for (const pod of unattended.slice(0, MAX_PODS_PER_SWEEP))
+        await writeShield(pod, undefined, context);
+    }
+  }
+
+  function staysBounded(policy: ReloadPolicy, sets: readonly Template[]): boolean {
+    const failingSince = cache.failingSince.get(policy.metadata.uid) ?? Number.POSITIVE_INFINITY;
+    const isStatusCurrent = now() < failingSince + UNATTENDED_MS;
+    if (isStatusCurrent) return !webhookPods.areDown() || staysHeld(policy, sets);
+    // The status is old, so it says nothing about a template that came later. That template may be a fix.
+    const hasLaterTemplate = sets.some(
+      ({ bound, since }) => bound?.role === 'candidate' && since >= failingSince - RETRY_MS,
+    );
+    return staysHeld(policy, sets) && !hasLaterTemplate;
+  }
+
+  function warn(error: unknown): void {
+    log.warn({ message: String(error) }, 'the bound of a ReplicaSet could not be removed yet');
+  }
+}

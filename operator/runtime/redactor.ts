@@ -1,0 +1,35 @@
+/** Keeps Secrets out of the messages in which sidecars quote their apps. */
+
+import { mayQuote, withoutQuotes } from '../../lib/text/one-line.ts';
+import { hasSecret } from '../../lib/kube/pod-spec.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import { createBuckets } from '../../lib/limits/limiters.ts';
+import type { Clock } from '../../lib/process/process.ts';
+import type { Watches } from './watches/watches.ts';
+
+/** The rate at which refusals of one namespace may be compared with policies. 100,000 comparisons take up to 0.3 s. */
+const COMPARISON_RATE = { perSecond: 20_000, burst: 100_000 };
+
+/**
+ * Returns a function that removes the app's own words from a refusal's message, if they could contain a Secret.
+ * It also removes them if no policy is known for the pod, and during a flood of refusals.
+ */
+export function createRedactor(
+  { podAt, policiesOf, policies }: Pick<Watches, 'podAt' | 'policiesOf' | 'policies'>,
+  clock: Pick<Clock, 'now'>,
+): (address: string, message: string) => string {
+  const mayCompare = createBuckets(COMPARISON_RATE, clock);
+  const mayQuoteApp = (pod: Pod) => {
+    if (hasSecret(pod) || !mayCompare(pod.namespace, policies.list(pod.namespace).length))
+      return false;
+    const selecting = policiesOf(pod).map((key) => policies.get(key));
+    return (
+      selecting.length > 0 &&
+      selecting.every((entry) => entry?.kind === 'policy' && mayQuote(entry.policy))
+    );
+  };
+  return (address, message) => {
+    const pod = podAt(address);
+    return pod !== undefined && mayQuoteApp(pod) ? message : withoutQuotes(message);
+  };
+}
