@@ -8,7 +8,7 @@ const USAGE_EXIT_CODE = 2;
 const OLDEST_NODE = { major: 22, minor: 19 };
 
 process.stdout.on('error', ({ code, message }: NodeJS.ErrnoException) => {
-  // A reader that closes the pipe early, such as `head`, is no error.
+  // A reader that closes the pipe early, such as `head`, is not an error.
   if (code === 'EPIPE') process.exit(0);
   console.error(`could not write the output: ${message}`);
   process.exit(1);

@@ -74,7 +74,7 @@ function applyLine(report: PodReport, line: Line): PodReport {
   return report;
 }
 
-/** A line that is no JSON object counts as empty. The first line may be cut, and a container may print other text. */
+/** A line that is not a JSON object counts as empty. The first line may be cut, and a container may print other text. */
 function parseLine(line: string): Line {
   const value = parseJson(line);
   return isObject(value) ? (value as Line) : {};

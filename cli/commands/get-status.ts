@@ -73,7 +73,10 @@ async function listInContexts({
   const { allNamespaces: everywhere = false, output } = options;
   const arrived = new Set<ContextPolicies>();
   const reads = clusters.map((cluster) =>
-    listPoliciesIn(cluster, everywhere).then((it) => (arrived.add(it), it)),
+    listPoliciesIn(cluster, everywhere).then((policies) => {
+      arrived.add(policies);
+      return policies;
+    }),
   );
   const table = (contexts: readonly ContextPolicies[]) =>
     contexts.length === 0
@@ -240,7 +243,7 @@ const REDRAW_INTERVAL_MS = 1000;
 async function watch(cluster: Cluster, name: string, screen: Screen): Promise<Outcome> {
   const interrupted = new AbortController();
   process.once('SIGINT', () => interrupted.abort());
-  // `rows` is null if stdout is no terminal.
+  // `rows` is null if stdout is not a terminal.
   const draw =
     screen.rows === null
       ? createLineWriter(screen.write)
@@ -305,15 +308,10 @@ export function renderContexts(
       policies[i]?.status?.change ?? '',
       ...row,
     ]);
-    return policyRows.length > 0
-      ? policyRows
-      : [
-          [
-            context,
-            '',
-            ...heads.map((head) => (head === 'PHASE' && failing !== null ? 'Unknown' : '')),
-          ],
-        ];
+    if (policyRows.length > 0) return policyRows;
+    const phase = failing === null ? '' : 'Unknown';
+    const cells = heads.map((head) => (head === 'PHASE' ? phase : ''));
+    return [[context, '', ...cells]];
   });
   return renderTable(['CONTEXT', 'CHANGE', ...heads], rows);
 }
@@ -362,7 +360,7 @@ function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: T
   };
 }
 
-/** The state of a policy in one line: `web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 bakes`. */
+/** The state of a policy in one line: `web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 is baking`. */
 export function renderSummary({ metadata, spec, status = {} }: ReloadPolicy): string {
   const { phase, message, wave, candidateRevision, pods } = status;
   if (!phase) return `${metadata.name} has not been reconciled yet\n`;

@@ -144,7 +144,7 @@ async function waitForPolicy(
     progress = judgeProgress(policy, versions);
     if (progress.kind === 'unseen') return null;
     const revision = policy.status?.sourceRevision;
-    // A new resourceVersion alone is no edit: somebody may have changed an annotation. The sources of a change may come after its policy.
+    // A new resourceVersion alone is not an edit: somebody may have changed an annotation. The sources of a change may come after its policy.
     const isRewritten =
       change === undefined &&
       [...awaitedVersions].some(

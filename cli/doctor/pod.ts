@@ -250,7 +250,7 @@ function checkRestartedPod(pod: RawPod, isNamespaceLabelled: boolean | null): re
   if (unpinnable !== undefined)
     return [checkOwner(pod), { title: PINNED_TITLE, problem: unpinnable }];
   const labelFinding = checkLabel(pod, isNamespaceLabelled);
-  // A missing pin is no problem: the next rollout replaces the pod with a pinned one.
+  // A missing pin is not a problem: the next rollout replaces the pod with a pinned one.
   const unpinnedTitle =
     'it reads the live objects until the next rollout: it was created before its policy, or the webhook did not answer';
   return [

@@ -1,6 +1,6 @@
 /**
  * `kubectl reload lint` checks the ReloadPolicies in files, alone and against the workloads and sources in the same files.
- * An object that is in no file is no mistake: it may be in the cluster.
+ * An object that is in no file is not a mistake: it may be in the cluster.
  */
 
 import type { V1ConfigMap, V1Secret } from '@kubernetes/client-node';

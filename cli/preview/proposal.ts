@@ -140,7 +140,7 @@ function pickSourceEdits(
   );
 }
 
-/** Like `pickSourceEdits`, but throws `Misuse` for an object that is no source of the policy. The object's namespace does not matter. */
+/** Like `pickSourceEdits`, but throws `Misuse` for an object that is not a source of the policy. The object's namespace does not matter. */
 function requireSourceEdits(
   objects: readonly LocatedObject[],
   policy: ReloadPolicy,
@@ -157,7 +157,7 @@ function requireSourceEdits(
   });
 }
 
-/** Returns null if the object is no source of the policy. Throws `Misuse` if the source is malformed. */
+/** Returns null if the object is not a source of the policy. Throws `Misuse` if the source is malformed. */
 function parseEdit({ location, value }: LocatedObject, policy: ReloadPolicy): EditedSource | null {
   const { kind, metadata } = (value ?? {}) as { kind?: unknown; metadata?: { name?: unknown } };
   const name = String(metadata?.name);

@@ -11,7 +11,7 @@ export type Paint = (colour: Colour, text: string) => string;
 export const plain: Paint = (_, text) => text;
 export const coloured: Paint = (colour, text) => styleText(colour, text, { validateStream: false });
 
-/** The output device. If it is no terminal, `columns` and `rows` are null, and `paint` adds no colour. */
+/** The output device. If it is not a terminal, `columns` and `rows` are null, and `paint` adds no colour. */
 export type Screen = {
   readonly columns: number | null;
   readonly rows: number | null;

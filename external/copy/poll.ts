@@ -235,10 +235,8 @@ export function targetOf({ metadata: { namespace }, spec: { to } }: ExternalConf
   const name = (to.secret ?? to.configMap)?.name ?? '';
   const resource = { apiVersion: 'v1', plural: isSecret ? 'secrets' : 'configmaps' };
   const kind = isSecret ? 'Secret' : 'ConfigMap';
-  const [collectionPath, path] = [
-    pathOf(resource, { namespace }),
-    pathOf(resource, { namespace, name }),
-  ];
+  const collectionPath = pathOf(resource, { namespace });
+  const path = pathOf(resource, { namespace, name });
   return { isSecret, kind, name, label: `${kind} ${name}`, collectionPath, path };
 }
 
@@ -255,11 +253,8 @@ async function writeTarget(
         Object.entries(data).map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
       )
     : data;
-  if (
-    existing !== null &&
-    existing.binaryData === undefined &&
-    isDeepStrictEqual(existing.data ?? {}, { ...stored })
-  )
+  const hasOnlyText = existing !== null && existing.binaryData === undefined;
+  if (hasOnlyText && isDeepStrictEqual(existing.data ?? {}, { ...stored }))
     return { resourceVersion: existing.metadata.resourceVersion, isWritten: false };
 
   const {

@@ -161,7 +161,7 @@ async function sendRequest(
         if (isEnough?.(latest)) break;
       }
     } catch (error) {
-      // For an endless answer the timeout is no error: the bytes so far are the answer.
+      // For an endless answer the timeout is not an error: the bytes so far are the answer.
       if (isEnough === undefined || !signal.aborted) throw error;
     }
     onBody?.(received.subarray(0, bytes));

@@ -110,7 +110,7 @@ export function injectEach(
       policy,
       contested: contestedFor(policy),
       startsOn: stableOf(policy, policies),
-      isAlone: others.length === 0,
+      isOnlyPolicy: others.length === 0,
       options,
     };
     const injection = injectFor(claim, injected);
@@ -141,7 +141,7 @@ type Claim = {
   readonly contested: Contested;
   readonly startsOn: InjectionInput['startsOn'];
   /** No other policy reloads the pod. */
-  readonly isAlone: boolean;
+  readonly isOnlyPolicy: boolean;
   readonly options: InjectOptions;
 };
 
@@ -153,13 +153,13 @@ type Claim = {
  * 4. The containers may share their processes, if the app is reloaded by a signal.
  */
 function injectFor(
-  { policy, contested, startsOn, isAlone, options }: Claim,
+  { policy, contested, startsOn, isOnlyPolicy, options }: Claim,
   pod: PodManifest,
 ): Injection {
   const { handle } = policy.spec;
   const { name } = policy.metadata;
   const container =
-    findSidecarName(policy, pod) ?? (isAlone ? SIDECAR_CONTAINER : sidecarNameFor(name));
+    findSidecarName(policy, pod) ?? (isOnlyPolicy ? SIDECAR_CONTAINER : sidecarNameFor(name));
   const found = findSidecar(pod, container);
   if (found.kind === 'byHand')
     return {
@@ -169,12 +169,12 @@ function injectFor(
 
   const sources = sourcesOf(policy.spec.sources);
   const refused = (message: string): Injection => ({ kind: 'refused', policy: name, message });
-  const refusal =
-    checkContested(pod, sources, contested) ??
-    (found.kind === 'injected'
-      ? null
-      : (whyNoRevision(policy) ?? exemptedBy(policy, pod, 'sidecar')));
-  if (refusal !== null) return refused(refusal);
+  const conflict = checkContested(pod, sources, contested);
+  if (conflict !== null) return refused(conflict);
+  if (found.kind !== 'injected') {
+    const obstacle = whyNoRevision(policy) ?? exemptedBy(policy, pod, 'sidecar');
+    if (obstacle !== null) return refused(obstacle);
+  }
   const { pod: uncontestedPod, restore } = withoutVolumes(
     pod,
     new Map([...contested, ...pinnedVolumes(pod, policy)]),
@@ -245,11 +245,10 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
   const filled = allFilledBy(sources, pod, found, user.runAsUser);
   const sidecar =
     found.kind === 'injected' ? withMoreVolumes(found, filled) : sidecarFor(input, filled, user);
-  const [filledNames, alreadyFilledNames] = [
-    new Set(filled.map(({ name }) => name)),
-    alreadyFilled(found),
-  ];
-  const showsSource = (volume: Volume) => shownBy(volume).some((shown) => sourceIn(sources, shown));
+  const filledNames = new Set(filled.map(({ name }) => name));
+  const alreadyFilledNames = alreadyFilled(found);
+  const containsSource = (volume: Volume) =>
+    shownBy(volume).some((shown) => sourceIn(sources, shown));
   const newVolumes = found.kind === 'injected' ? [] : ownVolumes(input).map(({ volume }) => volume);
   const existingVolumes = new Set((spec.volumes ?? []).map(({ name }) => name));
   const mountReadOnly = (container: Container) =>
@@ -269,7 +268,7 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
       containers: spec.containers.map(mountReadOnly),
       volumes: [
         ...(spec.volumes ?? []).map((volume) =>
-          showsSource(volume) ? inMemory(volume, input.files) : volume,
+          containsSource(volume) ? inMemory(volume, input.files) : volume,
         ),
         ...newVolumes.filter(({ name }) => !existingVolumes.has(name)),
       ],

@@ -1,4 +1,4 @@
-/** Builds the sidecar's container (environment, startup probe, resources, securityContext), and the volumes that the sidecar needs for itself. */
+/** Builds the sidecar's container, and the volumes that the sidecar needs for itself. */
 
 import { VOLUMES_VARIABLE, type FilledVolume, type FoundSidecar } from './filled-volumes.ts';
 import {
@@ -99,6 +99,10 @@ const PROGRAM_MIB = 80;
 /** The CPU limit, in millicores. The sidecar needs far less. */
 const CPU_LIMIT_MILLICORES = 200;
 
+/** The requests in a pod that is not Guaranteed. */
+const CPU_REQUEST_MILLICORES = 5;
+const MEMORY_REQUEST_MIB = 24;
+
 /** CPU in thousandths, memory in MiB. `limit`: null where the container has none. */
 type RequestAndLimit = { readonly request: number; readonly limit: number | null };
 
@@ -118,14 +122,14 @@ export function resourcesFor(
   const isGuaranteedPod = isGuaranteed(pod);
   const cpu = withinBounds(
     {
-      request: isGuaranteedPod ? CPU_LIMIT_MILLICORES : 5,
+      request: isGuaranteedPod ? CPU_LIMIT_MILLICORES : CPU_REQUEST_MILLICORES,
       limit: isGuaranteedPod || hasCpuLimits(pod) ? CPU_LIMIT_MILLICORES : null,
     },
     bounds.cpu,
     CPU_LIMIT_MILLICORES,
   );
   const memory = withinBounds(
-    { request: isGuaranteedPod ? memoryLimitMib : 24, limit: memoryLimitMib },
+    { request: isGuaranteedPod ? memoryLimitMib : MEMORY_REQUEST_MIB, limit: memoryLimitMib },
     bounds.memory,
     memoryLimitMib,
   );
@@ -141,7 +145,8 @@ function withinBounds(
   { min = 0, max = Infinity, ratio = Infinity }: Bounds = {},
   defaultLimit: number,
 ): RequestAndLimit {
-  const wanted = limit ?? (max < Infinity || ratio < Infinity ? defaultLimit : null);
+  const requiresLimit = max < Infinity || ratio < Infinity;
+  const wanted = limit ?? (requiresLimit ? defaultLimit : null);
   if (wanted === null) return { request: Math.max(request, min), limit: null };
   const highest = Math.min(max, Math.max(min, wanted));
   return {
@@ -293,7 +298,7 @@ function ownVolumeName(container: string, use: 'state' | 'logins'): string {
     : `fleet-${shortHash(container, 8)}-${use}`;
 }
 
-/** A volume's name, such as `web-config-stable`. It has a digest where that is no valid name, or where two sources or sidecars would have the same. */
+/** A volume's name, such as `web-config-stable`. It has a digest where that is not a valid name, or where two sources or sidecars would have the same. */
 function bootstrapVolumeName(
   source: Source,
   sources: readonly Source[],
@@ -304,7 +309,8 @@ function bootstrapVolumeName(
   const isNameAmbiguous = sources.some(
     ({ kind, name }) => name === source.name && kind !== source.kind,
   );
-  if (isOnlySidecar && !isNameAmbiguous && plain.length <= 63 && !plain.includes('.')) return plain;
+  const isValidName = plain.length <= 63 && !plain.includes('.');
+  if (isOnlySidecar && isValidName && !isNameAmbiguous) return plain;
   const digest = shortHash(
     isOnlySidecar ? pathOfSource(source) : `${container}/${pathOfSource(source)}`,
     8,

@@ -21,7 +21,7 @@ type Entry<T> = { readonly uid: string; readonly version: string; readonly objec
 
 /**
  * Creates the cache of one watched collection. `strip` returns the part of an object that is kept. Its `before` is the cached part.
- * An object that comes again with the same uid and resourceVersion is no change.
+ * An object that comes again with the same uid and resourceVersion is not a change.
  */
 export function createCache<R extends KubeObject, T>(
   strip: (object: R, before?: T) => T,

@@ -22,11 +22,8 @@ export const MADE_FOR_ANNOTATION = 'fleetreload.dev/made-for';
 
 /** Returns the Job's final condition, or null while it runs. */
 export function finalCondition({ status }: Job): Condition | null {
-  return (
-    status?.conditions?.find(
-      (it) => it.status === 'True' && (it.type === 'Complete' || it.type === 'Failed'),
-    ) ?? null
-  );
+  const isFinal = ({ type }: Condition) => type === 'Complete' || type === 'Failed';
+  return status?.conditions?.find((it) => it.status === 'True' && isFinal(it)) ?? null;
 }
 
 /** A finished Job is kept for this time, so that people can read its log. */
@@ -64,9 +61,9 @@ export async function listJobPods(
   { metadata: { namespace = '', uid } }: Job,
 ): Promise<readonly PodStatus[]> {
   const query = { labelSelector: `batch.kubernetes.io/controller-uid=${uid}` };
-  return (
-    await kube.list<{ readonly status?: PodStatus }>(pathOf(PODS, { namespace }), { query })
-  ).items.map(({ status = {} }) => status);
+  const path = pathOf(PODS, { namespace });
+  const pods = await kube.list<{ readonly status?: PodStatus }>(path, { query });
+  return pods.items.map(({ status = {} }) => status);
 }
 
 /** Returns the last output of a failed Job's container if `mayQuoteOutput`, else its exit code. Returns null if no failed pod is left. */
@@ -82,13 +79,9 @@ export async function readLastOutput(
     )
     .at(-1);
   if (failed === undefined) return null;
-  return (
-    lastLines(mayQuoteOutput ? (failed.message ?? '') : '') ??
-    cut(
-      `container ${escaped(failed.name)} ended with ${failed.exitCode} (${failed.reason ?? 'Error'})`,
-      MAX_MESSAGE_LENGTH,
-    )
-  );
+  const output = mayQuoteOutput ? lastLines(failed.message ?? '') : null;
+  const summary = `container ${escaped(failed.name)} ended with ${failed.exitCode} (${failed.reason ?? 'Error'})`;
+  return output ?? cut(summary, MAX_MESSAGE_LENGTH);
 }
 
 /** Returns as many of the last lines as fit, or null for an empty text. */

@@ -323,7 +323,7 @@ export const MAX_LINE_BYTES = 16 * 1024 * 1024;
  * The lines of a stream. They are cut before decoding, since a chunk may end within a character. In UTF-8 no other character has the byte 10.
  * An unfinished last line is dropped. A line that is too long is null.
  *
- * One tenant's object must not end the watch, because each new watch would meet the same object. So bytes that are no UTF-8 become U+FFFD: the API server sends
+ * One tenant's object must not end the watch, because each new watch would meet the same object. So bytes that are not UTF-8 become U+FFFD: the API server sends
  * such bytes in managedFields, if a client wrote them with protobuf.
  */
 export async function* linesOf(

@@ -7,7 +7,7 @@ import { type Kube, pathOf } from './client.ts';
 
 export const REPLICA_SETS = { apiVersion: 'apps/v1', plural: 'replicasets' };
 
-/** The label with a ReplicaSet's `Bound`. It is no annotation, because `kubectl rollout undo` copies those to the Deployment and its later sets. */
+/** The label with a ReplicaSet's `Bound`. It is not an annotation, because `kubectl rollout undo` copies those to the Deployment and its later sets. */
 export const BOUND_LABEL = 'fleetreload.dev/bound';
 
 /** The annotations of the Deployment's controller. */

@@ -12,7 +12,7 @@ export type TargetPod = {
   readonly managed: boolean;
   /** Its generated policy delivers by sidecar, but the pod has none. The kubelet updates its files. */
   readonly readsLive?: boolean;
-  /** Its node does not answer. Such a pod counts as unavailable, but is in no wave, and is no evidence. */
+  /** Its node does not answer. Such a pod counts as unavailable, but is in no wave, and is not evidence. */
   readonly isLost?: true;
   /** `booting`: the app has not started yet. Such a pod does not count in shares. */
   readonly phase: 'booting' | 'running';
@@ -52,7 +52,7 @@ export type TargetPod = {
   readonly isUncured?: boolean;
 };
 
-/** A pod that is no target any more, and still matters. `serving`: it is detached or terminating, and Ready. `unready`: it is detached, and may serve again. `evicted`: the kubelet ended it for its own limits. */
+/** A pod that is not a target any more, and still matters. `serving`: it is detached or terminating, and Ready. `unready`: it is detached, and may serve again. `evicted`: the kubelet ended it for its own limits. */
 export type DepartedPod = Pick<TargetPod, 'uid' | 'name' | 'bornAt' | 'template'> & {
   /** It has neither a pin nor a sidecar, so `on` is only a guess. */
   readonly isUnpinned?: true;

@@ -208,7 +208,7 @@ function unexpired(certificates: readonly string[], now: number): readonly strin
 
 /**
  * When a certificate expires, in ms since 1970. It is renewed when a third of its life is left: three years of ten, twenty minutes of an hour.
- * A text that is no certificate counts as expired.
+ * A text that is not a certificate counts as expired.
  */
 export function lifeOf(pem: string): { readonly renewAt: number; readonly expiresAt: number } {
   try {

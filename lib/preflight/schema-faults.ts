@@ -96,7 +96,7 @@ const CONTAINER_KEYWORDS = new Set([
 /** Errors of these keywords only repeat that a subschema failed. */
 const WRAPPER_KEYWORDS = { $ref: true, $dynamicRef: true, allOf: true };
 
-/** Keeps the innermost errors. The validator reports `/limits/rate is no number`, and also `/limits does not match`. */
+/** Keeps the innermost errors. The validator reports `/limits/rate is not a number`, and also `/limits does not match`. */
 function innermost(errors: readonly OutputUnit[]): readonly OutputUnit[] {
   const isInside = (inner: OutputUnit, outer: OutputUnit) =>
     inner.instanceLocation.startsWith(`${outer.instanceLocation}/`);

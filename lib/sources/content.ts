@@ -23,7 +23,7 @@ export type SourceContent = {
   readonly files: readonly SourceFile[];
   /** A controller, such as cert-manager, renews this source. */
   readonly isRenewed?: boolean;
-  /** The labels for the source's copies. They are no part of the content. */
+  /** The labels for the source's copies. They are not part of the content. */
   readonly labels?: Readonly<Record<string, string>>;
 };
 

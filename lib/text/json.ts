@@ -2,7 +2,7 @@
 
 import type { z } from 'zod';
 
-/** Returns undefined if the text is no JSON. The parser's own error would quote the text. */
+/** Returns undefined if the text is not JSON. The parser's own error would quote the text. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);

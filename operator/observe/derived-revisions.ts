@@ -18,7 +18,7 @@ import type { ObserveContext } from './observe-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 
 /**
- * Rebuilds stable and the candidate after the list of sources changed, for a policy that replaces pods. Such a change is no edit and replaces no pod, but the
+ * Rebuilds stable and the candidate after the list of sources changed, for a policy that replaces pods. Such a change is not an edit and replaces no pod, but the
  * revisions get new names. An added source is taken with its `earlier` content, or else with its live content, because pods read it live. Null if the list is unchanged.
  */
 export function regroup(

@@ -45,7 +45,7 @@ export function createDiscovery(
 ) {
   /** The key is `kind/namespace/name`. */
   const categories = createExpiring<Categorized>(CACHE.max, now);
-  /** The source's name for each pinned copy, or '' if the object is no copy. */
+  /** The source's name for each pinned copy, or '' if the object is not a copy. */
   const sourceNamesByCopy = createExpiring<string>(CACHE.max, now);
 
   return {
@@ -83,7 +83,7 @@ export function createDiscovery(
         const last = findSource(previousSources, { kind, name });
         const isOptional = pods.length > 0 && !required.has(ref);
         const found = await findCategory(kind, namespace, objectFor(names, { kind, name }));
-        // An object that the pods' own controller writes is no source. That controller delivers its changes itself.
+        // An object that the pods' own controller writes is not a source. That controller delivers its changes itself.
         if (found !== null && workloadUids.has(found.controller ?? '')) continue;
         // A missing object is a source if it was one before, or if it is optional and may be created later.
         const isAwaited = last !== undefined || isOptional;

@@ -128,7 +128,7 @@ function isKnown(revision: string, status: ReloadPolicy['status']): boolean {
   return [stableRevision, candidateRevision, ...known].includes(revision);
 }
 
-/** The sources whose content differs from stable. An absent source is no edit. Empty without a stable revision, or without content. */
+/** The sources whose content differs from stable. An absent source is not an edit. Empty without a stable revision, or without content. */
 export function editedSources(
   { status }: ReloadPolicy,
   reading: Reading,

@@ -210,7 +210,7 @@ function mayLeave(reading: Reading, progress: Progress | null): boolean {
   return progress.candidate === null || progress.startedBy?.kind === 'Leave';
 }
 
-/** A source that joins or leaves a generated policy is no edit, and must replace no pod. */
+/** A source that joins or leaves a generated policy is not an edit, and must replace no pod. */
 function withCommonSources(contents: readonly RevisionContent[]): readonly RevisionContent[] {
   const isInAll = (source: SourceContent) => contents.every((it) => findSource(it.sources, source));
   return contents.map((it) => ({ ...it, sources: it.sources.filter(isInAll) }));

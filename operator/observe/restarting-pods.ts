@@ -189,7 +189,7 @@ export function withOwner(converted: TargetPod, pod: Pod): TargetPod {
   };
 }
 
-/** The pods that are no targets any more, and still matter. `runningOf`: the revision that a pod's sidecar reported. */
+/** The pods that are not targets any more, and still matter. `runningOf`: the revision that a pod's sidecar reported. */
 export function departedPods(
   selected: readonly Pod[],
   runningOf: (pod: Pod) => Revision | undefined,

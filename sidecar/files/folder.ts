@@ -61,7 +61,7 @@ export function eachName(folder: Folder, visit: (name: string) => void): void {
   for (let entry = dir.readSync(); entry !== null; entry = dir.readSync()) visit(entry.name);
 }
 
-/** Returns the target of a symlink, or null if the name is missing or is no symlink. */
+/** Returns the target of a symlink, or null if the name is missing or is not a symlink. */
 export function linkTarget(folder: Folder, name: string): string | null {
   return nullIfCode(['ENOENT', 'EINVAL'], () => fs.readlinkSync(pathIn(folder, name)));
 }

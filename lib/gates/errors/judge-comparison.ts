@@ -133,8 +133,8 @@ function judgeStreak(
 }
 
 /**
- * One idle pod is no fault: it may be a standby, or clients may keep their old connections. A quiet
- * log is no fault either, because the edit may have changed the log level.
+ * One idle pod is not a fault: it may be a standby, or clients may keep their old connections. A quiet
+ * log is not a fault either, because the edit may have changed the log level.
  */
 function isHarmlessIdling({ signal, total }: Finding, { mustWork }: Circumstances): boolean {
   return signal.topic === 'work' && (!mustWork || total.canary.isLog);

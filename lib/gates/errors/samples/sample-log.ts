@@ -37,7 +37,7 @@ const DURATION_IN_LINE: readonly (readonly [format: RegExp, unit: string])[] = [
 const SECONDS_IN: Readonly<Record<string, number>> = { ns: 1e-9, µs: 1e-6, ms: 1e-3, s: 1 };
 const DURATION_BOUNDS = [0.1, 0.25, 0.5, 0.75, 1, 1.5, 2, 3, 5, 10, 15, 30, 60, 180, Infinity];
 
-/** Formats of log levels. The group is the level. The first row that matches counts, so `INFO retry after ERROR` is no error. */
+/** Formats of log levels. The group is the level. The first row that matches counts, so `INFO retry after ERROR` is not an error. */
 const LEVEL_IN_LINE: readonly RegExp[] = [
   /"(?:level|lvl|severity|severity_?text|level_?name|log[._]?level|@l|@level)": ?"?([a-z]+|[1-6]0\b)/i, // zap, slog, pino, bunyan, Logstash
   /(?:^| )(?:level|lvl|severity)="?([a-z]+)/i, // logfmt: logrus, slog, go-kit
@@ -111,7 +111,7 @@ function findSeconds(line: string): number | undefined {
 function countLevels(entries: readonly Entry[], seconds: number): Lines {
   let errors = 0;
   let calm = 0;
-  /** The next line that looks like the start of a trace belongs to an entry that was counted, or to one that is no error. */
+  /** The next line that looks like the start of a trace belongs to an entry that was counted, or to one that is not an error. */
   let isTraceExpected = false;
   for (const { line, level } of entries) {
     if (/^(\s|$|Caused by: )/.test(line)) continue;

@@ -35,6 +35,6 @@ export function groupStatus(status: string): string {
   return REJECTIONS.get(word) ?? GOOD;
 }
 
-/** Probes and scrapes are no traffic. They would hide the error lines of an app that serves nothing else. */
+/** Probes and scrapes are not traffic. They would hide the error lines of an app that serves nothing else. */
 export const PROBE =
   /kube-probe\/|[ "=]\/(?:-\/|_|api\/(?:v\d\/)?)?(?:actuator|health(?:[zy]|[_-]?check)?|live(?:z|ness)?|read(?:yz?|iness)|ping|up|metrics)(?![\w-])|grpc\.health\./;

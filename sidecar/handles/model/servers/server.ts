@@ -59,7 +59,7 @@ export type ModelServer = {
   readonly unload: (id: string, model: Model, connection: Connection) => Promise<unknown>;
 };
 
-/** Returns the fields of a JSON object, and `{}` for a value that is no object. */
+/** Returns the fields of a JSON object, and `{}` for a value that is not an object. */
 export function record(value: unknown): Readonly<Record<string, unknown>> {
   return isObject(value) ? value : {};
 }
