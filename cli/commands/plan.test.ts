@@ -4,7 +4,8 @@ import { Command } from 'commander';
 import type { Kube } from '../../lib/kube/client.ts';
 import { DETACHED_PREFIX } from '../../lib/kube/pod-marks.ts';
 import { aPolicy, healthy, NOW, rolling } from '../testing/objects.ts';
-import { plan, renderPlan, type PlanFacts } from './plan.ts';
+import { plan } from './plan.ts';
+import { renderPlan, type PlanFacts } from './render-plan.ts';
 
 const ASKED: PlanFacts = {
   policy: aPolicy(healthy),

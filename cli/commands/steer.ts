@@ -33,7 +33,7 @@ import type { Reload } from '../../crds/reload.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { readUserField, type Cluster, MANAGER } from '../cluster/cluster.ts';
 import { reloadsAt } from '../../lib/kube/client.ts';
-import { estimateRollout } from '../show/history.ts';
+import { estimateRollout } from '../show/estimate.ts';
 import { progressOf, rememberedIn } from '../../lib/policy/policy-status.ts';
 import { WAVES_MAX } from '../../crds/rollout.ts';
 import { oneLine } from '../../lib/text/one-line.ts';

@@ -18,9 +18,9 @@ import {
   poll,
   type LastPoll,
   configAt,
-  targetOf,
   statusAfter,
 } from './poll.ts';
+import { targetOf } from './write-target.ts';
 import { originOf, type Refused, refused, type Reason } from '../presets/preset.ts';
 import { openServer } from '../presets/table.ts';
 import { createMemoryBudget } from '../client/read-server.ts';

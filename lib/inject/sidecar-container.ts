@@ -1,25 +1,24 @@
 /** Builds the sidecar's container, and the volumes that the sidecar needs for itself. */
 
 import { VOLUMES_VARIABLE, type FilledVolume, type FoundSidecar } from './filled-volumes.ts';
-import {
-  allContainers,
-  type Container,
-  type PodManifest,
-  type Resources,
-  type User,
-  type Mount,
-  type Volume,
-  type Projection,
-  type ShownKeys,
+import type {
+  Container,
+  PodManifest,
+  User,
+  Mount,
+  Volume,
+  Projection,
+  ShownKeys,
 } from '../kube/pod-spec.ts';
 import { SIDECAR_CONTAINER, shortHash } from '../kube/pod-marks.ts';
-import type { Bounds, ContainerBounds } from '../kube/namespace-limits.ts';
+import type { ContainerBounds } from '../kube/namespace-limits.ts';
 import type { Source } from '../../crds/source.ts';
-import { MAX_REVISION_BYTES, type MountedKey } from '../protocol/protocol.ts';
-import { FEW_FILES, pathOfSource } from '../sources/content.ts';
+import type { MountedKey } from '../protocol/protocol.ts';
+import { pathOfSource } from '../sources/content.ts';
 import type { SourcePath } from '../../crds/access.ts';
 import { signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
+import { resourcesFor, volumeSizeMib, journalSizeMib } from './sidecar-resources.ts';
 
 export type InjectOptions = {
   /** The sidecar's image. */
@@ -91,88 +90,6 @@ export function withMoreVolumes(
 /** The volumes as the sidecar's variable has them. `$` is escaped, since the kubelet replaces $(NAME). */
 export function filledVariable(filled: readonly FilledVolume[]): string {
   return JSON.stringify(filled).replaceAll('$', '\\u0024');
-}
-
-/** The memory of the sidecar's program, and of its own volume. */
-const PROGRAM_MIB = 80;
-
-/** The CPU limit, in millicores. The sidecar needs far less. */
-const CPU_LIMIT_MILLICORES = 200;
-
-/** The requests in a pod that is not Guaranteed. */
-const CPU_REQUEST_MILLICORES = 5;
-const MEMORY_REQUEST_MIB = 24;
-
-/** CPU in thousandths, memory in MiB. `limit`: null where the container has none. */
-type RequestAndLimit = { readonly request: number; readonly limit: number | null };
-
-/**
- * The sidecar's requests and limits. A pod of the class Guaranteed stays in it. The sidecar has a CPU limit where all other containers have one, since a quota
- * may demand it. `bounds`: what the namespace's LimitRanges demand of a container.
- */
-export function resourcesFor(
-  pod: PodManifest,
-  filled: readonly FilledVolume[],
-  files: number,
-  bounds: ContainerBounds,
-): Resources {
-  // The pod has resources as a whole. The requests of its containers have to fit into these.
-  if (pod.spec.resources !== undefined) return {};
-  const memoryLimitMib = PROGRAM_MIB + volumeSizeMib(files) * maxCopiesOfSource(filled);
-  const isGuaranteedPod = isGuaranteed(pod);
-  const cpu = withinBounds(
-    {
-      request: isGuaranteedPod ? CPU_LIMIT_MILLICORES : CPU_REQUEST_MILLICORES,
-      limit: isGuaranteedPod || hasCpuLimits(pod) ? CPU_LIMIT_MILLICORES : null,
-    },
-    bounds.cpu,
-    CPU_LIMIT_MILLICORES,
-  );
-  const memory = withinBounds(
-    { request: isGuaranteedPod ? memoryLimitMib : MEMORY_REQUEST_MIB, limit: memoryLimitMib },
-    bounds.memory,
-    memoryLimitMib,
-  );
-  return {
-    requests: { cpu: `${cpu.request}m`, memory: `${memory.request}Mi` },
-    limits: { memory: `${memory.limit}Mi`, ...(cpu.limit !== null && { cpu: `${cpu.limit}m` }) },
-  };
-}
-
-/** Fits a request and a limit into a LimitRange. If that has a maximum or a ratio, a container without a limit gets `defaultLimit`. */
-function withinBounds(
-  { request, limit }: RequestAndLimit,
-  { min = 0, max = Infinity, ratio = Infinity }: Bounds = {},
-  defaultLimit: number,
-): RequestAndLimit {
-  const requiresLimit = max < Infinity || ratio < Infinity;
-  const wanted = limit ?? (requiresLimit ? defaultLimit : null);
-  if (wanted === null) return { request: Math.max(request, min), limit: null };
-  const highest = Math.min(max, Math.max(min, wanted));
-  return {
-    request: Math.min(highest, Math.max(request, min, Math.ceil(highest / ratio))),
-    limit: highest,
-  };
-}
-
-/** Returns the most volumes that show one source. Each volume has its own copy, which counts as the sidecar's memory. */
-function maxCopiesOfSource(filled: readonly FilledVolume[]): number {
-  const shown = filled.flatMap(({ sources }) => sources);
-  const bySource = Map.groupBy(shown, ({ source }) => source);
-  return bySource.values().reduce((max, { length }) => Math.max(max, length), 0);
-}
-
-function hasCpuLimits(pod: PodManifest): boolean {
-  return allContainers(pod).every(({ resources }) => resources?.limits?.cpu !== undefined);
-}
-
-/** Without a request, the limit is the request. */
-function isGuaranteed(pod: PodManifest): boolean {
-  return allContainers(pod).every(({ resources: { requests = {}, limits = {} } = {} }) =>
-    (['cpu', 'memory'] as const).every(
-      (what) => limits[what] !== undefined && (requests[what] ?? limits[what]) === limits[what],
-    ),
-  );
 }
 
 /** Replaces a volume's ConfigMap or Secret by memory, which the sidecar fills. The kubelet keeps a Secret's files in memory, too. */
@@ -316,28 +233,4 @@ function bootstrapVolumeName(
     8,
   );
   return `${source.name.replaceAll('.', '-').slice(0, 40)}-${digest}-stable`;
-}
-
-/** A filled volume has up to five revisions: the present one, the last one, the next one, and two that the app sees. */
-const REVISIONS_PER_VOLUME = 5;
-/** The size of one more revision is added, because files take whole pages. */
-const BASE_SIZE_MIB = ((REVISIONS_PER_VOLUME + 1) * MAX_REVISION_BYTES) / 2 ** 20;
-const PAGE_BYTES = 4096;
-
-/** Returns the size of a filled volume. `files` is the file count of the largest revision in use. Each file takes at least a page. */
-function volumeSizeMib(files: number): number {
-  return BASE_SIZE_MIB + extraMib(files, REVISIONS_PER_VOLUME * PAGE_BYTES);
-}
-
-/** The MiB of the sidecar's own volume. It has the journal, and the next journal while that is written. Each names the files of three revisions. */
-function journalSizeMib(files: number): number {
-  return 8 + extraMib(files, 2 * 3 * LONGEST_ENTRY_BYTES);
-}
-
-/** The longest entry of a file in the journal. */
-const LONGEST_ENTRY_BYTES = 700;
-
-/** Up to FEW_FILES files fit into the base size, and need no extra room. */
-function extraMib(files: number, bytesPerFile: number): number {
-  return files > FEW_FILES ? Math.ceil((files * bytesPerFile) / 2 ** 20) : 0;
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy, healthy, NOW, rolling } from '../testing/objects.ts';
-import { renderPolicies, renderSummary } from './get-status.ts';
+import { renderPolicies, renderSummary } from './policy-table.ts';
 
 const baking = {
   type: 'Ready',

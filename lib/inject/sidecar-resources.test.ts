@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PodManifest, Resources } from '../kube/pod-spec.ts';
-import { resourcesFor } from './sidecar-container.ts';
+import { resourcesFor } from './sidecar-resources.ts';
 
 const aPod = (resources: Resources = {}): PodManifest => ({
   spec: { containers: [{ name: 'app', resources }] },

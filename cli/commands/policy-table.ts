@@ -1,0 +1,87 @@
+/** Renders policies for `kubectl reload get`, one line for each. */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { ContextPolicies } from '../cluster/objects.ts';
+import { renderTable, formatDuration } from '../show/screen.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
+
+type TableOptions = { readonly everywhere: boolean; readonly wide: boolean; readonly now: number };
+
+/** Renders one line for each policy. `UP-TO-DATE` counts the pods on the candidate, or on stable between rollouts. */
+export function renderPolicies(policies: readonly ReloadPolicy[], options: TableOptions): string {
+  const { heads, rows } = tableOf(policies, options);
+  return renderTable(heads, rows);
+}
+
+/** The same for several contexts. A context that cannot be read has a line with the phase Unknown. */
+export function renderContexts(
+  contexts: readonly ContextPolicies[],
+  options: TableOptions,
+): string {
+  const { heads } = tableOf([], options);
+  const rows = contexts.flatMap(({ context, policies, failing }) => {
+    const policyRows = tableOf(policies, options).rows.map((row, i) => [
+      context,
+      policies[i]?.status?.change ?? '',
+      ...row,
+    ]);
+    if (policyRows.length > 0) return policyRows;
+    const phase = failing === null ? '' : 'Unknown';
+    const cells = heads.map((head) => (head === 'PHASE' ? phase : ''));
+    return [[context, '', ...cells]];
+  });
+  return renderTable(['CONTEXT', 'CHANGE', ...heads], rows);
+}
+
+function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: TableOptions) {
+  const heads = [
+    'NAME',
+    'PHASE',
+    'REASON',
+    'STABLE',
+    'CANDIDATE',
+    'WAVE',
+    'UP-TO-DATE',
+    'PROTECTED',
+    'AGE',
+  ];
+  const rows = policies.map(({ metadata, spec, status = {} }) => {
+    const {
+      phase = '',
+      stableRevision = '',
+      candidateRevision = '',
+      wave,
+      pods,
+      message = '',
+      conditions = [],
+    } = status;
+    return [
+      ...(everywhere ? [metadata.namespace] : []),
+      metadata.name,
+      phase,
+      conditions.find(({ type }) => type === 'Ready')?.reason ?? '',
+      stableRevision,
+      candidateRevision,
+      candidateRevision && wave ? `${wave}/${spec.waves.length}` : '',
+      pods ? `${pods.applied}/${pods.total}` : '',
+      pods?.protected === undefined ? '' : `${pods.protected}/${pods.total}`,
+      metadata.creationTimestamp
+        ? formatDuration(now - Date.parse(metadata.creationTimestamp))
+        : '',
+      ...(wide ? [message] : []),
+    ];
+  });
+  return {
+    heads: [...(everywhere ? ['NAMESPACE'] : []), ...heads, ...(wide ? ['MESSAGE'] : [])],
+    rows,
+  };
+}
+
+/** The state of a policy in one line: `web Progressing, wave 2 of 3, 1 of 4 applied: wave 2 of 3 is baking`. */
+export function renderSummary({ metadata, spec, status = {} }: ReloadPolicy): string {
+  const { phase, message, wave, candidateRevision, pods } = status;
+  if (!phase) return `${metadata.name} has not been reconciled yet\n`;
+  const waveText = candidateRevision && wave ? `, wave ${wave} of ${spec.waves.length}` : '';
+  const applied = pods ? `, ${pods.applied} of ${pods.total} applied` : '';
+  return `${metadata.name} ${phase}${waveText}${applied}${message ? `: ${oneLine(message)}` : ''}\n`;
+}

@@ -1,0 +1,168 @@
+/** Renders the output of `kubectl reload plan`: the diff, the waves, anything that would delay the rollout, and the gates. */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Reload } from '../../crds/reload.ts';
+import { sourcesOfPolicy } from '../../crds/source.ts';
+import { timeOf } from '../../crds/kind.ts';
+import { toPlannerPolicy, windowOf } from '../../lib/policy/planned-policy.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
+import type { Millis } from '../../lib/model/situation.ts';
+import type { GatePreview } from '../preview/gates.ts';
+import { estimateRollout } from '../show/estimate.ts';
+import { formatDuration, renderTable } from '../show/screen.ts';
+import { allowedUnavailable, countReached } from '../../operator/plan/pods/shares.ts';
+
+/** All that `renderPlan` prints. */
+export type PlanFacts = {
+  readonly policy: ReloadPolicy;
+  /** The message of the freeze, or null if the namespace is not frozen. */
+  readonly freeze: string | null;
+  /** The quarantine message of this content, or null if the content is not in quarantine. */
+  readonly quarantineMessage: string | null;
+  /** True if this content is rolling out already. */
+  readonly isCandidate: boolean;
+  /** The name of an older policy that has some of the pods, or null. */
+  readonly olderPolicy: string | null;
+  readonly now: Millis;
+  /** The diff of the policy's spec. Null if the policy is not in the cluster yet. */
+  readonly specDiff: string | null;
+  /** `unready` has the names of the managed pods that are not Ready. */
+  readonly pods: {
+    readonly total: number;
+    readonly managed: number;
+    readonly unready: readonly string[];
+  };
+  /** The diff of the sources against stable. */
+  readonly sourceDiff: string;
+  /** The error for each source that the user may not read. */
+  readonly forbiddenSources: ReadonlyMap<string, string>;
+  /** The policy's rollouts, oldest first. */
+  readonly reloads: readonly Reload[];
+  readonly gates: readonly GatePreview[];
+};
+
+/** The planner's own functions compute the sizes of the waves. */
+export function renderPlan(facts: PlanFacts): string {
+  const { policy, specDiff, pods, sourceDiff, forbiddenSources, reloads } = facts;
+  const { name } = policy.metadata;
+  const hasNoSourceChange = sourceDiff === '' && forbiddenSources.size === 0 && specDiff !== null;
+  const noChangeMessage =
+    sourcesOfPolicy(policy).length === 0
+      ? `${name}: its sources are not known yet: the operator finds them in the pods\n`
+      : `${name}: nothing would be rolled out: the sources match the stable revision\n`;
+  if (hasNoSourceChange && specDiff === '') return noChangeMessage;
+  const { waves, maxUnavailable } = toPlannerPolicy(policy.spec);
+  const rows = waves.map(({ upTo, bakeMs, approval }, i) =>
+    [
+      i + 1,
+      upTo,
+      countReached(upTo, pods.managed),
+      formatDuration(bakeMs),
+      approval ? 'Required' : '',
+    ].map(String),
+  );
+  const maxUnavailableLine = `At most ${allowedUnavailable(maxUnavailable, pods.managed)} of ${pods.managed} pods are unavailable at once.`;
+  const gateLines = [
+    describeReadinessGate(facts),
+    ...facts.gates.map((gate) => `${gate.name}: ${oneLine(gate.result)}`),
+  ];
+  const { ms, message: duration } = estimateRollout(waves, reloads, pods.managed || undefined);
+  const paragraphs = [
+    specDiff ??
+      `${name} is not in the cluster yet: pods that already have these files are adopted, and the others are updated as follows:\n`,
+    specDiff === null ? '' : sourceDiff,
+    hasNoSourceChange ? `${noChangeMessage}The next edit would roll out as follows:\n` : '',
+    [...forbiddenSources]
+      .map(([source, message]) => `Whether ${source} changed is not known: ${message}\n`)
+      .join(''),
+    renderTable(['WAVE', 'UP TO', 'PODS', 'BAKE', 'APPROVAL'], rows),
+    lines([
+      ...describeUnmanaged(pods),
+      ...(pods.managed === 0 ? [] : [maxUnavailableLine]),
+      duration,
+      ...describeHolds(facts, ms),
+    ]),
+    lines(['Gates, in each bake:', ...gateLines.map((line) => `  ${line}`)]),
+  ];
+  return paragraphs.filter((it) => it !== '').join('\n');
+}
+
+function describeUnmanaged({ total, managed }: PlanFacts['pods']): readonly string[] {
+  if (total === 0) return ['No pod is selected now.'];
+  const unmanaged = total - managed;
+  return unmanaged === 0
+    ? []
+    : [
+        `${unmanaged} of ${total} pods ${unmanaged === 1 ? 'takes' : 'take'} no part: edits reach them without waves.`,
+      ];
+}
+
+function describeReadinessGate({ policy, pods: { managed, unready } }: PlanFacts): string {
+  const { restarts } = policy.spec.gates.readiness;
+  const restartRule =
+    restarts === 0
+      ? 'none of its containers restarts'
+      : `its containers restart at most ${restarts} times`;
+  const rule = `readiness: every updated pod is Ready, and ${restartRule}`;
+  if (managed === 0) return rule;
+  const unreadyNames = unready.slice(0, 3).join(', ') + (unready.length > 3 ? ' and more' : '');
+  return `${rule}; now ${managed - unready.length} of ${managed} are Ready${unready.length > 0 ? `, and not ${unreadyNames}` : ''}`;
+}
+
+function lines(all: readonly string[]): string {
+  return all.map((it) => `${it}\n`).join('');
+}
+
+/** One sentence for each thing that would delay the rollout. `durationMs` is the rollout's estimated duration. */
+function describeHolds(
+  { policy, freeze, quarantineMessage, isCandidate, olderPolicy, now }: PlanFacts,
+  durationMs: Millis,
+): readonly string[] {
+  const { metadata, spec, status } = policy;
+  return [
+    olderPolicy !== null &&
+      `It would send nothing: ${olderPolicy} is older and has some of these pods. Make their selectors exclude each other.`,
+    quarantineMessage !== null && `It would be skipped: it is in quarantine, ${quarantineMessage}.`,
+    spec.paused && 'It would wait: the policy is paused.',
+    freeze !== null && `It would wait: ${freeze}.`,
+    Boolean(status?.candidateRevision) &&
+      describeOpenRollout(`${metadata.name}-${status?.rollout}`, isCandidate, spec.onNewRevision),
+    ...describeWindows(spec.windows, now, durationMs),
+  ].filter((sentence) => typeof sentence === 'string');
+}
+
+function describeOpenRollout(
+  rollout: string,
+  isCandidate: boolean,
+  onNewRevision: ReloadPolicy['spec']['onNewRevision'],
+): string {
+  if (isCandidate) return `${rollout} is already rolling it out.`;
+  return `${rollout} is under way: ${onNewRevision === 'Finish' ? 'it would end first' : 'it would be superseded'}.`;
+}
+
+function describeWindows(
+  specs: ReloadPolicy['spec']['windows'],
+  now: Millis,
+  durationMs: Millis,
+): readonly string[] {
+  if (!specs) return [];
+  const windows = windowOf(specs, now);
+  if ('mistake' in windows) return [`It would wait: ${windows.mistake}.`];
+  const { open, changesAt } = windows;
+  if (changesAt === null) return [];
+  if (!open) return [`It would wait for the next window at ${formatTime(changesAt)}.`];
+  const following = windowOf(specs, changesAt);
+  const next =
+    following.open || following.changesAt === null
+      ? ''
+      : `; the next one opens at ${formatTime(following.changesAt)}`;
+  const overrunNote =
+    now + durationMs > changesAt
+      ? ' It would not finish by then, and would continue in the next one.'
+      : '';
+  return [`Its window is open until ${formatTime(changesAt)}${next}.${overrunNote}`];
+}
+
+function formatTime(at: Millis): string {
+  return timeOf(at).replace('.000Z', 'Z');
+}

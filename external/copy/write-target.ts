@@ -1,0 +1,70 @@
+/** Writes a server's content to the target of an ExternalConfig, which is a ConfigMap or Secret. */
+
+import { isDeepStrictEqual } from 'node:util';
+import type { V1ConfigMap } from '@kubernetes/client-node';
+import type { ApiFields } from '../../lib/kube/api-types.ts';
+import type { ExternalConfig } from '../../crds/external-config.ts';
+import { type Kube, type KubeObject, pathOf } from '../../lib/kube/client.ts';
+import type { Content } from '../presets/preset.ts';
+import { API_VERSION, COPIED_VERSION, CHANGED_BY, COPIER } from '../../crds/kind.ts';
+
+/** The ConfigMap or Secret that an ExternalConfig writes, as the API server has it. */
+export type Target = KubeObject & ApiFields<V1ConfigMap, 'data' | 'binaryData'>;
+
+/** Describes the target. `label` is for messages, such as `ConfigMap shop-config`. */
+export function targetOf({ metadata: { namespace }, spec: { to } }: ExternalConfig) {
+  const isSecret = to.secret !== undefined;
+  const name = (to.secret ?? to.configMap)?.name ?? '';
+  const resource = { apiVersion: 'v1', plural: isSecret ? 'secrets' : 'configmaps' };
+  const kind = isSecret ? 'Secret' : 'ConfigMap';
+  const collectionPath = pathOf(resource, { namespace });
+  const path = pathOf(resource, { namespace, name });
+  return { isSecret, kind, name, label: `${kind} ${name}`, collectionPath, path };
+}
+
+/** Creates the object, or replaces all its content. Returns its resourceVersion, and whether anything was written. */
+export async function writeTarget(
+  kube: Pick<Kube, 'create' | 'replace'>,
+  config: ExternalConfig,
+  existing: Target | null,
+  { data, version, changedBy }: Content,
+): Promise<{ readonly resourceVersion: string; readonly isWritten: boolean }> {
+  const { isSecret, kind, name, collectionPath, path } = targetOf(config);
+  const stored = isSecret
+    ? Object.fromEntries(
+        Object.entries(data).map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
+      )
+    : data;
+  const hasOnlyText = existing !== null && existing.binaryData === undefined;
+  if (hasOnlyText && isDeepStrictEqual(existing.data ?? {}, { ...stored }))
+    return { resourceVersion: existing.metadata.resourceVersion, isWritten: false };
+
+  const {
+    [COPIED_VERSION]: _version,
+    [CHANGED_BY]: _changedBy,
+    ...annotations
+  } = existing?.metadata.annotations ?? {};
+  const owner = {
+    apiVersion: API_VERSION,
+    kind: 'ExternalConfig',
+    name: config.metadata.name,
+    uid: config.metadata.uid,
+    controller: true,
+  };
+  const metadata = {
+    ...(existing?.metadata ?? { name, ownerReferences: [owner] }),
+    annotations: {
+      ...annotations,
+      ...(version !== null && { [COPIED_VERSION]: version }),
+      ...(changedBy !== null && { [CHANGED_BY]: changedBy }),
+    },
+  };
+  const { binaryData: _binaryData, ...rest } = existing ?? {};
+  const object = { ...rest, apiVersion: 'v1', kind, metadata, data: stored };
+  const options = { query: { fieldManager: COPIER } };
+  const written =
+    existing === null
+      ? await kube.create<Target>(collectionPath, object, options)
+      : await kube.replace<Target>(path, object, options);
+  return { resourceVersion: written.metadata.resourceVersion, isWritten: true };
+}
