@@ -80,6 +80,9 @@ function describeRelease(
   { pods, unfinished, record }: WorkloadPast & { readonly record: ReleaseRecord | undefined },
 ): NewRelease {
   const from = findStableTemplate(facts, owner, pods, record);
+  // The last release may have replaced all failing pods. Stable still does not serve.
+  const isStillDown =
+    unfinished?.noWaves === 'Unhealthy' && from !== undefined && countReady(pods, from) === 0;
   return {
     owner,
     driver: facts.driverOfRelease(owner),
@@ -87,7 +90,7 @@ function describeRelease(
     // Without the old template there is nothing to hold the pods on: see `hasTwoTemplates`.
     from: from ?? template,
     isSameSpec: from?.spec === template.spec,
-    noWaves: owner.ownPace ?? whyNothingToProtect(facts, owner, pods),
+    noWaves: owner.ownPace ?? (isStillDown ? 'Unhealthy' : whyNothingToProtect(facts, owner, pods)),
     triedWith: unfinished?.template === template.name ? unfinished.revision : null,
   };
 }

@@ -36,10 +36,13 @@ export function isNearlyDone(view: ActiveView): boolean {
  */
 export function isCompleteAndOvertaken(view: ActiveView): boolean {
   const { situation, candidate, rollout } = view;
-  // Only after a passed wave, or for an only pod, does the last bake keep no pod of A.
+  // A bake keeps no pod of A after a passed wave, for an only pod, or if A was not serving.
   const isProved = isInProvedLastWave(rollout);
+  const wasStableDown = recordsOfRollout(view).every(
+    ({ noWaves }) => noWaves === 'Unhealthy' || noWaves === 'NoPods' || noWaves === 'NeverReady',
+  );
   const hasMovedOn = waitingReleases(view).some(
-    ({ owner, from }) => (isProved || mustRunAlone(owner)) && from.size === 0,
+    ({ owner, from }) => (isProved || wasStableDown || mustRunAlone(owner)) && from.size === 0,
   );
   if (!hasMovedOn || currentRestart(rollout) !== null) return false;
 
