@@ -22,7 +22,7 @@ import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import { pendingEdit, type Release, type Snapshot } from '../snapshot.ts';
 import { isFailing } from './pod-health.ts';
-import { isPinnedTo, runsCandidate, runsStable } from './pod-revision.ts';
+import { isPinnedTo, runsCandidate, runsStable, runsUndoneRelease } from './pod-revision.ts';
 import { bootsFromSidecar, reportsDeadline } from './sidecar-reports.ts';
 import { isSince, reloadsInPlace } from './state.ts';
 
@@ -109,9 +109,7 @@ function placeInPassedRelease(
   if (owner.kind === 'StatefulSet' && needsStable) return pod;
   // The pod is ignored wherever it would otherwise be sent to stable: between rollouts, and if it
   // reloads content that was undone. In any other case the waves pick it as usual.
-  const isUndone = snapshot.quarantined.some(
-    (it) => it.revision === revision && it.reason === 'ReleaseUndone',
-  );
+  const isUndone = runsUndoneRelease(pod, snapshot);
   const wouldGetStable = candidate === null || (isUndone && reloadsInPlace(pod));
   return wouldGetStable ? { ...pod, role: 'ignored' } : pod;
 }

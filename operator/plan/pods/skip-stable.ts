@@ -10,7 +10,7 @@ import type { TargetPod } from '../../../lib/model/situation.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import { hasCandidate, type Release, type View } from '../snapshot.ts';
 import { isFailing } from './pod-health.ts';
-import { isOnSuperseded, returnsAtOnce, runsStable } from './pod-revision.ts';
+import { isOnSuperseded, returnsAtOnce, runsStable, runsUndoneRelease } from './pod-revision.ts';
 
 /** The pods that get no assignment for now. A pod on a failed revision is never among them. */
 export function podsThatSkipStable(view: View): readonly TargetPod[] {
@@ -22,9 +22,12 @@ export function podsThatSkipStable(view: View): readonly TargetPod[] {
   if (serving.length === 0) return [];
   const isStableBroken = seemsStableBroken(view);
   const newer = new Set(view.candidate === null ? [] : view.releases.flatMap(findNewerTemplates));
+  // Undone content has not failed, so it may serve until the fix arrives.
+  const awaitsFix = (pod: TargetPod) =>
+    isStableBroken && hasCandidate(view) && runsUndoneRelease(pod, view);
   return serving
     .filter(({ template = '' }) => isStableBroken || newer.has(template))
-    .filter((pod) => !returnsAtOnce(pod, view));
+    .filter((pod) => !returnsAtOnce(pod, view) || awaitsFix(pod));
 }
 
 /**
