@@ -24,7 +24,10 @@ export function sayWaiting(
   awaited: readonly TargetPod[],
 ): readonly Reason[] {
   const { state, source } = view;
-  const stuck = whyReplacementsWait(view, { outside: sayFailingSuccessors(view), next: awaited });
+  const stuck = whyReplacementsWait(view, {
+    outside: sayFailingSuccessors(view, awaited),
+    next: awaited,
+  });
   const next = pendingEdit(view);
   return joinReasons(
     source.kind === 'present' ? whyGoingBack(state, stable) : state.reasons,
@@ -33,10 +36,17 @@ export function sayWaiting(
   );
 }
 
-/** A detached pod serves until its successor is Ready, and no deadline ends that wait. */
-function sayFailingSuccessors(view: View): readonly string[] {
-  return view.owners
-    .flatMap((owner) => findAwaitedSuccessors(view, owner))
+/**
+ * A detached pod, or a pod of a template that was given up, serves until its successor is Ready. No
+ * deadline ends that wait.
+ */
+function sayFailingSuccessors(view: View, awaited: readonly TargetPod[]): readonly string[] {
+  const ofDetached = view.owners.flatMap((owner) => findAwaitedSuccessors(view, owner));
+  const shrinking = new Set(
+    awaited.filter(({ role }) => role === 'ignored').map(({ owner }) => owner),
+  );
+  const ofReleases = view.pods.filter(({ owner }) => shrinking.has(owner));
+  return [...new Set([...ofDetached, ...ofReleases])]
     .filter((pod) => runsStable(pod, view) && isFailing(pod, view))
     .map(({ name }) => `the rollback waits until ${name} is Ready on stable, or for a fix`);
 }

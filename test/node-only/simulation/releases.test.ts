@@ -25,10 +25,12 @@ import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
  * - 385418050, 730000030, 730000584, 730001280: a canary reloads while other pods are not Ready.
  * - 596282612: an abort sends the last serving pod back to a stable revision that crashes.
  * - 730000055: a ReplicaSet has to shrink while another pod is due.
+ * - 751000354, 751001542: a release is rolled back to a stable target that crashes.
  */
 const REGRESSIONS = [
   100000, 100005, 100017, 100041, 100179, 9120091, 596283057, 720000120, 1065864666, 283858786,
   385418050, 596282612, 720000977, 730000030, 730000055, 730000584, 730000847, 730001280, 730001336,
+  751000354, 751001542,
 ];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'releases', variant, seeds });
@@ -151,10 +153,13 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
     fleet.progress?.outcome != null &&
     fleet.pods.length >= fleet.workload.wanted &&
     !fleet.pods.some(({ isDetached }) => isDetached);
+  // A rollback to a broken stable could end only by stopping the pods that serve (I15).
+  const keepsLastPods = () => isStableBroken(fleet) && fleet.message.includes('or for a fix');
   const waitsForFix = () =>
     hasReason('NoWayBack') ||
     hasReason('AwaitingDecision') ||
     waitsForTemplate() ||
+    keepsLastPods() ||
     restsOnBrokenStable();
   promise(
     await fleet.runs(400, () => isOver() || waitsForFix()),
