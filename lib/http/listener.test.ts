@@ -52,3 +52,26 @@ test('an address that already has a slot gets another as soon as a slow handshak
   clock.turn(40);
   assert.equal(second(), true);
 });
+
+test('a connection that has waited too long is cut, and does not use up the rate', () => {
+  const clock = turnedClock();
+  const limits = { ...LISTENER_LIMITS, perSecond: 1, burst: 1, maxWaitMs: 900, maxWaiting: 3 };
+  const gate = createAdmission(clock, limits);
+  const entered: number[] = [];
+  const dial = (port: number) => {
+    const socket = aSocket('10.0.0.1', port);
+    assert.ok(gate.admit(socket, () => entered.push(port)));
+    return socket;
+  };
+  const early = [1, 2, 3].map(dial);
+  clock.turn(500);
+  dial(4);
+  clock.turn(600);
+  assert.deepEqual(entered, [1, 4]);
+  assert.deepEqual(
+    early.map(({ cut }) => cut),
+    [false, true, true],
+  );
+  // The whole queue is free again.
+  for (const port of [5, 6, 7]) dial(port);
+});

@@ -96,6 +96,8 @@ export type Limits = Rate & {
   /** The most connections in the queue: in all, and from one address. */
   readonly maxWaiting: number;
   readonly maxWaitingPerAddress: number;
+  /** A connection that has waited longer is cut at its turn, because its client is giving up. */
+  readonly maxWaitMs?: number;
   /** A handshake that takes longer is cut. */
   readonly timeoutMs: number;
   /** A younger handshake is not cut to free a slot for another address. */
@@ -113,10 +115,13 @@ export const LISTENER_LIMITS: Limits = {
   maxHandshakesPerAddress: 64,
   maxWaiting: 12_000,
   maxWaitingPerAddress: 500,
+  maxWaitMs: 28_000,
   timeoutMs: 5_000,
   /** Most handshakes are faster, even when all pods dial. A handshake that is cut has to be repeated. */
   slowAfterMs: 1_000,
 };
+
+type Waiting = { readonly enter: () => void; readonly expiresAt: number };
 
 /** While a limit is reached, the queue is checked at this interval. */
 const RETRY_MS = 20;
@@ -129,8 +134,8 @@ const RETRY_MS = 20;
 export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS) {
   const takeToken = createBucket(limits, clock);
   const handshakes = createHandshakes(clock, limits, () => admitWaiting());
-  /** The waiting connections and their callbacks, by address. The first address is served next. */
-  const queues = new Map<string, Map<Socket, () => void>>();
+  /** The waiting connections, by address. The first address is served next. */
+  const queues = new Map<string, Map<Socket, Waiting>>();
   let waiting = 0;
   let cancelRetry: Cancel | null = null;
   let isShut = false;
@@ -141,6 +146,16 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS) 
       admitWaiting();
     });
   };
+
+  /** A handshake with a client that has given up would make the next clients time out, too. */
+  function cutExpired(queue: Map<Socket, Waiting>): void {
+    for (const [socket, { expiresAt }] of queue) {
+      if (clock.now() < expiresAt) return;
+      queue.delete(socket);
+      waiting -= 1;
+      socket.destroy();
+    }
+  }
 
   /** Lets in every connection whose turn it is. */
   function admitWaiting(): void {
@@ -158,11 +173,12 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS) 
           continue;
         }
       }
-      if (!takeToken()) return retryLater();
+      cutExpired(queue);
+      if (queue.size > 0 && !takeToken()) return retryLater();
       const [first] = queue;
       queues.delete(from);
       if (first === undefined) continue;
-      const [socket, enter] = first;
+      const [socket, { enter }] = first;
       queue.delete(socket);
       waiting -= 1;
       // The address goes to the end, where this loop comes to it once more.
@@ -176,7 +192,7 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS) 
     /** Calls `enter` when the connection has its turn, now or later. False: too many wait already, and the caller destroys the socket. */
     admit: (socket: Socket, enter: () => void): boolean => {
       const from = socket.remoteAddress ?? '';
-      const queue = queues.get(from) ?? new Map<Socket, () => void>();
+      const queue = queues.get(from) ?? new Map<Socket, Waiting>();
       if (waiting >= limits.maxWaiting || queue.size >= limits.maxWaitingPerAddress) return false;
       const removeFromQueue = () => {
         if (queue.delete(socket)) waiting -= 1;
@@ -187,7 +203,8 @@ export function createAdmission(clock: Clock, limits: Limits = LISTENER_LIMITS) 
         socket.off('close', removeFromQueue);
         enter();
       };
-      queues.set(from, queue.set(socket, onAdmitted));
+      const expiresAt = clock.now() + (limits.maxWaitMs ?? Infinity);
+      queues.set(from, queue.set(socket, { enter: onAdmitted, expiresAt }));
       waiting += 1;
       socket.once('close', removeFromQueue);
       admitWaiting();
