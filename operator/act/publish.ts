@@ -70,6 +70,7 @@ export async function publish(
     if (!isUnchanged(pod, currentPods.get(`${pod.namespace}/${pod.name}`))) continue;
     const { content, sources, enclosed } = payload;
     bytesWritten += ASSIGNMENT_BYTES + (enclosed === undefined ? 0 : sizeOf(content));
+    const { containerId, appRuns } = appOf(pod, spec);
     const assignment = {
       revision,
       content: content.content,
@@ -79,8 +80,10 @@ export async function publish(
       enclosed,
       handle,
       timeoutMs,
+      containerId,
+      appRuns,
     };
-    link.assign(address, { ...assignment, ...appOf(pod, spec) }, content.bytes);
+    link.assign(address, assignment, content.bytes);
   }
 }
 

@@ -246,13 +246,13 @@ function alreadyRunsContent(
 
 /** Returns a check that throws RangeError if an assignment is too large for the link. It measures the same files once for all pods. */
 function createFitCheck(): (assignment: Assignment) => void {
-  let lastChecked: { readonly files: Assignment['files']; readonly handle: number } | null = null;
+  let lastChecked: Pick<Assignment, 'files' | 'handle'> | null = null;
   return (assignment) => {
-    // Only the files and the handle can be long. The handles of one policy's pods may differ in headers of equal length.
-    const handleBytes = Buffer.byteLength(JSON.stringify(assignment.handle));
-    if (assignment.files === lastChecked?.files && handleBytes === lastChecked.handle) return;
+    // Only the files and the handle can be long, and the pods of a policy share both.
+    const { files, handle } = assignment;
+    if (files === lastChecked?.files && handle === lastChecked.handle) return;
     assertFits({ type: 'assign', epoch: [0, 0], ...assignment });
-    lastChecked = { files: assignment.files, handle: handleBytes };
+    lastChecked = { files, handle };
   };
 }
 
