@@ -136,15 +136,24 @@ export function isOlder({ metadata: a }: ReloadPolicy, { metadata: b }: ReloadPo
   return createdA < createdB || (createdA === createdB && a.name < b.name);
 }
 
-/** The sources of all older policies, such as `ConfigMap/web`. */
-export function sourcesOfOlder(
+/** Returns a test for whether an older policy has a source, too. It reads each policy at most once, and stops at a match. */
+export function sharedWithOlder(
   policy: ReloadPolicy,
   policies: readonly ReloadPolicy[],
-): ReadonlySet<string> {
-  const older = policies.filter(
+): (source: Pick<Source, 'kind' | 'name'>) => boolean {
+  const unread = policies.filter(
     (other) => other.metadata.deletionTimestamp === undefined && isOlder(other, policy),
   );
-  return new Set(older.flatMap(sourcesOfPolicy).map(({ kind, name }) => `${kind}/${name}`));
+  const found = new Set<string>();
+  return (source) => {
+    const wanted = `${source.kind}/${source.name}`;
+    while (!found.has(wanted)) {
+      const older = unread.pop();
+      if (older === undefined) return false;
+      for (const { kind, name } of sourcesOfPolicy(older)) found.add(`${kind}/${name}`);
+    }
+    return true;
+  };
 }
 
 /**
@@ -156,10 +165,10 @@ export function startsOn(
   policy: ReloadPolicy,
   policies: readonly ReloadPolicy[],
 ): (source: Pick<Source, 'kind' | 'name'>) => string {
-  const shared =
-    policy.status?.stableRevision === undefined ? new Set() : sourcesOfOlder(policy, policies);
+  const hasStable = policy.status?.stableRevision !== undefined;
+  const isShared = sharedWithOlder(policy, hasStable ? policies : []);
   return ({ kind, name }) =>
-    shared.has(`${kind}/${name}`) ? stableNameFor(name, policy.metadata.name) : stableName(name);
+    isShared({ kind, name }) ? stableNameFor(name, policy.metadata.name) : stableName(name);
 }
 
 /** The name of the policy's sidecar container in a pod; null where it has none there. */

@@ -252,9 +252,8 @@ test('the sources of older policies are read once, however many sources the poli
     },
   };
   const nameOf = startsOn({ ...policy, status: { stableRevision: 'r1' } }, [older]);
-  const once = reads;
-  for (const name of ['web', 'other']) nameOf({ kind: 'ConfigMap', name });
-  assert.deepEqual([once > 0, reads], [true, once]);
+  for (const name of ['web', 'other', 'third']) nameOf({ kind: 'ConfigMap', name });
+  assert.equal(reads, 1);
 });
 
 test('a pod with 50,000 references is pinned to 64 sources with long names of dashes', () => {

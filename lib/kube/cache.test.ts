@@ -124,3 +124,16 @@ test('the interner evicts unused values and keeps frequently used ones', () => {
   for (const app of ['d', 'e', 'f', 'g']) intern(labels(app), 'labels');
   assert.notEqual(intern(labels('web'), 'labels').labels, first);
 });
+
+test('the list of a namespace is reused until an object changes', () => {
+  const { cache } = start();
+  cache.put(object('a', '1'));
+  cache.put(object('b', '1'));
+  const first = cache.list('shop');
+  assert.equal(cache.list('shop'), first);
+  cache.put(object('a', '2'));
+  assert.deepEqual(cache.list('shop'), ['uid-of-a@2', 'uid-of-b@1']);
+  cache.drop(object('a', '3'));
+  assert.deepEqual(cache.list('shop'), ['uid-of-b@1']);
+  assert.deepEqual(first, ['uid-of-a@1', 'uid-of-b@1']);
+});

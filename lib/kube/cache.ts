@@ -29,6 +29,8 @@ export function createCache<R extends KubeObject, T>(
 ) {
   // Objects are kept by namespace, so that listing one namespace does not scan the others.
   const byNamespace = new Map<string, Map<string, Entry<T>>>();
+  /** The list of each namespace, until its next change. Each reconcile lists its namespace many times. */
+  const lists = new Map<string, readonly T[]>();
   const find = (key: string) => byNamespace.get(namespaceOf(key))?.get(key);
 
   const remove = (key: string) => {
@@ -37,20 +39,27 @@ export function createCache<R extends KubeObject, T>(
     const cached = objects?.get(key);
     if (!objects || !cached) return;
     objects.delete(key);
+    lists.delete(namespace);
     if (objects.size === 0) byNamespace.delete(namespace);
     onChange({ kind: 'removed', key, object: cached.object });
+  };
+
+  const listIn = (namespace: string): readonly T[] => {
+    const entries = byNamespace.get(namespace);
+    if (entries === undefined) return [];
+    const objects = lists.get(namespace) ?? [...entries.values()].map(({ object }) => object);
+    lists.set(namespace, objects);
+    return objects;
   };
 
   return {
     get: (key: string): T | undefined => find(key)?.object,
     /** The objects of one namespace, or of all. */
     list: (namespace?: string): readonly T[] => {
-      const chosen =
-        namespace === undefined
-          ? byNamespace.values()
-          : [byNamespace.get(namespace) ?? new Map<string, Entry<T>>()];
+      if (namespace !== undefined) return listIn(namespace);
       const objects: T[] = [];
-      for (const entries of chosen) for (const { object } of entries.values()) objects.push(object);
+      for (const entries of byNamespace.values())
+        for (const { object } of entries.values()) objects.push(object);
       return objects;
     },
     put: (raw: R): void => {
@@ -63,6 +72,7 @@ export function createCache<R extends KubeObject, T>(
       const namespace = namespaceOf(key);
       const objects = byNamespace.get(namespace) ?? new Map<string, Entry<T>>();
       byNamespace.set(namespace, objects.set(key, { uid, version, object }));
+      lists.delete(namespace);
       onChange(
         cached?.uid === uid
           ? { kind: 'changed', key, object, before: cached.object }

@@ -11,7 +11,7 @@ import {
 import type { Reading } from '../../lib/sources/read.ts';
 import { isPin } from '../../lib/sources/revisions.ts';
 import { revisionInStatus } from '../../lib/policy/policy-status.ts';
-import { sourcesOfOlder } from '../../lib/inject/claim.ts';
+import { sharedWithOlder } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { StableOwner } from '../../lib/sources/stable.ts';
 import type { ObserveContext } from './observe-context.ts';
@@ -116,8 +116,5 @@ export function ownerOf(
   const others = policiesIn(policies.list(namespace));
   const isGone = (policyName: string) =>
     !others.some(({ metadata }) => metadata.name === policyName);
-  let olderPoliciesSources: ReadonlySet<string> | undefined;
-  const isSecondOn: StableOwner['isSecondOn'] = (source) =>
-    (olderPoliciesSources ??= sourcesOfOlder(policy, others)).has(`${source.kind}/${source.name}`);
-  return { namespace, policy: name, isSecondOn, isGone };
+  return { namespace, policy: name, isSecondOn: sharedWithOlder(policy, others), isGone };
 }
