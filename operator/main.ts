@@ -5,7 +5,13 @@ import { connect, MAX_LIST_SIZE } from '../lib/kube/client.ts';
 import { elect } from '../lib/kube/lease.ts';
 import { writeTerminationMessage, watchEndedProcesses } from './runtime/leader/own-pods.ts';
 import { createLead } from './runtime/leader/lead.ts';
-import { machineClock, createLog, VERSION, runProgram } from '../lib/process/process.ts';
+import {
+  machineClock,
+  createHeapTuner,
+  createLog,
+  VERSION,
+  runProgram,
+} from '../lib/process/process.ts';
 import { createLink } from './link/link.ts';
 import { tokenReview } from './link/authenticate.ts';
 import { createMetrics } from './report/metrics/registry.ts';
@@ -91,6 +97,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
       for (const { sync } of syncers) sync();
     },
   });
+  const tuneHeap = createHeapTuner();
   // The server that sidecars connect to.
   const link = await createLink({
     port: options.linkPort,
@@ -110,7 +117,13 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     onChange: lead.linkChanged,
     onAck: lead.acked,
     log,
-    counters: metrics.counters,
+    counters: {
+      ...metrics.counters,
+      streams: (count) => {
+        metrics.counters.streams(count);
+        tuneHeap(count);
+      },
+    },
   });
   link.trust(ca.bundle);
   metrics.serves(ca.serving.cert, ca.bundle);

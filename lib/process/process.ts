@@ -37,6 +37,19 @@ export function keepHeapSmall(): void {
   setFlagsFromString('--optimize-for-size');
 }
 
+/** From this number of streams, `keepHeapSmall` costs much CPU, and saves only a small share of the memory. */
+const MANY_STREAMS = 500;
+
+/** Returns a function to call with the number of open streams. It suspends `keepHeapSmall` while there are many. */
+export function createHeapTuner(setFlags = setFlagsFromString): (streams: number) => void {
+  let hadMany = false;
+  return (streams) => {
+    const hasMany = streams >= MANY_STREAMS;
+    if (hasMany !== hadMany) setFlags(hasMany ? '--no-optimize-for-size' : '--optimize-for-size');
+    hadMany = hasMany;
+  };
+}
+
 /** The start of each long-running program. It prints the help or a usage error, or else calls `run`. SIGTERM and SIGINT abort the signal. */
 export function runProgram<O extends object>(
   name: string,
