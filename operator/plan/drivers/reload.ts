@@ -23,7 +23,7 @@ export const reloadDriver: Driver = {
     earliest(
       view.pods.map((pod) => cutOffAt(view, pod)).filter((at) => at !== null && at > view.now),
     ),
-    ...answerDeadlines(view, assignments),
+    earliest(answerDeadlines(view, assignments).filter((at) => at !== null && at > view.now)),
   ],
 };
 
@@ -59,12 +59,13 @@ function retryTimes(view: View): readonly Millis[] {
 function answerDeadlines(
   { pods, policy, now }: View,
   assignments: readonly Assignment[],
-): readonly Millis[] {
-  const assigned = new Map(assignments.map((assignment) => [assignment.uid, assignment]));
-  return pods.flatMap((pod) => {
+): readonly (Millis | null)[] {
+  const assigned = new Map<string, Assignment>();
+  for (const assignment of assignments) assigned.set(assignment.uid, assignment);
+  return pods.map((pod) => {
     const assignment = assigned.get(pod.uid);
     const isAskedNow = assignment && pod.link.kind === 'connected' && needsSending(pod, assignment);
     const askedAt = isAskedNow ? now : pod.asked?.at;
-    return askedAt === undefined ? [] : askedAt + timeoutMs(policy);
+    return askedAt === undefined ? null : askedAt + timeoutMs(policy);
   });
 }

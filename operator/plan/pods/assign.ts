@@ -18,10 +18,11 @@ export function assignRevisions(view: View): readonly Assignment[] {
   const { pods, candidate, reached } = view;
   const admission = candidate === null ? admitNobody(view) : admitPods(view, candidate, reached);
   const skipping = podsThatSkipStable(view).map(({ uid }) => uid);
-  const waiting = admission.waiting.union(new Set(skipping));
+  const withSkipping = { ...admission, waiting: admission.waiting.union(new Set(skipping)) };
   return pods
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .flatMap((pod) => assignPod(view, pod, { ...admission, waiting }) ?? []);
+    .map((pod) => assignPod(view, pod, withSkipping))
+    .filter((assignment) => assignment !== null);
 }
 
 function assignPod(view: View, pod: TargetPod, admission: Admission): Assignment | null {

@@ -27,8 +27,12 @@ const GROUPS = {
 export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
   const fresh = freshPods(snapshot);
   return startedPods(snapshot.pods)
-    .map((pod) => ({ pod, key: groupOf(snapshot, pod, fresh) + rankInGroup(snapshot, pod) }))
-    .toSorted((a, b) => (a.key < b.key ? -1 : 1))
+    .map((pod) => {
+      const key = groupOf(snapshot, pod, fresh) + rankInGroup(snapshot, pod);
+      // Numbers compare faster than strings, and the first digits nearly always decide.
+      return { pod, key, prefix: Number.parseInt(key.slice(0, 7), 16) };
+    })
+    .toSorted((a, b) => a.prefix - b.prefix || (a.key < b.key ? -1 : 1))
     .map(({ pod }) => pod);
 }
 
