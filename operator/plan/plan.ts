@@ -21,7 +21,14 @@ import { nextRecoveryDeadline } from './pods/other-cause.ts';
 import { pairingTimes } from './releases/pairing.ts';
 import { isRenewal } from './renewals.ts';
 import { nextRepinAt } from './repin.ts';
-import { hasCandidate, NO_MOVES, type PlanInput, type StepResult, type View } from './snapshot.ts';
+import {
+  hasCandidate,
+  NO_MOVES,
+  type PlanInput,
+  type Snapshot,
+  type StepResult,
+  type View,
+} from './snapshot.ts';
 import { acceptPassedTemplates } from './steps/accept-templates.ts';
 import { acknowledgeAction } from './steps/actions.ts';
 import { renewalRetryAt } from './steps/another-try.ts';
@@ -39,7 +46,7 @@ import { reconsiderFailure } from './steps/second-try.ts';
 import { succeed } from './steps/succeed.ts';
 import { rollForward } from './steps/wave.ts';
 import { loadState, storeState } from './stored-state.ts';
-import { createView } from './view.ts';
+import { createSnapshot, createView } from './view.ts';
 
 const DRIVERS = { reload: reloadDriver, replace: replaceDriver, scale: scaleDriver };
 
@@ -91,6 +98,11 @@ export function plan(situation: Situation): Plan {
 /** The planner's view of a recorded progress, for reports. */
 export function viewOf(situation: Situation, progress: Progress): View {
   return createView(withDrivers(situation), loadState(progress));
+}
+
+/** Like `viewOf`, but it does not order the pods, which is costly. */
+export function snapshotOf(situation: Situation, progress: Progress): Snapshot {
+  return createSnapshot(withDrivers(situation), loadState(progress));
 }
 
 function withDrivers(situation: Situation): PlanInput {

@@ -13,15 +13,7 @@ import type { ActiveView, Facts, PlanInput, Snapshot, View } from './snapshot.ts
 
 /** `before` is an earlier view of the same reconcile. It saves sorting many pods again. */
 export function createView(situation: PlanInput, state: State, before?: View): View {
-  const facts = withState(situation, state);
-  const releases = findReleases(facts);
-  // `selectParticipants` fills `owners` in, if the rollout replaces any pods.
-  const snapshot = selectParticipants({
-    ...facts,
-    policy: effectivePolicy(facts),
-    releases,
-    owners: [],
-  });
+  const snapshot = createSnapshot(situation, state);
   const { candidate } = snapshot;
   if (candidate === null)
     return { ...snapshot, situation, order: [], reached: [], answers: [], trial: null };
@@ -30,6 +22,12 @@ export function createView(situation: PlanInput, state: State, before?: View): V
   const reached = reachedPods(snapshot, order);
   const answers = reached.map((pod) => ({ pod, answer: readAnswer(snapshot, pod, candidate) }));
   return { ...snapshot, situation, order, reached, answers, trial: judgeTrial(snapshot, answers) };
+}
+
+export function createSnapshot(situation: PlanInput, state: State): Snapshot {
+  const facts = withState(situation, state);
+  const releases = findReleases(facts);
+  return selectParticipants({ ...facts, policy: effectivePolicy(facts), releases, owners: [] });
 }
 
 export function withState(input: PlanInput, state: State): Facts {

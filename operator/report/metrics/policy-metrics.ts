@@ -18,7 +18,7 @@ import type { Proof } from '../../../lib/protocol/protocol.ts';
 import type { Metered } from '../../../lib/http/endpoints.ts';
 import { progressDeadline } from '../../plan/steps/wave-limits.ts';
 import { hasCandidate } from '../../plan/snapshot.ts';
-import { viewOf } from '../../plan/plan.ts';
+import { snapshotOf } from '../../plan/plan.ts';
 
 /** The values of one policy's metrics after a reconcile. */
 export type PolicySnapshot = ReturnType<typeof takeSnapshot>;
@@ -81,8 +81,8 @@ export function lastStepOf(situation: Situation, progress: Progress): Millis | n
   const { policy, pods } = situation;
   const { candidate, stableSince, quarantined } = progress;
   if (candidate !== null) {
-    const view = viewOf(situation, progress);
-    const deadline = hasCandidate(view) ? progressDeadline(view) : null;
+    const snapshot = snapshotOf(situation, progress);
+    const deadline = hasCandidate(snapshot) ? progressDeadline(snapshot) : null;
     return deadline === null ? null : deadline - policy.deadlineMs;
   }
   const started = startedPods(pods);
