@@ -141,6 +141,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     serving: ca.serving,
     token,
     slots: lead.slots,
+    deferMs: lead.deferMs,
     namespaceOf: (uid) => policyWithUid(watches.policies.list(), uid)?.metadata.namespace,
     clock: machineClock,
   });

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { injectEach } from '../lib/inject/inject.ts';
 import { createLeaderClient } from './webhook/slots/ask-slot.ts';
+import { createDeferrals } from './webhook/defer-pods.ts';
 import { createPolicyFinder } from './webhook/find-policies.ts';
 import { createHolding } from './webhook/hold-workloads.ts';
 import { CA, followSecret, servingIn, TOKEN } from './webhook/keys.ts';
@@ -90,7 +91,7 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
 
   const leaderHost = `${options.service}.${namespace}.svc`;
   const sidecarOptions = { image: options.sidecarImage, operator: `${leaderHost}:${LINK_PORT}` };
-  const { askSlot, askHold } = createLeaderClient({
+  const { askSlot, askHold, askDefer } = createLeaderClient({
     origin: `https://${leaderHost}:${SLOT_PORT}`,
     servername: leaderHost,
     access: () => access,
@@ -113,6 +114,7 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
       clock,
     }),
     pin: createPinning({ askSlot, readSpec: createSpecReader(kube), newSlot: randomUUID }),
+    beginDeferral: createDeferrals({ known: knownPolicies, askDefer, clock }),
     onAnswer: metrics.reviewed,
     log,
     now: () => performance.now(),

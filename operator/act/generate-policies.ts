@@ -6,7 +6,7 @@
 import { type DeliveryFields, toPolicyFields } from '../../lib/delivery/delivery-fields.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import { pathIn, POLICIES, policiesAt } from '../../lib/kube/client.ts';
-import { createQueue, type Queue } from '../../lib/kube/queue.ts';
+import { createQueue } from '../../lib/kube/queue.ts';
 import { inBatches } from '../../lib/limits/limiters.ts';
 import { type ClassLookup, policiesIn, policyIn } from '../../lib/policy/read-policy.ts';
 import {
@@ -49,6 +49,7 @@ type GeneratorContext = Pick<
   | 'lead'
   | 'metrics'
   | 'log'
+  | 'now'
   | 'bindingClassIn'
 > &
   DeliveryContext;
@@ -56,11 +57,14 @@ type GeneratorContext = Pick<
 /** The pause after a run, for each workload of the namespace. Many changes in a large namespace then share one run. */
 const REST_MS_PER_WORKLOAD = 0.2;
 
+/** The pods of a workload wait for its policy only until the workload is this old. */
+const MAX_DEFER_MS = 20_000;
+
 /** Returns the queue of namespaces. It also gives the metrics their count of unprotected workloads. */
 export function createPolicyGenerator(
   { classNameIn, isOptedOut, classOf, workloadsIn }: Protection,
   context: GeneratorContext,
-): Queue {
+) {
   const { kube, log } = context;
   const listPolicies = (namespace: string) => policiesIn(context.policies.list(namespace));
   // The webhook is never asked about pods of these two namespaces.
@@ -75,6 +79,8 @@ export function createPolicyGenerator(
         countUnprotected(workloads, listPolicies(namespace)),
       ]),
   );
+  /** The namespaces in which the last run could not write a policy. */
+  const refusing = new Set<string>();
   const queue = createQueue({
     workers: 2,
     work: updateNamespace,
@@ -87,7 +93,24 @@ export function createPolicyGenerator(
   });
   for (const { namespace } of workloadsIn()) queue.add(namespace);
   for (const { metadata } of policiesIn(context.policies.list())) queue.add(metadata.namespace);
-  return queue;
+  return { ...queue, deferMs };
+
+  /** How much longer the webhook may defer the pods of a workload. 0 if no policy is going to protect them. */
+  function deferMs(namespace: string, key: string): number {
+    const className = classNameIn(namespace);
+    if (className === null || !isServed(namespace) || refusing.has(namespace)) return 0;
+    const workload = workloadsIn(namespace).find(({ owner }) => owner.key === key);
+    if (workload === undefined || workload.isOptedOut || !workload.readsConfig) return 0;
+    if (isObserving(context.bindingClassIn(namespace) ?? workload.className ?? className)) return 0;
+    const createdAt = context.workloadOf(namespace, workload.owner)?.createdAt ?? 0;
+    const ageMs = Math.max(0, context.now() - createdAt);
+    return Math.max(0, MAX_DEFER_MS - ageMs);
+  }
+
+  function isObserving(className: string): boolean {
+    const found = classOf(className);
+    return !(found instanceof Problem) && found?.mode === 'Observe';
+  }
 
   async function updateNamespace(namespace: string): Promise<void> {
     if (!isServed(namespace)) return;
@@ -106,10 +129,7 @@ export function createPolicyGenerator(
       workloads,
       fieldsOf: ({ uid }) => fields.get(uid) ?? {},
       policies: listPolicies(namespace),
-      isObserving: (className) => {
-        const found = classOf(className);
-        return !(found instanceof Problem) && found?.mode === 'Observe';
-      },
+      isObserving,
       hasPinnedPods: (owner) => (pinnedOwners ??= distinctOwners(pinnedPods())).has(owner.key),
     });
     // One refused write does not stop the others.
@@ -122,7 +142,9 @@ export function createPolicyGenerator(
           errors.push(error);
       });
     }
-    if (errors.length > 0) throw errors[0];
+    if (errors.length === 0) return void refusing.delete(namespace);
+    refusing.add(namespace);
+    throw errors[0];
   }
 
   /** By workload uid. Nothing is read in a namespace without the label. */

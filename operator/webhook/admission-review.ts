@@ -79,6 +79,17 @@ export function buildResponse(
   return JSON.stringify({ apiVersion: API_VERSION, kind: KIND, response });
 }
 
+/** A controller's client repeats a request ten times, so this covers MAX_DEFER_MS. */
+const RETRY_AFTER_SECONDS = 2;
+
+/** Builds a response that makes the client send the same request again. */
+export function buildRetryResponse({ uid }: Pick<PodReview, 'uid'>, message: string): string {
+  const details = { retryAfterSeconds: RETRY_AFTER_SECONDS };
+  const status = { code: 429, reason: 'TooManyRequests', message, details };
+  const response = { uid, allowed: false, status };
+  return JSON.stringify({ apiVersion: API_VERSION, kind: KIND, response });
+}
+
 /** Each operation repeats its path, so a small pod could make a patch of 100 MB. */
 const MAX_OPERATIONS = 1_000;
 const MAX_PATH_LENGTH = 256;

@@ -101,7 +101,7 @@ export function createPolicyFinder({
 }
 
 /** The operator has not reconciled the policy yet. */
-function awaitsFirstReconcile({ status }: ReloadPolicy): boolean {
+export function awaitsFirstReconcile({ status }: ReloadPolicy): boolean {
   return status?.observedGeneration === 0 && status.phase === undefined;
 }
 

@@ -18,10 +18,12 @@ import {
   isReplacing,
   replacingPolicy,
 } from '../../lib/inject/claim.ts';
+import type { BeginDeferral } from './defer-pods.ts';
 import type { FindPolicies } from './find-policies.ts';
 import { hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
 import {
   buildResponse,
+  buildRetryResponse,
   type PodReview,
   parseReview,
   patchOf,
@@ -43,6 +45,7 @@ export type ReviewOptions = {
   readonly policiesFor: FindPolicies;
   /** Pins a pod for a policy that replaces its pods. */
   readonly pin: (request: PinRequest) => Promise<Pinning>;
+  readonly beginDeferral?: BeginDeferral;
   readonly onAnswer: (result: ReviewResult, tookMs: number) => void;
   readonly log: Log;
   /** A monotonic clock, in ms. */
@@ -54,6 +57,7 @@ export type ReviewOptions = {
  * - `pinned`: the pod now refers to the objects of one revision.
  * - `unchanged`: the pod already has all that it needs.
  * - `none`: no policy applies to the pod.
+ * - `deferred`: the pod's policy is not ready, so its controller has to send the pod again.
  * - `malformed`: the request is not a review of a new pod.
  * - `failed`: the webhook threw an error.
  */
@@ -63,6 +67,7 @@ export type ReviewResult =
   | 'unchanged'
   | 'refused'
   | 'none'
+  | 'deferred'
   | 'malformed'
   | 'failed';
 
@@ -117,7 +122,7 @@ async function reviewBody(body: string, pace: Pace, options: ReviewOptions): Pro
   const { namespace, dryRun } = review;
   const podFields = { namespace, pod: nameOf(review), ...(dryRun && { dryRun }) };
   try {
-    const verdict = await reviewPod(review, pace, options);
+    const verdict = await reviewOrDefer(review, pace, options);
     return { ...verdict, fields: { ...podFields, ...verdict.fields } };
   } catch (err) {
     return {
@@ -126,6 +131,20 @@ async function reviewBody(body: string, pace: Pace, options: ReviewOptions): Pro
       fields: { ...podFields, err },
     };
   }
+}
+
+async function reviewOrDefer(
+  review: PodReview,
+  pace: Pace,
+  options: ReviewOptions,
+): Promise<Verdict> {
+  const { namespace, pod, dryRun } = review;
+  const deferral = dryRun ? null : options.beginDeferral?.(namespace, pod as PodManifest);
+  const verdict = await reviewPod(review, pace, options).finally(deferral?.end);
+  const isDeferred = verdict.result === 'none' && (await deferral?.isDue(pace.timeLeftMs()));
+  if (!isDeferred) return verdict;
+  const body = buildRetryResponse(review, 'the policy of this new workload is not ready yet');
+  return { answer: { status: 200, body }, result: 'deferred', fields: verdict.fields };
 }
 
 async function reviewPod(review: PodReview, pace: Pace, options: ReviewOptions): Promise<Verdict> {

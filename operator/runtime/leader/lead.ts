@@ -99,6 +99,7 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
     },
     /** The slots for new pods. Null while another replica leads. */
     slots: () => leadership?.slots ?? null,
+    deferMs: (namespace: string, workload: string) => leadership?.deferMs(namespace, workload) ?? 0,
   };
 
   /** Retries until the label is set, or the leadership ends. */

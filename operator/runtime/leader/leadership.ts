@@ -151,6 +151,7 @@ export function createLeadership(options: LeadershipOptions) {
     rematchPods: rematchQueue.add,
     /** Brings the generated policies of a namespace up to date. */
     generatePolicies: policyGenerator.add,
+    deferMs: policyGenerator.deferMs,
     forgetPolicy,
     /** The pod is gone, or no policy selects it. Its last assignment must not reach it later. */
     forgetPod: (pod: Pod) => {

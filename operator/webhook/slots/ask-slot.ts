@@ -1,7 +1,8 @@
 /**
- * The webhook asks the leader two questions.
+ * The webhook asks the leader three questions.
  * - A slot question: which revision does a new pod start with? A slot is the permission to start on the candidate.
  * - A hold question: must a StatefulSet or DaemonSet keep a pod that it wants to delete?
+ * - A defer question: how much longer may the pods of a new workload wait for its policy?
  */
 
 import { z } from 'zod';
@@ -65,9 +66,18 @@ export const HoldQuestion = SlotQuestion.pick({ policy: true, isHurried: true })
 });
 const HoldAnswer = z.boolean();
 
+/** `workload` is a key such as `Deployment web`. The answer is in ms. */
+export type DeferQuestion = z.output<typeof DeferQuestion>;
+export const DeferQuestion = z.strictObject({
+  namespace: z.string().max(63),
+  workload: z.string().max(265),
+});
+const DeferAnswer = z.number();
+
 /** The paths on the leader's slot port. */
 export const SLOT_PATH = '/place';
 export const HOLD_PATH = '/hold';
+export const DEFER_PATH = '/defer';
 
 export type LeaderClientOptions = {
   /** The leader's slot port, such as `https://fleet-reload.fleet-reload-system.svc:9443`. */
@@ -87,6 +97,7 @@ export type AskSlot = (
   question: SlotQuestion,
   isForRollout?: boolean,
 ) => Promise<SlotAnswer | 'away'>;
+export type AskDefer = (question: DeferQuestion) => Promise<number | 'away'>;
 export type AskHold = (question: HoldQuestion) => Promise<boolean | 'away'>;
 
 /** The most questions in flight. A question about a new template keeps its connection until the leader's next reconcile. */
@@ -122,6 +133,8 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
       ),
     askHold: (question: HoldQuestion) =>
       askLeader({ path: HOLD_PATH, question, schema: HoldAnswer }, HOLD_TIMEOUT_FACTOR, true),
+    askDefer: (question: DeferQuestion) =>
+      askLeader({ path: DEFER_PATH, question, schema: DeferAnswer }, SLOT_TIMEOUT_FACTOR, false),
   };
 
   /** A call that waits for a new leader retries until its timeout. Any other call tries twice. */

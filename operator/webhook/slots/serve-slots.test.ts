@@ -43,6 +43,7 @@ async function aReplica(revision: string | null, clock: Clock = machineClock) {
     token: 'ours',
     slots: () => state.slots,
     namespaceOf: (uid) => uid,
+    deferMs: () => 0,
     clock,
   });
   after(() => served.close());

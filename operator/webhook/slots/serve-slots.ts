@@ -1,11 +1,17 @@
 /**
- * The leader's HTTPS port for the admission webhook. The webhook asks which revision a new pod starts with (a slot
- * question), or whether a controller must keep a pod (a hold question).
+ * The leader's HTTPS port for the admission webhook. ask-slot.ts describes the questions.
  */
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:tls';
-import { HOLD_PATH, HoldQuestion, SLOT_PATH, SlotQuestion } from './ask-slot.ts';
+import {
+  DEFER_PATH,
+  DeferQuestion,
+  HOLD_PATH,
+  HoldQuestion,
+  SLOT_PATH,
+  SlotQuestion,
+} from './ask-slot.ts';
 import type { Serving } from '../../../lib/pki/certificates.ts';
 import type { Clock } from '../../../lib/process/process.ts';
 import {
@@ -35,6 +41,8 @@ type SlotPortOptions = {
   readonly slots: () => Slots | null;
   /** The namespace of the policy with that uid. */
   readonly namespaceOf: (policyUid: string) => string | undefined;
+  /** How much longer the pods of a workload may wait for its policy. */
+  readonly deferMs: (namespace: string, workload: string) => number;
   readonly clock: Clock;
 };
 
@@ -64,13 +72,16 @@ const TIMEOUTS = {
   keepAliveTimeout: 60_000,
 };
 
-/** Serves the leader's side of `POST /place` (a SlotQuestion) and `POST /hold` (a HoldQuestion). Only the webhook may call them. */
+const PATHS = [SLOT_PATH, HOLD_PATH, DEFER_PATH];
+
+/** Serves the leader's side of the PATHS. Only the webhook may call them. */
 export async function serveSlots({
   port,
   serving,
   token,
   slots,
   namespaceOf,
+  deferMs,
   clock,
 }: SlotPortOptions) {
   const mayAsk = createBuckets(QUESTION_RATE, clock);
@@ -116,14 +127,14 @@ export async function serveSlots({
   };
 
   async function answer(request: IncomingMessage): Promise<HttpReply> {
-    const isHold = request.url === HOLD_PATH;
-    if (request.method !== 'POST' || (!isHold && request.url !== SLOT_PATH))
-      return { status: 404, body: `there is POST ${SLOT_PATH} and POST ${HOLD_PATH}` };
+    if (request.method !== 'POST' || !PATHS.includes(request.url ?? ''))
+      return { status: 404, body: `there is POST ${PATHS.join(', ')}` };
     const leaderSlots = slots();
     // The webhook connects again, and the Service routes the new connection to the leader.
     if (leaderSlots === null) return { status: 503, body: 'this replica is not the leader' };
     const json = parseJson((await readAtMost(request, MAX_BYTES))?.toString('utf8') ?? '');
-    if (isHold) {
+    if (request.url === DEFER_PATH) return answerDefer(json);
+    if (request.url === HOLD_PATH) {
       const question = HoldQuestion.safeParse(json).data;
       if (question === undefined)
         return { status: 400, body: 'the body is not a valid hold question' };
@@ -144,6 +155,17 @@ export async function serveSlots({
         isGivenUp: () => request.socket.destroyed,
       }),
     );
+  }
+
+  function answerDefer(json: unknown): HttpReply {
+    const question = DeferQuestion.safeParse(json).data;
+    if (question === undefined)
+      return { status: 400, body: 'the body is not a valid defer question' };
+    const { namespace, workload } = question;
+    return {
+      status: 200,
+      body: JSON.stringify(mayAsk(namespace) ? deferMs(namespace, workload) : 0),
+    };
   }
 
   function findNamespace(policy: string): string {

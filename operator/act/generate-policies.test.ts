@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readProtectable } from '../../lib/policy/protection.ts';
+import { until } from '../../test/support/until.ts';
+import { createPolicyGenerator } from './generate-policies.ts';
+
+const NOW = 1_000_000;
+const DEFAULTS = {
+  ageMs: 5_000,
+  isProtected: true,
+  isOptedOut: false,
+  mode: 'Enforce',
+  isRefused: false,
+};
+
+for (const [given, expected, why] of [
+  [{}, 15_000, 'the workload is 5 s old'],
+  [{ ageMs: 60_000 }, 0, 'the workload is not new'],
+  [{ ageMs: -60_000 }, 20_000, "the operator's clock is behind"],
+  [{ isProtected: false }, 0, 'the namespace gets no generated policies'],
+  [{ isOptedOut: true }, 0, 'the workload opts out'],
+  [{ mode: 'Observe' }, 0, 'the class only observes'],
+  [{ isRefused: true }, 0, 'the cluster refuses our policies'],
+] as const)
+  test(`pods may wait ${expected} ms for their policy: ${why}`, async (t) => {
+    const { ageMs, isProtected, isOptedOut, mode, isRefused } = { ...DEFAULTS, ...given };
+    const web = readProtectable('Deployment', {
+      metadata: { name: 'web', uid: 'u', resourceVersion: '1' },
+    });
+    const warn = t.mock.fn();
+    const protection = {
+      classNameIn: () => (isProtected ? 'default' : null),
+      classOf: () => ({ mode }),
+      workloadsIn: () => [{ ...web, namespace: 'shop', readsConfig: true, isOptedOut }],
+    };
+    const context = {
+      kube: { create: () => Promise.reject(new Error('exceeded quota')) },
+      policies: { list: () => [], get: () => undefined },
+      pods: { list: () => [] },
+      sees: { policiesSince: () => 0 },
+      lead: { isLeading: () => isRefused },
+      metrics: { unprotected: () => {} },
+      log: { warn },
+      bindingClassIn: () => null,
+      shapeOf: () => undefined,
+      workloadOf: () => ({ createdAt: NOW - ageMs }),
+      now: () => NOW,
+    };
+    const generator = createPolicyGenerator(protection as never, context as never);
+    t.after(() => generator.stop());
+    if (isRefused) {
+      await until('the write has failed', () => warn.mock.callCount() > 0);
+      assert.match(JSON.stringify(warn.mock.calls[0]?.arguments), /exceeded quota/);
+    }
+    assert.equal(generator.deferMs('shop', web.owner.key), expected);
+    assert.equal(generator.deferMs('shop', 'Deployment unknown'), 0);
+  });

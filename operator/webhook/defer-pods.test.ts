@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { aReview, answerIn } from '../../lib/inject/testing/a-review.ts';
+import { aPolicy } from '../../lib/inject/testing/shapes.ts';
+import type { Log } from '../../lib/process/process.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
+import { createDeferrals } from './defer-pods.ts';
+import { createWebhook } from './webhook.ts';
+
+const POD = {
+  metadata: {
+    name: 'web-0',
+    labels: { app: 'web', 'controller-revision-hash': 'web-1' },
+    ownerReferences: [
+      { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', uid: 'u', controller: true },
+    ],
+  },
+  spec: { containers: [{ name: 'app', envFrom: [{ configMapRef: { name: 'web' } }] }] },
+};
+const NEW: ReloadPolicy = { ...aPolicy({}), status: { observedGeneration: 0 } };
+const RECONCILED: ReloadPolicy = { ...NEW, status: { observedGeneration: 1, phase: 'Healthy' } };
+
+type Given = {
+  readonly policies?: readonly ReloadPolicy[];
+  readonly leader?: number | 'away' | Promise<never>;
+  readonly tookMs?: number;
+  readonly isPinned?: boolean;
+  readonly request?: object;
+};
+
+function aWebhook({ policies = [], leader = 20_000, tookMs = 0, isPinned, request }: Given = {}) {
+  const clock = turnedClock();
+  const answer = createWebhook({
+    inject: () => [],
+    policiesFor: async () => (clock.turn(tookMs), policies),
+    pin: async ({ pod }) => (isPinned ? { kind: 'pinned', pod } : { kind: 'none', message: '' }),
+    beginDeferral: createDeferrals({
+      known: () => policies,
+      askDefer: async () => await leader,
+      clock,
+    }),
+    onAnswer: () => {},
+    log: { info: () => {} } as unknown as Log,
+    now: clock.now,
+  });
+  const review = async () => answerIn((await answer(aReview({ object: POD, ...request }))).body);
+  return { clock, review };
+}
+
+const CASES: readonly (readonly [Given, allowed: boolean, why: string])[] = [
+  [{}, false, 'its policy does not exist yet'],
+  [{ policies: [NEW] }, false, 'its policy is not reconciled yet'],
+  [{ policies: [RECONCILED], tookMs: 2_400 }, false, 'the leader had no revision in time'],
+  [{ policies: [RECONCILED] }, true, 'its policy has nothing to pin'],
+  [{ policies: [NEW], tookMs: 2_400, isPinned: true }, true, 'it was pinned in time'],
+  [{ leader: 0 }, true, 'no policy is coming'],
+  [{ leader: 'away' }, true, 'there is no leader'],
+  [{ request: { dryRun: true } }, true, 'it is a dry run'],
+  [{ request: { object: { ...POD, spec: { containers: [] } } } }, true, 'it reads no config'],
+  [{ request: { object: { ...POD, metadata: {} } } }, true, 'it has no workload'],
+];
+for (const [given, allowed, why] of CASES)
+  test(`a first pod is ${allowed ? 'admitted' : 'deferred'}: ${why}`, async () => {
+    assert.equal((await aWebhook(given).review()).allowed, allowed);
+  });
+
+test('a controller is told to retry until the deadline, and then its pod is admitted', async () => {
+  const { clock, review } = aWebhook();
+  assert.partialDeepStrictEqual(await review(), {
+    status: { code: 429, details: { retryAfterSeconds: 2 } },
+  });
+  clock.turn(19_999);
+  assert.equal((await review()).allowed, false);
+  clock.turn(1);
+  assert.equal((await review()).allowed, true);
+});
+
+test('a leader that hangs does not make the review time out', async () => {
+  const { clock, review } = aWebhook({ leader: new Promise(() => {}) });
+  const answer = review();
+  await setImmediate();
+  clock.turn(2_800);
+  assert.equal((await answer).allowed, true);
+});

@@ -1,0 +1,76 @@
+/**
+ * A busy operator may need longer for a new workload's policy than a review can wait. A pod that
+ * starts then is unprotected until its next restart. So the webhook defers it: the controller gets
+ * 429, and sends the pod again. See docs/design/decisions/0092-first-pods-are-deferred.md.
+ */
+
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { identify } from '../../lib/inject/claim.ts';
+import { controllerUid } from '../../lib/kube/pod-marks.ts';
+import { configIn, type PodManifest } from '../../lib/kube/pod-spec.ts';
+import { selects } from '../../lib/kube/selector.ts';
+import { createReadCache } from '../../lib/limits/limiters.ts';
+import type { Clock } from '../../lib/process/process.ts';
+import { awaitsFirstReconcile } from './find-policies.ts';
+import { ANSWER_MS, type AskDefer, DeferQuestion } from './slots/ask-slot.ts';
+
+/** Called at the start of a review. Null if this pod is never deferred. */
+export type BeginDeferral = (namespace: string, pod: PodManifest) => Deferral | null;
+
+type Deferral = {
+  /** Whether to defer the pod, after its review has neither pinned it nor added a sidecar. */
+  readonly isDue: (timeLeftMs: number) => Promise<boolean>;
+  readonly end: () => void;
+};
+
+type DeferralOptions = {
+  /** The policies that the watch knows. */
+  readonly known: (namespace: string) => readonly ReloadPolicy[];
+  readonly askDefer: AskDefer;
+  readonly clock: Pick<Clock, 'now' | 'after'>;
+};
+
+/** The leader's watch has the workload by now, and a busy leader still has time to answer. */
+const ASK_AFTER_MS = 500;
+/** A review that took this long has given up waiting for the leader. */
+const SLOW_REVIEW_MS = 1_000;
+const DEADLINE_CACHE = { max: 10_000, ttlMs: 3_600_000 };
+
+export function createDeferrals({ known, askDefer, clock }: DeferralOptions): BeginDeferral {
+  const deadlines = createReadCache<number>(DEADLINE_CACHE.max, DEADLINE_CACHE.ttlMs, clock.now);
+  return (namespace, pod) => {
+    const identity = identify(pod.metadata);
+    const question = DeferQuestion.safeParse({ namespace, workload: identity.owner?.key }).data;
+    const controller = controllerUid(pod.metadata?.ownerReferences);
+    if (question === undefined || controller === undefined) return null;
+
+    const startedAt = clock.now();
+    const readDeadline = () => deadlines(`${namespace}/${controller}`, () => askDeadline(question));
+    const isReconciled = (policy: ReloadPolicy) =>
+      selects(policy.spec.targets, identity) && !awaitsFirstReconcile(policy);
+    return {
+      end: clock.after(ASK_AFTER_MS, () => void readDeadline()),
+      isDue: async (timeLeftMs) => {
+        const wasSlow = clock.now() - startedAt >= SLOW_REVIEW_MS;
+        const isOperatorLate = wasSlow || !known(namespace).some(isReconciled);
+        if (!isOperatorLate || configIn(pod.spec).length === 0) return false;
+        return await isBefore(readDeadline(), timeLeftMs - ANSWER_MS);
+      },
+    };
+  };
+
+  /** Without a leader, no policy is coming. */
+  async function askDeadline(question: DeferQuestion): Promise<number> {
+    const answer = await askDefer(question);
+    return answer === 'away' ? 0 : clock.now() + answer;
+  }
+
+  /** False if the deadline has passed, or is not known within `timeoutMs`. */
+  async function isBefore(deadline: Promise<number>, timeoutMs: number): Promise<boolean> {
+    const timeout = Promise.withResolvers<number>();
+    const cancel = clock.after(Math.max(0, timeoutMs), () => timeout.resolve(0));
+    const until = await Promise.race([deadline, timeout.promise]);
+    cancel();
+    return clock.now() < until;
+  }
+}
