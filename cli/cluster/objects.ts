@@ -31,7 +31,7 @@ import {
 } from '../../lib/policy/read-policy.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
-import { findWorkload, parseWorkload, requireAtMostOne } from './workloads.ts';
+import { findWorkload, formatWorkload, parseWorkload, requireAtMostOne } from './workloads.ts';
 import { gatesIn } from '../../crds/gates/gates.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 
@@ -73,10 +73,16 @@ export async function getPolicy(cluster: Cluster, name: string): Promise<ReloadP
   const policy = await resolvePolicy(cluster, name);
   if (policy !== null) return policy;
   // A user may have the right to get policies, but not to list them.
-  const names = (await listPolicies(cluster).catch(() => [])).map(({ metadata }) => metadata.name);
+  const names = (await listPolicies(cluster).catch(() => [])).flatMap(listAcceptedNames);
   throw new Error(
     `there is no ReloadPolicy ${name.includes('/') ? 'for ' : ''}${name} in the namespace ${cluster.namespace}${suggestName(name, names)}`,
   );
+}
+
+function listAcceptedNames({ metadata, spec }: ReloadPolicy): readonly string[] {
+  const { workload } = spec.targets;
+  if (workload === undefined) return [metadata.name];
+  return [metadata.name, workload.name, formatWorkload(workload.kind, workload.name)];
 }
 
 /** The policy of that name, or else the policy of the workload `web` or `deployment/web`. */

@@ -15,6 +15,7 @@ import { previewProtection, type ProtectionRow, readProtection } from '../doctor
 import { readFailure } from '../cluster/failure.ts';
 import { formatWorkload, parseWorkload } from '../cluster/workloads.ts';
 import { renderFailure } from '../show/failure.ts';
+import { getNamespace } from '../cluster/operators.ts';
 import { observePods } from '../cluster/pods.ts';
 import { fileOption, parseObjects, readFiles } from '../manifests/files.ts';
 import { buildPolicyTree } from '../show/policy-tree.ts';
@@ -123,11 +124,18 @@ export const status = filesOrClusterCommand<
   },
   async ({ cluster, args: [name], options: { allNamespaces: everywhere = false, output } }) => {
     const rows = selectRows(await readProtection(cluster, everywhere), name);
+    if (rows.length === 0 && !everywhere) await requireNamespace(cluster);
     return everywhere
       ? showProtection(rows, output, '', [])
       : showProtection(rows, output, ` in ${cluster.namespace}`, ['NAMESPACE']);
   },
 );
+
+/** A mistyped namespace must not look healthy. A user may lack the right to read a Namespace. */
+async function requireNamespace(cluster: Cluster): Promise<void> {
+  const found = await getNamespace(cluster, cluster.namespace).catch(problemIfForbidden);
+  if (found === null) throw new Error(`there is no namespace ${cluster.namespace}`);
+}
 
 function selectRows(
   rows: readonly ProtectionRow[],
