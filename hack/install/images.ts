@@ -2,7 +2,7 @@
 
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Machine, runOnThisMachine } from './machine.ts';
+import { type Machine, runOnThisMachine, runOrAdvise } from './machine.ts';
 import { registryOf, type Target } from './target.ts';
 import { type Engine, requireTools } from './tools.ts';
 
@@ -37,7 +37,8 @@ export function deliverImage(
   if (destination.kind === 'registry') {
     // Docker has this setting in its daemon.
     const skipsTls = machine.env['INSECURE'] === '1' && engine !== 'docker';
-    machine.run(engine, 'push', ...(skipsTls ? ['--tls-verify=false'] : []), ref);
+    const advice = `Check REGISTRY, and log in: ${engine} login ${registry.split('/')[0]}\nFor a registry without TLS, Podman and Buildah need INSECURE=1.`;
+    runOrAdvise(machine, advice, engine, 'push', ...(skipsTls ? ['--tls-verify=false'] : []), ref);
   } else {
     const file = join(machine.folder, `${name}.tar`);
     saveImage(machine, engine, ref, file);

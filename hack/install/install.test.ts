@@ -63,3 +63,12 @@ for (const [options, message, reason] of [
     await assert.rejects(install(machine), message);
     assert.deepEqual(commands, []);
   });
+
+for (const [failing, advice] of [
+  [/push/, /docker login example.com\n.*INSECURE=1/],
+  [/helm upgrade/, /helm status fleet-reload/],
+] as const)
+  test(`a failed ${failing.source} ends with the next step`, async (t) => {
+    const { machine } = aMachine(t, { env: { REGISTRY: 'example.com/team' }, failing });
+    await assert.rejects(install(machine), advice);
+  });

@@ -2,9 +2,13 @@
 
 import { existsSync } from 'node:fs';
 import { deliverImage, imageValues } from './images.ts';
-import { confirm, type Machine, runOnThisMachine, SetupError } from './machine.ts';
+import { confirm, type Machine, runOnThisMachine, runOrAdvise, SetupError } from './machine.ts';
 import { describeTarget, selectTarget } from './target.ts';
 import { requireTools } from './tools.ts';
+
+const HELM_ADVICE = `To see whether another install is running, or pods cannot start:
+    helm status fleet-reload -n fleet-reload-system
+    kubectl describe pods -n fleet-reload-system`;
 
 export async function install(machine: Machine): Promise<void> {
   const values = machine.env['VALUES'];
@@ -18,7 +22,9 @@ export async function install(machine: Machine): Promise<void> {
   const operator = deliverImage(machine, engine, 'operator', target);
   const sidecar = deliverImage(machine, engine, 'sidecar', target);
   machine.say('Installing the chart. To watch: kubectl get pods -n fleet-reload-system');
-  machine.run(
+  runOrAdvise(
+    machine,
+    HELM_ADVICE,
     'helm',
     'upgrade',
     '--install',

@@ -27,6 +27,19 @@ export type Machine = {
 /** An error that the user can fix. It is printed without a stack trace. */
 export class SetupError extends Error {}
 
+/** Runs a command. If it fails, the error ends with `advice`. */
+export function runOrAdvise(
+  machine: Machine,
+  advice: string,
+  ...command: Parameters<Machine['run']>
+): void {
+  try {
+    machine.run(...command);
+  } catch (error) {
+    throw error instanceof SetupError ? new SetupError(`${error.message}\n${advice}`) : error;
+  }
+}
+
 /** Throws unless the user agrees to the plan. */
 export async function confirm(machine: Machine, plan: string): Promise<void> {
   machine.say(plan);
