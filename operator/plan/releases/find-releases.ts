@@ -81,8 +81,9 @@ function describeRelease(
 ): NewRelease {
   const from = findStableTemplate(facts, owner, pods, record);
   // The last release may have replaced all failing pods. Stable still does not serve.
-  const isStillDown =
-    unfinished?.noWaves === 'Unhealthy' && from !== undefined && countReady(pods, from) === 0;
+  const wasDown =
+    unfinished?.noWaves === 'Unhealthy' && unfinished.rollout === facts.rollout.number;
+  const isStillDown = wasDown && from !== undefined && countReady(pods, from) === 0;
   return {
     owner,
     driver: facts.driverOfRelease(owner),
