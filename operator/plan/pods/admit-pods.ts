@@ -18,6 +18,7 @@ import {
 import { isOnSuperseded, returnsAtOnce } from './pod-revision.ts';
 import { hasSlot } from './reached-pods.ts';
 import { createBudget, type ReloadBudget } from './reload-budget.ts';
+import { podsThatSkipStable } from './skip-stable.ts';
 import { startedPods } from './state.ts';
 
 export type Admission = {
@@ -92,8 +93,10 @@ function mayStayOnSuperseded(view: View, pod: TargetPod): boolean {
 function returningPods(view: View, pods: readonly TargetPod[]): readonly TargetPod[] {
   const { stable } = view;
   if (stable === null) return [];
+  const skipping = new Set(podsThatSkipStable(view));
   return startedPods(pods).filter(
     (pod) =>
+      !skipping.has(pod) &&
       pod.link.kind === 'connected' &&
       pod.role !== 'ignored' &&
       returnsAtOnce(pod, view) &&

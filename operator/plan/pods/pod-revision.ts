@@ -73,10 +73,3 @@ export function mayRunStable(pod: TargetPod, { stable }: Facts): boolean {
   if (pod.pin?.on != null) return isPinnedTo(pod, stable);
   return pod.running === null || pod.running.revision === stable;
 }
-
-/** The pod has the content of a release that `kubectl rollout undo` has taken back. */
-export function runsUndoneRelease({ running }: TargetPod, { quarantined }: Facts): boolean {
-  return quarantined.some(
-    (it) => it.revision === running?.revision && it.reason === 'ReleaseUndone',
-  );
-}

@@ -1,6 +1,6 @@
 /**
  * A pod outside the wave usually reloads stable. But a pod that serves on another revision stays there
- * if stable may break it: all pods on stable crash, or the pod's spec is newer than stable.
+ * if stable may break it: pods on stable crash and none serves, or the pod's spec is newer than stable.
  *
  * For example, stable r1 has begun to crash. The fix r2 has cured one pod when r3 supersedes it. That
  * pod keeps r2 until a wave of r3 reaches it.
@@ -9,10 +9,10 @@
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import { hasCandidate, type Release, type View } from '../snapshot.ts';
-import { isFailing } from './pod-health.ts';
-import { isOnSuperseded, returnsAtOnce, runsStable, runsUndoneRelease } from './pod-revision.ts';
+import { isFailing, isServing } from './pod-health.ts';
+import { isOnSuperseded, returnsAtOnce, runsStable } from './pod-revision.ts';
 
-/** The pods that get no assignment for now. A pod on a failed revision is never among them. */
+/** The pods that get no assignment for now. */
 export function podsThatSkipStable(view: View): readonly TargetPod[] {
   if (view.driver.replacesPods) return [];
   // First the pods that would reload stable, and then those of them for which that is a risk.
@@ -22,9 +22,8 @@ export function podsThatSkipStable(view: View): readonly TargetPod[] {
   if (serving.length === 0) return [];
   const isStableBroken = seemsStableBroken(view);
   const newer = new Set(view.candidate === null ? [] : view.releases.flatMap(findNewerTemplates));
-  // Undone content has not failed, so it may serve until the fix arrives.
-  const awaitsFix = (pod: TargetPod) =>
-    isStableBroken && hasCandidate(view) && runsUndoneRelease(pod, view);
+  // Even a revision that was given up is better than a crash, until the next candidate arrives.
+  const awaitsFix = (pod: TargetPod) => isStableBroken && hasCandidate(view) && pod.asked === null;
   return serving
     .filter(({ template = '' }) => isStableBroken || newer.has(template))
     .filter((pod) => !returnsAtOnce(pod, view) || awaitsFix(pod));
@@ -49,9 +48,14 @@ function isOldCanaryWithoutWaves(pod: TargetPod, view: View): boolean {
 
 function seemsStableBroken(view: View): boolean {
   const onStable = view.pods.filter((pod) => runsStable(pod, view));
-  if (onStable.length > 0) return onStable.every((pod) => isFailing(pod, view));
+  if (onStable.length > 0)
+    return !onStable.some(isServing) && onStable.some((pod) => isFailing(pod, view));
   // Crashing pods get the candidate first, so they may all have left stable.
-  return hasCandidate(view) && view.rollout.unhealthy.length > 0;
+  if (!hasCandidate(view)) return false;
+  return (
+    view.rollout.unhealthy.length > 0 ||
+    view.releases.some(({ stage, noWaves }) => stage === 'open' && noWaves === 'Unhealthy')
+  );
 }
 
 /** The templates that came after the stable one, and have another pod spec. */
