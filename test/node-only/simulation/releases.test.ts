@@ -154,7 +154,8 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
     fleet.pods.length >= fleet.workload.wanted &&
     !fleet.pods.some(({ isDetached }) => isDetached);
   // A rollback to a broken stable could end only by stopping the pods that serve (I15).
-  const keepsLastPods = () => isStableBroken(fleet) && fleet.message.includes('or for a fix');
+  const keepsLastPods = () =>
+    isStableBroken(fleet) && fleet.progress?.candidate === null && hasReason('PodsWait');
   const waitsForFix = () =>
     hasReason('NoWayBack') ||
     hasReason('AwaitingDecision') ||

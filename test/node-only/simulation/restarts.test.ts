@@ -354,9 +354,12 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     await settle(fleet);
   }
   // Bad config can become stable at zero replicas. A renewal is then tried again until it is mended.
-  // A rollback to it keeps the last pods that serve, and asks for a fix.
+  // The last pods that serve are not replaced by crashing ones either (I15), and the status says so.
+  const waitsForPods = fleet.progress?.reasons.some(
+    ({ reason }) => reason === 'PodsWait' || reason === 'PodsBehind',
+  );
   const isRenewalDue = fleet.contents.get(fleet.progress?.stable ?? '')?.secret !== fleet.secret;
-  if (isStableBroken(fleet) && (isRenewalDue || fleet.message.includes('or for a fix'))) {
+  if (isStableBroken(fleet) && (isRenewalDue || waitsForPods)) {
     gateResult = 'pass';
     actions?.calmDown(gateResult);
     Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
