@@ -13,6 +13,7 @@ import { type Structural, structural } from '../crds/structural.ts';
 import type { Kube } from '../lib/kube/client.ts';
 import { commands, createProgram } from './program.ts';
 import type { Outcome } from './terminal/outcome.ts';
+import type { ReloadRequest } from '../crds/reload-request.ts';
 import {
   aReload,
   CANDIDATE,
@@ -22,6 +23,7 @@ import {
   STABLE,
   anAction,
   remembering,
+  anAnswer,
 } from './testing/objects.ts';
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'every-policy-'));
@@ -81,7 +83,7 @@ const LINES: readonly (readonly [
   ['get -o wide', underWay, /^NAME .*\nweb +Progressing .* 2\/3 /, /^NAME .*\nweb /],
   ['get web', underWay, /^web +Progressing/, /^web +not reconciled yet/],
   ['diff web', underWay, /^web: from 3f2a\w+ to 9c01/, /^revision \w+ is no longer kept/],
-  ['retry web --reason mended', atRest, /^web-6 was accepted/, /^web has no revision in/],
+  ['retry web --reason mended', atRest, /^web-retry-6 was accepted/, /^web has no revision in/],
   ['get web -o yaml', atRest, /^apiVersion: /, /^apiVersion: /],
   ['dashboard -o json', underWay, /"phase": "Progressing"/, /"phase": null/],
   ['history web', atRest, /^ROLLOUT .*\n7 /, /^ROLLOUT .*\n7 /],
@@ -113,7 +115,7 @@ const LINES: readonly (readonly [
   [
     `retry ${CANDIDATE} --reason mended`,
     atRest,
-    /^web-6 was accepted/,
+    /^web-retry-6 was accepted/,
     /^no policy of shop has \w+ in quarantine/,
   ],
   [
@@ -122,7 +124,7 @@ const LINES: readonly (readonly [
       ...underWay,
       ...remembering({ failed: { reason: 'PodRefused', message: 'it was refused' } }),
     },
-    /^web-7 was accepted/,
+    /^web-retry-7 was accepted/,
     /^no policy of shop has/,
   ],
   [`undo web --to ${STABLE}`, atRest, /^web-undo-1 was accepted/, /^web-undo-1 was accepted/],
@@ -254,9 +256,10 @@ function withDefaults(schema: Structural, value: unknown): unknown {
 /** An API server that has this policy, a pod and a source of it, and a rollout. Its operator does at once what it is told. */
 function apiOf(policy: object): Kube {
   let present = policy;
-  const reload = aReload(7, { pause: {} }, { answer: { time: at, reason: 'mended' } });
+  const reload = aReload(7);
   const found = (path: string): object | null => {
     if (/\/reloadpolicies(\/web)?$/.test(path)) return present;
+    if (path.includes('/reloadrequests')) return anAnswer();
     if (path.includes('/reloads')) return reload;
     // The live one has an edit; those that are kept are alike.
     if (path.includes('/configmaps'))
@@ -273,9 +276,9 @@ function apiOf(policy: object): Kube {
       metadata: { resourceVersion: '1' },
       items: [found(path) ?? []].flat() as T[],
     }),
-    create: async <T>(path: string) =>
-      (path.endsWith('/reloads')
-        ? { metadata: { name: 'web-undo-1' } }
+    create: async <T>(path: string, body: object) =>
+      (path.endsWith('/reloadrequests')
+        ? { metadata: { name: nameRequest(body as ReloadRequest) } }
         : { status: { allowed: true, userInfo: { username: 'alice' } } }) as T,
     patch: async <T>(_path: string, body: object) => {
       const mode = (body as { spec?: { mode?: string } }).spec?.mode;
@@ -292,4 +295,9 @@ function apiOf(policy: object): Kube {
     close: async () => {},
   };
   return kube as Kube;
+}
+
+/** The name shows which rollout was requested, as in `web-retry-6`. */
+function nameRequest({ spec: { action, rollout = 1 } }: ReloadRequest): string {
+  return `web-${action.toLowerCase()}-${rollout}`;
 }

@@ -39,7 +39,7 @@ export type RemovedField = {
   /** Such as `spec.gates.metrics`. A list stands for its entries. */
   readonly parent: string;
   readonly name: string;
-  readonly type: 'boolean' | 'string';
+  readonly type: 'boolean' | 'string' | 'object';
   readonly replacement: string;
 };
 

@@ -64,6 +64,7 @@ const PROGRESS_FIELDS = {
   noRoom: z.object({ owner: text, until: millis, message: text }).nullable(),
   heard: listOf({
     ...attribution,
+    id: text.optional(),
     verb: z.enum(['abort', 'pause', 'promote', 'approve']),
     wave: z.number().nullable(),
     at: millis,

@@ -66,7 +66,7 @@ const Quarantined = z.object({
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()
     .describe(
-      "The rollout in which the revision failed. To lift the quarantine, set spec.retry on that rollout's Reload.",
+      'The rollout in which the revision failed. To lift the quarantine, create a ReloadRequest that retries this rollout.',
     ),
   specs: shortText
     .optional()

@@ -1,10 +1,8 @@
-/** The Reload kind: the record of one rollout, or a request for a revision. */
+/** The Reload kind: the record of one rollout. */
 
 import { z } from 'zod';
 import {
   AcknowledgedActions,
-  actions,
-  by,
   Outcome,
   revisionName,
   RevisionSources,
@@ -15,48 +13,14 @@ import {
   type Kind,
   objectOf,
   type ObjectRule,
-  LISTED_MESSAGE_MAX,
   MESSAGE_MAX,
   messageField,
   time,
+  conditionOf,
+  type RemovedField,
 } from './kind.ts';
 import { changeName, objectName } from './names.ts';
-import { type Rule, ruled } from './rule.ts';
-
-const IMMUTABLE_FIELDS = [
-  'policy',
-  'revision',
-  'rollout',
-  'from',
-  'fromSources',
-  'sources',
-  'change',
-  'changedBy',
-  'reason',
-  'by',
-];
-const ACTIONS = ['abort', 'pause', 'promote', 'approve', 'retry'] as const;
-
-type Spec = { readonly rollout?: number | undefined } & Partial<
-  Record<(typeof ACTIONS)[number], unknown>
->;
-
-const immutabilityRules = IMMUTABLE_FIELDS.map(
-  (field): Rule<Spec> => ({
-    cel: celIsUnchanged(field),
-    message: `spec.${field} is a record and does not change: make a new Reload`,
-    // zod does not have the old object, so only the API server checks this rule.
-    holds: () => true,
-  }),
-);
-
-const actionsNeedRollout: Rule<Spec> = {
-  cel: `has(self.rollout) || (${ACTIONS.map((action) => `!has(self.${action})`).join(' && ')})`,
-  message:
-    'abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a request',
-  holds: (spec) =>
-    spec.rollout !== undefined || ACTIONS.every((action) => spec[action] === undefined),
-};
+import { ruled, IMMUTABLE_SPEC, mapOf } from './rule.ts';
 
 const CEL_NAME_HAS_POLICY_PREFIX = "self.metadata.name.startsWith(self.spec.policy + '-')";
 const CEL_NAME_SUFFIX = 'self.metadata.name.substring(self.spec.policy.size() + 1)';
@@ -64,51 +28,40 @@ const CEL_NAME_SUFFIX = 'self.metadata.name.substring(self.spec.policy.size() + 
 /** Rules for the whole object. Only the API server checks them. */
 const RELOAD_RULES: readonly ObjectRule[] = [
   {
-    cel: `!has(self.spec.rollout) || (${CEL_NAME_HAS_POLICY_PREFIX} && ${CEL_NAME_SUFFIX}.matches('^[1-9][0-9]{0,8}$') && int(${CEL_NAME_SUFFIX}) == self.spec.rollout)`,
-    message: "a Reload with spec.rollout is the operator's, and its name is <policy>-<rollout>",
+    cel: `${CEL_NAME_HAS_POLICY_PREFIX} && ${CEL_NAME_SUFFIX}.matches('^[1-9][0-9]{0,8}$') && int(${CEL_NAME_SUFFIX}) == self.spec.rollout`,
+    message: 'the name must be <policy>-<rollout>',
     fieldPath: '.metadata.name',
-  },
-  {
-    cel: `has(self.spec.rollout) || !${CEL_NAME_HAS_POLICY_PREFIX} || !${CEL_NAME_SUFFIX}.matches('^[0-9]+$')`,
-    message: "<policy>-<n> are the operator's names: use generateName, such as web-undo-",
-    fieldPath: '.metadata.name',
-  },
-  {
-    cel: `!has(oldSelf.status) || !has(oldSelf.status.outcome) || (${['abort', 'pause', 'promote', 'approve'].map((action) => celIsUnchanged(`spec.${action}`)).join(' && ')})`,
-    message: 'the rollout has ended: of it only retry can still be said',
-    fieldPath: '.spec',
   },
 ];
 
-/**
- * A CEL expression that is true if an update leaves the field as it is. CEL's `==` fails if a field is absent. The API server rejects
- * optionals (`self.?by`), because it cannot estimate their cost.
- */
-function celIsUnchanged(path: string): string {
-  return `(has(self.${path}) ? has(oldSelf.${path}) && self.${path} == oldSelf.${path} : !has(oldSelf.${path}))`;
-}
+const REMOVED_FIELDS: readonly RemovedField[] = [
+  { parent: 'spec', name: 'because', type: 'string', replacement: 'reason' },
+  { parent: 'spec', name: 'by', type: 'string', replacement: 'a ReloadRequest' },
+  ...['abort', 'pause', 'promote', 'approve', 'retry'].map(
+    (name): RemovedField => ({
+      parent: 'spec',
+      name,
+      type: 'object',
+      replacement: 'a ReloadRequest',
+    }),
+  ),
+];
 
 export type ReloadSpec = z.output<typeof ReloadSpec>;
 export const ReloadSpec = ruled(
   z.object({
     policy: objectName('policy').describe('The name of the policy, in the same namespace.'),
-    revision: revisionName('revision').describe(
-      'The revision that was rolled out or, in a request, the revision to roll out.',
+    revision: revisionName('revision').describe('The revision that was rolled out.'),
+    rollout: rolloutNumber({ atLeast: 1 }).describe(
+      'The number of the rollout that this Reload records, as in <policy>-<rollout>.',
     ),
-    rollout: rolloutNumber({ atLeast: 1 })
-      .optional()
-      .describe(
-        'The number of the rollout that this Reload records, as in <policy>-<rollout>. Set by the operator. Must be omitted in a request.',
-      ),
     from: revisionName('from')
       .optional()
       .describe('The revision that was stable when the rollout started, if there was one.'),
     fromSources: RevisionSources.optional().describe(
       'The sources of the previous stable revision, which are needed to restore it.',
     ),
-    sources: RevisionSources.optional().describe(
-      'The sources of the revision. Must be omitted in a request.',
-    ),
+    sources: RevisionSources.optional().describe('The sources of the revision.'),
     change: changeName
       .optional()
       .describe("The value of the policy's spec.change when the rollout started."),
@@ -120,11 +73,8 @@ export const ReloadSpec = ruled(
     reason: messageField(MESSAGE_MAX).describe(
       'Why the rollout was started, such as "the sources changed".',
     ),
-    by: by.optional(),
-    ...actions,
   }),
-  ...immutabilityRules,
-  actionsNeedRollout,
+  IMMUTABLE_SPEC,
 );
 
 /** The maximum number of notification receivers in `status.messages`. It leaves room for receivers that were removed from the chart. */
@@ -165,25 +115,21 @@ const Template = z.object({
 
 const sha256 = () => z.string().max(64);
 
-const RequestResult = z.object({
-  refused: messageField(MESSAGE_MAX)
-    .optional()
-    .describe('Why the operator refused the request. Absent if it was accepted.'),
-  rollout: rolloutNumber({ atLeast: 1 })
-    .optional()
+const Condition = conditionOf(
+  z
+    .enum(['Complete', 'Succeeded'])
     .describe(
-      'The rollout that the request started, recorded in the Reload <policy>-<rollout>. Absent if it did not start one.',
+      'The condition type. Complete: the rollout has finished, including any rollback. Succeeded: its revision became stable. The reason is the outcome.',
     ),
-  reason: messageField(LISTED_MESSAGE_MAX)
-    .optional()
-    .describe(
-      'The reason given in the retry request that was handled. Changing the reason creates a new request.',
-    ),
-  time: time.describe('When the request was handled.'),
-});
+);
 
 export type ReloadStatus = z.output<typeof ReloadStatus>;
 export const ReloadStatus = z.object({
+  conditions: mapOf('type', z.array(Condition).max(8))
+    .optional()
+    .describe(
+      'Standard conditions, for use with kubectl wait. Absent until the rollout has finished.',
+    ),
   outcome: Outcome.optional().describe(
     'How the rollout ended. Absent while it is in progress or rolling back.',
   ),
@@ -260,7 +206,6 @@ export const ReloadStatus = z.object({
     .describe(
       'The pod templates that were released with the revision, and whose pods start with it. Absent for a config-only edit.',
     ),
-  answer: RequestResult.optional().describe('The result of a request, or of retry.'),
   messages: z
     .record(z.string(), z.string().max(16))
     .meta({ maxProperties: RECEIVERS_MAX })
@@ -275,13 +220,13 @@ export const reloadKind: Kind = {
   plural: 'reloads',
   shortName: 'rl',
   description:
-    'A Reload records one rollout of a policy and accepts actions for that rollout. The operator creates it with the name <policy>-<n>. You can also create a Reload, using generateName, to request that a revision be rolled out or retried.',
+    'A Reload records one rollout of a policy. Only the operator can create it, with the name <policy>-<n>. To control a rollout, create a ReloadRequest.',
   // This is Kubernetes' own limit. Stating it lowers the estimated cost of the CEL rules on the name.
   nameMax: 253,
   rules: RELOAD_RULES,
-  spec: ReloadSpec.describe('What was rolled out, and why. Only the actions can be changed.'),
+  spec: ReloadSpec.describe('What was rolled out, and why. Cannot be updated.'),
   status: ReloadStatus.describe('The progress and result of the rollout.'),
-  removed: [{ parent: 'spec', name: 'because', type: 'string', replacement: 'reason' }],
+  removed: REMOVED_FIELDS,
   selectable: ['.spec.policy', '.status.outcome'],
   columns: [
     { name: 'Policy', type: 'string', jsonPath: '.spec.policy' },

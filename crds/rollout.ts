@@ -10,69 +10,11 @@ export const BY_MAX = 253;
 /** The maximum number of waves in a policy. */
 export const WAVES_MAX = 16;
 
-/** The `by` field. An admission policy checks that it is the name of the user who sends the request. */
-export const by = z
-  .string()
-  .min(1)
-  .max(BY_MAX)
-  .describe(
-    'Your username. Any other name is rejected. If omitted, the field manager of the request is recorded.',
-  );
-
-const authorFields = {
-  by: by.optional(),
-  reason: messageField(LISTED_MESSAGE_MAX)
-    .optional()
-    .describe('A free-form explanation of the action.'),
-};
-const wave = () => z.int().min(1).max(WAVES_MAX);
-
-/** Fields of a Reload's spec. The operator handles each action once. The action stays in effect until the field is removed. */
-export const actions = {
-  abort: z
-    .object(authorFields)
-    .optional()
-    .describe(
-      'Aborts the rollout. Updated pods return to the stable revision, and the edit is quarantined.',
-    ),
-  pause: z
-    .object(authorFields)
-    .optional()
-    .describe(
-      'Pauses the rollout, so that no new waves start and no more pods receive the edit. Remove this field to resume.',
-    ),
-  promote: z
-    .object({
-      wave: wave()
-        .optional()
-        .describe('The last wave to promote, starting from 1. Defaults to all waves.'),
-      ...authorFields,
-    })
-    .optional()
-    .describe('Starts waves without waiting for bakes, gates or approvals.'),
-  approve: z
-    .object({
-      wave: wave().describe('The wave to approve, starting from 1.'),
-      ...authorFields,
-    })
-    .optional()
-    .describe('Approves a wave that requires approval.'),
-  retry: z
-    .object({
-      by: by.optional(),
-      reason: messageField(LISTED_MESSAGE_MAX)
-        .min(1)
-        .describe('A free-form explanation of why the edit should now succeed.'),
-    })
-    .optional()
-    .describe(
-      'Lifts the quarantine of the revision that failed in this rollout. If the sources still have that content, it is rolled out again.',
-    ),
-} as const;
+export const waveNumber = () => z.int().min(1).max(WAVES_MAX);
 
 const Acknowledged = z.object({
   action: z.enum(['abort', 'pause', 'promote', 'approve']).describe('The action.'),
-  wave: wave().optional().describe('The wave, for promote and approve.'),
+  wave: waveNumber().optional().describe('The wave, for promote and approve.'),
   by: z
     .string()
     .max(BY_MAX)

@@ -22,6 +22,13 @@ export function ruled<S extends z.ZodType>(schema: S, ...rules: readonly Rule<z.
   });
 }
 
+/** Only the API server can check this rule, because zod does not have the old object. */
+export const IMMUTABLE_SPEC: Rule<unknown> = {
+  cel: 'self == oldSelf',
+  message: 'spec is immutable',
+  holds: () => true,
+};
+
 /** A rule that a string matches `pattern`. The API server uses RE2, so the pattern must have no look-around. */
 export function matches(pattern: RegExp, message: string): Rule<string> {
   return { cel: `self.matches(${celText(pattern)})`, message, holds: (text) => pattern.test(text) };

@@ -45,7 +45,7 @@ const Wave = z.object({
     .enum(['Required'])
     .optional()
     .describe(
-      'If Required, the wave does not start until it is approved through spec.approve on the Reload. This also works for the first wave.',
+      'If Required, the wave does not start until it is approved by a ReloadRequest. This also works for the first wave.',
     ),
   spread: labelKey('spread', 'topology.kubernetes.io/zone')
     .optional()

@@ -162,6 +162,7 @@ function withRemovedFields(
     properties[name] = {
       description: `Removed. Use ${replacement} instead.`,
       type,
+      ...(type === 'object' && { 'x-kubernetes-preserve-unknown-fields': true }),
       'x-kubernetes-validations': [
         { rule: 'false', message: `${name} was removed; use ${replacement} instead` },
       ],

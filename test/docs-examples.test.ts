@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { lintFiles } from '../cli/manifests/lint.ts';
 import { parseAllDocuments } from 'yaml';
 import { ExternalConfig } from '../crds/external-config.ts';
-import { Reload } from '../crds/reload.ts';
+import { ReloadRequest } from '../crds/reload-request.ts';
 import { ReloadClassSpec } from '../crds/reload-policy.ts';
 import { z } from 'zod';
 import { examples } from './support/pages.ts';
@@ -22,9 +22,11 @@ for (const { page, line, text } of manifests)
         readonly metadata?: object;
         readonly spec?: unknown;
       };
-      const schema = { Reload, ExternalConfig, ReloadClass: z.object({ spec: ReloadClassSpec }) }[
-        object.kind ?? ''
-      ];
+      const schema = {
+        ReloadRequest,
+        ExternalConfig,
+        ReloadClass: z.object({ spec: ReloadClassSpec }),
+      }[object.kind ?? ''];
       if (schema === undefined) continue;
       const { data, error } = schema.safeParse({
         ...object,
@@ -38,10 +40,10 @@ for (const { page, line, text } of manifests)
     }
   });
 
-test('examples are found: a class, those of the quickstart, and a Reload', () => {
+test('examples are found: a class, those of the quickstart, and a ReloadRequest', () => {
   const found = (page: string, kind: RegExp) =>
     manifests.some((it) => it.page === page && kind.test(it.text));
   assert.ok(found('docs/guides/protect.md', /^kind: ReloadClass$/m));
   assert.ok(found('docs/tutorials/quickstart.md', /^kind: ReloadPolicy$/m));
-  assert.ok(found('docs/guides/rollouts.md', /^kind: Reload$/m));
+  assert.ok(found('docs/guides/rollouts.md', /^kind: ReloadRequest$/m));
 });

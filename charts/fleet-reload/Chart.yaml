@@ -16,6 +16,7 @@ annotations:
     - { kind: ReloadPolicy, version: v1alpha1, name: reloadpolicies.fleetreload.dev, displayName: ReloadPolicy, description: How changes reach the pods of a workload. }
     - { kind: ReloadClass, version: v1alpha1, name: reloadclasses.fleetreload.dev, displayName: ReloadClass, description: Waves and gates that many policies share. }
     - { kind: Reload, version: v1alpha1, name: reloads.fleetreload.dev, displayName: Reload, description: The record of one rollout. }
+    - { kind: ReloadRequest, version: v1alpha1, name: reloadrequests.fleetreload.dev, displayName: ReloadRequest, description: A request to control or undo a rollout. }
     - { kind: ExternalConfig, version: v1alpha1, name: externalconfigs.fleetreload.dev, displayName: ExternalConfig, description: Copies config from a server into a ConfigMap or Secret. }
   artifacthub.io/crdsExamples: |
     - apiVersion: fleetreload.dev/v1alpha1

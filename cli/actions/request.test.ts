@@ -9,68 +9,80 @@ import {
   CANDIDATE,
   aReload,
   STABLE,
-  anAction,
-  remembering,
+  anAnswer,
 } from '../testing/objects.ts';
 import { requestAction, describeRemainingHolds, previousStable } from './request.ts';
-import type { Acknowledged } from '../../lib/model/situation.ts';
+import { API_VERSION } from '../../crds/kind.ts';
 
-/** An API server of one policy, whose operator has heard this by the time it is asked; `username`: who we are, null where it does not say. */
-function cluster(acknowledged: readonly Acknowledged[], username: string | null = 'alice') {
+/** An API server on which every request looks like `answered`. `username` is null if the server does not tell users their name. */
+function cluster(answered: object, username: string | null = 'alice') {
   const writes: unknown[] = [];
-  const kube: Pick<Kube, 'get' | 'create' | 'patch'> = {
-    get: async <T>() => aPolicy({ ...rolling, ...remembering({ heard: acknowledged }) }) as T,
-    create: async <T>() => {
+  const kube: Pick<Kube, 'get' | 'create'> = {
+    get: async <T>() => answered as T,
+    create: async <T>(path: string, ...rest: readonly unknown[]) => {
+      if (path.endsWith('/reloadrequests')) {
+        writes.push([path, ...rest]);
+        return { metadata: { name: 'web-approve-x' } } as T;
+      }
       if (username === null) throw new Error('no such API');
       return { status: { userInfo: { username } } } as T;
-    },
-    patch: async <T>(...write: readonly unknown[]) => {
-      writes.push(write);
-      return {} as T;
     },
   };
   return { writes, cluster: { kube: kube as Kube, namespace: 'shop' } satisfies Cluster };
 }
 
-const HEARD = anAction('approve', { wave: 3, reason: 'it looks good' });
 const SAID = { wave: 3, reason: 'it looks good' };
 
-test('an action is written as a whole, in our own name, and ends when it is heard', async () => {
-  const { writes, cluster: of } = cluster([HEARD]);
-  const outcome = await requestAction(of, aPolicy(rolling), 'approve', SAID, 'may open wave 3');
+test('an action is requested in our own name, and succeeds once it is accepted', async () => {
+  const { writes, cluster: of } = cluster(anAnswer());
+  const outcome = await requestAction(of, aPolicy(rolling), 'Approve', SAID, 'may open wave 3');
   assert.deepEqual(outcome, { exitCode: 0, stdout: 'web-7 may open wave 3\n', stderr: [] });
   assert.deepEqual(writes, [
     [
-      '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloads/web-7',
-      [{ op: 'add', path: '/spec/approve', value: { ...SAID, by: 'alice' } }],
-      'json',
+      '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadrequests',
+      {
+        apiVersion: API_VERSION,
+        kind: 'ReloadRequest',
+        metadata: {
+          generateName: 'web-approve-',
+          ownerReferences: [
+            {
+              apiVersion: API_VERSION,
+              kind: 'ReloadPolicy',
+              name: 'web',
+              uid: aPolicy(rolling).metadata.uid,
+            },
+          ],
+        },
+        spec: { policy: 'web', action: 'Approve', rollout: 7, ...SAID, by: 'alice' },
+      },
       { query: { fieldManager: 'kubectl-reload' } },
     ],
   ]);
 });
 
 test('who is not told who they are says it without a name', async () => {
-  const { writes, cluster: of } = cluster([{ ...HEARD, by: 'field manager kubectl-reload' }], null);
-  assert.equal((await requestAction(of, aPolicy(rolling), 'approve', SAID, 'may')).exitCode, 0);
+  const { writes, cluster: of } = cluster(anAnswer(), null);
+  assert.equal((await requestAction(of, aPolicy(rolling), 'Approve', SAID, 'may')).exitCode, 0);
   assert.deepEqual(JSON.stringify(writes).includes('"by"'), false);
 });
 
 test('what the operator refuses is refused, with its words', async () => {
-  const { cluster: of } = cluster([{ ...HEARD, refused: 'wave 2 comes before wave 3' }]);
-  const { exitCode, stderr } = await requestAction(of, aPolicy(rolling), 'approve', SAID, 'may');
+  const { cluster: of } = cluster(anAnswer({ refused: 'wave 2 comes before wave 3' }));
+  const { exitCode, stderr } = await requestAction(of, aPolicy(rolling), 'Approve', SAID, 'may');
   assert.equal(exitCode, 1);
-  assert.match(stderr[0] ?? '', /^web-7 refuses to approve: wave 2 comes before wave 3/);
+  assert.match(stderr[0] ?? '', /^cannot approve web-7: wave 2 comes before wave 3/);
 });
 
 test('what nobody takes up is said to be so, and is no success', async () => {
-  const { cluster: of } = cluster([{ ...HEARD, reason: 'what was said before' }]);
-  const { exitCode, stderr } = await requestAction(of, aPolicy(rolling), 'approve', SAID, 'may', 0);
+  const { cluster: of } = cluster({});
+  const { exitCode, stderr } = await requestAction(of, aPolicy(rolling), 'Approve', SAID, 'may', 0);
   assert.deepEqual(
     [exitCode, stderr],
     [
       1,
       [
-        'web-7 has your request, but no operator answered within 0s: the operator handles the request when it has a leader',
+        'ReloadRequest web-approve-x was created, but no operator answered within 0s: the operator handles the request when it has a leader',
       ],
     ],
   );
@@ -85,8 +97,8 @@ for (const [status, says, message] of [
   [{ rollout: 0 }, 'web has had no rollout yet', 'there was none'],
 ] as const)
   test(`nothing is written where nobody would hear it: ${message}`, async () => {
-    const { writes, cluster: of } = cluster([]);
-    assert.deepEqual(await requestAction(of, aPolicy(status), 'abort', {}, 'is'), {
+    const { writes, cluster: of } = cluster({});
+    assert.deepEqual(await requestAction(of, aPolicy(status), 'Abort', {}, 'is'), {
       exitCode: 1,
       stdout: '',
       stderr: [says],

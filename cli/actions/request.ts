@@ -1,50 +1,97 @@
-// A user steers a rollout by writing an action (approve, pause, promote, abort) into the rollout's Reload object.
-// The operator acknowledges the action in the policy's status, and may refuse it there.
+// A user steers a rollout by creating a ReloadRequest. The operator accepts or refuses it in the request's status.
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { ReloadStatus, Reload } from '../../crds/reload.ts';
+import type { Reload } from '../../crds/reload.ts';
 import { readReason, type ReasonCode, sayReasons } from '../../lib/model/reasons.ts';
 import { readUserField, type Cluster, MANAGER, poll } from '../cluster/cluster.ts';
-import { getPolicy, findReload, rolloutsOf } from '../cluster/objects.ts';
+import { rolloutsOf } from '../cluster/objects.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
-import { reloadsAt } from '../../lib/kube/client.ts';
+import { requestsAt } from '../../lib/kube/client.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
-import type { Acknowledged } from '../../lib/model/situation.ts';
+import type { ReloadRequest, ReloadRequestSpec, RequestAction } from '../../crds/reload-request.ts';
+import { API_VERSION } from '../../crds/kind.ts';
+import { readAnswer } from '../../lib/policy/request-answer.ts';
 
 export type ActionFields = { readonly wave?: number; readonly reason?: string };
 
 /** A running operator acknowledges an action at once. */
 const ACK_TIMEOUT_MS = 10_000;
 
-/**
- * Writes an action into the Reload of the open rollout, and waits for the operator to acknowledge it. A rollout is open until it has
- * an outcome. `successText` ends the success message, such as `is paused`.
- */
+/** Requests an action for the open rollout. A rollout is open until it has an outcome. `successText` ends the success message, such as `is paused`. */
 export async function requestAction(
   cluster: Cluster,
   policy: ReloadPolicy,
-  action: Acknowledged['verb'],
+  action: RequestAction,
   fields: ActionFields,
   successText: string,
   timeoutMs = ACK_TIMEOUT_MS,
 ): Promise<Outcome> {
   const reloadName = openReloadName(policy);
   if (reloadName === null) return refused(describeNoRollout(policy));
-  const request = { ...fields, ...(await readUserField(cluster)) };
-  // The patch replaces the whole field. A merge would keep parts of the previous request.
-  await patchReload(cluster, reloadName, [{ op: 'add', path: `/spec/${action}`, value: request }]);
-  const readStatus = async () => (await getPolicy(cluster, policy.metadata.name)).status ?? {};
-  const acknowledgement = await poll(
-    async () => findAcknowledgement(action, request, await readStatus()),
-    timeoutMs,
-  );
-  if (acknowledgement === null) return notAnswered(reloadName, timeoutMs);
-  return acknowledgement.refused === null
+  const spec = { action, rollout: policy.status?.rollout, ...fields };
+  const { name, answer } = await submitRequest(cluster, policy, spec, timeoutMs);
+  if (answer === null) return notAnswered(name, timeoutMs);
+  return answer.refused === null
     ? done(`${reloadName} ${successText}`)
-    : refused(
-        `${reloadName} refuses to ${action}: ${acknowledgement.refused}; fix that, and run the command again with a different --reason`,
-      );
+    : refused(`cannot ${action.toLowerCase()} ${reloadName}: ${answer.refused}`);
+}
+
+/** Requests a retry or an undo. */
+export async function requestRevision(
+  cluster: Cluster,
+  policy: ReloadPolicy,
+  spec: RequestFields,
+): Promise<Outcome> {
+  const { name, answer } = await submitRequest(cluster, policy, spec, ACK_TIMEOUT_MS);
+  if (answer === null) return notAnswered(name, ACK_TIMEOUT_MS);
+  if (answer.refused !== null) return refused(`${name} is refused: ${answer.refused}`);
+  const rollout = answer.rollout === undefined ? '' : `: rollout ${answer.rollout}`;
+  return done(`${name} was accepted${rollout}`);
+}
+
+type RequestFields = Omit<ReloadRequestSpec, 'policy' | 'by'>;
+
+/** Creates a ReloadRequest in the user's name, and waits for the answer. The answer is null after a timeout. */
+async function submitRequest(
+  cluster: Cluster,
+  { metadata: policy }: ReloadPolicy,
+  fields: RequestFields,
+  timeoutMs: number,
+) {
+  const { kube, namespace } = cluster;
+  const request = {
+    apiVersion: API_VERSION,
+    kind: 'ReloadRequest',
+    metadata: {
+      generateName: `${policy.name}-${fields.action.toLowerCase()}-`,
+      ownerReferences: [
+        { apiVersion: API_VERSION, kind: 'ReloadPolicy', name: policy.name, uid: policy.uid },
+      ],
+    },
+    spec: { policy: policy.name, ...fields, ...(await readUserField(cluster)) },
+  };
+  const created = await kube.create<ReloadRequest>(requestsAt(namespace), request, {
+    query: MANAGER,
+  });
+  const { name } = created.metadata;
+  const answer = await poll(async () => {
+    const latest = await kube.get<ReloadRequest>(requestsAt(namespace, name));
+    return latest && readAnswer(latest);
+  }, timeoutMs);
+  return { name, answer };
+}
+
+function notAnswered(requestName: string, timeoutMs: number): Outcome {
+  return refused(
+    `ReloadRequest ${requestName} was created, but no operator answered within ${timeoutMs / 1000}s: the operator handles the request when it has a leader`,
+  );
+}
+
+/** Whether a user has paused the open rollout. */
+export function isRolloutPaused(policy: ReloadPolicy): boolean {
+  const pause = rememberedIn(policy.status).heard.find(({ verb }) => verb === 'pause');
+  return openReloadName(policy) !== null && pause?.refused === null;
 }
 
 /** The name of the open rollout's Reload, such as `web-7`. Null if no rollout is open. */
@@ -58,64 +105,6 @@ export function describeNoRollout({ metadata: { name }, status }: ReloadPolicy):
   return status?.rollout
     ? `no rollout of ${name} is under way: ${name}-${status.rollout} ended ${status.outcome}`
     : `${name} has had no rollout yet`;
-}
-
-/** `operations` is a JSON Patch. */
-export async function patchReload(
-  { kube, namespace }: Cluster,
-  reloadName: string,
-  operations: readonly object[],
-): Promise<void> {
-  await kube.patch(reloadsAt(namespace, reloadName), operations, 'json', { query: MANAGER });
-}
-
-/**
- * Finds the acknowledgement with the same action, wave, reason and user (`by`). Requests have no ID, so a repeated request finds the
- * acknowledgement of the first one.
- */
-function findAcknowledgement(
-  action: Acknowledged['verb'],
-  { wave, reason, by }: ActionFields & { by?: string },
-  status: ReloadPolicyStatus,
-): Acknowledged | null {
-  const isMatch = (it: Acknowledged) =>
-    it.verb === action &&
-    it.wave === (wave ?? null) &&
-    it.reason === (reason ?? null) &&
-    (by === undefined || it.by === by);
-  // `heard` lists the actions that the operator has acknowledged.
-  return rememberedIn(status).heard.find(isMatch) ?? null;
-}
-
-type ReloadAnswer = NonNullable<ReloadStatus['answer']>;
-
-/**
- * Waits for the operator's answer to an undo or a retry. These two are answered in `status.answer` of the Reload, and not in the policy.
- * `isOwnAnswer` must reject answers to older requests.
- */
-export async function awaitAnswer(
-  cluster: Cluster,
-  reloadName: string,
-  isOwnAnswer: (answer: ReloadAnswer) => boolean = () => true,
-): Promise<Outcome> {
-  const answer = await poll(async () => {
-    const latest = (await findReload(cluster, reloadName))?.status?.answer;
-    return latest !== undefined && isOwnAnswer(latest) ? latest : null;
-  }, ACK_TIMEOUT_MS);
-  if (answer === null) return notAnswered(reloadName, ACK_TIMEOUT_MS);
-  if (answer.refused !== undefined) return refused(`${reloadName} is refused: ${answer.refused}`);
-  return done(
-    answer.rollout === undefined
-      ? `${reloadName} was accepted`
-      : `${reloadName} was accepted: rollout ${answer.rollout}`,
-  );
-}
-
-function notAnswered(reloadName: string, timeoutMs: number): Outcome {
-  const advice = 'the operator handles the request when it has a leader';
-  return refused(
-    `${reloadName} has your request, but no operator answered within ${timeoutMs / 1000}s: ${advice}`,
-  );
 }
 
 /** A hold is a reason for a rollout to wait. These holds stay after an approval. */
@@ -177,7 +166,7 @@ export function whyNothingToUndo(
     : null;
 }
 
-/** A failed revision. A retry is written into the Reload of `rollout`. */
+/** A failed revision. A retry names its `rollout`. */
 export type Retryable = {
   readonly revision: string;
   readonly rollout?: number | undefined;

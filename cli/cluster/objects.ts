@@ -137,22 +137,20 @@ export async function readClasses(
   return (name) => classes.get(name);
 }
 
-/** The Reloads of the namespace, oldest first. This includes a user's requests, such as an undo, which have no rollout number. */
+/** The Reloads of the namespace, oldest first. */
 export async function listReloads({ kube, namespace }: Cluster): Promise<readonly Reload[]> {
   const { items } = await kube.list<Reload>(pathOf(RELOADS, { namespace }));
   const creationTime = ({ metadata }: Reload) => metadata.creationTimestamp ?? '';
   return items
     .map((item) => ({ ...item, apiVersion: API_VERSION, kind: 'Reload' as const }))
     .toSorted(
-      (a, b) =>
-        creationTime(a).localeCompare(creationTime(b)) ||
-        (a.spec.rollout ?? 0) - (b.spec.rollout ?? 0),
+      (a, b) => creationTime(a).localeCompare(creationTime(b)) || a.spec.rollout - b.spec.rollout,
     );
 }
 
 /** The Reloads that record a rollout of this policy. */
 export function rolloutsOf(policyName: string, reloads: readonly Reload[]): readonly Reload[] {
-  return reloads.filter(({ spec }) => spec.policy === policyName && spec.rollout !== undefined);
+  return reloads.filter(({ spec }) => spec.policy === policyName);
 }
 
 export function findReload({ kube, namespace }: Cluster, name: string): Promise<Reload | null> {

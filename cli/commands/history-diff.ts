@@ -61,7 +61,7 @@ export const history = clusterCommand<{
       return done(renderStructured(withTimes, output) ?? renderObservedEdits(edits, Date.now()));
     }
     const rollouts = rolloutsOf(name, await listReloads(cluster)).toSorted(
-      (a, b) => (a.spec.rollout ?? 0) - (b.spec.rollout ?? 0),
+      (a, b) => a.spec.rollout - b.spec.rollout,
     );
     if (audit) {
       const { rollout = 0, outcome } = policy.status ?? {};

@@ -1,23 +1,19 @@
-/**
- * The commands that steer rollouts. A Reload is the object that records one rollout, and takes the requests of users.
- * `freeze` and `unfreeze` annotate a Namespace. `undo` may create a Reload. The others change the spec of a Reload.
- */
+/** The commands that steer rollouts. `freeze` and `unfreeze` annotate a Namespace. The others create a ReloadRequest. */
 
 import { Option, InvalidArgumentError } from 'commander';
 import {
   describeNoRollout,
-  patchReload,
   requestAction,
   describeRemainingHolds,
   openReloadName,
-  awaitAnswer,
   previousStable,
   retryableRevisions,
   whyNothingToUndo,
+  isRolloutPaused,
+  requestRevision,
 } from '../actions/request.ts';
 import {
   getPolicy,
-  findReload,
   expandRevision,
   listPolicies,
   listReloads,
@@ -27,12 +23,9 @@ import {
 import { done, refused, type Outcome } from '../terminal/outcome.ts';
 import { clusterCommand, multiClusterCommand } from './command.ts';
 import { annotateFreeze } from '../cluster/operators.ts';
-import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Reload } from '../../crds/reload.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
-import { readUserField, type Cluster, MANAGER } from '../cluster/cluster.ts';
-import { reloadsAt } from '../../lib/kube/client.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import { estimateRollout } from '../show/estimate.ts';
 import { progressOf, rememberedIn } from '../../lib/policy/policy-status.ts';
 import { WAVES_MAX } from '../../crds/rollout.ts';
@@ -75,7 +68,7 @@ export const approve = clusterCommand<WithReason & { readonly wave?: number }>(
     const outcome = await requestAction(
       cluster,
       policy,
-      'approve',
+      'Approve',
       { wave, ...reasonField(options) },
       `may open wave ${wave}`,
     );
@@ -100,7 +93,7 @@ export const pause = clusterCommand<WithReason>(
     requestAction(
       cluster,
       await getPolicy(cluster, name),
-      'pause',
+      'Pause',
       reasonField(options),
       'is paused',
     ),
@@ -118,10 +111,8 @@ export const resume = clusterCommand(
     const reload = openReloadName(policy);
     if (reload === null) return refused(describeNoRollout(policy));
     const policyPauseNote = policy.spec.paused ? `; ${name} itself has spec.paused` : '';
-    if ((await findReload(cluster, reload))?.spec.pause === undefined)
-      return refused(`${reload} is not paused${policyPauseNote}`);
-    await patchReload(cluster, reload, [{ op: 'remove', path: '/spec/pause' }]);
-    return done(`${reload} is resumed${policyPauseNote}`);
+    if (!isRolloutPaused(policy)) return refused(`${reload} is not paused${policyPauseNote}`);
+    return await requestAction(cluster, policy, 'Resume', {}, `is resumed${policyPauseNote}`);
   },
 );
 
@@ -146,14 +137,14 @@ export const promote = clusterCommand<WithReason & { readonly full?: true }>(
       return await requestAction(
         cluster,
         policy,
-        'promote',
+        'Promote',
         reasonField(options),
         'is fully promoted',
       );
     return await requestAction(
       cluster,
       policy,
-      'promote',
+      'Promote',
       { wave, ...reasonField(options) },
       `opens wave ${wave} now`,
     );
@@ -181,7 +172,7 @@ function abortRollout(
   return requestAction(
     cluster,
     policy,
-    'abort',
+    'Abort',
     reasonField(options),
     'is aborted: its pods are returning to stable',
   );
@@ -273,7 +264,7 @@ type UndoOptions = {
   readonly reason: string;
 };
 
-/** Creates a Reload that asks the operator to roll out an earlier revision. */
+/** Asks the operator to roll out an earlier revision. */
 async function goBack(
   cluster: Cluster,
   policy: ReloadPolicy,
@@ -291,17 +282,7 @@ async function goBack(
     return refused(
       `${name} is already undone: ${revision} was rolled back. To go back further, pick a revision from \`kubectl reload history ${name}\`, and give it to --to`,
     );
-  const spec = { policy: name, revision, reason, ...(await readUserField(cluster)) };
-  const request = {
-    apiVersion: API_VERSION,
-    kind: 'Reload',
-    metadata: { generateName: `${name}-undo-` },
-    spec,
-  };
-  const { metadata } = await cluster.kube.create<Reload>(reloadsAt(cluster.namespace), request, {
-    query: MANAGER,
-  });
-  const outcome = await awaitAnswer(cluster, metadata.name);
+  const outcome = await requestRevision(cluster, policy, { action: 'Undo', revision, reason });
   if (outcome.exitCode !== 0) return outcome;
   const policyAfterUndo = await getPolicy(cluster, name);
   if (!hasWaves(policyAfterUndo)) return outcome;
@@ -322,7 +303,7 @@ function hasWaves({ status }: ReloadPolicy): boolean {
 
 function promoteFully(cluster: Cluster, policy: ReloadPolicy, reason: string): Promise<Outcome> {
   const successText = `goes back to ${policy.status?.candidateRevision} without waiting for waves`;
-  return requestAction(cluster, policy, 'promote', reasonField({ reason }), successText);
+  return requestAction(cluster, policy, 'Promote', reasonField({ reason }), successText);
 }
 
 function nowHint(name: string): string {
@@ -354,23 +335,23 @@ export const retry = clusterCommand<RetryOptions>(
     const revision = named === null ? typed : retryableRevisions(named.status).at(-1)?.revision;
     if (revision === undefined) return refused(`${typed} has no revision in quarantine`);
     const policy = (typedPolicy ? await getPolicy(cluster, typedPolicy) : named)?.metadata.name;
-    const reloadNames = (await listPolicies(cluster)).flatMap(({ metadata: { name }, status }) => {
-      const retryable = retryableRevisions(status);
+    const failures = (await listPolicies(cluster)).flatMap((owner) => {
+      const { name } = owner.metadata;
+      const retryable = retryableRevisions(owner.status);
       const revisions = retryable.map((it) => it.revision);
       const fullRevision = expandRevision(revision, revisions);
       const rollout = retryable.findLast((it) => it.revision === fullRevision)?.rollout;
-      return rollout !== undefined && (policy ?? name) === name ? [`${name}-${rollout}`] : [];
+      return rollout !== undefined && (policy ?? name) === name ? [{ owner, rollout }] : [];
     });
-    const [reload, another] = reloadNames;
-    if (reload === undefined)
+    const reloadNames = failures.map(({ owner, rollout }) => `${owner.metadata.name}-${rollout}`);
+    const [failure, another] = failures;
+    if (failure === undefined)
       return refused(`no policy of ${cluster.namespace} has ${revision} in quarantine`);
     if (another !== undefined)
       return refused(
         `${reloadNames.join(' and ')} both failed with ${revision}: choose one with --policy`,
       );
-    await patchReload(cluster, reload, [
-      { op: 'add', path: '/spec/retry', value: { reason, ...(await readUserField(cluster)) } },
-    ]);
-    return await awaitAnswer(cluster, reload, (answer) => answer.reason === reason);
+    const { owner, rollout } = failure;
+    return await requestRevision(cluster, owner, { action: 'Retry', rollout, reason });
   },
 );

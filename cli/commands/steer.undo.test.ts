@@ -13,10 +13,10 @@ import {
   healthy,
   rolling,
   STABLE,
-  anAction,
   remembering,
+  anAnswer,
 } from '../testing/objects.ts';
-import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import type { ReloadRequest } from '../../crds/reload-request.ts';
 
 const at = '2026-11-02T10:44:00Z';
 const goingBack = {
@@ -33,27 +33,20 @@ async function undo(
   reloads = [succeeded],
 ) {
   const writes: string[] = [];
-  const actions = ['abort', 'promote'] as const;
-  const heard = actions.map((verb) => anAction(verb, { reason: 'undone' }));
   const kube: Partial<Kube> = {
     get: async <T>(path: string) => {
-      if (path.includes('/reloads'))
-        return aReload(8, {}, { answer: { time: at, reason: 'undone', rollout: 8 } }) as T;
-      const status = writes.length > 0 ? after : before;
-      return aPolicy({ ...status, ...remembering({ ...rememberedIn(status), heard }) }) as T;
+      if (path.includes('/reloadrequests')) return anAnswer({ refused: null, rollout: 8 }) as T;
+      return aPolicy(writes.length > 0 ? after : before) as T;
     },
     list: async <T>(path: string) => ({
       metadata: { resourceVersion: '1' },
       items: (path.endsWith('/reloads') ? reloads : [aPolicy(before)]) as T[],
     }),
     create: async <T>(path: string, body: object) => {
-      if (path.endsWith('/reloads'))
-        writes.push(`a request for ${(body as { spec: { revision: string } }).spec.revision}`);
+      const { spec } = body as ReloadRequest;
+      if (path.endsWith('/reloadrequests'))
+        writes.push(spec.action === 'Undo' ? `a request for ${spec.revision}` : spec.action);
       return { metadata: { name: 'web-undo-1' }, status: { userInfo: { username: 'alice' } } } as T;
-    },
-    patch: async <T>(_path: string, body: object) => {
-      writes.push(...(body as readonly { path: string }[]).map(({ path }) => path));
-      return {} as T;
     },
     close: async () => {},
   };
@@ -80,13 +73,13 @@ test('at rest it says how long the waves take, and offers the quick way', async 
 
 test('with --now it waits for no wave', async () => {
   const { writes, says } = await undo(`--to ${CANDIDATE} --now`, healthy, goingBack);
-  assert.deepEqual(writes, [`a request for ${CANDIDATE}`, '/spec/promote']);
+  assert.deepEqual(writes, [`a request for ${CANDIDATE}`, 'Promote']);
   assert.match(says, new RegExp(`^web-7 goes back to ${CANDIDATE} without waiting for waves`));
 });
 
 test('in the middle of a rollout it takes the pods back to stable', async () => {
   const { writes, says } = await undo('', rolling);
-  assert.deepEqual(writes, ['/spec/abort']);
+  assert.deepEqual(writes, ['Abort']);
   assert.match(says, /^web-7 is aborted: its pods are returning to stable/);
 });
 
@@ -95,7 +88,7 @@ test('said twice, it does not take the fleet to the bad revision again', async (
     writes: [],
     says: `web-7 is already returning to ${CANDIDATE}. If that is too slow: kubectl reload undo web --now\n`,
   });
-  assert.deepEqual((await undo('--now', goingBack)).writes, ['/spec/promote']);
+  assert.deepEqual((await undo('--now', goingBack)).writes, ['Promote']);
 });
 
 test('during and after a rollback it does not take back the good edit before, unless --to says so', async () => {

@@ -111,8 +111,10 @@ async function runCommand(cluster: Cluster, args: readonly string[]): Promise<Ou
 async function reviewRights(kube: Kube, namespace: string): Promise<ReadonlySet<Right>> {
   // The API server checks access to a Namespace inside that same namespace, so both fields have its name.
   const attributes: readonly (readonly [Right, object])[] = [
-    ['patch reloads', { verb: 'patch', group: 'fleetreload.dev', resource: 'reloads' }],
-    ['create reloads', { verb: 'create', group: 'fleetreload.dev', resource: 'reloads' }],
+    [
+      'create reloadrequests',
+      { verb: 'create', group: 'fleetreload.dev', resource: 'reloadrequests' },
+    ],
     ['patch namespaces', { verb: 'patch', group: '', resource: 'namespaces', name: namespace }],
   ];
   const allowed = await Promise.all(

@@ -5,23 +5,15 @@ import { request } from 'node:http';
 import { test, type TestContext } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { until } from '../../test/support/until.ts';
-import {
-  aPolicy,
-  aReload,
-  CANDIDATE,
-  rolling,
-  STABLE,
-  anAction,
-  remembering,
-} from '../testing/objects.ts';
+import { aPolicy, aReload, CANDIDATE, rolling, STABLE, pausedByUser } from '../testing/objects.ts';
 import type { Outcome } from '../terminal/outcome.ts';
 import type { OfferedAction } from './offered-actions.ts';
 import { type PageUpdate, createDashboard } from './dashboard.ts';
 import { aLog, aPod, type Api, apiWith } from './testing/api.ts';
 import { aBakingShop } from './testing/shops.ts';
+import type { ReloadRequest } from '../../crds/reload-request.ts';
 
 const POLICY = '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies/web';
-const RELOAD = '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloads/web-7';
 
 const secret = (revision: string) => [
   { kind: 'Secret' as const, name: 'web-tls', digest: revision },
@@ -173,18 +165,10 @@ test('what a person agreed to is done, and nothing else', async (t) => {
   assert.deepEqual(api.writes, [['/api/v1/namespaces/shop', { metadata: { annotations } }]]);
 });
 
-/** Wave 3 waits for approval. The operator's answers are there already, so that no command waits for them. */
+/** Wave 3 waits for approval. */
 const waiting: ReloadPolicyStatus = {
   ...rolling,
   reasons: [{ reason: 'AwaitingApproval', wave: 3, waves: 3 }],
-  ...remembering({
-    heard: [
-      anAction('approve', { wave: 3 }),
-      anAction('promote', { wave: 3 }),
-      anAction('pause'),
-      anAction('abort'),
-    ],
-  }),
 };
 
 for (const name of ['approve', 'promote', 'pause', 'abort'])
@@ -217,8 +201,8 @@ test('a rollout that begins between the check and the command is not promoted', 
   );
   await (await offered(await open(t, api, true), 'promote'))();
   assert.deepEqual(
-    api.writes.map(([path]) => path),
-    [RELOAD],
+    api.writes.map(([, body]) => (body as ReloadRequest).spec.rollout),
+    [7],
   );
 });
 
@@ -227,14 +211,14 @@ for (const [name, says] of [
   ['unfreeze', /^shop is no longer frozen/],
 ] as const)
   test(`${name} takes no reason, and works where one is sent`, async (t) => {
-    const paused = aReload(7, { pause: {} });
+    const paused = aPolicy(pausedByUser);
     const frozen = {
       metadata: { name: 'shop', annotations: { 'fleetreload.dev/freeze': 'audit' } },
     };
     const api = apiWith(
-      { reloadpolicies: [aPolicy(rolling)], reloads: [paused], pods: [] },
+      { reloadpolicies: [paused], reloads: [aReload(7)], pods: [] },
       {
-        found: { [POLICY]: aPolicy(rolling), [RELOAD]: paused, '/api/v1/namespaces/shop': frozen },
+        found: { [POLICY]: paused, '/api/v1/namespaces/shop': frozen },
       },
     );
     const outcome = await (await offered(await open(t, api, true), name))({ why: 'all is well' });

@@ -9,10 +9,11 @@ import {
   rolling,
   STABLE,
   remembering,
+  pausedByUser,
 } from '../testing/objects.ts';
 import { offeredActions, type Right } from './offered-actions.ts';
 
-const ALL: readonly Right[] = ['patch reloads', 'create reloads', 'patch namespaces'];
+const ALL: readonly Right[] = ['create reloadrequests', 'patch namespaces'];
 const atRest: ReloadPolicyStatus = { ...healthy, rollout: 7, outcome: 'Succeeded' };
 const waiting: ReloadPolicyStatus = {
   ...rolling,
@@ -47,7 +48,7 @@ test('an approval names the wave that was looked at', () => {
 });
 
 test('what is paused or frozen can go on', () => {
-  assert.deepEqual(offered(rolling, { spec: { pause: {} }, isFrozen: true }), [
+  assert.deepEqual(offered(pausedByUser, { isFrozen: true }), [
     'resume web',
     'promote web',
     'abort web',
@@ -63,7 +64,7 @@ test('who may not do it is told so', () => {
     rights: new Set(),
     isFrozen: false,
   });
-  assert.equal(approve?.whyUnavailable, 'You may not patch reloads in shop.');
+  assert.equal(approve?.whyUnavailable, 'You may not create reloadrequests in shop.');
 });
 
 test('a failed rollout that waits for a person can be retried, though its revision is not in quarantine', () => {

@@ -8,6 +8,7 @@ import {
   previousStable,
   retryableRevisions,
   whyNothingToUndo,
+  isRolloutPaused,
 } from '../actions/request.ts';
 
 export type OfferedAction = {
@@ -31,7 +32,7 @@ export type ActionTarget = {
   readonly revision: string;
 };
 
-export type Right = 'patch reloads' | 'create reloads' | 'patch namespaces';
+export type Right = 'create reloadrequests' | 'patch namespaces';
 
 export type OfferInput = {
   readonly policy: ReloadPolicy;
@@ -55,7 +56,7 @@ export function offeredActions({
   // An open rollout without a candidate is rolling back.
   const rollbackMessage = candidate === '' ? 'The pods are on their way back to stable.' : null;
   const whyNotRunning = reload === null ? describeNoRollout(policy) : rollbackMessage;
-  const isPaused = reloads.find((it) => it.metadata.name === reload)?.spec.pause !== undefined;
+  const isPaused = isRolloutPaused(policy);
   const previousRevision = previousStable(policy, reloads);
   const target = { uid: metadata.uid, rollout, revision: candidate };
 
@@ -99,10 +100,9 @@ export function offeredActions({
     };
   };
   return [
-    ...[...steeringButtons(policy, isPaused), retryButton(policy, target)].map((button) =>
-      offer('patch reloads', button),
+    ...[...steeringButtons(policy, isPaused), retryButton(policy, target), undo].map((button) =>
+      offer('create reloadrequests', button),
     ),
-    offer('create reloads', undo),
     offer('patch namespaces', { ...freezeOrUnfreeze, target: null, whyUnavailable: null }),
   ];
 }

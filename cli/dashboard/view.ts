@@ -122,7 +122,7 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     rollout = 0,
   } = status;
   const history = rolloutsOf(metadata.name, reloads).toSorted(
-    (a, b) => (b.spec.rollout ?? 0) - (a.spec.rollout ?? 0),
+    (a, b) => b.spec.rollout - a.spec.rollout,
   );
   const lastReload = history.find(({ spec }) => spec.rollout === rollout);
   return {
@@ -280,7 +280,7 @@ function gateViews(
 
 function rolloutView({ metadata, spec, status = {} }: Reload): RolloutView {
   return {
-    rollout: spec.rollout ?? 0,
+    rollout: spec.rollout,
     revision: spec.revision,
     from: spec.from ?? null,
     outcome: status.undoneIn === undefined ? (status.outcome ?? null) : 'Undone',

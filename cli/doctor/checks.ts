@@ -54,12 +54,11 @@ const NEEDED_RIGHTS = [
   { verb: 'get', group: GROUP, resource: 'reloadpolicies', for: 'get, wait and the actions' },
   { verb: 'list', group: GROUP, resource: 'reloads', for: 'history, diff and undo' },
   {
-    verb: 'patch',
+    verb: 'create',
     group: GROUP,
-    resource: 'reloads',
-    for: 'approve, pause, resume, promote, abort and retry',
+    resource: 'reloadrequests',
+    for: 'approve, pause, resume, promote, abort, retry and undo',
   },
-  { verb: 'create', group: GROUP, resource: 'reloads', for: 'undo' },
   { verb: 'list', group: '', resource: 'pods', for: 'get' },
   {
     verb: 'get',

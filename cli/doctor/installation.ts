@@ -172,7 +172,11 @@ export function webhookMissing(
   return `none of its replicas is Ready, so pods start without a sidecar: kubectl describe deployment -n ${namespace} ${name}-webhook`;
 }
 
-const CRD_NAMES = ['reloadpolicies.fleetreload.dev', 'reloads.fleetreload.dev'];
+const CRD_NAMES = [
+  'reloadpolicies.fleetreload.dev',
+  'reloads.fleetreload.dev',
+  'reloadrequests.fleetreload.dev',
+];
 const VERSION_LABEL = 'app.kubernetes.io/version';
 
 type Labelled = { readonly metadata: ApiFields<V1ObjectMeta, 'labels', 'name'> };

@@ -127,10 +127,9 @@ for (const [title, reloads, limit, expected] of cases)
     for (const [index, pattern] of expected.entries()) assert.match(problems[index] ?? '', pattern);
   });
 
-test('messages that are still sent, and a retry, change no record', () => {
-  const later = { ...second, spec: { ...second.spec, retry: { reason: 'the database is back' } } };
+test('messages that are still sent change no record', () => {
   assert.deepEqual(
-    auditReloads([first, changed(later, { messages: { team: 'Ended' } }), third], 10, 3).problems,
+    auditReloads([first, changed(second, { messages: { team: 'Ended' } }), third], 10, 3).problems,
     [],
   );
 });

@@ -2,6 +2,7 @@ import type { Reload } from '../../crds/reload.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { Acknowledged, Progress } from '../../lib/model/situation.ts';
+import { type RequestAnswer, toRequestStatus } from '../../lib/policy/request-answer.ts';
 
 export const NOW = Date.parse('2026-11-02T10:45:00Z');
 export const STABLE = '3f2a9c01d2e4b6a8';
@@ -113,3 +114,13 @@ export function anAction(
 ): Acknowledged {
   return { verb, wave: null, by: 'alice', reason: null, at: 0, refused: null, ...fields };
 }
+
+/** A ReloadRequest that the operator has answered. It has only the status. */
+export function anAnswer(answer: RequestAnswer = { refused: null }) {
+  return { status: toRequestStatus(answer, 0) };
+}
+
+export const pausedByUser: ReloadPolicyStatus = {
+  ...rolling,
+  ...remembering({ heard: [anAction('pause')] }),
+};

@@ -68,19 +68,25 @@ export const ARGO_CD_FILE = `${FOLDER}/argocd-cm.yaml`;
 
 /** Returns the Lua scripts of charts/argo-cd as the YAML that users merge into Argo CD's ConfigMap `argocd-cm`. */
 export function argoCdConfigMap(): string {
-  const data = Object.fromEntries(
-    ['Reload', 'ReloadPolicy'].flatMap((kind) => [
-      [`resource.customizations.health.${GROUP}_${kind}`, scriptOf(`${kind}/health.lua`)],
-      [`resource.customizations.actions.${GROUP}_${kind}`, actionsOf(kind)],
+  const data = Object.fromEntries([
+    ...['Reload', 'ReloadPolicy', 'ReloadRequest'].map((kind) => [
+      `resource.customizations.health.${GROUP}_${kind}`,
+      scriptOf(`${kind}/health.lua`),
     ]),
-  );
+    [
+      `resource.customizations.actions.${GROUP}_Reload`,
+      actionsOf('Reload', scriptOf('Reload/actions/prelude.lua')),
+    ],
+    [`resource.customizations.actions.${GROUP}_ReloadPolicy`, actionsOf('ReloadPolicy')],
+  ]);
   return `# Made by hack/generate/charts.ts from the scripts beside it: change those.\n${stringify({ data }, { lineWidth: 0 })}`;
 }
 
-function actionsOf(kind: string): string {
+/** Argo CD's scripts cannot import each other, so `prelude` is copied into each action. */
+function actionsOf(kind: string, prelude = ''): string {
   const definitions = globSync(`${kind}/actions/*/action.lua`, { cwd: `${FOLDER}/${GROUP}` })
     .toSorted()
-    .map((file) => ({ name: basename(dirname(file)), 'action.lua': scriptOf(file) }));
+    .map((file) => ({ name: basename(dirname(file)), 'action.lua': prelude + scriptOf(file) }));
   return stringify(
     { 'discovery.lua': scriptOf(`${kind}/actions/discovery.lua`), definitions },
     { lineWidth: 0 },

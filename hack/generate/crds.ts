@@ -10,6 +10,7 @@ import { GROUP, type Kind, API_VERSION } from '../../crds/kind.ts';
 import { logKeyKind } from '../../crds/log-key.ts';
 import { reloadKind } from '../../crds/reload.ts';
 import { reloadClassKind, reloadPolicyKind } from '../../crds/reload-policy.ts';
+import { reloadRequestKind } from '../../crds/reload-request.ts';
 
 export type Generated = { readonly path: URL; readonly text: string };
 
@@ -17,6 +18,7 @@ export const KINDS: readonly Kind[] = [
   reloadPolicyKind,
   reloadClassKind,
   reloadKind,
+  reloadRequestKind,
   logKeyKind,
   externalConfigKind,
 ];

@@ -243,9 +243,18 @@ export const SECRETS = { apiVersion: 'v1', plural: 'secrets' };
 export const POLICIES = { apiVersion: API_VERSION, plural: 'reloadpolicies' };
 export const CLASSES = { apiVersion: API_VERSION, plural: 'reloadclasses' };
 export const RELOADS = { apiVersion: API_VERSION, plural: 'reloads' };
+export const REQUESTS = { apiVersion: API_VERSION, plural: 'reloadrequests' };
 
 export function policiesAt(namespace: string, name: string, subresource?: 'status'): string {
   return pathOf(POLICIES, { namespace, name, ...(subresource !== undefined && { subresource }) });
+}
+
+export function requestsAt(namespace: string, name?: string, subresource?: 'status'): string {
+  return pathOf(REQUESTS, {
+    namespace,
+    ...(name !== undefined && { name }),
+    ...(subresource !== undefined && { subresource }),
+  });
 }
 
 export function reloadsAt(namespace: string, name?: string, subresource?: 'status'): string {

@@ -125,7 +125,12 @@ export type EarlierTarget = Target & {
 export type Pace = 'Moving' | 'Held' | 'Overdue';
 
 /** The author of an action or request, and their reason. `by` is the user if admission knows the user, or else the field manager of the write. */
-export type Attribution = { readonly by: string; readonly reason: string | null };
+export type Attribution = {
+  readonly by: string;
+  readonly reason: string | null;
+  /** Identifies the ReloadRequest of an action, so that a repeated action counts as a new one. */
+  readonly id?: string | undefined;
+};
 
 /** The cause of a rollout: causes.ts describes each. For a `Rollback` by a workload, `by` is the workload, and `reason` is its template. */
 export type StartCause =

@@ -156,7 +156,7 @@ export type Budget = {
   readonly uids: ReadonlySet<Uid>;
 };
 
-/** The actions that people write on the Reload of the current rollout. An action stays until it is withdrawn, and is applied once. */
+/** The actions that people have requested for the current rollout. An action stays until it is withdrawn, and is applied once. */
 export type Actions = {
   readonly abort: Attribution | null;
   readonly pause: Attribution | null;
@@ -166,12 +166,13 @@ export type Actions = {
   readonly approve: (Attribution & { readonly wave: number }) | null;
 };
 
-/** A person's request for a revision, written on a Reload. */
+/** A person's request for a revision. */
 export type RevisionRequest = {
-  /** The name of the request: that of the Reload. A retry's name has its reason, too, since another reason is another request. */
+  /** The name and the uid of the ReloadRequest. */
   readonly reload: string;
-  /** `retry`: try the revision that failed in that Reload's rollout. `goTo`: a Reload that a person made. */
+  /** `retry`: try the revision that failed in `rollout`. `goTo`: an undo. */
   readonly kind: 'retry' | 'goTo';
+  /** For an undo: the revision to go to. */
   readonly revision: Revision;
   /** For a retry: the rollout that failed. */
   readonly rollout: number | null;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lastReloadOf, rolloutOf } from './policy-reloads.ts';
+import { lastReloadOf, stripReload } from './policy-reloads.ts';
 import { aPolicy, aReload } from '../../operator/report/history/testing/a-shop.ts';
 
 const of = (rollout: number | null, ...names: readonly string[]) =>
@@ -43,7 +43,20 @@ test('a request for another policy uses up a rollout number if it has the name o
   );
 });
 
-test('a number has nine digits at most, as in the API', () => {
-  assert.equal(rolloutOf(aReload('web-999999999')), 999_999_999);
-  assert.equal(rolloutOf(aReload('web-1000000000')), null);
+test('stripReload keeps what the history compares, and drops pod details and managed fields', () => {
+  const compared = { outcome: 'Succeeded', change: 'c2', awaitsApproval: 2 };
+  const { metadata, status } = stripReload({
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'Reload',
+    metadata: {
+      name: 'web-3',
+      namespace: 'shop',
+      uid: 'a',
+      resourceVersion: '1',
+      managedFields: [{}],
+    },
+    spec: { policy: 'web', rollout: 3, revision: '0123456789abcdef', reason: 'a test' },
+    status: { ...compared, pods: { applied: ['web-a'], refused: [] } },
+  });
+  assert.deepEqual([metadata.managedFields, status], [undefined, compared]);
 });

@@ -1,12 +1,14 @@
-/** Reads the Reloads of a policy. A Reload is either the operator's record of a rollout, named `<policy>-<n>`, or a person's request. */
+/** Reads the Reloads of a policy. A Reload is the operator's record of a rollout, named `<policy>-<n>`. */
 
-import type { Reload, ReloadSpec, ReloadStatus } from '../../crds/reload.ts';
+import { Reload, type ReloadSpec, type ReloadStatus } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
 import type { Revision } from '../model/situation.ts';
 import { revisionName } from '../sources/content.ts';
 import type { SourceRef } from '../sources/revisions.ts';
 import { hash } from 'node:crypto';
+import { CACHED_METADATA } from './read-policy.ts';
+import { pickFields } from '../text/json.ts';
 
 /** A Reload whose number is further ahead of its policy is forged. Counting on from it could use up the numbers. */
 const MAX_AHEAD = 1_000;
@@ -15,7 +17,6 @@ const MAX_AHEAD_OF_NEW_POLICY = 1_000_000;
 
 /**
  * Returns the highest n of the Reloads named `<policy>-<n>`, or 0. `rollout` is the policy's own last rollout.
- * Requests for other policies count too: a request for `web` may be named `web-1-2`, which takes the name of rollout 2 of `web-1`.
  */
 export function lastReloadOf(
   policy: ReloadPolicy,
@@ -31,13 +32,10 @@ export function lastReloadOf(
   return numbers.reduce((last, number) => (number > last && number <= highest ? number : last), 0);
 }
 
-/** A reconcile reads at most this many records and this many requests of a policy, because users can create any number of Reloads. */
+/** A reconcile reads at most this many Reloads of a policy. */
 export const MAX_RELOADS = 500;
 
-/**
- * Returns the policy's Reloads: the operator's records and people's requests.
- * Above MAX_RELOADS, it returns the newest records and the oldest requests. The others follow when these are answered and collected.
- */
+/** Returns the policy's Reloads. Above MAX_RELOADS, it returns the newest ones. */
 export function reloadsOf(
   { metadata, status }: ReloadPolicy,
   reloads: readonly Reload[],
@@ -48,13 +46,10 @@ export function reloadsOf(
   );
   if (own.length <= MAX_RELOADS) return own;
   const last = status?.rollout ?? Number.POSITIVE_INFINITY;
-  const numbered = own.map((reload) => ({ reload, rollout: rolloutOf(reload) }));
-  const records = numbered.filter(({ rollout }) => rollout !== null && rollout <= last);
-  const requests = numbered.filter(({ rollout }) => rollout === null);
-  return [
-    ...records.toSorted((a, b) => (b.rollout ?? 0) - (a.rollout ?? 0)).slice(0, MAX_RELOADS),
-    ...requests.toSorted((a, b) => byAge(a.reload, b.reload)).slice(0, MAX_RELOADS),
-  ].map(({ reload }) => reload);
+  return own
+    .filter(({ spec }) => spec.rollout <= last)
+    .toSorted((a, b) => b.spec.rollout - a.spec.rollout)
+    .slice(0, MAX_RELOADS);
 }
 
 /** Sorts the oldest Reload first. Reloads of the same second are sorted by the numbers in their names. */
@@ -65,11 +60,6 @@ export function byAge({ metadata: a }: Reload, { metadata: b }: Reload): number 
 }
 const byNumber = new Intl.Collator('en', { numeric: true });
 
-/** Returns the n of a record, which is named `<policy>-<n>`. Returns null for a person's request. */
-export function rolloutOf({ metadata, spec }: Reload): number | null {
-  return numberIn(metadata.name, spec.policy);
-}
-
 function numberIn(name: string, policy: string): number | null {
   const rest = name.slice(policy.length);
   return name.startsWith(policy) && /^-[1-9][0-9]{0,8}$/.test(rest) ? Number(rest.slice(1)) : null;
@@ -79,7 +69,7 @@ type Sources = readonly SourceRef[];
 
 /**
  * Returns the revisions that the policy can go to, with their sources: stable, the candidate, and those in the history.
- * A user who may create Reloads can forge a history. So a recorded revision counts only under two conditions:
+ * Without the admission policy, a user could forge a history. So a recorded revision counts only under two conditions:
  * - It consists of the policy's own sources. Otherwise it could expose another Secret.
  * - Its name matches its digests. Otherwise quarantined content could return under a new name.
  */
@@ -88,8 +78,7 @@ export function keptRevisions(
   reloads: readonly Reload[],
 ): ReadonlyMap<Revision, Sources> {
   const recorded = reloadsOf(policy, reloads)
-    .filter((reload) => rolloutOf(reload) !== null)
-    .toSorted((a, b) => (rolloutOf(b) ?? 0) - (rolloutOf(a) ?? 0))
+    .toSorted((a, b) => b.spec.rollout - a.spec.rollout)
     .flatMap(
       ({ spec: { revision, sources, from, fromSources } }): (readonly [Revision, Sources])[] => [
         ...(sources ? [[revision, sources] as const] : []),
@@ -106,6 +95,29 @@ export function keptRevisions(
   return new Map([...inUse, ...recorded.filter(([name, sources]) => isGenuine(name, sources))]);
 }
 
+const CACHED_STATUS = [
+  'outcome',
+  'actions',
+  'templates',
+  'change',
+  'awaitsApproval',
+  'undoneIn',
+  'messages',
+  'digest',
+] as const;
+
+/** Parses a Reload, and keeps only the fields that the operator reads. Throws if the object does not match the schema. */
+export function stripReload(raw: unknown): Reload {
+  const { apiVersion, kind, metadata, spec, status } = Reload.parse(raw);
+  return {
+    apiVersion,
+    kind,
+    metadata: pickFields(metadata, CACHED_METADATA),
+    spec,
+    ...(status !== undefined && { status: pickFields(status, CACHED_STATUS) }),
+  };
+}
+
 /** The status of a Reload as the watch reports it, and what the leader has written since. `written` is keyed by the Reload's uid. */
 export function knownStatus(
   { metadata, status }: Reload,
@@ -114,7 +126,7 @@ export function knownStatus(
   return { ...status, ...written.get(metadata.uid) };
 }
 
-/** The fields that a record's digest covers. They do not change after a rollout has ended. `retry` and the state of messages still can. */
+/** The fields that a record's digest covers. They do not change after a rollout has ended. The state of messages still can. */
 const SEALED_SPEC = [
   'policy',
   'rollout',
@@ -125,11 +137,6 @@ const SEALED_SPEC = [
   'change',
   'changedBy',
   'reason',
-  'by',
-  'abort',
-  'pause',
-  'promote',
-  'approve',
 ] as const satisfies readonly (keyof ReloadSpec)[];
 const SEALED_STATUS = [
   'outcome',

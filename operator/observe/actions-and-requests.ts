@@ -1,95 +1,153 @@
 /**
- * Reads what people write on Reload objects. An action steers the running rollout: abort, pause, promote or approve. A request asks for a revision: a
- * retry, or a Reload that a person created.
+ * Turns ReloadRequests into the planner's input. Retry and Undo ask for a revision. All other
+ * requests set or withdraw one of the current rollout's actions: abort, pause, promote or approve.
  */
 
-import { Reload, type ReloadStatus } from '../../crds/reload.ts';
+import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { ReloadRequest, type RequestAction } from '../../crds/reload-request.ts';
+import type {
+  Actions,
+  Attribution,
+  Progress,
+  Revision,
+  RevisionRequest,
+} from '../../lib/model/situation.ts';
+import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import { CACHED_METADATA } from '../../lib/policy/read-policy.ts';
-import { pickFields } from '../../lib/text/json.ts';
-import type { RevisionRequest, Revision, Attribution, Actions } from '../../lib/model/situation.ts';
-import { oneLine } from '../../lib/text/one-line.ts';
-import { byAge, keptRevisions, reloadsOf, rolloutOf } from '../../lib/policy/policy-reloads.ts';
+import { readAnswer } from '../../lib/policy/request-answer.ts';
 import { latestEdit } from '../../lib/sources/source-cache.ts';
+import { pickFields } from '../../lib/text/json.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
 
 /** A message lists at most this many revisions. */
 const MAX_NAMED_REVISIONS = 5;
-/** The name and the uid are cut to these lengths, so that they fit into the status together with the longest reason. */
-const NAME_MAX = 60;
+/** The name and the uid are cut to these lengths, so that they fit into the policy's status. */
+const NAME_MAX = 200;
 const UID_MAX = 8;
+/** A request normally has one or two field managers, but its writer can list thousands. */
+const MAX_MANAGERS = 32;
 
-/** Returns the policy's unanswered requests for a revision, oldest first. `statusOf` returns the newest known status of a Reload. */
-export function openRequests(
+type Effect = { readonly on: keyof Actions | 'revision'; readonly withdraws?: true };
+
+export const EFFECTS: Readonly<Record<RequestAction, Effect>> = {
+  Abort: { on: 'abort' },
+  Pause: { on: 'pause' },
+  Resume: { on: 'pause', withdraws: true },
+  Promote: { on: 'promote' },
+  RevokePromotion: { on: 'promote', withdraws: true },
+  Approve: { on: 'approve' },
+  RevokeApproval: { on: 'approve', withdraws: true },
+  Retry: { on: 'revision' },
+  Undo: { on: 'revision' },
+};
+
+/**
+ * Returns the requests that one reconcile handles: the oldest open one of each queue.
+ * Requests that affect the same thing share a queue, so a Resume never overtakes its Pause.
+ * An Abort never waits behind other actions, or behind requests for other rollouts.
+ */
+export function nextRequests(
   policy: ReloadPolicy,
-  reloads: readonly Reload[],
-  statusOf: (reload: Reload) => ReloadStatus,
-): readonly RevisionRequest[] {
-  const open = reloadsOf(policy, reloads).filter((reload) => !isAnswered(reload, statusOf(reload)));
-  if (open.length === 0) return [];
-  const kept = keptRevisions(policy, reloads);
-  return open.toSorted(byAge).map((reload) => readRequest(reload, [...kept.keys()]));
+  requests: readonly ReloadRequest[],
+): readonly ReloadRequest[] {
+  const oldestByQueue = new Map<string, ReloadRequest>();
+  for (const request of requestsOf(policy, requests).filter(isOpen)) {
+    const { on } = EFFECTS[request.spec.action];
+    const isMisdirected = on !== 'revision' && request.spec.rollout !== policy.status?.rollout;
+    const queue = isMisdirected ? 'misdirected' : on;
+    const oldest = oldestByQueue.get(queue);
+    if (oldest === undefined || byCreation(request, oldest) < 0) oldestByQueue.set(queue, request);
+  }
+  return [...oldestByQueue.values()];
 }
 
-/** The Reload has no request, or its request was answered. A retry with another reason is a new request. */
-export function isAnswered(reload: Reload, { answer, outcome }: ReloadStatus): boolean {
-  const { metadata, spec } = reload;
-  if (metadata.deletionTimestamp !== undefined) return true;
-  // A Reload without a rollout number was created by a person, and is a request itself.
-  if (rolloutOf(reload) === null) return answer !== undefined || outcome !== undefined;
-  if (spec.retry === undefined) return true;
-  return (
-    answer !== undefined &&
-    (answer.reason ?? null) === readAttribution(reload, 'retry', spec.retry).reason
+/** Returns the policy's requests, except those that are being deleted. */
+export function requestsOf(
+  { metadata: { namespace, name } }: ReloadPolicy,
+  requests: readonly ReloadRequest[],
+): readonly ReloadRequest[] {
+  return requests.filter(
+    ({ metadata, spec }) =>
+      metadata.namespace === namespace &&
+      spec.policy === name &&
+      metadata.deletionTimestamp === undefined,
   );
 }
 
+export function isOpen(request: ReloadRequest): boolean {
+  return readAnswer(request) === null;
+}
+
+/** Sorts the oldest request first. Timestamps have whole seconds, so the resourceVersion breaks a tie. */
+export function byCreation({ metadata: a }: ReloadRequest, { metadata: b }: ReloadRequest): number {
+  const [createdA, createdB] = [a.creationTimestamp ?? '', b.creationTimestamp ?? ''];
+  if (createdA !== createdB) return createdA < createdB ? -1 : 1;
+  return Number(a.resourceVersion) - Number(b.resourceVersion);
+}
+
+/** Identifies a request in the policy's status. A request that is recreated under the same name is a new one. */
+export function requestId({ metadata }: ReloadRequest): string {
+  return metadata.uid.slice(0, UID_MAX);
+}
+
+/** The name by which the planner knows a retry or an undo, such as `web-undo-x7k2p (5c1b2c3d)`. */
+export function requestName(request: ReloadRequest): string {
+  return `${request.metadata.name.slice(0, NAME_MAX)} (${requestId(request)})`;
+}
+
+/** Renders such a name for people: `ReloadRequest web-undo-x7k2p`. */
+export function sayRequest(name: string): string {
+  return `ReloadRequest ${name.split(' ')[0]}`;
+}
+
+/** Whether the request names the rollout that is in progress. */
+export function isForOpenRollout({ spec }: ReloadRequest, progress: Progress | null): boolean {
+  return progress !== null && progress.rollout === spec.rollout && progress.outcome === null;
+}
+
 /**
- * The name of a request, as the status records it: `web-undo-x7k2p (5c1b2c3d)`, or `web-7 (0d9a8b7c): the disk is larger now`. It includes the uid, because a
- * recreated Reload is a new request. A retry includes its reason, because one Reload can be retried several times.
+ * Returns the rollout's recorded actions, with the changes that `requests` ask for. Null if there is no such request.
+ * An accepted action lives in the policy's status, so deleting its request reverses nothing.
  */
-export function requestName(reload: Reload): string {
-  const { metadata, spec } = reload;
-  const name = `${metadata.name.slice(0, NAME_MAX)} (${metadata.uid.slice(0, UID_MAX)})`;
-  return spec.retry === undefined
-    ? name
-    : `${name}: ${readAttribution(reload, 'retry', spec.retry).reason ?? ''}`;
-}
-
-/** Renders a request name for people: `Reload web-undo-x7k2p`, or `the retry on Reload web-7 (the disk is larger now)`. */
-export function sayRequest(request: string): string {
-  const [, name = request, reason] = /^(\S+) \(\S+\)(?:: (.*))?$/s.exec(request) ?? [];
-  return reason === undefined
-    ? `Reload ${name}`
-    : `the retry on Reload ${name}${reason === '' ? '' : ` (${reason})`}`;
-}
-
-function readRequest(reload: Reload, kept: readonly Revision[]): RevisionRequest {
-  const { spec } = reload;
-  const { revision } = spec;
-  const rollout = rolloutOf(reload);
-  if (rollout !== null && spec.retry) {
-    const { by, reason } = readAttribution(reload, 'retry', spec.retry);
-    return {
-      reload: requestName(reload),
-      kind: 'retry',
-      revision,
-      rollout,
-      by,
-      reason: reason ?? '',
-      missing: null,
-    };
-  }
-  const { by, reason } = readAttribution(reload, 'revision', { by: spec.by, reason: spec.reason });
-  const missing = kept.includes(revision) ? null : notKept(revision, kept);
-  return {
-    reload: requestName(reload),
-    kind: 'goTo',
-    revision,
-    rollout: null,
-    by,
-    reason: reason ?? '',
-    missing,
+export function readActions(
+  requests: readonly ReloadRequest[],
+  progress: Progress | null,
+): Actions | null {
+  const current = requests.filter((request) => isForOpenRollout(request, progress));
+  if (current.length === 0) return null;
+  const read = (action: keyof Actions) => {
+    const request = current.find(({ spec }) => EFFECTS[spec.action].on === action);
+    if (request === undefined) return progress?.heard.find(({ verb }) => verb === action) ?? null;
+    if (EFFECTS[request.spec.action].withdraws) return null;
+    return { ...readAttribution(request), wave: request.spec.wave ?? null, id: requestId(request) };
   };
+  const approve = read('approve');
+  return {
+    abort: read('abort'),
+    pause: read('pause'),
+    promote: read('promote'),
+    approve: approve?.wave ? { ...approve, wave: approve.wave } : null,
+  };
+}
+
+/** Returns the retries and undos among `requests`. */
+export function readRevisionRequests(
+  requests: readonly ReloadRequest[],
+  policy: ReloadPolicy,
+  reloads: readonly Reload[],
+): readonly RevisionRequest[] {
+  return requests
+    .filter(({ spec }) => EFFECTS[spec.action].on === 'revision')
+    .map((request) => {
+      const { action, revision = '', rollout = null } = request.spec;
+      const { by, reason } = readAttribution(request);
+      const common = { reload: requestName(request), revision, rollout, by, reason: reason ?? '' };
+      if (action === 'Retry') return { ...common, kind: 'retry', missing: null };
+      const kept = [...keptRevisions(policy, reloads).keys()];
+      const missing = kept.includes(revision) ? null : notKept(revision, kept);
+      return { ...common, kind: 'goTo', missing };
+    });
 }
 
 function notKept(revision: Revision, kept: readonly Revision[]): string {
@@ -98,109 +156,27 @@ function notKept(revision: Revision, kept: readonly Revision[]): string {
   return `revision ${revision} is not kept: ${kept.length === 0 ? 'none is' : `the available revisions are ${kept.slice(0, MAX_NAMED_REVISIONS).join(', ')}${more}`}`;
 }
 
-/** The fields of a Reload's spec that a person writes. `revision` and `retry` are requests, and the others are actions. */
-type UserField = 'abort' | 'pause' | 'promote' | 'approve' | 'retry' | 'revision';
-
-/**
- * Reads the actions on the policy's Reload. Null if the Reload is missing or belongs to another policy. Names can collide: a request of `web` and rollout 2 of
- * `web-1` may both be `web-1-2`.
- */
-export function readActions(reload: Reload | undefined, policy: string): Actions | null {
-  if (reload === undefined || reload.spec.policy !== policy) return null;
-  const { abort, pause, promote, approve } = reload.spec;
-  return {
-    abort: abort ? readAttribution(reload, 'abort', abort) : null,
-    pause: pause ? readAttribution(reload, 'pause', pause) : null,
-    promote: promote
-      ? { ...readAttribution(reload, 'promote', promote), wave: promote.wave ?? null }
-      : null,
-    approve: approve
-      ? { ...readAttribution(reload, 'approve', approve), wave: approve.wave }
-      : null,
-  };
+/** The author is `spec.by`, which admission has verified. Without it, the author is the field manager. */
+function readAttribution(request: ReloadRequest): Attribution {
+  const { by = '', reason = '' } = request.spec;
+  const manager = findSpecManager(request);
+  const tool = manager === undefined ? 'unknown' : `field manager ${oneLine(manager)}`;
+  return { by: oneLine(by) || tool, reason: oneLine(reason) || null };
 }
 
-/** Reads the author and the reason of a field. The author is `by`, which admission has verified. Without `by`, it is the field manager. */
-export function readAttribution(
-  { metadata }: Reload,
-  field: UserField,
-  { by, reason }: { readonly by?: string | undefined; readonly reason?: string | undefined },
-): Attribution {
-  return {
-    by: oneLine(by ?? '') || lastWriter(metadata, field),
-    reason: oneLine(reason ?? '') || null,
-  };
-}
-
-/** Whether this entry of managedFields covers the field. */
-function ownsField(
-  fieldsV1: Readonly<Record<string, unknown>> | undefined,
-  field: UserField,
-): boolean {
-  const spec = fieldsV1?.['f:spec'];
-  return typeof spec === 'object' && spec !== null && `f:${field}` in spec;
-}
-
-function lastWriter({ managedFields = [] }: Reload['metadata'], field: UserField): string {
-  const writes = managedFields.filter(
-    ({ fieldsV1, manager }) => manager !== undefined && ownsField(fieldsV1, field),
-  );
-  const manager = latestEdit(writes)?.manager;
-  return manager === undefined ? 'unknown' : `field manager ${oneLine(manager)}`;
-}
-
-const USER_FIELDS: readonly UserField[] = [
-  'abort',
-  'pause',
-  'promote',
-  'approve',
-  'retry',
-  'revision',
-];
-
-const CACHED_STATUS = [
-  'outcome',
-  'actions',
-  'answer',
-  'templates',
-  'change',
-  'awaitsApproval',
-  'undoneIn',
-  'messages',
-  'digest',
-] as const;
-
-/** A Reload normally has a few field managers, but its writer can list thousands. */
-const MAX_MANAGERS = 32;
-
-/** Parses a Reload, and keeps only the fields that the operator reads. Throws if the object does not match the schema. */
-export function stripReload(raw: unknown): Reload {
-  const { apiVersion, kind, metadata, spec, status } = Reload.parse(raw);
-  const writtenFields = USER_FIELDS.filter(
-    (field) => spec[field] !== undefined && (field !== 'revision' || spec.rollout === undefined),
-  );
-  const managedFields = (metadata.managedFields ?? [])
+function findSpecManager({ metadata: { managedFields = [] } }: ReloadRequest): string | undefined {
+  const writes = managedFields
     .slice(-MAX_MANAGERS)
-    .flatMap(({ manager, time, fieldsV1 }) => {
-      const owned = writtenFields.filter((field) => ownsField(fieldsV1, field));
-      return owned.length === 0
-        ? []
-        : [
-            {
-              manager,
-              time,
-              fieldsV1: { 'f:spec': Object.fromEntries(owned.map((field) => [`f:${field}`, {}])) },
-            },
-          ];
-    });
+    .filter(({ fieldsV1 }) => fieldsV1?.['f:spec'] !== undefined);
+  return latestEdit(writes)?.manager;
+}
+
+/** Parses a ReloadRequest, and keeps only the metadata that the operator reads. Throws if the object does not match the schema. */
+export function stripRequest(raw: unknown): ReloadRequest {
+  const request = ReloadRequest.parse(raw);
+  const managedFields = [{ manager: findSpecManager(request), fieldsV1: { 'f:spec': {} } }];
   return {
-    apiVersion,
-    kind,
-    metadata: {
-      ...pickFields(metadata, CACHED_METADATA),
-      ...(managedFields.length > 0 && { managedFields }),
-    },
-    spec,
-    ...(status !== undefined && { status: pickFields(status, CACHED_STATUS) }),
+    ...request,
+    metadata: { ...pickFields(request.metadata, CACHED_METADATA), managedFields },
   };
 }

@@ -2,12 +2,12 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
-import { keptRevisions, knownStatus } from '../../lib/policy/policy-reloads.ts';
+import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { KEY_BYTES, MAX_NAMESPACE_BYTES } from '../../lib/sources/source-cache.ts';
-import { openRequests } from './actions-and-requests.ts';
+import { nextRequests, readRevisionRequests } from './actions-and-requests.ts';
 import { findEarlierStable } from './earlier-stable.ts';
 import { ownerOf } from './derived-revisions.ts';
 import { isChangingTemplate, type Workloads } from './observe-workloads.ts';
@@ -168,17 +168,22 @@ function findEqual(
   return contents.find((it) => it.content === content);
 }
 
-/** Returns the unanswered requests, and the kept revision that the first one needs. The planner handles one request at a time. */
+/** Returns the next open ReloadRequests, the retry or undo among them, and the kept revision that an undo needs. */
 export function observeRequests(
   policy: ReloadPolicy,
   reloads: readonly Reload[],
-  { cache }: Pick<ObserveContext, 'cache'>,
+  context: Pick<ObserveContext, 'requests'>,
 ) {
-  const requests = openRequests(policy, reloads, (reload) => knownStatus(reload, cache.reloads));
+  const openRequests = nextRequests(policy, context.requests.list(policy.metadata.namespace));
+  const requests = readRevisionRequests(openRequests, policy, reloads);
   const [first] = requests;
   const sources =
     first?.kind === 'goTo' ? keptRevisions(policy, reloads).get(first.revision) : undefined;
-  return { requests, wanted: new Map(first && sources ? [[first.revision, sources]] : []) };
+  return {
+    openRequests,
+    requests,
+    wanted: new Map(first && sources ? [[first.revision, sources]] : []),
+  };
 }
 
 /** At most this many running revisions are loaded, because each sidecar may report another one. A pod on any other revision is replaced, not reloaded. */

@@ -24,6 +24,7 @@ import type { Sees } from './rights.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { Slots } from '../webhook/slots/slots.ts';
 import type { WorkloadId } from '../../lib/kube/workload-id.ts';
+import type { ReloadRequest } from '../../crds/reload-request.ts';
 
 /**
  * What `observe/` needs of the leader.
@@ -36,6 +37,7 @@ export type ObserveContext = {
   readonly sees: Sees;
   readonly policies: Pick<Store<PolicyEntry>, 'get' | 'list'>;
   readonly reloads: Pick<Store<Reload>, 'get' | 'list'>;
+  readonly requests: Pick<Store<ReloadRequest>, 'list'>;
   readonly pods: Pick<Store<Pod>, 'get' | 'list'>;
   /** By namespace: the reason for its freeze, or null. A freeze is an annotation that holds all rollouts. */
   readonly freezes: Pick<Store<string | null>, 'get'>;

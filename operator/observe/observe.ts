@@ -46,6 +46,7 @@ import { findUnwantedPods } from './unwanted-pods.ts';
 import { observeStarts } from './observe-starts.ts';
 import { findExpiries } from './expiries.ts';
 import { observeRepin } from './observe-repin.ts';
+import type { ReloadRequest } from '../../crds/reload-request.ts';
 
 /** The whole input of a reconcile, collected before any decision. */
 export type Observed = Pick<
@@ -68,6 +69,8 @@ export type Observed = Pick<
   /** For a policy that names no sources: all objects that its pods refer to, such as `ConfigMap/web`. Otherwise null. */
   readonly references: ReadonlySet<string> | null;
   readonly names: Names;
+  /** The open ReloadRequests that this reconcile handles. */
+  readonly requests: readonly ReloadRequest[];
   /** The content of stable, the candidate, the sources' revision, the bootable revision, and requested revisions. */
   readonly contents: readonly RevisionContent[];
 };
@@ -150,7 +153,11 @@ export async function observe(key: string, context: ObserveContext): Promise<Obs
     restless,
     pods: new Map(pods.map((pod) => [pod.uid, pod])),
     addresses,
-    situation: { ...situation, repin: observeRepin(policy, situation, context) },
+    requests: stored.openRequests,
+    situation: {
+      ...situation,
+      repin: observeRepin(policy, situation, context),
+    },
   };
 }
 
@@ -216,7 +223,7 @@ async function observeRevisions(
   context: ObserveContext,
 ) {
   const reloads = context.reloads.list(policy.metadata.namespace);
-  const { requests, wanted } = observeRequests(policy, reloads, context);
+  const { openRequests, requests, wanted } = observeRequests(policy, reloads, context);
   const neededByWorkloads = wantedByWorkloads(policy, workloads, reloads, read, context);
   const loaded = await loadContents(
     policy,
@@ -237,7 +244,16 @@ async function observeRevisions(
     reading,
     now,
   );
-  const stored = { reloads, requests, loaded, reading, contents, regroupedPolicy, progress };
+  const stored = {
+    reloads,
+    openRequests,
+    requests,
+    loaded,
+    reading,
+    contents,
+    regroupedPolicy,
+    progress,
+  };
   const noTraits: RenewalTraits = {};
   // With NextStart there is only one next pod, and it has to get the renewal and the edit together.
   const isNextStart =
@@ -358,20 +374,17 @@ function describeOperator(
   };
 }
 
-/** What people have asked for: by Reloads, by a freeze, and by windows. */
+/** What people have asked for: by ReloadRequests, by a freeze, and by windows. */
 function describeSteering(
   { listed: { policy }, stored, now }: Facts,
   context: ObserveContext,
 ): Pick<Situation, 'lastReload' | 'actions' | 'requests' | 'freeze' | 'window'> {
-  const { namespace, name } = policy.metadata;
-  const { reloads, requests, progress } = stored;
+  const { namespace } = policy.metadata;
+  const { reloads, openRequests, requests, progress } = stored;
   const { missing } = stored.loaded;
   return {
     lastReload: lastReloadOf(policy, reloads, progress?.rollout ?? null),
-    actions: readActions(
-      context.reloads.get(`${namespace}/${name}-${progress?.rollout ?? 0}`),
-      name,
-    ),
+    actions: readActions(openRequests, progress),
     requests: requests.map((request) => ({
       ...request,
       missing: request.missing ?? missing.get(request.revision) ?? null,

@@ -139,16 +139,16 @@ test('an answered request emits an Event with its result or the reason for refus
   assert.deepEqual(event, {
     type: 'Warning',
     reason: 'RequestRefused',
-    message: 'Reload web-undo-x is refused: r9 is not kept',
+    message: 'ReloadRequest web-undo-x is refused: r9 is not kept',
   });
   const lifted = { ...failed, quarantined: [], request: 'web-1' };
   const [taken] = transitionsOf(failed, lifted, {
-    reload: 'web-1 (0d9a8b7c): again: now',
+    reload: 'web-retry-x (0d9a8b7c)',
     refused: null,
   });
   assert.equal(
     taken?.message,
-    'the retry on Reload web-1 (again: now) was accepted: r2 may be rolled out again',
+    'ReloadRequest web-retry-x was accepted: r2 may be rolled out again',
   );
   const again = {
     ...lifted,

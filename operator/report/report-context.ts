@@ -8,7 +8,7 @@ import type { FailedLog, PodsOnCandidate } from './history/reload-status.ts';
 /** What `report/` needs of the leader. */
 export type ReportContext = Pick<
   ObserveContext,
-  'sees' | 'policies' | 'reloads' | 'pods' | 'link' | 'revisions' | 'log' | 'now'
+  'sees' | 'policies' | 'reloads' | 'requests' | 'pods' | 'link' | 'revisions' | 'log' | 'now'
 > & {
   readonly kube: Kube;
   /** The namespaces that the operator is configured to watch, and those in which it may read Secrets. */

@@ -24,12 +24,7 @@ import {
   type PolicyEntry,
   readPolicy,
 } from '../../lib/policy/read-policy.ts';
-import {
-  lastReloadOf,
-  MAX_RELOADS,
-  reloadsOf,
-  rolloutOf,
-} from '../../lib/policy/policy-reloads.ts';
+import { lastReloadOf, MAX_RELOADS, reloadsOf } from '../../lib/policy/policy-reloads.ts';
 import { aPolicy } from '../report/history/testing/a-shop.ts';
 import { sourceReader } from '../../lib/sources/read.ts';
 import { MAX_KEYS } from '../../lib/sources/source-kinds.ts';
@@ -206,26 +201,14 @@ test('among 200,000 Reloads the highest number is found', () => {
   assert.equal(lastReloadOf(aPolicy({}), reloads, null), 200_000);
 });
 
-test('with 200,000 Reloads, a reconcile uses only the latest records and the oldest requests', () => {
-  const reload = (name: string, minute: number) => {
-    const creationTimestamp = new Date(minute * 60_000).toISOString();
-    return {
-      metadata: { ...metadata, name, creationTimestamp },
-      spec: { policy: 'web' },
-    } as Reload;
-  };
-  // Half of the records have numbers above the current rollout.
-  const reloads = many(100_000, (i) => [
-    reload(`web-${i + 1}`, i),
-    reload(`web-undo-${i}`, -i),
-  ]).flat();
-  const seen = reloadsOf(aPolicy({ rollout: 50_000 }), reloads);
-  const records = seen.map(rolloutOf).filter((rollout) => rollout !== null);
-  assert.deepEqual(
-    [records[0], records.length, seen.length],
-    [50_000, MAX_RELOADS, 2 * MAX_RELOADS],
+test('with 200,000 Reloads, a reconcile uses only the latest records', () => {
+  const reloads = many(
+    200_000,
+    (i) => ({ metadata, spec: { policy: 'web', rollout: i + 1 } }) as Reload,
   );
-  assert.equal(seen[MAX_RELOADS]?.metadata.name, 'web-undo-99999');
+  // Most records have numbers above the current rollout.
+  const seen = reloadsOf(aPolicy({ rollout: 50_000 }), reloads);
+  assert.deepEqual([seen[0]?.spec.rollout, seen.length], [50_000, MAX_RELOADS]);
 });
 
 test('only the displayed part of a 1 MB response is scanned', () => {

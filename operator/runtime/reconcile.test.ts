@@ -507,6 +507,7 @@ function setUp(given: ReloadPolicy = ENDING, more: object = {}, revisions: objec
     sees: SEES_ALL,
     policies: { get: () => policy && { kind: 'policy', policy }, list: () => [] },
     reloads: { get: () => RECORD, list: () => [RECORD] },
+    requests: { list: () => [] },
     pods: { list: () => [] },
     freezes: { get: () => null },
     nodes: { get: () => undefined, lostAt: () => null, list: () => [] },

@@ -32,6 +32,7 @@ import { holdUnreadable } from './unreadable-state.ts';
 import type { Context } from './context.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { shieldPods } from '../act/shield-pods.ts';
+import { answerRequests } from '../report/history/answer-requests.ts';
 
 /** A stored copy of a source cannot be deleted while a terminating pod refers to it. The deletion is tried again after this time. */
 const CLEANUP_RETRY_MS: Millis = 2_000;
@@ -93,7 +94,8 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
 
   await removeFailed(observed, planned.exempted, context);
   await encryptFailedLog(observed, context);
-  await keepHistory(observed, policy, planned, context);
+  await answerRequests(observed, planned, context);
+  await keepHistory(observed, policy, planned.progress, context);
   if (!isObserving && context.isLabelled(policy.metadata.namespace))
     await writeStableCopies(observed, planned.progress, context);
   await emitLeftOut(observed.policy, observed.selected, context);

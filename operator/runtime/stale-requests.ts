@@ -1,34 +1,54 @@
 /**
- * The watch may show a request as open after it was answered: an earlier leader wrote the answer, or
- * the response to our own write was lost. A request that was refused must not start a rollout later.
+ * The watch may show a request as open after it was answered. Handling it again could start a
+ * rollout that was refused, or pause one that was resumed.
  */
 
-import type { Reload } from '../../crds/reload.ts';
-import { findByName, reloadsAt } from '../../lib/kube/client.ts';
-import { isAnswered, requestName } from '../observe/actions-and-requests.ts';
+import { isDeepStrictEqual } from 'node:util';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { ReloadRequest } from '../../crds/reload-request.ts';
+import { findByName, pathIn, POLICIES, requestsAt } from '../../lib/kube/client.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { isOpen, readActions, requestName } from '../observe/actions-and-requests.ts';
 import type { Observed } from '../observe/observe.ts';
-import { plan } from '../plan/plan.ts';
 import type { Context } from './context.ts';
 
-/**
- * Reads a request from the API server before the planner accepts it. If the watch is behind, all
- * requests wait for its next event. A refusal needs no read: its write tests the resourceVersion.
- */
+/** Checks the observed requests against the API server. If a watch is behind, they wait for its next event. */
 export async function withoutStaleRequests(
   observed: Observed,
-  { kube, reloads }: Pick<Context, 'kube' | 'reloads'>,
+  { kube }: Pick<Context, 'kube'>,
 ): Promise<Observed> {
+  if (observed.requests.length === 0) return observed;
   const { situation, policy } = observed;
-  if (situation.requests.length === 0) return observed;
-  const { answer } = plan(situation);
-  const isNewlyAccepted = answer?.refused === null && answer.reload !== situation.progress?.request;
-  if (!isNewlyAccepted) return observed;
+  const [isCurrent, ...areOpen] = await Promise.all([
+    isPolicyCurrent(policy, kube),
+    ...observed.requests.map((request) => isStillOpen(request, kube)),
+  ]);
+  const requests = isCurrent ? observed.requests.filter((_, i) => areOpen[i]) : [];
+  const names = requests.map(requestName);
+  return {
+    ...observed,
+    requests,
+    situation: {
+      ...situation,
+      actions: readActions(requests, situation.progress),
+      requests: situation.requests.filter(({ reload }) => names.includes(reload)),
+    },
+  };
+}
 
-  const { namespace } = policy.metadata;
-  const isTheRequest = (reload: Reload) => requestName(reload) === answer.reload;
-  const watched = reloads.list(namespace).find(isTheRequest);
-  const live =
-    watched && (await findByName<Reload>(kube, reloadsAt(namespace), watched.metadata.name));
-  const isOpen = live !== undefined && isTheRequest(live) && !isAnswered(live, live.status ?? {});
-  return isOpen ? observed : { ...observed, situation: { ...situation, requests: [] } };
+async function isStillOpen({ metadata }: ReloadRequest, kube: Context['kube']): Promise<boolean> {
+  const live = await findByName<ReloadRequest>(kube, requestsAt(metadata.namespace), metadata.name);
+  return live?.metadata.uid === metadata.uid && isOpen(live);
+}
+
+/** Some answers need no write to the policy, so no conflict would reveal that they are based on an old status. */
+async function isPolicyCurrent(policy: ReloadPolicy, kube: Context['kube']): Promise<boolean> {
+  const { namespace, name } = policy.metadata;
+  const live = await findByName<ReloadPolicy>(kube, pathIn(POLICIES, namespace), name);
+  return live !== undefined && isDeepStrictEqual(handledRequests(live), handledRequests(policy));
+}
+
+function handledRequests({ status }: ReloadPolicy) {
+  const { heard, request } = rememberedIn(status);
+  return { rollout: status?.rollout, request, actions: heard.map(({ id }) => id) };
 }

@@ -46,11 +46,28 @@ export async function action(
   object: Thing,
   parameters: Parameters = {},
 ): Promise<object> {
-  const script = actionsOf(object).definitions.find((it) => it.name === name)?.['action.lua'];
-  if (script === undefined) throw new Error(`there is no action ${name}`);
+  const script = scriptOf(name, object);
   const [answer] = await ask({ object, script, parameters, isAction: true });
   if (answer?.patch === undefined) throw new Error(answer?.error);
   return answer.patch;
+}
+
+/** The object that Argo CD creates for that action. Throws with what the action says. */
+export async function createdBy(
+  name: string,
+  object: Thing,
+  parameters: Parameters = {},
+): Promise<object> {
+  const [answer] = await ask({ object, script: scriptOf(name, object), parameters });
+  const [change] = (answer?.value ?? []) as readonly { operation: string; resource: object }[];
+  if (change?.operation !== 'create') throw new Error(answer?.error);
+  return change.resource;
+}
+
+function scriptOf(name: string, object: Thing): string {
+  const script = actionsOf(object).definitions.find((it) => it.name === name)?.['action.lua'];
+  if (script === undefined) throw new Error(`there is no action ${name}`);
+  return script;
 }
 
 type Actions = {

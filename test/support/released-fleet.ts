@@ -8,6 +8,7 @@ import { kubectl, onCluster } from './kubectl.ts';
 import { keepLogs } from './said.ts';
 import { ask } from './starting-fleet.ts';
 import { until } from './until.ts';
+import { createRequest } from './requests.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;
 type Values = Readonly<Record<string, string | number | boolean>>;
@@ -142,14 +143,7 @@ export async function createReleasedFleet(
       ),
     approve: async () => {
       await fleet.awaitsApproval();
-      await run(
-        'patch',
-        'reload',
-        `web-${status().rollout}`,
-        '--type=merge',
-        '-p',
-        '{"spec":{"approve":{"wave":2}}}',
-      );
+      await createRequest({ namespace }, { action: 'Approve', rollout: status().rollout, wave: 2 });
     },
     isRefused: async (...said) => {
       await fleet.until(

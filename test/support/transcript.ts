@@ -70,7 +70,7 @@ function masking(namespace: string): (text: string) => string {
       .replaceAll(/\b[0-9a-f]{16}\b/g, masked('revision'))
       // All pods share one mask, because the choice of the canary is random.
       .replaceAll(/\bweb-[0-9a-z]{6,10}-[0-9a-z]{5}\b/g, '<pod>')
-      .replaceAll(/\bweb-undo-[0-9a-z]{5}\b/g, masked('request'))
+      .replaceAll(/\bweb-(?:undo|retry)-[0-9a-z]{5}\b/g, masked('request'))
       .replaceAll(/\b(master|workers?) [0-9]+(, [0-9]+)*/g, '$1 <pid>')
       .replaceAll(/\b[0-9]+[smh]\b/g, '<time>')
       // Each new default changes the size of a policy.

@@ -9,7 +9,14 @@ import { SYSTEM } from './operator.ts';
 export type Writes = Readonly<Record<string, number | string>>;
 
 /** Kinds that nobody but users and us writes to: every request is counted, also one that changes nothing. */
-const OURS = ['reloadpolicies', 'reloads', 'configmaps', 'secrets', 'tokenreviews'];
+const OURS = [
+  'reloadpolicies',
+  'reloads',
+  'reloadrequests',
+  'configmaps',
+  'secrets',
+  'tokenreviews',
+];
 /** Kinds that others write to as well: their objects' versions in the namespaces of the fleet and of the operator. */
 const SHARED = [
   'events',

@@ -208,7 +208,7 @@ spec:
                           - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('24h')
                             message: bake must be a duration such as 30s or 1h30m, from 0s to 24h
                       approval:
-                        description: If Required, the wave does not start until it is approved through spec.approve on the Reload. This also works for the first wave.
+                        description: If Required, the wave does not start until it is approved by a ReloadRequest. This also works for the first wave.
                         type: string
                         enum:
                           - Required

@@ -1256,7 +1256,7 @@ spec:
                           - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('24h')
                             message: bake must be a duration such as 30s or 1h30m, from 0s to 24h
                       approval:
-                        description: If Required, the wave does not start until it is approved through spec.approve on the Reload. This also works for the first wave.
+                        description: If Required, the wave does not start until it is approved by a ReloadRequest. This also works for the first wave.
                         type: string
                         enum:
                           - Required
@@ -2459,7 +2459,7 @@ spec:
                         type: string
                         maxLength: 180
                       rollout:
-                        description: The rollout in which the revision failed. To lift the quarantine, set spec.retry on that rollout's Reload.
+                        description: The rollout in which the revision failed. To lift the quarantine, create a ReloadRequest that retries this rollout.
                         type: integer
                         format: int32
                         minimum: 1

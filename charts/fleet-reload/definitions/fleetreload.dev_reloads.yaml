@@ -43,7 +43,7 @@ spec:
         - jsonPath: .status.outcome
       schema:
         openAPIV3Schema:
-          description: A Reload records one rollout of a policy and accepts actions for that rollout. The operator creates it with the name <policy>-<n>. You can also create a Reload, using generateName, to request that a revision be rolled out or retried.
+          description: A Reload records one rollout of a policy. Only the operator can create it, with the name <policy>-<n>. To control a rollout, create a ReloadRequest.
           type: object
           required:
             - spec
@@ -59,11 +59,12 @@ spec:
                   type: string
                   maxLength: 253
             spec:
-              description: What was rolled out, and why. Only the actions can be changed.
+              description: What was rolled out, and why. Cannot be updated.
               type: object
               required:
                 - policy
                 - revision
+                - rollout
                 - reason
               properties:
                 policy:
@@ -75,14 +76,14 @@ spec:
                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                       message: "policy must be an object's name: lower case letters, digits, - and ."
                 revision:
-                  description: The revision that was rolled out or, in a request, the revision to roll out.
+                  description: The revision that was rolled out.
                   type: string
                   maxLength: 16
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
                       message: "revision must be a revision's name: 16 hex digits"
                 rollout:
-                  description: The number of the rollout that this Reload records, as in <policy>-<rollout>. Set by the operator. Must be omitted in a request.
+                  description: The number of the rollout that this Reload records, as in <policy>-<rollout>.
                   type: integer
                   format: int32
                   minimum: 1
@@ -123,7 +124,7 @@ spec:
                             message: digest must be 16 hex digits
                   x-kubernetes-list-type: atomic
                 sources:
-                  description: The sources of the revision. Must be omitted in a request.
+                  description: The sources of the revision.
                   type: array
                   maxItems: 64
                   items:
@@ -163,126 +164,110 @@ spec:
                   description: Why the rollout was started, such as "the sources changed".
                   type: string
                   maxLength: 512
-                by:
-                  description: Your username. Any other name is rejected. If omitted, the field manager of the request is recorded.
-                  type: string
-                  minLength: 1
-                  maxLength: 253
-                abort:
-                  description: Aborts the rollout. Updated pods return to the stable revision, and the edit is quarantined.
-                  type: object
-                  properties:
-                    by:
-                      description: Your username. Any other name is rejected. If omitted, the field manager of the request is recorded.
-                      type: string
-                      minLength: 1
-                      maxLength: 253
-                    reason:
-                      description: A free-form explanation of the action.
-                      type: string
-                      maxLength: 180
-                pause:
-                  description: Pauses the rollout, so that no new waves start and no more pods receive the edit. Remove this field to resume.
-                  type: object
-                  properties:
-                    by:
-                      description: Your username. Any other name is rejected. If omitted, the field manager of the request is recorded.
-                      type: string
-                      minLength: 1
-                      maxLength: 253
-                    reason:
-                      description: A free-form explanation of the action.
-                      type: string
-                      maxLength: 180
-                promote:
-                  description: Starts waves without waiting for bakes, gates or approvals.
-                  type: object
-                  properties:
-                    wave:
-                      description: The last wave to promote, starting from 1. Defaults to all waves.
-                      type: integer
-                      format: int32
-                      minimum: 1
-                      maximum: 16
-                    by:
-                      description: Your username. Any other name is rejected. If omitted, the field manager of the request is recorded.
-                      type: string
-                      minLength: 1
-                      maxLength: 253
-                    reason:
-                      description: A free-form explanation of the action.
-                      type: string
-                      maxLength: 180
-                approve:
-                  description: Approves a wave that requires approval.
-                  type: object
-                  required:
-                    - wave
-                  properties:
-                    wave:
-                      description: The wave to approve, starting from 1.
-                      type: integer
-                      format: int32
-                      minimum: 1
-                      maximum: 16
-                    by:
-                      description: Your username. Any other name is rejected. If omitted, the field manager of the request is recorded.
-                      type: string
-                      minLength: 1
-                      maxLength: 253
-                    reason:
-                      description: A free-form explanation of the action.
-                      type: string
-                      maxLength: 180
-                retry:
-                  description: Lifts the quarantine of the revision that failed in this rollout. If the sources still have that content, it is rolled out again.
-                  type: object
-                  required:
-                    - reason
-                  properties:
-                    by:
-                      description: Your username. Any other name is rejected. If omitted, the field manager of the request is recorded.
-                      type: string
-                      minLength: 1
-                      maxLength: 253
-                    reason:
-                      description: A free-form explanation of why the edit should now succeed.
-                      type: string
-                      minLength: 1
-                      maxLength: 180
                 because:
                   description: Removed. Use reason instead.
                   type: string
                   x-kubernetes-validations:
                     - rule: "false"
                       message: because was removed; use reason instead
+                by:
+                  description: Removed. Use a ReloadRequest instead.
+                  type: string
+                  x-kubernetes-validations:
+                    - rule: "false"
+                      message: by was removed; use a ReloadRequest instead
+                abort:
+                  description: Removed. Use a ReloadRequest instead.
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  x-kubernetes-validations:
+                    - rule: "false"
+                      message: abort was removed; use a ReloadRequest instead
+                pause:
+                  description: Removed. Use a ReloadRequest instead.
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  x-kubernetes-validations:
+                    - rule: "false"
+                      message: pause was removed; use a ReloadRequest instead
+                promote:
+                  description: Removed. Use a ReloadRequest instead.
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  x-kubernetes-validations:
+                    - rule: "false"
+                      message: promote was removed; use a ReloadRequest instead
+                approve:
+                  description: Removed. Use a ReloadRequest instead.
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  x-kubernetes-validations:
+                    - rule: "false"
+                      message: approve was removed; use a ReloadRequest instead
+                retry:
+                  description: Removed. Use a ReloadRequest instead.
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  x-kubernetes-validations:
+                    - rule: "false"
+                      message: retry was removed; use a ReloadRequest instead
               x-kubernetes-validations:
-                - rule: "(has(self.policy) ? has(oldSelf.policy) && self.policy == oldSelf.policy : !has(oldSelf.policy))"
-                  message: "spec.policy is a record and does not change: make a new Reload"
-                - rule: "(has(self.revision) ? has(oldSelf.revision) && self.revision == oldSelf.revision : !has(oldSelf.revision))"
-                  message: "spec.revision is a record and does not change: make a new Reload"
-                - rule: "(has(self.rollout) ? has(oldSelf.rollout) && self.rollout == oldSelf.rollout : !has(oldSelf.rollout))"
-                  message: "spec.rollout is a record and does not change: make a new Reload"
-                - rule: "(has(self.from) ? has(oldSelf.from) && self.from == oldSelf.from : !has(oldSelf.from))"
-                  message: "spec.from is a record and does not change: make a new Reload"
-                - rule: "(has(self.fromSources) ? has(oldSelf.fromSources) && self.fromSources == oldSelf.fromSources : !has(oldSelf.fromSources))"
-                  message: "spec.fromSources is a record and does not change: make a new Reload"
-                - rule: "(has(self.sources) ? has(oldSelf.sources) && self.sources == oldSelf.sources : !has(oldSelf.sources))"
-                  message: "spec.sources is a record and does not change: make a new Reload"
-                - rule: "(has(self.change) ? has(oldSelf.change) && self.change == oldSelf.change : !has(oldSelf.change))"
-                  message: "spec.change is a record and does not change: make a new Reload"
-                - rule: "(has(self.changedBy) ? has(oldSelf.changedBy) && self.changedBy == oldSelf.changedBy : !has(oldSelf.changedBy))"
-                  message: "spec.changedBy is a record and does not change: make a new Reload"
-                - rule: "(has(self.reason) ? has(oldSelf.reason) && self.reason == oldSelf.reason : !has(oldSelf.reason))"
-                  message: "spec.reason is a record and does not change: make a new Reload"
-                - rule: "(has(self.by) ? has(oldSelf.by) && self.by == oldSelf.by : !has(oldSelf.by))"
-                  message: "spec.by is a record and does not change: make a new Reload"
-                - rule: has(self.rollout) || (!has(self.abort) && !has(self.pause) && !has(self.promote) && !has(self.approve) && !has(self.retry))
-                  message: abort, pause, promote, approve and retry are said to the Reload of a rollout, <policy>-<n>, and not to a request
+                - rule: self == oldSelf
+                  message: spec is immutable
             status:
               description: The progress and result of the rollout.
               type: object
               properties:
+                conditions:
+                  description: Standard conditions, for use with kubectl wait. Absent until the rollout has finished.
+                  type: array
+                  maxItems: 8
+                  items:
+                    type: object
+                    required:
+                      - type
+                      - status
+                      - lastTransitionTime
+                      - reason
+                      - message
+                    properties:
+                      type:
+                        description: "The condition type. Complete: the rollout has finished, including any rollback. Succeeded: its revision became stable. The reason is the outcome."
+                        type: string
+                        enum:
+                          - Complete
+                          - Succeeded
+                      status:
+                        description: Whether the condition is met.
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                      observedGeneration:
+                        description: The generation of the spec that this condition describes.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                      lastTransitionTime:
+                        description: When the status last changed.
+                        type: string
+                        format: date-time
+                      reason:
+                        description: A machine-readable reason for the status.
+                        type: string
+                        minLength: 1
+                        maxLength: 64
+                        x-kubernetes-validations:
+                          - rule: self.matches("^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$")
+                            message: reason must be one word
+                      message:
+                        description: A human-readable explanation of the status.
+                        type: string
+                        maxLength: 512
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
                 outcome:
                   description: How the rollout ended. Absent while it is in progress or rolling back.
                   type: string
@@ -521,30 +506,6 @@ spec:
                         type: string
                         maxLength: 253
                   x-kubernetes-list-type: atomic
-                answer:
-                  description: The result of a request, or of retry.
-                  type: object
-                  required:
-                    - time
-                  properties:
-                    refused:
-                      description: Why the operator refused the request. Absent if it was accepted.
-                      type: string
-                      maxLength: 512
-                    rollout:
-                      description: The rollout that the request started, recorded in the Reload <policy>-<rollout>. Absent if it did not start one.
-                      type: integer
-                      format: int32
-                      minimum: 1
-                      maximum: 999999999
-                    reason:
-                      description: The reason given in the retry request that was handled. Changing the reason creates a new request.
-                      type: string
-                      maxLength: 180
-                    time:
-                      description: When the request was handled.
-                      type: string
-                      format: date-time
                 messages:
                   description: The notification progress for each receiver in the messages Helm value. Due means that no message has been delivered yet.
                   type: object
@@ -553,12 +514,6 @@ spec:
                     type: string
                     maxLength: 16
           x-kubernetes-validations:
-            - rule: "!has(self.spec.rollout) || (self.metadata.name.startsWith(self.spec.policy + '-') && self.metadata.name.substring(self.spec.policy.size() + 1).matches('^[1-9][0-9]{0,8}$') && int(self.metadata.name.substring(self.spec.policy.size() + 1)) == self.spec.rollout)"
-              message: a Reload with spec.rollout is the operator's, and its name is <policy>-<rollout>
+            - rule: self.metadata.name.startsWith(self.spec.policy + '-') && self.metadata.name.substring(self.spec.policy.size() + 1).matches('^[1-9][0-9]{0,8}$') && int(self.metadata.name.substring(self.spec.policy.size() + 1)) == self.spec.rollout
+              message: the name must be <policy>-<rollout>
               fieldPath: .metadata.name
-            - rule: has(self.spec.rollout) || !self.metadata.name.startsWith(self.spec.policy + '-') || !self.metadata.name.substring(self.spec.policy.size() + 1).matches('^[0-9]+$')
-              message: "<policy>-<n> are the operator's names: use generateName, such as web-undo-"
-              fieldPath: .metadata.name
-            - rule: "!has(oldSelf.status) || !has(oldSelf.status.outcome) || ((has(self.spec.abort) ? has(oldSelf.spec.abort) && self.spec.abort == oldSelf.spec.abort : !has(oldSelf.spec.abort)) && (has(self.spec.pause) ? has(oldSelf.spec.pause) && self.spec.pause == oldSelf.spec.pause : !has(oldSelf.spec.pause)) && (has(self.spec.promote) ? has(oldSelf.spec.promote) && self.spec.promote == oldSelf.spec.promote : !has(oldSelf.spec.promote)) && (has(self.spec.approve) ? has(oldSelf.spec.approve) && self.spec.approve == oldSelf.spec.approve : !has(oldSelf.spec.approve)))"
-              message: "the rollout has ended: of it only retry can still be said"
-              fieldPath: .spec

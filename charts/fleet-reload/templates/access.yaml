@@ -12,12 +12,16 @@
     resources: [reloadpolicies/status]
     verbs: [patch]
   - apiGroups: [fleetreload.dev]
-    resources: [reloads/status]
+    resources: [reloads/status, reloadrequests/status]
     verbs: [patch]
   # Record each rollout in a Reload, and delete records beyond revisionHistoryLimit.
   - apiGroups: [fleetreload.dev]
     resources: [reloads]
     verbs: [list, watch, create, delete]
+  # Handle users' requests, and delete old ones. The operator cannot create or change a request.
+  - apiGroups: [fleetreload.dev]
+    resources: [reloadrequests]
+    verbs: [list, watch, delete]
   # Watch the pods that policies select.
   - apiGroups: [""]
     resources: [pods]

@@ -265,7 +265,7 @@ spec:
       message: the operator replaces no pods in kube-system and in its own namespace
 {{- include "fleet-reload.bound" (list . "system-pods") }}
 ---
-# Reloads: the operator can create rollout records, but not requests.
+# Reloads and ReloadRequests: the operator can only delete those that are finished.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -277,13 +277,13 @@ spec:
     resourceRules:
       - apiGroups: [fleetreload.dev]
         apiVersions: ["*"]
-        operations: [CREATE, DELETE]
-        resources: [reloads]
+        operations: [DELETE]
+        resources: [reloads, reloadrequests]
   validations:
-    - expression: request.operation != 'CREATE' || has(object.spec.rollout)
-      message: the operator makes only Reloads that are the record of a rollout, and no request in a person's name
-    - expression: request.operation != 'DELETE' || oldObject.?status.?outcome.hasValue()
+    - expression: request.kind.kind != 'Reload' || dyn(oldObject).?status.?outcome.hasValue()
       message: the operator deletes only Reloads that have ended
+    - expression: request.kind.kind != 'ReloadRequest' || oldObject.?status.?conditions.hasValue()
+      message: the operator can only delete ReloadRequests that have been answered
 {{- include "fleet-reload.bound" (list . "reloads") }}
 ---
 # Policies: the operator writes only those that it generates for a protected namespace. These cannot run Jobs, mount credentials or send requests outside a pod.

@@ -11,7 +11,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [fleetreload.dev]
-    resources: [reloadpolicies, reloads]
+    resources: [reloadpolicies, reloads, reloadrequests]
     verbs: [get, list, watch]
   {{- if .Values.podLogs }}
   # Requests the key of an encrypted log: see log-keys.yaml, which denies every change.
@@ -32,11 +32,15 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [fleetreload.dev]
-    resources: [reloadpolicies, reloads]
+    resources: [reloadpolicies, reloads, reloadrequests]
     verbs: [get, list, watch]
   - apiGroups: [fleetreload.dev]
+    resources: [reloadrequests]
+    verbs: [create]
+  # verbs.yaml checks these verbs when a user creates a request to approve or promote.
+  - apiGroups: [fleetreload.dev]
     resources: [reloads]
-    verbs: [create, patch, update, approve, promote]
+    verbs: [approve, promote]
 ---
 # A policy author can signal apps and send the namespace's Secrets to selected pods. The edit role already allows both,
 # through exec and read access to Secrets.
@@ -50,6 +54,9 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [fleetreload.dev]
-    resources: [reloadpolicies, reloads]
+    resources: [reloadpolicies, reloadrequests]
     verbs: [get, list, watch, create, patch, update, delete, deletecollection]
+  - apiGroups: [fleetreload.dev]
+    resources: [reloads]
+    verbs: [get, list, watch, delete, deletecollection]
 {{- end }}

@@ -1,5 +1,6 @@
 import { PassThrough, Readable } from 'node:stream';
 import type { CallOptions, Kube } from '../../../lib/kube/client.ts';
+import { anAnswer } from '../../testing/objects.ts';
 
 type Objects = {
   readonly reloadpolicies: readonly object[];
@@ -30,7 +31,8 @@ export function apiWith(
   const pluralOf = (path: string) => path.split('/').at(-1) as keyof Objects;
   const kube: Partial<Kube> = {
     server: 'https://shop.example:6443',
-    get: async <T>(path: string) => (found[path] ?? null) as T | null,
+    get: async <T>(path: string) =>
+      (path.includes('/reloadrequests/') ? anAnswer() : (found[path] ?? null)) as T | null,
     watch: async (path: string, { signal }: CallOptions & { readonly signal: AbortSignal }) => {
       if (path.endsWith('/log'))
         return Readable.from([Buffer.from(logs(path.split('/').at(-2) ?? ''))]);
@@ -48,7 +50,12 @@ export function apiWith(
       );
       return stream;
     },
-    create: async <T>() => ({ status: { allowed: true, userInfo: { username: 'alice' } } }) as T,
+    create: async <T>(path: string, body: object) => {
+      if (!path.endsWith('/reloadrequests'))
+        return { status: { allowed: true, userInfo: { username: 'alice' } } } as T;
+      writes.push([path, body]);
+      return { metadata: { name: 'web-request' } } as T;
+    },
     patch: async <T>(path: string, body: object) => {
       writes.push([path, body]);
       return {} as T;

@@ -1,5 +1,5 @@
 /**
- * Applies the actions that people write on a rollout's Reload: abort, pause, promote and approve.
+ * Applies the actions that people request for a rollout: abort, pause, promote and approve.
  * `rollout.heard` records the actions that were read.
  */
 
@@ -42,6 +42,7 @@ function isAlreadyRecorded(
 ): boolean {
   return (
     last !== undefined &&
+    last.id === given.id &&
     isRecordedAs(last.by, given.by) &&
     isRecordedAs(last.reason, given.reason) &&
     last.wave === (given.wave ?? null)
@@ -72,11 +73,11 @@ function applyAction(
   given: NonNullable<Actions[typeof verb]>,
 ): State {
   const { state, rollout, now, answers } = view;
-  const { by, reason } = given;
+  const { by, reason, id } = given;
   const wave = 'wave' in given ? given.wave : null;
   const refused = whyRefused(view, verb, wave);
   const others = rollout.heard.filter((it) => it.verb !== verb);
-  const heard = [...others, { verb, by, reason, wave, at: now, refused }];
+  const heard = [...others, { verb, by, reason, wave, at: now, refused, ...(id && { id }) }];
   const acknowledged = { ...state, rollout: { ...rollout, heard } };
   if (refused !== null || !hasCandidate(view)) return acknowledged;
   switch (verb) {

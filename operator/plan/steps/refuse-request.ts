@@ -41,8 +41,7 @@ function whyNoUndo(view: View, { revision, missing }: RevisionRequest): string |
   if (revision === candidate) return `${revision} is already rolling out`;
   const failed = quarantined.find((entry) => entry.revision === revision);
   if (failed !== undefined) {
-    const advice =
-      failed.rollout === NO_ROLLOUT ? '' : `. Retry it on the Reload of rollout ${failed.rollout}`;
+    const advice = failed.rollout === NO_ROLLOUT ? '' : `. Retry rollout ${failed.rollout} instead`;
     return `${revision} is in quarantine: ${failed.message}${advice}`;
   }
   // Nothing holds the way back to what was stable.

@@ -1,5 +1,5 @@
 /**
- * Handles people's requests for a revision, which they write on a Reload: retry one that is in
+ * Handles people's requests for a revision: retry one that is in
  * quarantine, or undo, which goes to an earlier one.
  */
 
@@ -89,8 +89,7 @@ function undoTo(view: View, { revision, by, reason }: RevisionRequest): State {
     if (hasNotBegun) state = addToQuarantine(view, state, inServingSpecs(view, undone), failure);
     return isChangingTarget(view) ? failCandidate(view, state, failure) : state;
   }
-  // The candidate is undone, too. Its entry names its own rollout, on whose Reload a retry is
-  // written.
+  // The candidate is undone, too. Its entry names its own rollout, which a retry refers to.
   if (isChangingTarget(view)) state = addToQuarantine(view, state, view.rollout.candidate, failure);
   return startRollout(view, rememberTakenBack(state, stable, revision), {
     revision,

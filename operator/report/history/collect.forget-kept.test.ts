@@ -4,7 +4,8 @@ import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { SEES_ALL } from '../../observe/rights.ts';
 import { forgetKept } from './collect.ts';
-import { aPolicy, aReload, madeOf } from './testing/a-shop.ts';
+import { aPolicy, aReload, madeOf, aRequest } from './testing/a-shop.ts';
+import type { ReloadRequest } from '../../../crds/reload-request.ts';
 
 const digest = '1'.repeat(16);
 const KEPT = `web-${digest}`;
@@ -17,13 +18,21 @@ type Given = {
   /** What was kept for other policies: names of ConfigMaps, by their labels. */
   readonly others?: Readonly<Record<string, Readonly<Record<string, string>>>>;
   readonly reloads?: readonly Reload[];
+  readonly requests?: readonly ReloadRequest[];
   readonly policies?: readonly ReloadPolicy[];
 };
 
 /**
  * Cleans up a policy with one revision. Returns the deleted objects and the number of pod lists.
  */
-async function cleanUp({ pods = [], seen = [], others = {}, reloads = [], policies = [] }: Given) {
+async function cleanUp({
+  pods = [],
+  seen = [],
+  others = {},
+  reloads = [],
+  requests = [],
+  policies = [],
+}: Given) {
   const removed: string[] = [];
   let lists = 0;
   const kept: typeof others = { [KEPT]: {}, ...others };
@@ -47,6 +56,8 @@ async function cleanUp({ pods = [], seen = [], others = {}, reloads = [], polici
     sees: SEES_ALL,
     policies: { list: () => policies.map((policy) => ({ kind: 'policy', policy })) },
     reloads: { list: () => reloads },
+    requests: { list: () => requests },
+    now: () => 0,
     pods: { list: () => seen },
     revisions: {
       isKept: (_: string, { metadata }: { metadata: { labels: object } }) =>
@@ -111,4 +122,9 @@ test('a copy that pods of a deleted policy still use is kept, and does not block
   ];
   const { isDone, removed } = await cleanUp({ others, pods });
   assert.deepEqual([isDone, removed], [true, [KEPT, 'api-2222222222222222']]);
+});
+
+test('a policy that leaves deletes its own requests', async () => {
+  const requests = [aRequest('ours', 'Pause'), aRequest('theirs', 'Pause', { policy: 'api' })];
+  assert.deepEqual((await cleanUp({ requests, policies: [api] })).removed, [KEPT, 'ours']);
 });

@@ -281,26 +281,16 @@ async function remainingReloads(
 }
 
 test('the oldest finished Reloads over the limit are deleted, and an unfinished one is kept', async () => {
-  const open = aReload('web-undo-y', {}, {}, createdOn(1));
+  const open = aReload('web-5', {}, {}, createdOn(1));
   assert.deepEqual(await remainingReloads([...records('Succeeded', 1, 4), open], 2), [
     'web-3',
     'web-4',
-    'web-undo-y',
+    'web-5',
   ]);
 });
 
 test('Reloads created in the same second are deleted in numeric order', async () =>
   assert.deepEqual(await remainingReloads([ended('web-9', 1), ended('web-10', 1)], 1), ['web-10']));
-
-test('repeatedly refused requests do not displace rollout records', async () => {
-  const requests = [5, 6, 7].map((day) => ended(`web-undo-${day}x`, day, 'Aborted'));
-  assert.deepEqual(await remainingReloads([...records('Succeeded', 1, 2), ...requests], 2), [
-    'web-1',
-    'web-2',
-    'web-undo-6x',
-    'web-undo-7x',
-  ]);
-});
 
 test('superseded and rolled-back rollouts do not displace successful ones', async () => {
   const good = records('Succeeded', 1, 2);
@@ -335,7 +325,7 @@ test('a record is kept while its revision is in quarantine, because a retry need
     reason: 'PodRefused',
     message: 'web-1 refused it',
   };
-  const all = [...records('RolledBack', 1, 3), ended('web-undo-x', 1)];
+  const all = records('RolledBack', 1, 3);
   const quarantined = [failed, { ...failed, rollout: 1 }, { ...failed, rollout: 3 }];
   assert.deepEqual(await remainingReloads(all, 0, { quarantined }), ['web-1', 'web-3']);
 });

@@ -5,7 +5,7 @@
 
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { isRefused } from '../../../lib/kube/errors.ts';
-import { listInPages, pathIn, reloadsAt, PODS } from '../../../lib/kube/client.ts';
+import { listInPages, pathIn, reloadsAt, PODS, requestsAt } from '../../../lib/kube/client.ts';
 import { watchedNamespaces } from '../../observe/rights.ts';
 import type { SourceFile, SourceKind } from '../../../lib/sources/content.ts';
 import { kinds, type SourceData, sourcePath } from '../../../lib/sources/source-kinds.ts';
@@ -23,7 +23,7 @@ import { referencesIn } from '../../../lib/kube/pod-spec.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Observed } from '../../observe/observe.ts';
-import { byAge, reloadsOf, rolloutOf } from '../../../lib/policy/policy-reloads.ts';
+import { byAge, reloadsOf } from '../../../lib/policy/policy-reloads.ts';
 import { isGeneratedName } from '../../../lib/policy/protection.ts';
 import { sourcesOfPolicy } from '../../../crds/source.ts';
 import { isLeaving } from '../../../lib/inject/claim.ts';
@@ -31,6 +31,9 @@ import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
 import type { RawPod } from '../../../lib/kube/pods.ts';
+import type { ReloadRequest } from '../../../crds/reload-request.ts';
+import { isOpen } from '../../observe/actions-and-requests.ts';
+import { writeAnswer } from './answer-requests.ts';
 
 const INTERVAL_MS = 600_000;
 /** Policies that are deleted within this time share one collection. */
@@ -274,9 +277,9 @@ export async function mountedIn(
 }
 
 /**
- * Deletes the oldest ended Reloads beyond `revisionHistoryLimit`. The limit applies to each outcome, to requests, and to rollouts
- * that keep the revision, separately. So many renewals or refused requests cannot push out the revisions that a person may want to go back to.
- * A Reload stays while a pod runs its revision. It also stays while the revision is quarantined, because a retry is requested on it.
+ * Deletes the oldest ended Reloads beyond `revisionHistoryLimit`. The limit applies to each outcome, and to rollouts
+ * that keep the revision, separately. So many renewals cannot push out the revisions that a person may want to go back to.
+ * A Reload stays while a pod runs its revision. It also stays while the revision is quarantined, because it explains the failure.
  */
 export async function collectReloads(
   observed: Observed,
@@ -288,13 +291,12 @@ export async function collectReloads(
   const ended = reloadsOf(policy, context.reloads.list(namespace)).filter(
     ({ status }) => status?.outcome !== undefined,
   );
-  const byOutcome = Map.groupBy(ended, (reload) =>
-    rolloutOf(reload) === null
-      ? 'request'
-      : `${reload.status?.outcome} ${reload.spec.revision === reload.spec.from}`,
+  const byOutcome = Map.groupBy(
+    ended,
+    (reload) => `${reload.status?.outcome} ${reload.spec.revision === reload.spec.from}`,
   );
   const isQuarantined = (reload: Reload) =>
-    policy.status?.quarantined?.some(({ rollout }) => rollout === rolloutOf(reload)) === true;
+    policy.status?.quarantined?.some(({ rollout }) => rollout === reload.spec.rollout) === true;
   const overLimit = [...byOutcome.values()]
     .flatMap((reloads) => reloads.toSorted((a, b) => byAge(b, a)).slice(revisionHistoryLimit))
     .filter((reload) => reload.metadata.deletionTimestamp === undefined && !isQuarantined(reload));
@@ -315,7 +317,16 @@ export async function collectReloads(
 
 type CleanupContext = Pick<
   ReportContext,
-  'kube' | 'sees' | 'policies' | 'reloads' | 'pods' | 'revisions' | 'lead' | 'log'
+  | 'kube'
+  | 'sees'
+  | 'policies'
+  | 'reloads'
+  | 'requests'
+  | 'pods'
+  | 'revisions'
+  | 'lead'
+  | 'log'
+  | 'now'
 >;
 
 /**
@@ -365,19 +376,31 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
   }
   if (!areOwnObjectsGone) return false;
   await deleteReloads();
+  await deleteRequests();
   context.log.info(
     { namespace, policy: name },
     'the policy has left: what was kept for it is deleted',
   );
   return true;
 
-  /** The last policy also deletes the Reloads of policies that no longer exist. */
+  /** The last policy also cleans up after policies that no longer exist. */
+  function isObsolete({ spec }: Reload | ReloadRequest): boolean {
+    if (spec.policy === name) return true;
+    return (
+      isLastPolicy && !policiesIn(entries).some(({ metadata }) => metadata.name === spec.policy)
+    );
+  }
+
+  async function deleteRequests(): Promise<void> {
+    for (const request of context.requests.list(namespace).filter(isObsolete)) {
+      // The operator may delete only requests that have been answered.
+      if (isOpen(request)) await writeAnswer(request, { refused: 'the policy has left' }, context);
+      await context.kube.remove(requestsAt(namespace, request.metadata.name));
+    }
+  }
+
   async function deleteReloads(): Promise<void> {
-    const isStaying = (other: string) =>
-      policiesIn(entries).some(({ metadata }) => metadata.name === other);
-    for (const { metadata, spec, status } of context.reloads.list(namespace)) {
-      const isLeftBehind = () => isLastPolicy && !isStaying(spec.policy);
-      if (spec.policy !== name && !isLeftBehind()) continue;
+    for (const { metadata, status } of context.reloads.list(namespace).filter(isObsolete)) {
       // The operator may delete only Reloads that have ended. A policy can leave in the middle of a rollout.
       if (status?.outcome === undefined)
         await context.kube.patch(

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Acknowledged, Plan, Progress } from '../../../lib/model/situation.ts';
+import type { Acknowledged, Progress } from '../../../lib/model/situation.ts';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import { aPolicy, aReload, aShop, madeOf, NOW } from './testing/a-shop.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
@@ -195,7 +195,7 @@ test('changedBy is recorded only if the rollout goes to the current revision of 
   }
 });
 
-test('a record deleted during its rollout is recreated with its accepted actions, so a pause stays', async () => {
+test('a record deleted during its rollout is recreated with its actions', async () => {
   const shop = aShop();
   const withActions = {
     ...rolling,
@@ -206,10 +206,15 @@ test('a record deleted during its rollout is recreated with its accepted actions
     ],
   };
   await shop.pass(policy, withActions, { progress: withActions });
-  const spec = shop.reloads.get('web-3')?.spec;
-  assert.deepEqual(spec?.pause, { by: 'alice', reason: 'lunch' });
-  assert.deepEqual(spec?.approve, { by: 'alice', wave: 2 });
-  assert.equal(spec?.promote, undefined);
+  await shop.pass(policy, withActions, { progress: withActions });
+  assert.deepEqual(
+    shop.reloads.get('web-3')?.status?.actions?.map(({ action, refused }) => [action, refused]),
+    [
+      ['pause', undefined],
+      ['approve', undefined],
+      ['promote', 'no'],
+    ],
+  );
 });
 
 test('a deleted record is recreated during a rollback, but not after the rollout has ended', async () => {
@@ -313,117 +318,42 @@ test('a record with a higher rollout number belongs to an earlier policy and is 
   assert.deepEqual(shop.writes, ['create web-3']);
 });
 
-test('a request that is refused is answered and closed in one write, once', async () => {
-  const shop = aShop([aReload('web-undo-x')]);
-  const answer = { reload: UNDO, refused: 'r9 is not kept' };
-  await shop.pass(policy, idle, { progress: idle, answer });
-  await shop.pass(policy, idle, { progress: idle });
-  assert.deepEqual(shop.writes, ['patch web-undo-x']);
-  const { answer: recorded, outcome, message } = shop.reloads.get('web-undo-x')?.status ?? {};
-  assert.deepEqual(
-    [recorded?.refused, outcome, message],
-    ['r9 is not kept', 'Aborted', 'refused: r9 is not kept'],
-  );
+test('the conditions of a finished record say whether it succeeded', async () => {
+  for (const [outcome, succeeded] of [
+    ['Succeeded', 'True'],
+    ['RolledBack', 'False'],
+  ] as const) {
+    const shop = aShop([aReload('web-3')]);
+    await shop.pass(policy, rolling, { progress: { ...done, outcome } });
+    assert.deepEqual(
+      shop.reloads.get('web-3')?.status?.conditions?.map((it) => [it.type, it.status, it.reason]),
+      [
+        ['Complete', 'True', outcome],
+        ['Succeeded', succeeded, outcome],
+      ],
+    );
+  }
 });
 
-test('an accepted request gets the outcome of its rollout', async () => {
-  const shop = aShop([aReload('web-undo-x')]);
-  const requested = { ...rolling, request: UNDO };
-  await shop.pass(policy, idle, { progress: requested, answer: { reload: UNDO, refused: null } });
-  assert.deepEqual(shop.reloads.get('web-undo-x')?.status, {
-    answer: { time: '2026-02-01T00:00:00.000Z', rollout: 3 },
-  });
-  await shop.pass(policy, requested, {
-    progress: {
-      ...done,
-      request: UNDO,
-      outcome: 'RolledBack',
-      reasons: [{ reason: 'PodRefused', revision: 'r2', text: 'web-1 refused' }],
-    },
-  });
-  assert.equal(shop.reloads.get('web-undo-x')?.status?.outcome, 'RolledBack');
-  assert.equal(shop.reloads.get('web-undo-x')?.status?.message, 'web-1 refused');
-});
-
-test('a request for the adopted revision succeeds immediately without a rollout', async () => {
-  const shop = aShop([aReload('web-undo-x')]);
-  const stays = { ...idle, rollout: 0, request: UNDO };
-  await shop.pass(
-    policy,
-    { ...idle, rollout: 0 },
-    { progress: stays, answer: { reload: UNDO, refused: null } },
-  );
-  const { answer, outcome } = shop.reloads.get('web-undo-x')?.status ?? {};
-  assert.deepEqual(answer, { time: '2026-02-01T00:00:00.000Z' });
-  assert.equal(outcome, 'Succeeded');
-});
-
-test('a retry is answered on the failed Reload, with a rollout number only if a rollout starts', async () => {
-  const failed = aReload(
-    'web-2',
-    { retry: { by: 'bob', reason: 'fixed' } },
-    { outcome: 'RolledBack' },
-  );
-  const answer = { reload: 'web-2 (uid-web-): fixed', refused: null };
-  const begun = aShop([failed]);
-  await begun.pass(policy, idle, {
-    progress: { ...rolling, request: 'web-2 (uid-web-): fixed' },
-    answer,
-  });
-  assert.deepEqual(begun.reloads.get('web-2')?.status?.answer, {
-    time: '2026-02-01T00:00:00.000Z',
-    rollout: 3,
-    reason: 'fixed',
-  });
-  const other = aShop([failed]);
-  await other.pass(policy, idle, {
-    progress: idle,
-    answer: { reload: 'web-2 (uid-web-): another reason', refused: null },
-  });
-  assert.deepEqual(other.writes, []);
-  const lifted = aShop([failed]);
-  await lifted.pass(policy, idle, {
-    progress: { ...idle, request: 'web-2 (uid-web-): fixed' },
-    answer,
-  });
-  assert.deepEqual(lifted.reloads.get('web-2')?.status?.answer, {
-    time: '2026-02-01T00:00:00.000Z',
-    reason: 'fixed',
-  });
-});
-
-/** A reconcile is recorded in status before any of its writes: the next leader sees `after`, and no answer. */
-const STORIES: readonly (readonly [string, Progress, Progress, Plan['answer']])[] = [
-  [
-    'a request supersedes a rollout',
-    { ...rolling, rollout: 2 },
-    { ...rolling, request: UNDO },
-    { reload: UNDO, refused: null },
-  ],
-  ['a requested rollout ends', { ...rolling, request: UNDO }, { ...done, request: UNDO }, null],
-  ['an action is acknowledged', rolling, { ...rolling, heard: [acknowledged('pause')] }, null],
+/** A reconcile is recorded in status before any of its writes: the next leader sees `after`. */
+const STORIES: readonly (readonly [string, Progress, Progress])[] = [
+  ['a request supersedes a rollout', { ...rolling, rollout: 2 }, { ...rolling, request: UNDO }],
+  ['a requested rollout ends', { ...rolling, request: UNDO }, { ...done, request: UNDO }],
+  ['an action is acknowledged', rolling, { ...rolling, heard: [acknowledged('pause')] }],
 ];
-for (const [what, before, after, answer] of STORIES) {
+for (const [what, before, after] of STORIES) {
   test(`the next reconcile recovers from a crash at any write when ${what}`, async () => {
-    const existing = [aReload(`web-${before.rollout}`), aReload('web-undo-x')];
+    const existing = [aReload(`web-${before.rollout}`)];
     const whole = aShop(existing);
-    await whole.pass(policy, before, { progress: after, answer });
+    await whole.pass(policy, before, { progress: after });
     const writes = whole.writes.length;
     assert.ok(writes > 0);
     await whole.pass(policy, after, { progress: after });
     for (let dieAt = 0; dieAt < writes; dieAt++) {
       const shop = aShop(existing);
-      await assert.rejects(
-        shop.pass(policy, before, { progress: after, answer }, diesAt(dieAt)),
-        /died/,
-      );
+      await assert.rejects(shop.pass(policy, before, { progress: after }, diesAt(dieAt)), /died/);
       shop.anotherLeads();
-      // The planner repeats the answer to an accepted request until that answer is written.
-      const again =
-        after.request !== null && shop.reloads.get('web-undo-x')?.status?.answer === undefined
-          ? answer
-          : null;
-      await shop.pass(policy, after, { progress: after, answer: again });
+      await shop.pass(policy, after, { progress: after });
       await shop.pass(policy, after, { progress: after });
       assert.deepEqual(
         outcomes(shop.reloads),
@@ -443,10 +373,7 @@ function diesAt(write: number): (write: number) => void {
 
 function outcomes(reloads: ReadonlyMap<string, ReturnType<typeof aReload>>) {
   return Object.fromEntries(
-    [...reloads].map(([name, { status }]) => [
-      name,
-      [status?.outcome, status?.answer?.rollout, status?.actions],
-    ]),
+    [...reloads].map(([name, { status }]) => [name, [status?.outcome, status?.actions]]),
   );
 }
 

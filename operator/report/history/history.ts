@@ -16,11 +16,11 @@ import {
   NAMESPACES,
 } from '../../../lib/kube/client.ts';
 import type { Observed } from '../../observe/observe.ts';
-import type { Acknowledged, Plan, Progress, Revision } from '../../../lib/model/situation.ts';
+import type { Progress, Revision } from '../../../lib/model/situation.ts';
 import type { ReportCache, ReportContext } from '../report-context.ts';
 import { collectReloads } from './collect.ts';
 import { buildReloadStatus, findPodsOnCandidate, type Transition } from './reload-status.ts';
-import { knownStatus, reloadsOf, rolloutOf } from '../../../lib/policy/policy-reloads.ts';
+import { knownStatus, reloadsOf } from '../../../lib/policy/policy-reloads.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { sayStart } from '../../../lib/model/words.ts';
 import { editorOfRevision } from '../../../lib/sources/read.ts';
@@ -28,13 +28,13 @@ import { nullIf } from '../../../lib/kube/errors.ts';
 import { causeOf } from '../../plan/causes.ts';
 
 /**
- * Keeps one Reload for each rollout, derived from the policy's status, and answers people's requests on Reloads.
- * A Reload that is deleted during its rollout is created again, with its actions. The next reconcile repeats a write that a crash skipped.
+ * Keeps one Reload for each rollout, derived from the policy's status.
+ * A Reload that is deleted during its rollout is created again. The next reconcile repeats a write that a crash skipped.
  */
 export async function keepHistory(
   observed: Observed,
   policy: ReloadPolicy,
-  { progress: after, answer }: Pick<Plan, 'progress' | 'answer'>,
+  after: Progress,
   context: ReportContext,
 ): Promise<void> {
   const { namespace, uid } = policy.metadata;
@@ -47,14 +47,13 @@ export async function keepHistory(
 
   const statusOf = (reload: Reload) => knownStatus(reload, context.cache.reloads);
   const statusOfRollout = (rollout: number): ReloadStatus | null => {
-    const reload = reloads.find((it) => rolloutOf(it) === rollout);
+    const reload = reloads.find((it) => it.spec.rollout === rollout);
     return reload === undefined ? null : statusOf(reload);
   };
   const transition: Transition = {
     policy,
     before,
     after,
-    answer,
     targetPods,
     now: context.now(),
     statusOfRollout,
@@ -63,11 +62,11 @@ export async function keepHistory(
     receivers: context.receiversFor(namespace),
   };
   // The oldest comes first, because the status of an ended rollout contains the digest of the previous one.
-  for (const reload of reloads.toSorted((a, b) => (rolloutOf(a) ?? 0) - (rolloutOf(b) ?? 0))) {
+  for (const reload of reloads.toSorted((a, b) => a.spec.rollout - b.spec.rollout)) {
     const currentStatus = statusOf(reload);
     // Tools apply the sources before the policy, so a rollout can begin under the name of the edit before.
     const change =
-      rolloutOf(reload) === reloadSpec?.rollout && currentStatus.outcome === undefined
+      reload.spec.rollout === reloadSpec?.rollout && currentStatus.outcome === undefined
         ? reloadSpec.change
         : undefined;
     const isRenamed =
@@ -105,14 +104,13 @@ function forgetWritten(
 function cachedFields({
   outcome,
   actions,
-  answer,
   templates,
   digest,
   undoneIn,
   change,
   awaitsApproval,
 }: ReloadStatus): ReloadStatus {
-  return { outcome, actions, answer, templates, digest, undoneIn, change, awaitsApproval };
+  return { outcome, actions, templates, digest, undoneIn, change, awaitsApproval };
 }
 
 async function createReload(
@@ -172,7 +170,6 @@ function reloadSpecOf(
     ...(change !== undefined && { change }),
     ...(changedBy !== null && { changedBy }),
     reason: cut(sayStart(after.startedBy), MESSAGE_MAX),
-    ...actionsIn(after),
   };
 }
 
@@ -187,19 +184,6 @@ function rollingRevision(before: Progress | null, after: Progress): Revision | n
     if (revision !== undefined) return revision;
   }
   return null;
-}
-
-/** The accepted actions. A new rollout has none. A Reload that is created again gets them back, so deleting it does not resume a rollout. */
-function actionsIn({
-  heard,
-}: Progress): Pick<ReloadSpec, 'abort' | 'pause' | 'promote' | 'approve'> {
-  return Object.fromEntries(
-    heard.filter(({ refused }) => refused === null).map((it) => [it.verb, toAction(it)]),
-  );
-}
-
-function toAction({ by, reason, wave }: Acknowledged) {
-  return { by, ...(reason !== null && { reason }), ...(wave !== null && { wave }) };
 }
 
 type Owned = Pick<ReloadPolicy, 'apiVersion' | 'kind' | 'metadata'>;

@@ -1,7 +1,5 @@
 /**
- * Computes the status of a Reload object. There are two kinds:
- * - A record, named `<policy>-<n>`, is the history of rollout n. When the rollout ends, the record is sealed with a digest.
- * - A request has any other name. A person creates it to ask for a rollout.
+ * Computes the status of a Reload, the record of one rollout. When the rollout ends, the record is sealed with a digest.
  * The field `actions` lists the actions of people, such as pause or abort, that the operator has acknowledged.
  */
 
@@ -12,11 +10,11 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { runsOrIsAskedFor } from '../../plan/pods/pod-revision.ts';
 import { isSince } from '../../plan/pods/state.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
-import type { TargetPod, Millis, Plan, Progress } from '../../../lib/model/situation.ts';
+import type { TargetPod, Millis, Progress } from '../../../lib/model/situation.ts';
 import { wavesOf } from '../../../lib/policy/policy-status.ts';
 import { DUE } from '../messages/message.ts';
-import { rolloutOf, sealOf } from '../../../lib/policy/policy-reloads.ts';
-import { requestName, readAttribution } from '../../observe/actions-and-requests.ts';
+import { sealOf } from '../../../lib/policy/policy-reloads.ts';
+import type { Outcome } from '../../../crds/rollout.ts';
 
 /** The pods that had the candidate when a rollout ended or began to roll back. */
 export type PodsOnCandidate = {
@@ -34,7 +32,6 @@ export type Transition = {
   readonly policy: ReloadPolicy;
   readonly before: Progress | null;
   readonly after: Progress;
-  readonly answer: Plan['answer'];
   readonly targetPods: readonly TargetPod[];
   readonly now: Millis;
   /** The status of the Reload of an earlier rollout. Null if that Reload is gone. */
@@ -53,15 +50,9 @@ export function buildReloadStatus(
   currentStatus: ReloadStatus,
   transition: Transition,
 ): ReloadStatus {
-  const rollout = rolloutOf(reload);
-  const answered = { ...currentStatus, ...answerTo(reload, transition) };
-  if (rollout === null)
-    return {
-      ...answered,
-      ...(currentStatus.outcome === undefined && endOfRequest(answered, transition)),
-    };
-  const withTemplates = { ...answered, ...releasedTemplates(reload, rollout, transition) };
-  // The record is sealed. An action that came too late is refused in the policy's status, and by an Event.
+  const { rollout } = reload.spec;
+  const withTemplates = { ...currentStatus, ...releasedTemplates(reload, rollout, transition) };
+  // The record is sealed.
   if (currentStatus.outcome !== undefined)
     return { ...withTemplates, ...undoneFields(reload, rollout, currentStatus, transition) };
   const { after } = transition;
@@ -102,51 +93,6 @@ function undoneFields(
   return isUndone && after.outcome === 'Succeeded' ? { undoneIn: after.rollout } : {};
 }
 
-/** The planner's answer to a request or a retry on this Reload. Empty if this reconcile has none. */
-function answerTo(
-  reload: Reload,
-  { before, after, answer, now }: Transition,
-): Pick<ReloadStatus, 'answer'> {
-  if (answer?.reload !== requestName(reload)) return {};
-  const { retry } = reload.spec;
-  const isRequest = rolloutOf(reload) === null;
-  const reason =
-    isRequest || retry === undefined ? null : readAttribution(reload, 'retry', retry).reason;
-  const base = { time: timeOf(now), ...(reason !== null && { reason }) };
-  if (answer.refused !== null)
-    return { answer: { ...base, refused: cut(answer.refused, MESSAGE_MAX) } };
-  // A retry that only lifts a quarantine starts no rollout. A request to stay on the adopted revision starts none either.
-  const hasStartedRollout = isRequest ? after.rollout > 0 : after.rollout > (before?.rollout ?? 0);
-  return { answer: { ...base, ...(hasStartedRollout && { rollout: after.rollout }) } };
-}
-
-/** A request ends with the rollout that it began, or at once where it was refused. */
-function endOfRequest({ answer }: ReloadStatus, transition: Transition): ReloadStatus {
-  if (answer === undefined) return {};
-  const completionTime = timeOf(transition.now);
-  if (answer.refused !== undefined)
-    return {
-      outcome: 'Aborted',
-      message: cut(`refused: ${answer.refused}`, MESSAGE_MAX),
-      completionTime,
-    };
-  const { policy, after, statusOfRollout } = transition;
-  const { rollout } = answer;
-  if (rollout === undefined)
-    return {
-      outcome: 'Succeeded',
-      message: 'the pods stay on the stable revision',
-      completionTime,
-    };
-  if (rollout === after.rollout) return outcomeFields(after, transition);
-  const outcome = statusOfRollout(rollout)?.outcome ?? 'Superseded';
-  return {
-    outcome,
-    message: `it ended as Reload ${policy.metadata.name}-${rollout} says`,
-    completionTime,
-  };
-}
-
 /** The final fields of a record, with its digest. Empty while its rollout runs. */
 function finalRecordFields(
   reload: Reload,
@@ -156,7 +102,7 @@ function finalRecordFields(
 ): ReloadStatus {
   const { spec, status } = reload;
   const { after, targetPods, receivers } = transition;
-  // The policy has not reached this number. The Reload belongs to an earlier policy of the same name, or a person created it.
+  // The policy has not reached this number. The Reload belongs to an earlier policy of the same name.
   if (rollout > after.rollout) return {};
   const ownProgress = progressOfRollout(rollout, transition);
   const isSuperseded =
@@ -184,7 +130,20 @@ function finalRecordFields(
     historyLimit: transition.policy.spec.revisionHistoryLimit,
     ...(previousDigest !== undefined && { previous: previousDigest }),
   };
-  return { ...record, digest: sealOf(reload, record), ...messages };
+  const conditions = finalConditions(end.outcome, end.message ?? '', transition.now);
+  return { ...record, conditions, digest: sealOf(reload, record), ...messages };
+}
+
+function finalConditions(
+  outcome: Outcome,
+  message: string,
+  now: Millis,
+): ReloadStatus['conditions'] {
+  const common = { reason: outcome, lastTransitionTime: timeOf(now) };
+  return [
+    { type: 'Complete', status: 'True', ...common, message: 'the rollout has finished' },
+    { type: 'Succeeded', status: outcome === 'Succeeded' ? 'True' : 'False', ...common, message },
+  ];
 }
 
 /** Null if the policy had moved on from this rollout before this reconcile. */

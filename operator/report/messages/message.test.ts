@@ -80,10 +80,6 @@ for (const [status, policy, only, expected, why] of cases)
     assert.equal(due?.message.kind ?? null, expected);
   });
 
-test('a user request causes no message', () => {
-  assert.deepEqual(dueMessages(aReload('web-undo-x'), undefined, { name: 'team' }), []);
-});
-
 test('an approval message is one line and includes the command to approve', () => {
   const reload = aReload(
     'web-3',

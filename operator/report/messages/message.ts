@@ -3,7 +3,6 @@
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { Outcome } from '../../../crds/rollout.ts';
-import { rolloutOf } from '../../../lib/policy/policy-reloads.ts';
 import { oneLine } from '../../../lib/text/one-line.ts';
 import { z } from 'zod';
 import { readReceiverKeys } from '../../../lib/http/auth-headers.ts';
@@ -63,10 +62,10 @@ export function dueMessages(
   { name, only }: ReceiverFilter,
   cluster = '',
 ): DueMessage[] {
-  const rollout = rolloutOf(reload);
+  const { rollout } = reload.spec;
   const { outcome, messages } = reload.status ?? {};
   const mark = messages?.[name];
-  if (rollout === null || (outcome !== undefined && mark === undefined)) return [];
+  if (outcome !== undefined && mark === undefined) return [];
   const wave = outcome === undefined ? waveToApprove(policy, rollout) : null;
   const steps: readonly { readonly kind: MessageKind; readonly mark: Mark }[] = [
     { kind: 'Started', mark: 'Started' },

@@ -6,7 +6,8 @@ import { heldBytes } from '../../../test/support/held-bytes.ts';
 import { stripBudget } from '../../../lib/kube/namespace-limits.ts';
 import { type Pod, stripPod } from '../../../lib/kube/pods.ts';
 import { stripTemplate, stripWorkload } from '../../../lib/kube/workloads.ts';
-import { stripReload } from '../../observe/actions-and-requests.ts';
+import { stripReload } from '../../../lib/policy/policy-reloads.ts';
+import { stripRequest } from '../../observe/actions-and-requests.ts';
 
 const OBJECTS = 20;
 /** A character that takes two bytes. */
@@ -36,7 +37,8 @@ const KINDS: readonly (readonly [kind: string, maxKb: number, keep: (text: Text)
   ['Deployment', 10, (text) => stripWorkload('Deployment', parsed(aWorkload(text)))],
   ['ReplicaSet', 30, (text) => stripTemplate(parsed(aWorkload(text)))],
   ['PodDisruptionBudget', 60, (text) => stripBudget(parsed(aBudget(text)))],
-  ['Reload', 100, (text) => stripReload(parsed(aRequest(text)))],
+  ['Reload', 100, (text) => stripReload(parsed(aReload(text)))],
+  ['ReloadRequest', 100, (text) => stripRequest(parsed(aRequest(text)))],
 ];
 
 for (const [kind, maxKb, keep] of KINDS)
@@ -152,7 +154,7 @@ function aBudget(text: Text): object {
   return { metadata: metadataOf(text), spec: { selector: { matchLabels: labelsOf(text, 100) } } };
 }
 
-function aRequest(text: Text): object {
+function aReload(text: Text): object {
   const sourcesFrom = (first: number) =>
     many(64, (n) => ({ kind: 'Secret', name: text(first + n) }));
   return {
@@ -161,10 +163,20 @@ function aRequest(text: Text): object {
     metadata: metadataOf(text),
     spec: {
       policy: 'web',
+      rollout: 1,
       revision: '0123456789abcdef',
       reason: text(0),
       sources: sourcesFrom(0),
       fromSources: sourcesFrom(64),
     },
+  };
+}
+
+function aRequest(text: Text): object {
+  return {
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'ReloadRequest',
+    metadata: metadataOf(text),
+    spec: { policy: 'web', action: 'Pause', rollout: 1, by: text(0) },
   };
 }

@@ -22,6 +22,7 @@ import {
   type KubeObject,
   type Kube,
   type Metadata,
+  REQUESTS,
 } from '../../../lib/kube/client.ts';
 import { hasOptInLabel, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../../lib/kube/pods.ts';
@@ -45,7 +46,7 @@ import {
   readProtectable,
 } from '../../../lib/policy/protection.ts';
 import { freezeIn } from '../../../lib/policy/planned-policy.ts';
-import { stripReload } from '../../observe/actions-and-requests.ts';
+import { stripRequest } from '../../observe/actions-and-requests.ts';
 import { COPY_LABEL } from '../../../lib/sources/revisions.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import { createConcernedPolicies } from './concerned-policies.ts';
@@ -63,6 +64,8 @@ import {
 } from '../../../lib/kube/reflector-group.ts';
 import { watchedNamespaces, type Rights } from '../../observe/rights.ts';
 import { type Node, stripNode } from '../../../lib/kube/nodes.ts';
+import { stripReload } from '../../../lib/policy/policy-reloads.ts';
+import type { ReloadRequest } from '../../../crds/reload-request.ts';
 
 /** The leader's callbacks for changes in the cluster. `key` is `namespace/name`. */
 export type Listener = {
@@ -147,6 +150,13 @@ export function watchObjects({
         spec: intern(reload.spec, 'sources', 'fromSources', 'changedBy', 'reason'),
       };
     },
+    onChange: ({ object }) =>
+      listener.policyTouched(`${object.metadata.namespace}/${object.spec.policy}`),
+  });
+
+  const requests = reflectors.watch<KubeObject, ReloadRequest>({
+    ...inScopes(REQUESTS),
+    strip: stripRequest,
     onChange: ({ object }) =>
       listener.policyTouched(`${object.metadata.namespace}/${object.spec.policy}`),
   });
@@ -338,7 +348,7 @@ export function watchObjects({
     },
   });
 
-  const stores = { policies, reloads, pods, nodes, budgets, limitRanges };
+  const stores = { policies, reloads, requests, pods, nodes, budgets, limitRanges };
   return {
     stores,
     podsByUid,

@@ -3,11 +3,13 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
 import { textOfBytes } from './content.ts';
 import type { SourceData } from '../../../lib/sources/source-kinds.ts';
+import type { ReloadRequest } from '../../../crds/reload-request.ts';
 
 /** What the API server keeps, by name; pods by uid. Bodies of writes have been through JSON. */
 export type Objects = {
   readonly policies: ReloadPolicy;
   readonly reloads: Reload;
+  readonly requests: ReloadRequest;
   /** The source, `<source>-stable`, and revisions that are kept. */
   readonly configmaps: ConfigMap;
   readonly pods: KubePod;
@@ -22,6 +24,7 @@ export type Table = keyof Objects;
 export const TABLES = [
   'policies',
   'reloads',
+  'requests',
   'configmaps',
   'pods',
   'namespaces',
@@ -50,6 +53,7 @@ export function createApi(): Api {
   const tables: Api['tables'] = {
     policies: new Map(),
     reloads: new Map(),
+    requests: new Map(),
     configmaps: new Map(),
     pods: new Map(),
     namespaces: new Map(),
@@ -58,6 +62,7 @@ export function createApi(): Api {
   const changes = {
     policies: [],
     reloads: [],
+    requests: [],
     configmaps: [],
     pods: [],
     namespaces: [],

@@ -134,7 +134,7 @@ const SOMETIMES: readonly (readonly Line[])[] = [
   // Persons.
   [
     (context, random) =>
-      `say ${reloadOf(context, random)} ${random.pick(['abort', 'pause', '-pause', '-pause', 'pause=lunch', '-abort'])}`,
+      `say ${reloadOf(context, random)} ${random.pick(['abort', 'pause', '-pause', '-pause', 'pause=lunch', '-approve'])}`,
     (context, random) =>
       `say ${reloadOf(context, random)} ${random.pick(['promote', 'promote=1', 'promote=2', 'promote=3', '-promote', 'promote=16'])}`,
     (context, random) =>
@@ -152,7 +152,10 @@ const SOMETIMES: readonly (readonly Line[])[] = [
     (_, random) =>
       `request web-undo-${random.below(40)} ${random.pick(['good', 'good', 'bad', 'poison'])}-${random.below(12)}`,
   ],
-  [(context, random) => `unwish ${reloadOf(context, random)}`],
+  [
+    (context, random) => `unwish ${reloadOf(context, random)}`,
+    ({ api }, random) => `unwish ${random.pick(['present', ...api.tables.requests.keys()])}`,
+  ],
   [
     (_, random) =>
       `${random.pick(['freeze', 'thaw', 'thaw'])} ${random.pick(['shop', 'fleet-reload-system'])}`,

@@ -95,7 +95,7 @@ test('a new leader does not accept a refused request that its watch still shows 
 rival there
 rest
 request web-undo good-0
-show leader reloads
+show leader requests
 pass leader
 answer leader ok
 rival gone
@@ -106,6 +106,35 @@ pass leader
 answer leader ok
 rest`);
   assert.doesNotMatch(records.join('\n'), /candidate good-0/);
+});
+
+test('a new leader does not lose a resume while its watch does not show the pause yet', async () => {
+  const reconciles = 'pass leader\nanswer leader ok\n'.repeat(4);
+  const story = `${AFTER_ONE_ROLLOUT}
+policy approval=1
+rest
+edit good-2
+rest
+say present pause
+show leader requests all
+${reconciles}say present -pause
+elect stale
+crash old
+show leader requests all
+listen pod-1
+listen pod-2
+dial pod-1 leader
+dial pod-2 leader
+hear pod-1 first
+hear pod-2 first
+tick 1000
+${reconciles}rest`;
+  // The usual ending of a story would resume the rollout.
+  const { failure, told } = await retell(story.split('\n'), false);
+  assert.equal(failure, null);
+  const records = told.filter((line) => line.includes('recorded:'));
+  assert.match(records.join('\n'), /paused by alice/);
+  assert.doesNotMatch(records.at(-1) ?? '', /paused by alice/);
 });
 
 test('a workload that the operator cannot see is not at zero replicas while its pods terminate', async () => {

@@ -4,11 +4,17 @@ import { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { CallOptions } from '../../../lib/kube/client.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
 import type { Context as OperatorContext } from '../../../operator/runtime/context.ts';
-import { type ConfigMap, metadataIn, NAMESPACE, put } from './api.ts';
+import { type ConfigMap, metadataIn, NAMESPACE, put, type Table } from './api.ts';
 import type { Answer, Operator } from './operator.ts';
 import type { Context } from './world.ts';
+import { ReloadRequest } from '../../../crds/reload-request.ts';
 
 type Kube = OperatorContext['kube'];
+
+const REMOVABLE: Readonly<Record<string, Table>> = {
+  reloads: 'reloads',
+  reloadrequests: 'requests',
+};
 
 /** The API server, as one operator speaks to it: what is read comes at once; how a write ends, the story says. */
 export function kubeOf(context: Context, self: () => Operator): Kube {
@@ -50,7 +56,7 @@ export function kubeOf(context: Context, self: () => Operator): Kube {
           record(context, self(), name ?? '', copyOf(body) as readonly Operation[]),
         )) as T;
       return (await ask(self(), `patch ${plural}`, () =>
-        patchReload(context, self(), name ?? '', copyOf(body)),
+        patchStatus(context, self(), plural, name ?? '', copyOf(body)),
       )) as T;
     },
     remove: (path) => {
@@ -58,7 +64,7 @@ export function kubeOf(context: Context, self: () => Operator): Kube {
       return ask(self(), `remove ${plural}`, () => {
         if (!tableOf(context, plural).has(name ?? '')) return false;
         context.promises.removes(self(), plural, name ?? '');
-        put(api, plural === 'reloads' ? 'reloads' : 'configmaps', name ?? '', null);
+        put(api, REMOVABLE[plural] ?? 'configmaps', name ?? '', null);
         return true;
       });
     },
@@ -83,11 +89,12 @@ export function ask<T>(operator: Operator, what: string, run: () => T): Promise<
   });
 }
 
-/** A Reload is listed by its name, and revisions by their label. Pods are listed for what they mount, which is nothing here. */
-function list({ api }: Context, plural: string, fieldSelector: unknown): readonly object[] {
-  if (plural === 'reloads')
-    return [...api.tables.reloads.values()].filter(
-      ({ metadata }) => fieldSelector === `metadata.name=${metadata.name}`,
+/** Our own kinds are listed by name, and revisions by their label. Pods are listed for what they mount, which is nothing here. */
+function list(context: Context, plural: string, fieldSelector: unknown): readonly object[] {
+  const { api } = context;
+  if (plural.startsWith('reload'))
+    return [...tableOf(context, plural)].flatMap(([name, object]) =>
+      fieldSelector === `metadata.name=${name}` ? [object] : [],
     );
   if (plural !== 'configmaps') return [];
   return [...api.tables.configmaps.values()].filter(
@@ -166,17 +173,28 @@ function replace({ api }: Context, body: object): object {
   return written;
 }
 
-function patchReload(context: Context, operator: Operator, name: string, body: object): object {
+function patchStatus(
+  context: Context,
+  operator: Operator,
+  plural: string,
+  name: string,
+  body: object,
+): object {
   const { api } = context;
-  const before = api.tables.reloads.get(name);
+  const before = api.tables[plural === 'reloads' ? 'reloads' : 'requests'].get(name);
   if (before === undefined) throw refused(`${name} is not there`, 404, 'NotFound');
   const { status, metadata: tested } = body as Partial<Reload>;
   if (tested !== undefined && tested.resourceVersion !== before.metadata.resourceVersion)
     throw refused(`${name} was changed meanwhile`, 409, 'Conflict');
   const metadata = { ...before.metadata, resourceVersion: String(++api.version) };
   // A merge patch: what it does not name stays.
-  const after = Reload.parse({ ...before, metadata, status: { ...before.status, ...status } });
-  put(api, 'reloads', name, after);
+  const patched = { ...before, metadata, status: { ...before.status, ...status } };
+  if (before.kind === 'Reload') {
+    put(api, 'reloads', name, Reload.parse(patched));
+    return patched;
+  }
+  const after = ReloadRequest.parse(patched);
+  put(api, 'requests', name, after);
   context.promises.answered(operator, before, after);
   return after;
 }
@@ -199,6 +217,8 @@ function tableOf({ api }: Context, plural: string): ReadonlyMap<string, object> 
       return api.tables.configmaps;
     case 'reloads':
       return api.tables.reloads;
+    case 'reloadrequests':
+      return api.tables.requests;
     case 'reloadpolicies':
       return api.tables.policies;
   }

@@ -3,6 +3,7 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
 import type { Report } from '../../../operator/link/report.ts';
 import type { Measured } from '../../../lib/model/situation.ts';
+import type { ReloadRequest } from '../../../crds/reload-request.ts';
 
 /** What a reconcile looked at, taken as it looked. */
 export type Observed = {
@@ -13,6 +14,7 @@ export type Observed = {
   readonly pods: readonly KubePod[];
   readonly reports: ReadonlyMap<string, Report>;
   readonly reloads: ReadonlyMap<string, Reload>;
+  readonly requests: readonly ReloadRequest[];
   readonly freeze: string | null;
   readonly measured: Measured | null;
   /** What the source said; null where that was not known, or there was none: `isGone`. */
@@ -28,6 +30,7 @@ export function nothingObserved(at: number): Observed {
     pods: [],
     reports: new Map(),
     reloads: new Map(),
+    requests: [],
     freeze: null,
     measured: null,
     text: null,

@@ -65,6 +65,7 @@ export function contextOf(
       get: (key) => self().watches.reloads.known.get(key.split('/')[1] ?? ''),
       list: () => [...self().watches.reloads.known.values()],
     },
+    requests: { list: () => [...self().watches.requests.known.values()] },
     pods: {
       get: (key) =>
         [...self().watches.pods.known.values()].find(({ name }) => name === key.split('/')[1]),
@@ -195,6 +196,7 @@ function look(
       pods.flatMap(({ uid }) => [[uid, roster.report(uid)] as const]).filter(isReported),
     ),
     reloads: new Map(watches.reloads.known),
+    requests: [...watches.requests.known.values()],
     freeze: freezeOf('shop', SYSTEM, frozenBy),
     at: context.wall(),
   };

@@ -52,6 +52,7 @@ const CALM = [
   'show leader pods anew',
   'show leader policies again',
   'show leader reloads again',
+  'show leader requests again',
   'touch source',
   'touch policy',
   'clock 60000',

@@ -1,10 +1,10 @@
 import { API_VERSION } from '../../../crds/kind.ts';
-import { Reload } from '../../../crds/reload.ts';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { metadataIn, NAMESPACE, POLICY, policyIn, put, SOURCE, sourceText } from './api.ts';
 import { dataOf, revisionFor, type Text } from './content.ts';
 import { specOf } from './settings.ts';
 import type { Context } from './world.ts';
+import { ReloadRequest, type RequestAction } from '../../../crds/reload-request.ts';
 
 /** kubectl apply of the source. */
 export function edit(context: Context, text: Text): void {
@@ -85,84 +85,68 @@ export function wipeStatus(context: Context): void {
   context.promises.wiped();
 }
 
-const MANAGER = 'kubectl-edit';
-const ACTIONS = ['abort', 'pause', 'promote', 'approve', 'retry'] as const;
-type Action = (typeof ACTIONS)[number];
+const ACTIONS: Readonly<Record<string, RequestAction>> = {
+  abort: 'Abort',
+  pause: 'Pause',
+  '-pause': 'Resume',
+  promote: 'Promote',
+  '-promote': 'RevokePromotion',
+  approve: 'Approve',
+  '-approve': 'RevokeApproval',
+  retry: 'Retry',
+};
 
-/** Such as `pause`, `promote=2`, `retry=mended`, `-pause`; `present` is the Reload of the rollout that is recorded. What the API server refuses is not said. */
+/** Creates a request for each item, such as `pause`, `promote=2`, `retry=mended` or `-pause`. `who` is a Reload, or `present` for the recorded rollout. */
 export function say(context: Context, who: string, items: readonly string[]): void {
-  const { api, wall } = context;
-  const name = who === 'present' ? `${POLICY}-${policyIn(api)?.status?.rollout}` : who;
-  const reload = api.tables.reloads.get(name);
-  if (reload === undefined) return;
-  let { spec } = reload;
+  const { api } = context;
+  const rollout =
+    who === 'present' ? policyIn(api)?.status?.rollout : api.tables.reloads.get(who)?.spec.rollout;
+  if (!rollout) return;
   for (const item of items) {
-    const [action = '', value = ''] = item.replace(/^-/, '').split('=');
-    if (!isAction(action)) throw new Error(`unknown action: ${action}`);
-    const { [action]: _, ...without } = spec;
-    spec = item.startsWith('-') ? without : { ...without, [action]: spokenOf(action, value) };
+    const [word = '', value = ''] = item.split('=');
+    const action = ACTIONS[word];
+    if (action === undefined) throw new Error(`unknown action: ${word}`);
+    createRequest(context, `request-${api.version}`, {
+      action,
+      rollout,
+      ...fieldsOf(action, value),
+    });
   }
-  if (reload.spec.rollout === undefined) return;
-  const hasEnded = reload.status?.outcome !== undefined;
-  if (
-    hasEnded &&
-    ACTIONS.some(
-      (action) =>
-        action !== 'retry' && JSON.stringify(spec[action]) !== JSON.stringify(reload.spec[action]),
-    )
-  )
-    return;
-  const fields = Object.fromEntries(
-    items.map((item) => [`f:${item.replace(/^-/, '').split('=')[0]}`, {}]),
-  );
-  const managedFields = [
-    { manager: MANAGER, time: new Date(wall()).toISOString(), fieldsV1: { 'f:spec': fields } },
-  ];
-  const said = Reload.safeParse({
-    ...reload,
-    metadata: { ...reload.metadata, resourceVersion: String(++api.version), managedFields },
-    spec,
-  });
-  if (!said.success) return;
-  put(api, 'reloads', name, said.data);
-  context.promises.said(said.data);
 }
 
-function isAction(action: string): action is Action {
-  return ACTIONS.some((it) => it === action);
-}
-
-function spokenOf(action: Action, value: string): object {
-  switch (action) {
-    case 'abort':
-    case 'pause':
-      return { by: 'alice', ...(value !== '' && { reason: value }) };
-    case 'promote':
-      return { by: 'bob', ...(value !== '' && { wave: Number(value) }) };
-    case 'approve':
-      return { wave: Number(value || 1) };
-    case 'retry':
-      return { reason: value || 'mended' };
-  }
+function fieldsOf(action: RequestAction, value: string): object {
+  if (action === 'Promote') return { by: 'bob', ...(value !== '' && { wave: Number(value) }) };
+  if (action === 'Approve') return { wave: Number(value || 1) };
+  if (action === 'Retry') return { reason: value || 'mended' };
+  return { by: 'alice', ...(value !== '' && { reason: value }) };
 }
 
 /** The fleet should go to what that text said. */
 export function request(context: Context, name: string, text: Text): void {
-  const { api, wall } = context;
-  if (api.tables.reloads.has(name)) return;
-  const reload = Reload.parse({
-    apiVersion: API_VERSION,
-    kind: 'Reload',
-    metadata: { name, namespace: NAMESPACE, ...metadataIn(api, wall()) },
-    spec: { policy: POLICY, revision: revisionFor(text).name, reason: 'so it shall be' },
+  if (context.api.tables.requests.has(name)) return;
+  createRequest(context, name, {
+    action: 'Undo',
+    revision: revisionFor(text).name,
+    reason: 'so it shall be',
   });
-  put(api, 'reloads', name, reload);
-  context.promises.said(reload);
 }
 
+function createRequest({ api, wall, promises }: Context, name: string, spec: object): void {
+  const created = ReloadRequest.parse({
+    apiVersion: API_VERSION,
+    kind: 'ReloadRequest',
+    metadata: { name, namespace: NAMESPACE, ...metadataIn(api, wall()) },
+    spec: { policy: POLICY, ...spec },
+  });
+  put(api, 'requests', name, created);
+  promises.said(created);
+}
+
+/** Deletes a Reload or a ReloadRequest. */
 export function deleteReload({ api }: Context, who: string): void {
   const name = who === 'present' ? `${POLICY}-${policyIn(api)?.status?.rollout}` : who;
-  if (api.tables.reloads.has(name)) put(api, 'reloads', name, null);
+  for (const table of ['reloads', 'requests'] as const)
+    if (api.tables[table].has(name)) put(api, table, name, null);
 }
 
 /** An annotation on a Namespace. */

@@ -9,7 +9,8 @@ after(leave);
 const targets = { workload: { kind: 'Deployment', name: 'web' } };
 const prometheus = { address: 'http://prometheus:9090', query: 'up' };
 const gates = { metrics: [{ name: 'up', prometheus, min: 1, dryRun: true }] };
-const request = { policy: 'web', revision: '0123456789abcdef', because: 'it is slow' };
+const request = { policy: 'web', revision: '0123456789abcdef', reason: 'it is slow' };
+const record = { ...request, rollout: 1 };
 
 for (const [kind, spec, error] of [
   ['ReloadPolicy', { targets, pin: true }, 'pin was removed; use mode: Pin instead'],
@@ -18,8 +19,17 @@ for (const [kind, spec, error] of [
   ['ReloadClass', { gates }, 'dryRun was removed; use mode: Observe instead'],
   ['ReloadClass', { gates: { errors: { mode: 'Report' } } }, 'Unsupported value: "Report"'],
   ['ReloadClass', { mode: 'Leave' }, 'Unsupported value: "Leave"'],
-  ['Reload', request, 'spec.reason: Required value'],
-  ['Reload', { ...request, reason: 'it is slow' }, 'because was removed; use reason instead'],
+  ['Reload', request, 'spec.rollout: Required value'],
+  ['Reload', { ...record, because: 'it is slow' }, 'because was removed; use reason instead'],
+  ['Reload', { ...record, by: 'alice' }, 'by was removed; use a ReloadRequest instead'],
+  ...['abort', 'pause', 'promote', 'approve', 'retry'].map(
+    (action) =>
+      [
+        'Reload',
+        { ...record, [action]: {} },
+        `${action} was removed; use a ReloadRequest instead`,
+      ] as const,
+  ),
 ] as const)
   test(`without strict validation, a ${kind} is still rejected: ${error}`, async () => {
     const { stderr } = await run(

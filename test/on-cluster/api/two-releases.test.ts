@@ -41,7 +41,7 @@ test("each operator can create rollout records in its own namespaces, but not in
   assert.match(await tryCreateRecord(BLOG.of, accountOf(SHOP)), REFUSED);
 });
 
-const REFUSED = /spec.rollout is the operator's/;
+const REFUSED = /only the operator can create a Reload/;
 const accountOf = ({ name }: Release) => `system:serviceaccount:${name}:${name}-fleet-reload`;
 
 /** Tries to create a record, bypassing RBAC. Returns the error, or an empty string on success. */

@@ -11,6 +11,7 @@ import { nginxFleet, page } from '../../support/nginx-fleet.ts';
 import { applyOperator, helm, type Operator, SYSTEM } from '../../support/operator.ts';
 import { storiesOf, story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
+import { createRequest } from '../../support/requests.ts';
 
 const WAVES = [
   { upTo: 1, bake: '2s' },
@@ -44,16 +45,7 @@ withTwoPods(
           'it is waiting for a person',
           ({ reasons }) => reasons?.[0]?.reason === 'AwaitingApproval',
         );
-        await kubectl([
-          'patch',
-          'reload',
-          `web-${rollout}`,
-          '-n',
-          fleet.namespace,
-          '--type=merge',
-          '-p',
-          '{"spec":{"approve":{"wave":2}}}',
-        ]);
+        await createRequest(fleet, { action: 'Approve', rollout, wave: 2 });
         const { spec, status } = await fleet.ended(rollout);
         assert.equal(status?.outcome, 'Succeeded');
         await fleet.until(

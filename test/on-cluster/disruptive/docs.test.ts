@@ -27,6 +27,7 @@ test('docs/tutorials/quickstart.md does what it says', async (t) => {
     'logkeys.fleetreload.dev',
     'reloadclasses.fleetreload.dev',
     'reloads.fleetreload.dev',
+    'reloadrequests.fleetreload.dev',
   ];
   await kubectl([
     'delete',

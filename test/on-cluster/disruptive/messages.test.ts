@@ -12,6 +12,7 @@ import { applyOperator, SYSTEM } from '../../support/operator.ts';
 import { plugin } from '../../support/plugin.ts';
 import { type Stage, story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
+import { createRequest } from '../../support/requests.ts';
 
 const KINDS = ['CloudEvents', 'Slack', 'Teams', 'Webhook'] as const;
 const TEMPLATE = '{"title": "{{policy}} {{kind}}", "dedup": "{{id}}"}';
@@ -43,16 +44,7 @@ story('two rollouts are announced, traced and audited', async (stage) => {
         told(listener)[1]?.data.command,
         `kubectl reload approve web -n ${fleet.namespace} --wave 2`,
       );
-      await kubectl([
-        'patch',
-        'reload',
-        'web-1',
-        '-n',
-        fleet.namespace,
-        '--type=merge',
-        '-p',
-        '{"spec":{"approve":{"wave":2}}}',
-      ]);
+      await createRequest(fleet, { action: 'Approve', rollout: 1, wave: 2 });
       assert.equal((await fleet.ended(1)).status?.outcome, 'Succeeded');
       await until(
         'all have heard the end',

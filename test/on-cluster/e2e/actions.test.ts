@@ -8,6 +8,8 @@ import { badPage, nginxFleet, page } from '../../support/nginx-fleet.ts';
 import { stays } from '../../support/stays.ts';
 import { storiesOf } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
+import { createRequest, type RequestFields, untilAnswered } from '../../support/requests.ts';
+import { readAnswer } from '../../../lib/policy/request-answer.ts';
 
 const QUICK = [
   { upTo: 1, bake: '1s' },
@@ -37,18 +39,17 @@ withFourPods(
     const rollout = await startRollout(fleet, page('v2'), /is waiting for approval/);
     assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
     await assert.rejects(
-      patchActions(fleet, rollout, { approve: { wave: 2, by: 'bob' } }, AS_ALICE),
-      /spec\.approve\.by must be your own user name, alice, or be left out/,
+      request(fleet, { action: 'Approve', rollout, wave: 2, by: 'bob' }, AS_ALICE),
+      /spec\.by must be your own username \(alice\)/,
     );
-    await patchActions(fleet, rollout, { approve: { wave: 3, by: 'alice' } }, AS_ALICE);
+    await request(fleet, { action: 'Approve', rollout, wave: 3, by: 'alice' }, AS_ALICE);
     const refused = await acknowledged(fleet, rollout, 'approve', (it) => it.refused !== undefined);
     assert.equal(refused.refused, 'wave 2 comes before wave 3');
     assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
 
-    await patchActions(
+    await request(
       fleet,
-      rollout,
-      { approve: { wave: 2, by: 'alice', reason: 'the canary looks good' } },
+      { action: 'Approve', rollout, wave: 2, by: 'alice', reason: 'the canary looks good' },
       AS_ALICE,
     );
     const { status } = await fleet.ended(rollout);
@@ -70,32 +71,53 @@ withFourPods(
   },
 );
 
+withTwoPods(
+  'a refused approval can be repeated unchanged, and can be revoked until its wave opens',
+  async (fleet) => {
+    await fleet.patch({ waves: [SLOW[0], QUICK[1]] });
+    const rollout = await startRollout(fleet, page('v2'), /is baking/);
+    const approval = { action: 'Approve', rollout, wave: 2 } as const;
+    assert.deepEqual(await request(fleet, approval), { refused: 'wave 2 needs no approval' });
+    const lastWave = { ...QUICK[1], approval: 'Required' };
+    await fleet.patch({ waves: [SLOW[0], lastWave] });
+    assert.deepEqual(await request(fleet, approval), { refused: null });
+    assert.deepEqual(await request(fleet, { action: 'RevokeApproval', rollout }), {
+      refused: null,
+    });
+    await fleet.patch({ waves: [QUICK[0], lastWave] });
+    await fleet.until(
+      'the wave needs a new approval',
+      ({ reasons }) => reasons?.[0]?.reason === 'AwaitingApproval',
+    );
+  },
+);
+
 withTwoPods('an approval without a name is attributed to its field manager', async (fleet) => {
   await fleet.patch({ waves: [QUICK[0], { ...QUICK[1], approval: 'Required' }] });
   const before = fleet.told();
   const rollout = await startRollout(fleet, page('v2'), /is waiting for approval/);
-  await patchActions(fleet, rollout, { approve: { wave: 2 } });
+  await request(fleet, { action: 'Approve', rollout, wave: 2 });
   const { status } = await fleet.ended(rollout);
-  assert.equal(status?.waves?.[1]?.approvedBy, 'field manager kubectl-patch');
+  assert.equal(status?.waves?.[1]?.approvedBy, 'field manager kubectl-create');
   assert.deepEqual(since(before, fleet.told()), each(before, 1));
 });
 
 withTwoPods(
-  'a pause survives the deletion of its Reload, and removing it resumes the rollout',
+  'a pause survives the deletion of its request and its Reload, and lasts until a resume',
   async (fleet) => {
     const before = fleet.told();
     await fleet.patch({ waves: SLOW });
     const rollout = await startRollout(fleet, page('v2'), /is baking/);
-    await patchActions(fleet, rollout, { pause: { reason: 'lunch' } });
+    await request(fleet, { action: 'Pause', rollout, reason: 'lunch' });
     await fleet.until(
       'it is paused',
       ({ phase, message }) =>
-        phase === 'Paused' && /paused by field manager kubectl-patch: lunch/.test(message ?? ''),
+        phase === 'Paused' && /paused by field manager kubectl-create: lunch/.test(message ?? ''),
     );
-    await kubectl(['delete', 'reload', `web-${rollout}`, '-n', fleet.namespace]);
+    await kubectl(['delete', 'reloadrequests,reloads', '--all', '-n', fleet.namespace]);
     await until(
       'its Reload is made again',
-      async () => (await fleet.reload(rollout))?.spec.pause?.reason === 'lunch',
+      async () => (await fleet.reload(rollout))?.status?.actions?.[0]?.reason === 'lunch',
     );
     await fleet.patch({ waves: QUICK });
     // Wait three times as long as the new bake.
@@ -105,16 +127,7 @@ withTwoPods(
       3000,
     );
 
-    await kubectl([
-      'patch',
-      'reload',
-      `web-${rollout}`,
-      '-n',
-      fleet.namespace,
-      '--type=json',
-      '-p',
-      '[{"op":"remove","path":"/spec/pause"}]',
-    ]);
+    await request(fleet, { action: 'Resume', rollout });
     assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
     assert.deepEqual(since(before, fleet.told()), each(before, 1));
   },
@@ -126,53 +139,55 @@ withFourPods(
     const before = fleet.told();
     await fleet.patch({ waves: SLOW });
     const rollout = await startRollout(fleet, page('v2'), /is baking/);
-    await patchActions(fleet, rollout, { promote: { wave: 2 } });
+    await request(fleet, { action: 'Promote', rollout, wave: 2 });
     await fleet.until(
       'wave 2 bakes',
       ({ wave, bakeStartTime }) => wave === 2 && bakeStartTime !== undefined,
     );
     assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 1, 1]);
-    await patchActions(fleet, rollout, { promote: { wave: 1 } });
+    await request(fleet, { action: 'Promote', rollout, wave: 1 });
     assert.equal(
       (await acknowledged(fleet, rollout, 'promote', ({ wave }) => wave === 1)).refused,
       'wave 1 is already open',
     );
 
-    await patchActions(fleet, rollout, { promote: { wave: null, reason: 'now' } });
+    await request(fleet, { action: 'Promote', rollout, reason: 'now' });
     assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
     assert.deepEqual(since(before, fleet.told()), each(before, 1));
   },
 );
 
 withTwoPods(
-  'an abort rolls back the updated pods, and wins over a simultaneous promotion',
+  'an abort rolls back the updated pods, and later actions are refused',
   async (fleet) => {
     await admitAlice(fleet);
     await fleet.patch({ waves: SLOW });
     const before = fleet.told();
     const rollout = await startRollout(fleet, page('v2'), /is baking/);
-    await patchActions(
-      fleet,
-      rollout,
-      { promote: {}, abort: { by: 'alice', reason: 'wrong day' } },
-      AS_ALICE,
-    );
+    await request(fleet, { action: 'Abort', rollout, by: 'alice', reason: 'wrong day' }, AS_ALICE);
+    const promoted = await request(fleet, { action: 'Promote', rollout }, AS_ALICE);
     const { status } = await fleet.ended(rollout);
     assert.deepEqual(
       [status?.outcome, status?.message],
       ['Aborted', 'aborted by alice: wrong day'],
     );
-    const promoted = await acknowledged(fleet, rollout, 'promote', () => true);
     assert.match(
       promoted.refused ?? '',
-      /its pods are on their way back to stable already|the rollout has ended: Aborted/,
+      /its pods are on their way back to stable already|is not in progress/,
     );
     assert.deepEqual(counts(since(before, fleet.told())), [0, 2]);
     await fleet.serves('v1');
-    await assert.rejects(
-      patchActions(fleet, rollout, { pause: {} }),
-      /the rollout has ended: of it only retry can still be said/,
-    );
+    assert.deepEqual(await request(fleet, { action: 'Pause', rollout }), {
+      refused: `rollout ${rollout} is not in progress`,
+    });
+    for (const condition of ['Complete', 'Succeeded=False'])
+      await kubectl([
+        'wait',
+        '-n',
+        fleet.namespace,
+        `rl/web-${rollout}`,
+        `--for=condition=${condition}`,
+      ]);
   },
 );
 
@@ -180,15 +195,14 @@ withTwoPods('an aborted revision can be retried with a reason', async (fleet) =>
   await admitAlice(fleet);
   await fleet.patch({ waves: SLOW });
   const rollout = await startRollout(fleet, page('v2'), /is baking/);
-  await patchActions(fleet, rollout, { abort: { reason: 'wrong day' } });
+  await request(fleet, { action: 'Abort', rollout, reason: 'wrong day' });
   await fleet.ended(rollout);
   const before = fleet.told();
   await fleet.patch({ waves: QUICK });
-  await assert.rejects(patchActions(fleet, rollout, { retry: {} }), /reason/);
-  await patchActions(
+  await assert.rejects(request(fleet, { action: 'Retry', rollout }), /reason/);
+  const answer = await request(
     fleet,
-    rollout,
-    { retry: { by: 'alice', reason: 'it is the right day' } },
+    { action: 'Retry', rollout, by: 'alice', reason: 'it is the right day' },
     AS_ALICE,
   );
   const { spec, status } = await fleet.ended(rollout + 1);
@@ -197,30 +211,25 @@ withTwoPods('an aborted revision can be retried with a reason', async (fleet) =>
     ['Succeeded', 'retried by alice: it is the right day'],
   );
   assert.deepEqual(since(before, fleet.told()), each(before, 1));
-  const { answer } = (await fleet.reload(rollout))?.status ?? {};
-  assert.deepEqual([answer?.rollout, answer?.reason], [rollout + 1, 'it is the right day']);
+  assert.deepEqual(answer, { refused: null, rollout: rollout + 1 });
 });
 
 withTwoPods(
   'a retried bad revision fails at the canary again, and the older rollout cannot be retried twice',
   async (fleet) => {
     const before = fleet.told();
-    const first = (await fleet.rollOut(badPage('v2'))).spec.rollout ?? 0;
-    await patchActions(fleet, first, { retry: { reason: 'a hope' } });
+    const first = (await fleet.rollOut(badPage('v2'))).spec.rollout;
+    await request(fleet, { action: 'Retry', rollout: first, reason: 'a hope' });
     assert.equal((await fleet.ended(first + 1)).status?.outcome, 'RolledBack');
     assert.deepEqual(
       counts(since(before, fleet.told())).reduce((sum, count) => sum + count),
       4,
     );
 
-    await patchActions(fleet, first, { retry: { reason: 'another hope' } });
-    await until(
-      'the second retry is answered',
-      async () => (await fleet.reload(first))?.status?.answer?.reason === 'another hope',
-    );
+    const { refused } = await request(fleet, { action: 'Retry', rollout: first, reason: 'a hope' });
     const { rollout } = fleet.status();
     assert.equal(
-      (await fleet.reload(first))?.status?.answer?.refused,
+      refused,
       `nothing that failed in rollout ${first} is in quarantine; the present one is ${rollout}`,
     );
     assert.equal(fleet.status().rollout, first + 1);
@@ -235,7 +244,11 @@ withTwoPods(
     await fleet.rollOut(page('v2'));
     const before = fleet.told();
     const last = fleet.status().rollout ?? 0;
-    const request = await requestFor(fleet, older, 'v2 is slow', AS_ALICE, 'alice');
+    const answer = await request(
+      fleet,
+      { action: 'Undo', revision: older, reason: 'v2 is slow', by: 'alice' },
+      AS_ALICE,
+    );
     const { spec, status } = await fleet.ended(last + 1);
     assert.deepEqual(
       [status?.outcome, spec.revision, spec.reason],
@@ -243,8 +256,7 @@ withTwoPods(
     );
     await fleet.serves('v1');
     assert.deepEqual(since(before, fleet.told()), each(before, 1));
-    const closed = await answered(fleet, request, (it) => it.outcome !== undefined);
-    assert.deepEqual([closed.outcome, closed.answer?.rollout], ['Succeeded', last + 1]);
+    assert.deepEqual(answer, { refused: null, rollout: last + 1 });
 
     const version = await fleet.edit(page('v2'), { 'example.com/commit': 'again' });
     await fleet.until(
@@ -272,21 +284,9 @@ withOnePod(
       ['0123456789abcdef', /^revision 0123456789abcdef is not kept: the available revisions are /],
       [stableRevision, /is already stable$/],
     ] as const) {
-      const { answer, outcome } = await answered(
-        fleet,
-        await requestFor(fleet, revision, 'just so'),
-        (it) => it.answer !== undefined,
-      );
-      assert.match(answer?.refused ?? '', message);
-      assert.equal(outcome, 'Aborted');
+      const { refused } = await request(fleet, { action: 'Undo', revision, reason: 'just so' });
+      assert.match(refused ?? '', message);
     }
-    await assert.rejects(
-      kubectl(
-        ['create', '-n', fleet.namespace, '-f', '-'],
-        reloadOf(stableRevision, { name: 'web-99' }),
-      ),
-      /use generateName/,
-    );
     await fleet.quiet(before);
     assert.equal(fleet.status().rollout, rollout);
   },
@@ -311,25 +311,11 @@ async function startRollout(fleet: Fleet, content: string, message: RegExp): Pro
   return next;
 }
 
-/** `kubectl patch reload web-<n>`, as a person would. */
-async function patchActions(
-  { namespace }: Fleet,
-  rollout: number,
-  actions: object,
-  as: readonly string[] = [],
-): Promise<void> {
-  const patch = JSON.stringify({ spec: actions });
-  await kubectl([
-    'patch',
-    'reload',
-    `web-${rollout}`,
-    '-n',
-    namespace,
-    '--type=merge',
-    '-p',
-    patch,
-    ...as,
-  ]);
+/** Creates a request, and returns the operator's answer. */
+async function request(fleet: Fleet, fields: RequestFields, as: readonly string[] = []) {
+  const answer = readAnswer(await untilAnswered(fleet, await createRequest(fleet, fields, ...as)));
+  assert.ok(answer);
+  return answer;
 }
 
 type Status = NonNullable<Reload['status']>;
@@ -347,45 +333,6 @@ async function acknowledged(
   return (await find()) as Acknowledged;
 }
 
-/** Creates a Reload that requests this revision, and returns its name. */
-async function requestFor(
-  { namespace }: Fleet,
-  revision: string,
-  reason: string,
-  as: readonly string[] = [],
-  by?: string,
-): Promise<string> {
-  const made = await kubectl(
-    ['create', '-n', namespace, '-f', '-', '-o', 'jsonpath={.metadata.name}', ...as],
-    reloadOf(revision, { generateName: 'web-undo-' }, { reason, ...(by && { by }) }),
-  );
-  return made.trim();
-}
-
-async function answered(
-  { cluster, namespace }: Fleet,
-  request: string,
-  is: (status: Status) => boolean,
-): Promise<Status> {
-  const path = `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloads/${request}`;
-  const status = async () => (await cluster.kube.get<Reload>(path))?.status ?? {};
-  await until(`${request} is answered`, async () => is(await status()));
-  return await status();
-}
-
-function reloadOf(
-  revision: string,
-  metadata: object,
-  spec: object = { reason: 'just so' },
-): string {
-  return JSON.stringify({
-    apiVersion: 'fleetreload.dev/v1alpha1',
-    kind: 'Reload',
-    metadata,
-    spec: { policy: 'web', revision, ...spec },
-  });
-}
-
 async function admitAlice({ namespace }: Fleet): Promise<void> {
   await kubectl(['apply', '-n', namespace, '-f', '-'], ALICE);
 }
@@ -398,7 +345,10 @@ metadata: { name: reloader }
 rules:
   - apiGroups: [fleetreload.dev]
     resources: [reloads]
-    verbs: [get, create, patch, approve, promote]
+    verbs: [approve, promote]
+  - apiGroups: [fleetreload.dev]
+    resources: [reloadrequests]
+    verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -7,19 +7,26 @@ import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { ARGO_CD_FILE } from '../../../hack/generate/charts.ts';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { type Fleet, makeAnew } from '../../support/fleet.ts';
-import { action, enabled, type Parameters, type Seen, seen } from '../../support/gitops.ts';
+import {
+  action,
+  enabled,
+  type Parameters,
+  type Seen,
+  seen,
+  createdBy,
+} from '../../support/gitops.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
 import { SYSTEM } from '../../support/operator.ts';
 import { stays } from '../../support/stays.ts';
 import { storiesOf, story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
+import { createRequest, untilAnswered } from '../../support/requests.ts';
 
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s, approval: Required }]';
 
@@ -119,7 +126,7 @@ withTwoPods(
       { argoCd: 'Suspended', kstatus: 'InProgress' },
       /wave 2 of 2 is waiting for approval/,
     );
-    await assert.rejects(act(fleet, rollout, 'approve'), /say which wave may open/);
+    await assert.rejects(act(fleet, rollout, 'approve'), /specify the wave to approve/);
     await act(fleet, rollout, 'approve', { wave: '2', reason: 'the canary looks good' });
     const { status } = await fleet.ended(rollout);
     assert.equal(status?.outcome, 'Succeeded', status?.message);
@@ -139,19 +146,8 @@ withTwoPods(
   async (fleet) => {
     await fleet.patch({ waves: waves('1h') });
     const rollout = await startRollout(fleet, 'v2', /is baking/);
-    const said = JSON.stringify({ spec: { promote: { wave: 1, by: 'kubernetes-admin' } } });
-    await kubectl([
-      'patch',
-      'rl',
-      `web-${rollout}`,
-      '-n',
-      fleet.namespace,
-      '--type=merge',
-      '--as=kubernetes-admin',
-      '--as-group=system:masters',
-      '-p',
-      said,
-    ]);
+    await createRequest(fleet, { action: 'Promote', rollout, wave: 1 });
+    await assert.rejects(act(fleet, rollout, 'promote', { wave: 'two' }), /must be a number/);
     await act(fleet, rollout, 'promote');
     const { status } = await fleet.ended(rollout);
     assert.equal(status?.outcome, 'Succeeded', status?.message);
@@ -250,41 +246,13 @@ withOnePod('a misconfigured policy is degraded', async (fleet) => {
   );
 });
 
-withoutPods('a refused request is degraded, and offers no actions', async (fleet) => {
-  const spec = { policy: 'web', revision: '0123456789abcdef', reason: 'just so' };
-  const request = JSON.stringify({
-    apiVersion: 'fleetreload.dev/v1alpha1',
-    kind: 'Reload',
-    metadata: { name: 'a-wish' },
-    spec,
+withoutPods('a refused request is degraded', async (fleet) => {
+  const name = await createRequest(fleet, {
+    action: 'Undo',
+    revision: '0123456789abcdef',
+    reason: 'just so',
   });
-  await kubectl(['create', '-n', fleet.namespace, '-f', '-'], request);
-  await kubectl([
-    'wait',
-    '-n',
-    fleet.namespace,
-    'rl/a-wish',
-    '--for=jsonpath={.status.outcome}=Aborted',
-    '--timeout=30s',
-  ]);
-  const refused = JSON.parse(
-    await kubectl(['get', 'rl', 'a-wish', '-n', fleet.namespace, '-o', 'json']),
-  ) as Reload;
-  await assertHealth(refused, { argoCd: 'Degraded' }, /^refused: /);
-  assert.deepEqual(await enabled(refused), []);
-});
-
-test("a repeated action gets a new reason so that it takes effect, and clears the previous user's name", async () => {
-  const said = (verb: object) => ({ kind: 'Reload', spec: { rollout: 1, ...verb } });
-  const retried = { retry: { reason: 'retried in Argo CD' } };
-  assert.deepEqual(await action('retry', said(retried)), {
-    spec: { retry: { reason: 'retried in Argo CD, again' } },
-  });
-  const approved = { approve: { wave: 2, by: 'alice', reason: 'it looks good' } };
-  assert.deepEqual(await action('approve', said(approved), { wave: '3' }), {
-    spec: { approve: { wave: 3, by: null, reason: 'approved in Argo CD' } },
-  });
-  await assert.rejects(action('promote', said({}), { wave: 'two' }), /a wave is a number/);
+  await assertHealth(await untilAnswered(fleet, name), { argoCd: 'Degraded' }, /^refused: /);
 });
 
 story(
@@ -438,7 +406,7 @@ async function startRollout(fleet: Fleet, version: string, message: RegExp): Pro
   return rollout;
 }
 
-/** Runs an action as Argo CD does: it sends the script's changes as a merge patch. */
+/** Runs an action as Argo CD does: it creates the object that the script returns. */
 async function act(
   fleet: Fleet,
   rollout: number,
@@ -447,7 +415,8 @@ async function act(
 ): Promise<void> {
   const reload = await reloadOf(fleet, rollout);
   assert.ok((await enabled(reload)).includes(name), `${name} is in the menu`);
-  await patched('rl', `web-${rollout}`, fleet, await action(name, reload, parameters));
+  const request = JSON.stringify(await createdBy(name, reload, parameters));
+  await kubectl(['create', '--field-manager=argocd-server', '-f', '-'], request);
 }
 
 async function patched(

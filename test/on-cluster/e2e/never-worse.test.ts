@@ -7,6 +7,7 @@ import { kubectl } from '../../support/kubectl.ts';
 import { ask, createStartingFleet, type StartingFleet } from '../../support/starting-fleet.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
+import { createRequest } from '../../support/requests.ts';
 
 const inNamespace = ({ namespace }: StartingFleet, ...args: string[]) =>
   kubectl([...args, '-n', namespace]);
@@ -320,12 +321,7 @@ story(
     const revision = fleet.status().stableRevision;
     await fleet.edit('2');
     await fleet.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
-    await fleet.apply({
-      apiVersion: 'fleetreload.dev/v1alpha1',
-      kind: 'Reload',
-      metadata: { name: 'undo' },
-      spec: { policy: 'web', revision, reason: 'it is slow' },
-    });
+    await createRequest(fleet, { action: 'Undo', revision, reason: 'it is slow' });
     await fleet.until('it is undone', ({ stableRevision }) => stableRevision === revision);
     const waits = ({ message = '' }) =>
       /approval.*undone: ConfigMap web-config, key version \+"2" -"1"/.test(message);
@@ -339,14 +335,7 @@ story(
       (status) => status.rollout === rollout + 1 && waits(status),
     );
     await allSay(fleet, 1, '1 1 1');
-    await inNamespace(
-      fleet,
-      'patch',
-      `reload/web-${rollout + 1}`,
-      '--type=merge',
-      '-p',
-      '{"spec":{"approve":{"wave":1}}}',
-    );
+    await createRequest(fleet, { action: 'Approve', rollout: rollout + 1, wave: 1 });
     await allSay(fleet, 1, '2 2 2 hi');
   },
 );

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { connect, type Kube, type KubeObject } from '../../../lib/kube/client.ts';
+import { connect, type Kube, type KubeObject, requestsAt } from '../../../lib/kube/client.ts';
 import { connectAsAccount } from '../../support/account-client.ts';
 import { elect } from '../../../lib/kube/lease.ts';
 import { bundlePatch, type WebhookConfiguration } from '../../../operator/runtime/leader/ca.ts';
@@ -27,6 +27,9 @@ import { makeAnew, makeUnlabelled } from '../../support/fleet.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
 import { until } from '../../support/until.ts';
 import { workloadId } from '../../../lib/kube/workload-id.ts';
+import { requestManifest } from '../../support/requests.ts';
+import { toRequestStatus } from '../../../lib/policy/request-answer.ts';
+import type { ReloadRequest } from '../../../crds/reload-request.ts';
 
 const OWN = 'account-system';
 const SHOP = 'account-shop';
@@ -367,10 +370,6 @@ const ATTACKS: readonly (readonly [what: string, attack: () => Promise<unknown>]
     },
   ],
   [
-    "request for a revision in a person's name",
-    () => operator.create(reloads, aReload('request', { by: 'alice' }), DRY),
-  ],
-  [
     'take the Lease of another program',
     () =>
       operator.create(
@@ -702,16 +701,38 @@ test('the role edit can pause a rollout, but only an approver can approve or pro
   const approver = await withRole(`${NAME}-approver`, SHOP);
   const owner = await withRole('admin', SHOP);
   t.after(() => Promise.all([editor.close(), approver.close(), owner.close()]));
-  await operator.create(reloads, aReload('web-2', { rollout: 2 }));
-  const act = (user: Kube, spec: object) => user.patch(`${reloads}/web-2`, { spec }, 'merge');
-  for (const action of ['approve', 'promote']) {
-    const needsVerb = new RegExp(`you need the verb ${action}`);
-    await assert.rejects(act(editor, { [action]: { wave: 1 } }), needsVerb);
-    await act(approver, { [action]: { wave: 1 } });
-    await assert.rejects(act(editor, { [action]: { wave: 2 } }), needsVerb);
-    await act(owner, { [action]: { wave: 2 } });
+  const act = (user: Kube, spec: object) =>
+    user.create<ReloadRequest>(requestsAt(SHOP), requestManifest({ rollout: 2, ...spec }));
+  for (const action of ['Approve', 'Promote']) {
+    const needsVerb = new RegExp(`you need the verb ${action.toLowerCase()}`);
+    await assert.rejects(act(editor, { action, wave: 1 }), needsVerb);
+    const { metadata } = await act(approver, { action, wave: 1 });
+    await assert.rejects(
+      editor.patch(requestsAt(SHOP, metadata.name), { spec: { wave: 2 } }, 'merge'),
+      /spec is immutable/,
+    );
+    await assert.rejects(
+      editor.patch(requestsAt(SHOP, metadata.name, 'status'), { status: null }, 'merge'),
+      /cannot patch/,
+    );
+    await act(owner, { action, wave: 2 });
   }
-  await act(editor, { pause: { reason: 'a test' } });
+  await act(editor, { action: 'Pause', reason: 'a test' });
+});
+
+test('the operator answers requests and deletes answered ones, but cannot create or change one', async () => {
+  const request = requestManifest({ action: 'Abort', rollout: 2 });
+  await assert.rejects(operator.create(requestsAt(SHOP), request), /cannot create/);
+  const { metadata } = await admin.create<ReloadRequest>(requestsAt(SHOP), request);
+  const path = requestsAt(SHOP, metadata.name);
+  await assert.rejects(operator.patch(path, { spec: { by: 'alice' } }, 'merge'), /cannot patch/);
+  await assert.rejects(operator.remove(path), /that have been answered/);
+  await operator.patch(
+    `${path}/status`,
+    { status: toRequestStatus({ refused: null }, 0) },
+    'merge',
+  );
+  assert.ok(await operator.remove(path));
 });
 
 test('the role edit can neither override a binding class, nor take a workload out of it', async (t) => {

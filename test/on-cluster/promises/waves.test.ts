@@ -6,6 +6,7 @@ import { kubectl } from '../../support/kubectl.ts';
 import { nginxFleet, page } from '../../support/nginx-fleet.ts';
 import { letsNoRootIn } from '../../support/pod-security.ts';
 import { storiesOf } from '../../support/story.ts';
+import { createRequest } from '../../support/requests.ts';
 
 const WAVES = [
   { upTo: 1, bake: '1s' },
@@ -137,16 +138,7 @@ story(
       new RegExp(`^(config_|policy_|fleet_|current_).*"${fleet.namespace}"`, 'm'),
     );
 
-    await kubectl([
-      'patch',
-      'reload',
-      `web-${rollout}`,
-      '-n',
-      fleet.namespace,
-      '--type=merge',
-      '-p',
-      '{"spec":{"approve":{"wave":2}}}',
-    ]);
+    await createRequest(fleet, { action: 'Approve', rollout, wave: 2 });
     assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
     await fleet.until(
       'one revision is alive',

@@ -2,10 +2,15 @@ import type { Reload, ReloadSpec, ReloadStatus } from '../../../../crds/reload.t
 import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
 import { KubeError } from '../../../../lib/kube/errors.ts';
 import type { Observed } from '../../../observe/observe.ts';
-import type { Plan, Progress } from '../../../../lib/model/situation.ts';
+import type { Progress } from '../../../../lib/model/situation.ts';
 import { createLeaderCache, type LeaderCache, type Context } from '../../../runtime/context.ts';
 import { keepHistory } from '../history.ts';
 import { revisionName } from '../../../../lib/sources/content.ts';
+import type {
+  ReloadRequest,
+  ReloadRequestSpec,
+  RequestAction,
+} from '../../../../crds/reload-request.ts';
 
 export const NOW = Date.parse('2026-02-01T00:00:00Z');
 
@@ -27,7 +32,6 @@ export type Shop = {
 
 type Turn = {
   readonly progress: Progress;
-  readonly answer?: Plan['answer'];
   readonly observed?: Partial<Observed>;
 };
 
@@ -84,7 +88,7 @@ export function aShop(
     reloads,
     writes,
     anotherLeads: () => (cache = createLeaderCache(() => NOW)),
-    pass: async (policy, before, { progress, answer = null, observed = {} }, given = () => {}) => {
+    pass: async (policy, before, { progress, observed = {} }, given = () => {}) => {
       [beforeWrite, count] = [given, 0];
       const context = {
         kube,
@@ -108,14 +112,14 @@ export function aShop(
       await keepHistory(
         looked as unknown as Observed,
         policy,
-        { progress, answer },
+        progress,
         context as unknown as Context,
       );
     },
   };
 }
 
-/** Of the policy `web` in `shop`: `web-3` is ours, any other name a person's request. */
+/** A Reload of the policy `web` in `shop`, such as `web-3`. */
 export function aReload(
   name: string,
   spec: Partial<ReloadSpec> = {},
@@ -137,11 +141,26 @@ export function aReload(
     spec: {
       policy: 'web',
       revision: 'r2',
-      reason: rollout ? 'the sources changed' : 'the new one is slow',
-      ...(rollout && { rollout: Number(rollout) }),
+      reason: 'the sources changed',
+      rollout: Number(rollout),
       ...spec,
     },
     ...(status && { status }),
+  };
+}
+
+/** An open request for the policy `web`. Its uid is its name. Every action except Undo is for rollout 3. */
+export function aRequest(
+  name: string,
+  action: RequestAction,
+  spec: Partial<ReloadRequestSpec> = {},
+  metadata: Partial<Reload['metadata']> = {},
+): ReloadRequest {
+  return {
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'ReloadRequest',
+    metadata: { ...aReload(name).metadata, uid: name, ...metadata },
+    spec: { policy: 'web', action, ...(action !== 'Undo' && { rollout: 3 }), ...spec },
   };
 }
 

@@ -1,15 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Reload } from '../../../../crds/reload.ts';
 import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 import { progressOf, rememberedIn } from '../../../../lib/policy/policy-status.ts';
 import type { Acknowledged } from '../../../../lib/model/situation.ts';
+import { requestId } from '../../../../operator/observe/actions-and-requests.ts';
 
 /** An action that is heard was said; one that is refused has no effect, and one that is taken up has its own. */
 export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
   /** All that persons ever said: `web-3 pause lunch`. */
   const said = new Set<string>();
+  /** The ids of the requests that were recorded or answered. */
+  const handled = new Set<string | undefined>();
   const words = (
     reload: string,
     action: string,
@@ -17,11 +19,9 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
     reason: string | undefined,
   ) => `${reload} ${action} ${wave} ${reason}`;
   return {
-    said: ({ metadata, spec: { abort, pause, promote, approve } }: Reload) => {
-      for (const [action, it] of Object.entries({ abort, pause, promote, approve }))
-        if (it !== undefined)
-          said.add(words(metadata.name, action, 'wave' in it ? it.wave : undefined, it.reason));
-    },
+    said: ({ spec: { rollout, action, wave, reason } }) =>
+      void said.add(words(`web-${rollout}`, action.toLowerCase(), wave, reason)),
+    answered: (_, request) => void handled.add(requestId(request)),
     recorded: (_, { status: before = {} }, { status: after = {} }) => {
       if (after.rollout !== before.rollout) return;
       const news = rememberedIn(after).heard.filter(
@@ -33,7 +33,7 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
   };
 
   function hears(
-    { verb, wave, reason, refused }: Acknowledged,
+    { id, verb, wave, reason, refused }: Acknowledged,
     before: ReloadPolicyStatus,
     after: ReloadPolicyStatus,
   ): void {
@@ -42,6 +42,8 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
       said.has(words(`web-${after.rollout}`, verb, wave ?? undefined, reason ?? undefined)),
       () => `${verb} ${wave} ${reason}`,
     );
+    check('a request is handled at most once', !handled.has(id), () => `${verb} ${id}`);
+    handled.add(id);
     const changed = changesOf(before, after);
     if (refused !== null)
       return check(

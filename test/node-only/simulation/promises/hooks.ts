@@ -5,6 +5,7 @@ import type { Ack, Assign, Hello } from '../../../../lib/protocol/protocol.ts';
 import type { Operator } from '../operator.ts';
 import type { Pod } from '../pod.ts';
 import type { Assignment } from '../../../../operator/link/roster.ts';
+import type { ReloadRequest } from '../../../../crds/reload-request.ts';
 
 /** All that promises are told of, as it happens. */
 export type Hooks = {
@@ -22,11 +23,11 @@ export type Hooks = {
   /** It took a status of the policy. */
   readonly recorded: (operator: Operator, before: ReloadPolicy, after: ReloadPolicy) => void;
   readonly created: (operator: Operator, reload: Reload) => void;
-  /** It took a status of a Reload. */
-  readonly answered: (operator: Operator, before: Reload, after: Reload) => void;
+  /** It took a status of a ReloadRequest. */
+  readonly answered: (operator: Operator, before: ReloadRequest, after: ReloadRequest) => void;
   readonly removes: (operator: Operator, plural: string, name: string) => void;
-  /** It took what a person wrote on a Reload, or a request. */
-  readonly said: (reload: Reload) => void;
+  /** It took a person's request. */
+  readonly said: (request: ReloadRequest) => void;
   /** The policy's status was taken away. */
   readonly wiped: () => void;
   // Sidecars.

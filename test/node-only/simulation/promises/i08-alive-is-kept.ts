@@ -36,6 +36,7 @@ export function aliveIsKept({ context, check }: Judge): Partial<Hooks> {
     },
     removes: (_, plural, name) => {
       const { api } = context();
+      if (plural === 'reloadrequests') return removesRequest(name);
       if (plural !== 'configmaps') return removesReload(name);
       const status = policyIn(api)?.status;
       const boots = textOfBytes(api.tables.configmaps.get(STABLE)?.data?.['app.conf']);
@@ -54,6 +55,15 @@ export function aliveIsKept({ context, check }: Judge): Partial<Hooks> {
       );
     },
   };
+
+  function removesRequest(name: string): void {
+    const hasAnswer = context().api.tables.requests.get(name)?.status !== undefined;
+    check(
+      'only what has ended is collected (I8)',
+      hasAnswer,
+      () => `request ${name} has no answer`,
+    );
+  }
 
   function removesReload(name: string): void {
     const reload = context().api.tables.reloads.get(name);

@@ -28,13 +28,13 @@ export function quarantineLasts(judge: Judge): Partial<Hooks> {
       const lost = (before.quarantined ?? []).filter(
         ({ revision }) => !isIn(after.quarantined, revision),
       );
-      const retried = [...observed.reloads.values()].find(
-        (reload) => requestName(reload) === rememberedIn(after).request,
+      const retried = observed.requests.find(
+        (request) => requestName(request) === rememberedIn(after).request,
       );
       const lifted = lost.filter(
         ({ rollout, reason }) =>
           isUnproved(reason ?? '') ||
-          (retried?.spec.retry !== undefined && retried.spec.rollout === rollout),
+          (retried?.spec.action === 'Retry' && retried.spec.rollout === rollout),
       );
       check(
         'quarantine forgets nothing that nobody lifted before it is full',

@@ -1,8 +1,10 @@
--- A running rollout takes actions, and one that did not succeed takes retry. A person's request takes no action.
+-- A running rollout takes actions, and one that did not succeed takes retry.
 local outcome = obj.status ~= nil and obj.status.outcome or nil
-local isRollout = obj.spec.rollout ~= nil
-local runs = isRollout and outcome == nil
-local isPaused = obj.spec.pause ~= nil
+local runs = outcome == nil
+local isPaused = false
+for _, entry in ipairs((obj.status or {}).actions or {}) do
+    if entry.action == "pause" and entry.refused == nil then isPaused = true end
+end
 -- Each table is its own: one that is there twice is refused as nested in itself.
 local function ask(...)
     local params = {}
@@ -16,7 +18,7 @@ return {
     promote = {disabled = not runs, params = ask("wave", "reason"), iconClass = "fa fa-fw fa-forward", displayName = "Promote up to a wave, or all"},
     abort = {disabled = not runs, params = ask("reason"), iconClass = "fa fa-fw fa-undo", displayName = "Abort: back to stable"},
     retry = {
-        disabled = not isRollout or outcome == "Succeeded",
+        disabled = outcome == "Succeeded",
         params = ask("reason"),
         iconClass = "fa fa-fw fa-redo",
         displayName = "Retry what failed",

@@ -1,2 +1,1 @@
-obj.spec.pause = nil
-return obj
+return request("Resume", "resumed in Argo CD")
