@@ -15,6 +15,7 @@ import {
   BY_MAX,
 } from './rollout.ts';
 import { SOURCES_MAX } from './source.ts';
+import { DECIMAL_MAX } from './decimal.ts';
 
 /** The API server rejects longer lists. The operator keeps the newest entries of `quarantined`, and any entries of `failedPods`. */
 export const QUARANTINED_MAX = 20;
@@ -148,11 +149,11 @@ const Gate = z.object({
         .enum(['Percent', 'PerPodPerMinute'])
         .describe('The unit of the rates: a percentage of requests, or errors per pod per minute.'),
       canary: z
-        .array(z.number())
+        .array(z.string().max(DECIMAL_MAX))
         .max(12)
         .describe('The error rates of pods on the candidate revision.'),
       stable: z
-        .array(z.number())
+        .array(z.string().max(DECIMAL_MAX))
         .max(12)
         .describe('The error rates of pods on the stable revision.'),
     })

@@ -9,7 +9,7 @@ import { parseSidecarLog } from '../cluster/sidecar-log.ts';
 
 const NOW = Date.parse('2026-11-02T10:45:00Z');
 const errors = (prometheus: object) => ({
-  gates: { metrics: [{ name: 'errors', max: 0.01, prometheus }] },
+  gates: { metrics: [{ name: 'errors', max: '0.01', prometheus }] },
 });
 const query = 'max(errors{pod=~"{{canary}}"}) - max(errors{pod=~"{{control}}"})';
 const pods = [

@@ -9,6 +9,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import { parseJson } from '../../lib/text/json.ts';
 import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
 import { parseServiceHost, createServiceProxy } from '../cluster/proxy.ts';
+import { readDecimal } from '../../crds/decimal.ts';
 
 /**
  * The chart of a metrics gate, from shortly before the rollout. Of several series, each point has the highest value if the gate has `max`,
@@ -71,7 +72,8 @@ async function queryLine(
   { policy: { status }, pods }: Target,
   now: number,
 ) {
-  const { prometheus, min = null, max = null } = spec;
+  const { prometheus } = spec;
+  const [min, max] = [readDecimal(spec.min), readDecimal(spec.max)];
   if (prometheus?.query === undefined) return null;
   const { origin, hostname, pathname } = new URL(prometheus.address);
   // The CLI reads no Secret, and the API server's proxy reaches only Services.

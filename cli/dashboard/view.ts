@@ -273,7 +273,11 @@ function gateViews(
       verdict: lastResult?.verdict ?? null,
       message,
       line: lines?.get(name) ?? null,
-      rates: lastResult?.rates,
+      rates: lastResult?.rates && {
+        unit: lastResult.rates.unit,
+        canary: lastResult.rates.canary.map(Number),
+        stable: lastResult.rates.stable.map(Number),
+      },
     };
   });
 }

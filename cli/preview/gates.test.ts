@@ -14,7 +14,7 @@ const health = { name: 'health', port: 8080, path: '/healthz?full', matches: '^o
 const errors = (address: string, more: object = {}) => ({
   name: 'errors',
   prometheus: { address, query: 'e', ...more },
-  max: 0.01,
+  max: '0.01',
 });
 const vector = (...values: readonly string[]) =>
   JSON.stringify({

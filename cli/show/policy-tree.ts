@@ -124,7 +124,7 @@ function gateBranch({
   const line = [`gate ${oneLine(name)}  ${verdict}`];
   if (rates === undefined) return { line, message, branches: [] };
   const rateRow = (side: 'canary' | 'stable'): Branch => {
-    const columns = rates[side].map((rate) => String(rate).padStart(5));
+    const columns = rates[side].map((rate) => rate.padStart(5));
     return { line: [`${side}${columns.join('')} ${RATE_UNITS[rates.unit]}`] };
   };
   return { line, message, branches: [rateRow('canary'), rateRow('stable')] };

@@ -4,6 +4,7 @@ import { address, jsonPath } from '../http.ts';
 import { objectRef, secretKeyRef } from '../names.ts';
 import { exactlyOneOf, mapOf, matches, type Rule, ruled } from '../rule.ts';
 import { gateName, severalOf } from './gate-kind.ts';
+import { decimalField } from '../decimal.ts';
 
 const JSON_URL = /^https?:\/\/[-A-Za-z0-9._:[\]]+\/[!-~]*$/;
 
@@ -109,8 +110,16 @@ const MetricsGate = z.object({
     .optional()
     .describe('The Prometheus query to run.'),
   json: Json.optional().describe('A URL that returns JSON, as an alternative to prometheus.'),
-  min: z.number().optional().describe('The minimum allowed for each value in the result.'),
-  max: z.number().optional().describe('The maximum allowed for each value in the result.'),
+  min: decimalField('min', { signed: true })
+    .optional()
+    .describe(
+      'The minimum allowed for each value in the result. A number in quotes, such as "0.01".',
+    ),
+  max: decimalField('max', { signed: true })
+    .optional()
+    .describe(
+      'The maximum allowed for each value in the result. A number in quotes, such as "0.01".',
+    ),
   interval: durationField('interval', { from: '1s', upTo: '10m' })
     .default('15s')
     .describe('How often to run the query. A duration from 1s to 10m.'),
@@ -141,9 +150,9 @@ const hasMinOrMax: Rule<MetricsSpec> = {
     (min !== undefined || max !== undefined) !== (prometheus?.errors !== undefined),
 };
 const minIsAtMostMax: Rule<MetricsSpec> = {
-  cel: '!has(self.min) || !has(self.max) || self.min <= self.max',
+  cel: '!has(self.min) || !has(self.max) || double(self.min) <= double(self.max)',
   message: 'metrics: min must not be more than max',
-  holds: ({ min, max }) => min === undefined || max === undefined || min <= max,
+  holds: ({ min, max }) => min === undefined || max === undefined || Number(min) <= Number(max),
 };
 
 export const metrics = severalOf(ruled(MetricsGate, hasOneServer, hasMinOrMax, minIsAtMostMax), {

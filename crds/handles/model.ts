@@ -7,6 +7,7 @@ import { access, httpPath, port } from '../http.ts';
 import { dataKey, objectRef } from '../names.ts';
 import { matches, ruled, setOf } from '../rule.ts';
 import { handleKind } from './handle-kind.ts';
+import { decimalField, readDecimal } from '../decimal.ts';
 
 const { ca, auth } = access;
 
@@ -73,12 +74,10 @@ const fields = z.object({
     .describe(
       'Sample client requests that each new version must handle before it serves traffic. They also warm it up.',
     ),
-  tolerance: z
-    .number()
-    .min(0)
+  tolerance: decimalField('tolerance', { signed: false })
     .optional()
     .describe(
-      "The maximum difference between numbers in the old and new versions' responses to the samples. Everything else must be identical. If omitted, responses are not compared.",
+      "The maximum difference between numbers in the old and new versions' responses to the samples, as a number in quotes. Everything else must be identical. If omitted, responses are not compared.",
     ),
   drain: durationField('drain', { from: '1s', upTo: '1h' })
     .default('30s')
@@ -178,7 +177,7 @@ export const model = handleKind({
     fetch,
     key,
     samples = [],
-    tolerance = null,
+    tolerance,
     drain,
     unloadFirst,
   }) => ({
@@ -189,7 +188,7 @@ export const model = handleKind({
     fetch: fetch === undefined ? null : fetchToWire(fetch),
     key,
     samples,
-    tolerance,
+    tolerance: readDecimal(tolerance),
     drainMs: millis(drain),
     unloadFirst,
   }),

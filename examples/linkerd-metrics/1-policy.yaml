@@ -27,6 +27,6 @@ spec:
           query: >-
             sum(rate(response_total{direction="inbound", classification="success", pod=~"{{canary}}"}[5s]))
             / sum(rate(response_total{direction="inbound", pod=~"{{canary}}"}[5s]))
-        min: 0.95
+        min: "0.95"
         interval: 2s
         failures: 2

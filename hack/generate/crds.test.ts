@@ -22,6 +22,11 @@ test('every text, list and map has an end', () => {
   assert.deepEqual(endless, []);
 });
 
+test('no field is a float', () => {
+  const floats = fields.filter(([, { type }]) => type === 'number').map(([path]) => path);
+  assert.deepEqual(floats, []);
+});
+
 test('timestamps are named …Time, and no field is named is…', () => {
   const misnamed = fields.filter(([path, { format }]) =>
     format === 'date-time' ? !/(\.time|Time)$/.test(path) : /\.is[A-Z]\w*$/.test(path),

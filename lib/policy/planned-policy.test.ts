@@ -79,10 +79,10 @@ test('the planner gets the names and bounds of gates, but not how they are measu
       {
         name: 'errors',
         prometheus: prometheus('errors{pod=~"{{canary}}"} - errors{pod=~"{{control}}"}'),
-        max: 0.01,
+        max: '0.01',
         noData: 'Fail',
       },
-      { name: 'up', prometheus: prometheus('up'), min: 1, failures: 3, mode: 'Observe' },
+      { name: 'up', prometheus: prometheus('up'), min: '1', failures: 3, mode: 'Observe' },
     ],
     http: [{ name: 'config', port: 8080, path: '/health/config' }],
     job: { template: { spec: {} } },

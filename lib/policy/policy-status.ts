@@ -113,7 +113,13 @@ function toGateStatus({ gate, kind, message, rates, isUnjudged }: GateVerdict) {
     name: gate,
     verdict: isUnjudged ? ('NotJudged' as const) : VERDICTS[kind],
     message: cut(message, LISTED_MESSAGE_MAX),
-    ...(rates && { rates }),
+    ...(rates && {
+      rates: {
+        unit: rates.unit,
+        canary: rates.canary.map(String),
+        stable: rates.stable.map(String),
+      },
+    }),
   };
 }
 

@@ -25,7 +25,7 @@ const health = { name: 'health', port: 80, path: '/' };
 const metric = (name: string) => ({
   name,
   prometheus: { address: 'http://prometheus:9090', query: 'up' },
-  min: 1,
+  min: '1',
 });
 
 test('a policy inherits from its class, and its own field wins even where that equals the default', () => {

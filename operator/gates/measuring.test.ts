@@ -45,7 +45,7 @@ test('only 16 gates of a namespace measure at once, and other namespaces do not 
     ca: { secret: { name: 'ca', key: 'ca.crt' } },
   };
   const { policy, measure } = aBake({
-    gates: { errors: { mode: 'Disabled' }, metrics: [{ name: 'up', prometheus, min: 1 }] },
+    gates: { errors: { mode: 'Disabled' }, metrics: [{ name: 'up', prometheus, min: '1' }] },
   });
   for (const [i, namespace] of [...Array<string>(100).fill('large'), 'shop'].entries())
     gates.keep({ ...policy, metadata: { ...policy.metadata, uid: `${i}`, namespace } }, measure);

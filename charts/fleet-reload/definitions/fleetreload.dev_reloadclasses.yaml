@@ -750,11 +750,19 @@ spec:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
                                             message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
                           min:
-                            description: The minimum allowed for each value in the result.
-                            type: number
+                            description: The minimum allowed for each value in the result. A number in quotes, such as "0.01".
+                            type: string
+                            maxLength: 32
+                            x-kubernetes-validations:
+                              - rule: self.matches("^-?[0-9]+([.][0-9]+)?$")
+                                message: min must be a decimal number, such as "0.01"
                           max:
-                            description: The maximum allowed for each value in the result.
-                            type: number
+                            description: The maximum allowed for each value in the result. A number in quotes, such as "0.01".
+                            type: string
+                            maxLength: 32
+                            x-kubernetes-validations:
+                              - rule: self.matches("^-?[0-9]+([.][0-9]+)?$")
+                                message: max must be a decimal number, such as "0.01"
                           interval:
                             description: How often to run the query. A duration from 1s to 10m.
                             type: string
@@ -796,7 +804,7 @@ spec:
                             message: "metrics: an entry needs exactly one of prometheus, json"
                           - rule: (has(self.min) || has(self.max)) != (has(self.prometheus) && has(self.prometheus.errors))
                             message: "metrics: an entry needs min, max or both, but none with prometheus.errors"
-                          - rule: "!has(self.min) || !has(self.max) || self.min <= self.max"
+                          - rule: "!has(self.min) || !has(self.max) || double(self.min) <= double(self.max)"
                             message: "metrics: min must not be more than max"
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:

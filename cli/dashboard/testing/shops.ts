@@ -47,7 +47,7 @@ export function aBakingShop(size: number): Api {
         {
           name: 'errors',
           prometheus: { address: 'http://prometheus.monitoring:9090', query: 'errors' },
-          max: 0.01,
+          max: '0.01',
         },
       ],
     },

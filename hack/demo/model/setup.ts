@@ -36,7 +36,7 @@ export function policyFor(address: string, { ca }: Host): readonly object[] {
         server: 'Triton',
         port: PORT,
         samples: [SAMPLE],
-        tolerance: 0.1,
+        tolerance: '0.1',
         drain: '3s',
         fetch,
       },

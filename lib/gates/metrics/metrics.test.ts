@@ -436,7 +436,7 @@ function gate(
         {
           name: 'errors',
           prometheus: { query: 'vector(1)', ...prometheus },
-          ...('errors' in prometheus ? {} : { max: 1 }),
+          ...('errors' in prometheus ? {} : { max: '1' }),
         },
       ],
     },

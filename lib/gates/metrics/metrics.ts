@@ -21,6 +21,7 @@ import { atPath, parseJson } from '../../text/json.ts';
 import { Problem } from '../../text/problem.ts';
 import { TIMEOUT_MS, type MetricsServer, connectToServer } from './metrics-server.ts';
 import { MAX_ORIGIN_LENGTH, readAnswer, readSamples } from './prometheus-answer.ts';
+import { readDecimal } from '../../../crds/decimal.ts';
 
 /** The most pod names for {{canary}}, and for {{control}}. More names make the query slow, and a sample is enough. */
 const MAX_NAMES = 100;
@@ -36,13 +37,13 @@ type JsonSpec = NonNullable<MetricsSpec['json']>;
 type Reader = (server: MetricsServer, measure: Measure) => Promise<Outcome>;
 
 export const metrics: GateRunner<MetricsSpec> = {
-  plan: ({ name, prometheus, json, min = null, max = null, failures, noData, mode }) => {
+  plan: ({ name, prometheus, json, min, max, failures, noData, mode }) => {
     const comparesControl = (prometheus?.query ?? json?.url)?.includes(CONTROL) ?? true;
     return {
       kind: 'values',
       name,
-      min,
-      max,
+      min: readDecimal(min),
+      max: readDecimal(max),
       failures,
       noData,
       dryRun: mode === 'Observe',

@@ -53,7 +53,7 @@ test("a load that hangs is refused within the operator's extra two seconds after
 
 test('a version whose answers differ from the serving version is refused, naming the difference', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 5, 'fraud-3': 1.05 }, ['fraud-1']);
-  const app = appAt(server.port, { tolerance: 0.1 });
+  const app = appAt(server.port, { tolerance: '0.1' });
   await app.fire('1');
   const because =
     'fraud-1 is still serving: compare fraud-2: sample 1: the answer[0].data[0] is 5 in place of 1, which fraud-1 answers';
@@ -64,7 +64,7 @@ test('a version whose answers differ from the serving version is refused, naming
 
 test('a rollback skips the comparison with the bad version', async (t) => {
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 5 }, ['fraud-2']);
-  const app = appAt(server.port, { tolerance: 0 }, { isRollback: true });
+  const app = appAt(server.port, { tolerance: '0' }, { isRollback: true });
   assert.deepEqual(await app.precheck('1'), { kind: 'seen', before: null });
 });
 

@@ -81,7 +81,7 @@ export const OUTAGES: readonly Outage[] = [
       settings: `gates:
   metrics:
     - name: traffic
-      min: 0.5
+      min: "0.5"
       prometheus:
         address: http://prometheus.monitoring:9090
         query: avg(rate(requests_total{pod=~"{{canary}}"}[1m])) / avg(rate(requests_total{pod=~"{{control}}"}[1m]))
@@ -105,7 +105,7 @@ export const OUTAGES: readonly Outage[] = [
 gates:
   metrics:
     - name: writes
-      max: 2
+      max: "2"
       prometheus:
         address: http://prometheus.monitoring:9090
         query: avg(rate(cache_writes_total{pod=~"{{canary}}"}[1h])) / avg(rate(cache_writes_total{pod=~"{{control}}"}[1h]))

@@ -109,7 +109,7 @@ function gatesOf(words: readonly string[]): Partial<Spec['gates']> {
         {
           name: 'errors',
           prometheus,
-          max: 1,
+          max: '1',
           interval: '5s',
           failures,
           noData,

@@ -112,8 +112,8 @@ test('a fully specified policy is stored unchanged', async () => {
             query: 'sum(rate(errors_total{pod=~"{{canary}}"}[1m]))'
             token: { secret: { name: prometheus, key: token } }
             ca: { secret: { name: prometheus, key: ca.crt } }
-          min: -1
-          max: 0.01
+          min: "-1"
+          max: "0.01"
           interval: 10m
           failures: 2
           noData: Pass

@@ -8,7 +8,7 @@ after(leave);
 
 const targets = { workload: { kind: 'Deployment', name: 'web' } };
 const prometheus = { address: 'http://prometheus:9090', query: 'up' };
-const gates = { metrics: [{ name: 'up', prometheus, min: 1, dryRun: true }] };
+const gates = { metrics: [{ name: 'up', prometheus, min: '1', dryRun: true }] };
 const request = { policy: 'web', revision: '0123456789abcdef', reason: 'it is slow' };
 const record = { ...request, rollout: 1 };
 

@@ -35,7 +35,7 @@ async function answerOf(tenant: Tenant, host: string, port: number): Promise<str
   const name = `asks-${++asked}`;
   const prometheus = { address: `http://${host}:${port}`, query: 'up' };
   await tenant.apply(
-    aPolicy('web', { gates: { metrics: [{ name, prometheus, min: 1, interval: '1s' }] } }),
+    aPolicy('web', { gates: { metrics: [{ name, prometheus, min: '1', interval: '1s' }] } }),
   );
   await tenant.apply(aSource('web-config', { a: name }));
   let message = '';

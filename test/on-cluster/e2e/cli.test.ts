@@ -116,8 +116,8 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
   gates:
     http: [{ name: health, port: 8080, path: /healthz, expect: { matches: ready } }]
     metrics:
-      - { name: errors, prometheus: { address: '${address}', query: vector(0.5) }, max: 1 }
-      - { name: slow, prometheus: { address: 'http://nobody.${namespace}', query: slow }, max: 1 }
+      - { name: errors, prometheus: { address: '${address}', query: vector(0.5) }, max: "1" }
+      - { name: slow, prometheus: { address: 'http://nobody.${namespace}', query: slow }, max: "1" }
 `;
       await reload('plan -f - --with hack/demo/edits/1-good.yaml', `${POLICY}${gates}`);
       await reload('plan -f -', POLICY);

@@ -116,5 +116,5 @@ story(
 
 function errors(address: string): object {
   const query = 'max(app_errors{pod=~"{{canary}}"}) - max(app_errors{pod=~"{{control}}"})';
-  return { name: 'errors', prometheus: { address, query }, max: 0.5, interval: '1s' };
+  return { name: 'errors', prometheus: { address, query }, max: '0.5', interval: '1s' };
 }

@@ -49,7 +49,7 @@ test('each step sends the request that the policy defines', async (t) => {
   const port = await listening(t, server.answer);
   const app = appAt(
     port,
-    { server: 'HTTP', steps: STEPS, tolerance: 0 },
+    { server: 'HTTP', steps: STEPS, tolerance: '0' },
     { pointer: { uri: 'https://models/"fraud"' } },
   );
   assert.deepEqual(await app.precheck('1'), { kind: 'seen', before: null });

@@ -93,7 +93,7 @@ test('a version is loaded beside the old one, and gets the label when it is avai
   const { port, grpcPort, configs } = await aServer(t);
   const app = appAt(
     port,
-    { server: 'TensorFlow', grpcPort, tolerance: 0 },
+    { server: 'TensorFlow', grpcPort, tolerance: '0' },
     { pointer: { uri: '/models/fraud' } },
   );
   for (const version of ['1', '2']) {

@@ -24,7 +24,9 @@ export function wrongGates(
       const it = last(name);
       const isWithin =
         it?.kind === 'values' &&
-        (it.values.length > 0 ? it.values.every((value) => value <= max) : noData === 'Pass');
+        (it.values.length > 0
+          ? it.values.every((value) => value <= Number(max))
+          : noData === 'Pass');
       return isWithin ||
         mode === 'Observe' ||
         (prometheus?.query?.includes('{{control}}') && isAlone)
