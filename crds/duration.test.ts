@@ -29,6 +29,6 @@ test('the error of a duration field includes its name and bounds', () => {
   const refused = durationField('bake', { from: '1s', upTo: '10m' }).safeParse('soon');
   assert.equal(
     refused.error?.issues[0]?.message,
-    'bake must be a duration such as 30s or 1h30m, from 1s to 10m',
+    'bake must be a duration between 1s and 10m, in a format such as 30s or 1h30m',
   );
 });

@@ -22,7 +22,7 @@ export function durationField(
 ) {
   return ruled(z.string().max(32), {
     cel: `self.matches(${celText(DURATION)}) && duration(self) >= duration('${from}') && duration(self) <= duration('${upTo}')`,
-    message: `${field} must be a duration such as 30s or 1h30m, from ${from} to ${upTo}`,
+    message: `${field} must be a duration between ${from} and ${upTo}, in a format such as 30s or 1h30m`,
     holds: (text) =>
       DURATION.test(text) && millis(text) >= millis(from) && millis(text) <= millis(upTo),
   });

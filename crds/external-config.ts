@@ -12,7 +12,7 @@ const serverNames = Object.keys(SERVERS) as readonly (keyof typeof SERVERS)[];
 const From = ruled(z.object(fieldsOfKinds(SERVERS)), exactlyOne('from', serverNames));
 
 function exactlyOne<Kind extends string>(field: string, kinds: readonly Kind[]) {
-  return exactlyOneOf(kinds, `${field} must be exactly one of ${kinds.join(', ')}`);
+  return exactlyOneOf(kinds, `${field} must specify exactly one of ${kinds.join(', ')}`);
 }
 
 const To = z.object({
@@ -35,7 +35,7 @@ const RefreshOn = ruled(
     ),
     ...fieldsOfKinds(BROKERS),
   }),
-  exactlyOne('an entry of refreshOn', triggerKinds),
+  exactlyOne('each refreshOn entry', triggerKinds),
 );
 
 export type ExternalConfigSpec = z.output<typeof ExternalConfigSpec>;

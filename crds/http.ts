@@ -20,7 +20,7 @@ const ADDRESS_WITH_QUERY =
 
 /** The URL of a server. Set `allowsQuery` if the URL is used as it is, with no path appended. */
 export function address(example: string, allowsQuery = false) {
-  const message = `address must be an http or https address without user${allowsQuery ? ' and fragment' : ', query and fragment'}, such as ${example}`;
+  const message = `address must be an HTTP or HTTPS URL with no credentials${allowsQuery ? '' : ', query'} or fragment, such as ${example}`;
   return ruled(
     z.string().max(1024),
     matches(allowsQuery ? ADDRESS_WITH_QUERY : ADDRESS, message),
@@ -34,7 +34,7 @@ export function port() {
 export function httpPath(example: string) {
   const path = ruled(
     z.string().max(1024),
-    matches(/^\/[\x21-\x7e]*$/, 'path must begin with / and have no spaces, such as ' + example),
+    matches(/^\/[\x21-\x7e]*$/, 'path must start with / and contain no spaces, such as ' + example),
   );
   return path.describe(`The request path, including any query string, such as ${example}.`);
 }
@@ -54,7 +54,7 @@ export function caIn(namespaceOwner: string) {
         .describe(`A ConfigMap in ${namespaceOwner} namespace.`),
       secret: caKeyRef('Secret').optional().describe(`A Secret in ${namespaceOwner} namespace.`),
     }),
-    exactlyOneOf(['configMap', 'secret'], 'ca must be exactly one of configMap, secret'),
+    exactlyOneOf(['configMap', 'secret'], 'ca must specify exactly one of configMap or secret'),
   );
 }
 
@@ -114,6 +114,6 @@ export const access = {
 
 export const caNeedsHttps: Rule<{ readonly scheme: string; readonly ca?: unknown }> = {
   cel: "!has(self.ca) || self.scheme == 'HTTPS'",
-  message: 'ca goes with scheme: HTTPS only',
+  message: 'ca can only be set when scheme is HTTPS',
   holds: ({ scheme, ca }) => ca === undefined || scheme === 'HTTPS',
 };

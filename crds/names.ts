@@ -13,7 +13,10 @@ const DATA_KEY = /^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$/;
 export function objectName(field: string) {
   return ruled(
     z.string().min(1).max(253),
-    matches(DNS_NAME, `${field} must be an object's name: lower case letters, digits, - and .`),
+    matches(
+      DNS_NAME,
+      `${field} must be a valid object name, consisting of lowercase letters, digits, hyphens or dots`,
+    ),
   );
 }
 
@@ -30,7 +33,10 @@ export const secretKeyRef = objectRef('Secret').extend({
 export function containerName(field: string) {
   return ruled(
     z.string().min(1).max(63),
-    matches(DNS_LABEL, `${field} must be a container's name: lower case letters, digits and -`),
+    matches(
+      DNS_LABEL,
+      `${field} must be a valid container name, consisting of lowercase letters, digits or hyphens`,
+    ),
   );
 }
 
@@ -40,7 +46,7 @@ export function dataKey(field: string) {
     z.string().min(1).max(253),
     matches(
       DATA_KEY,
-      `${field} must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front`,
+      `${field} must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots`,
     ),
   );
 }
@@ -62,14 +68,17 @@ const LABEL_VALUE = /^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$/;
 export function labelKey(field: string, example: string) {
   return ruled(
     z.string().max(LABEL_KEY_MAX),
-    matches(LABEL_KEY, `${field} must be a label's key such as ${example}`),
+    matches(LABEL_KEY, `${field} must be a valid label key, such as ${example}`),
   );
 }
 
 function labelValue(field: string) {
   return ruled(
     z.string().max(63),
-    matches(LABEL_VALUE, `${field}: a label's value has letters, digits, -, _ and . only`),
+    matches(
+      LABEL_VALUE,
+      `${field} must contain valid label values, consisting of letters, digits, hyphens, underscores or dots`,
+    ),
   );
 }
 
@@ -79,7 +88,7 @@ const MatchLabels = ruled(
   z.record(z.string(), labelValue('matchLabels')).meta({ maxProperties: MAX_LABELS }),
   {
     cel: `self.all(key, key.size() <= ${LABEL_KEY_MAX} && key.matches(${celText(LABEL_KEY)}))`,
-    message: "matchLabels: a key must be a label's key such as app or example.com/app",
+    message: 'each key in matchLabels must be a valid label key, such as app or example.com/app',
     holds: (labels) =>
       Object.keys(labels).every((key) => key.length <= LABEL_KEY_MAX && LABEL_KEY.test(key)),
   },
@@ -103,7 +112,7 @@ const Expression = z.object({
 
 const valuesFitOperator: Rule<Expression> = {
   cel: "(self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)",
-  message: 'values: In and NotIn need at least one, Exists and DoesNotExist none',
+  message: 'values must be non-empty for In and NotIn, and empty for Exists and DoesNotExist',
   holds: ({ operator, values = [] }) =>
     (operator === 'In' || operator === 'NotIn') === values.length > 0,
 };
@@ -122,7 +131,7 @@ export const Selector = ruled(
   }),
   {
     cel: '(has(self.matchLabels) && size(self.matchLabels) > 0) || (has(self.matchExpressions) && size(self.matchExpressions) > 0)',
-    message: 'selector must not be empty: name the labels of the pods',
+    message: 'selector must not be empty; specify matchLabels or matchExpressions',
     holds: ({ matchLabels = {}, matchExpressions = [] }) =>
       Object.keys(matchLabels).length + matchExpressions.length > 0,
   },

@@ -55,7 +55,7 @@ const Checker = ruled(
   }),
   exactlyOneOf(
     ['command', 'staysUp'],
-    'preflight.command must have exactly one of command and staysUp',
+    'preflight.command must specify exactly one of command or staysUp',
   ),
 );
 export type Checker = z.output<typeof Checker>;
@@ -71,7 +71,7 @@ export const Preflight = z.object({
   ),
   maxGrowth: ruled(
     z.string().max(6),
-    matches(/^[1-9][0-9]{0,4}%$/, 'maxGrowth must be a percent such as 50%, from 1% to 99999%'),
+    matches(/^[1-9][0-9]{0,4}%$/, 'maxGrowth must be a percentage from 1% to 99999%'),
   )
     .default('90%')
     .describe(
@@ -79,7 +79,7 @@ export const Preflight = z.object({
     ),
   maxShrink: ruled(
     z.string().max(4),
-    matches(/^([1-9][0-9]?|100)%$/, 'maxShrink must be a percent such as 50%, from 1% to 100%'),
+    matches(/^([1-9][0-9]?|100)%$/, 'maxShrink must be a percentage from 1% to 100%'),
   )
     .default('50%')
     .describe(

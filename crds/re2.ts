@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { ruled } from './rule.ts';
 
 const MUST_BE_RE2 =
-  "must be a regular expression in RE2's syntax, without look-around and back references";
+  'must be a valid RE2 regular expression; lookarounds and backreferences are not supported';
 
 /** The schema of a regular expression in RE2 syntax. RE2 matches in linear time, so no text can block the operator. */
 export function expression(field: string) {

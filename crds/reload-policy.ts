@@ -29,7 +29,10 @@ const Targets = ruled(
       "Selects pods in the policy's own namespace by their labels.",
     ),
   }),
-  exactlyOneOf(['workload', 'selector'], 'targets must have exactly one of workload and selector'),
+  exactlyOneOf(
+    ['workload', 'selector'],
+    'targets must specify exactly one of workload or selector',
+  ),
 );
 
 /** `bake` is the wait before the next wave. The first one is long enough to catch an app that crashes a minute after a bad edit. */
@@ -156,7 +159,7 @@ const verifiedSourceIsListed: Rule<z.output<typeof SpecFields>> = {
     '(has(s.configMap) && s.configMap.name == self.handle.verify.http.equals.source) ||',
     '(has(s.secret) && s.secret.name == self.handle.verify.http.equals.source))',
   ].join(' '),
-  message: 'handle.verify.http.equals.source must be the name of exactly one of spec.sources',
+  message: 'handle.verify.http.equals.source must match exactly one entry in spec.sources',
   holds: ({ handle, sources }) => {
     const sourceName = handle.verify?.http?.equals?.source;
     return (
@@ -169,14 +172,14 @@ const verifiedSourceIsListed: Rule<z.output<typeof SpecFields>> = {
 const reloadsNeedSources: Rule<z.output<typeof SpecFields>> = {
   cel: '!has(self.handle) || has(self.handle.restart) || size(self.sources) > 0',
   message:
-    'sources must name at least one ConfigMap or Secret, unless handle is restart, or left out',
+    'sources must list at least one ConfigMap or Secret, unless handle is restart or is omitted',
   holds: ({ handle, sources }) => handle.restart !== undefined || sources.length > 0,
 };
 
 const liveSourcesNeedRestart: Rule<z.output<typeof SpecFields>> = {
   cel: '!has(self.handle) || has(self.handle.restart) || !self.sources.exists(s, (has(s.configMap) && has(s.configMap.live) && s.configMap.live) || (has(s.secret) && has(s.secret.live) && s.secret.live))',
   message:
-    'sources: live is for a policy that replaces pods (restart): with another handle the sidecar brings the files',
+    'a source can only be live if the policy replaces pods (restart); with other handles, the sidecar delivers the files',
   holds: ({ handle, sources }) =>
     handle.restart !== undefined ||
     !sources.some(({ configMap, secret }) => (configMap ?? secret)?.live),

@@ -35,7 +35,7 @@ const HEX_16 = /^[0-9a-f]{16}$/;
 export function revisionName(field: string) {
   return ruled(
     z.string().max(16),
-    matches(HEX_16, `${field} must be a revision's name: 16 hex digits`),
+    matches(HEX_16, `${field} must be a revision name of 16 hex digits`),
   );
 }
 

@@ -70,7 +70,7 @@ export function celText(pattern: RegExp): string {
 
 /** A list of texts or numbers, each at most once. */
 export function setOf<S extends z.ZodType<readonly (string | number)[]>>(list: S): S {
-  return list.refine(isUnique, 'an entry is there twice').meta({ 'x-kubernetes-list-type': 'set' });
+  return list.refine(isUnique, 'entries must be unique').meta({ 'x-kubernetes-list-type': 'set' });
 }
 
 /** A list of objects with a unique `key`. Server-side apply merges the list by that key. */
@@ -79,7 +79,7 @@ export function mapOf<
   S extends z.ZodType<readonly Readonly<Record<K, string>>[]>,
 >(key: K, list: S): S {
   return list
-    .refine((entries) => isUnique(entries.map((entry) => entry[key])), `a ${key} is there twice`)
+    .refine((entries) => isUnique(entries.map((entry) => entry[key])), `each ${key} must be unique`)
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': [key] });
 }
 

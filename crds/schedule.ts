@@ -25,7 +25,7 @@ export function shareField(field: string, { atLeast }: { readonly atLeast: 0 | 1
     .meta({ 'x-kubernetes-int-or-string': true, maxLength: 32 });
   return ruled(share, {
     cel: `type(self) == int ? self >= ${atLeast} && self <= ${MAX_COUNT} : self in ${CEL_PERCENTS}`,
-    message: `${field} must be a count from ${atLeast} to ${MAX_COUNT}, such as 1 (no quotes), or a percent from 1% to 100%`,
+    message: `${field} must be an integer from ${atLeast} to ${MAX_COUNT} (without quotes), or a percentage from 1% to 100%`,
     holds: (value) =>
       typeof value === 'number' ? value >= atLeast && value <= MAX_COUNT : PERCENTS.includes(value),
   });
@@ -59,13 +59,13 @@ const Wave = z.object({
 /** Counts must rise, and percents must rise. A count is not compared with a percent here, because that needs the number of pods. */
 const countsRise: Rule<readonly Wave[]> = {
   cel: '[self.map(w, type(w.upTo) == int, int(w.upTo))].all(counts, counts.isSorted() && counts.all(a, counts.exists_one(b, a == b)))',
-  message: 'waves: upTo must rise from wave to wave (counts)',
+  message: 'pod counts in upTo must increase with each wave',
   holds: (waves) =>
     isStrictlyRising(waves.flatMap(({ upTo }) => (typeof upTo === 'number' ? [upTo] : []))),
 };
 const percentsRise: Rule<readonly Wave[]> = {
   cel: `[${CEL_PERCENTS}].all(percents, self.map(w, w.upTo in percents, w.upTo) == percents.filter(p, self.exists(w, w.upTo == p)))`,
-  message: 'waves: upTo must rise from wave to wave (percents)',
+  message: 'percentages in upTo must increase with each wave',
   holds: (waves) =>
     isStrictlyRising(
       waves.flatMap(({ upTo }) => (typeof upTo === 'string' ? [Number.parseInt(upTo, 10)] : [])),
@@ -75,7 +75,7 @@ const percentsRise: Rule<readonly Wave[]> = {
 /** A revision that passes the last gate becomes stable for all pods. So the last wave must test it on all pods. */
 const lastWaveReachesAll: Rule<readonly Wave[]> = {
   cel: "self.size() == 0 || self[self.size() - 1].upTo == '100%'",
-  message: 'waves: the last one must reach 100%',
+  message: 'the last wave must reach 100%',
   holds: (waves) => waves.length === 0 || waves.at(-1)?.upTo === '100%',
 };
 
@@ -133,7 +133,7 @@ const Window = z.object({
     z.string().min(1).max(128),
     matches(
       CRON,
-      'cron must be five fields: minute, hour, day of the month, month, day of the week, such as 0 2 * * 1-5',
+      'cron must have five fields (minute, hour, day of month, month and day of week), such as 0 2 * * 1-5',
     ),
   ).describe(
     'When the window opens, in cron format: minute, hour, day of month, month and day of week. For example, 0 2 * * 1-5 is 02:00 from Monday to Friday.',
@@ -143,7 +143,7 @@ const Window = z.object({
   ),
   timeZone: ruled(
     z.string().min(1).max(64),
-    matches(TIME_ZONE, 'timeZone must be the name of a time zone such as Europe/Berlin'),
+    matches(TIME_ZONE, 'timeZone must be an IANA time zone name, such as Europe/Berlin'),
   )
     .default('UTC')
     .describe(

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { dataKey, objectName } from './names.ts';
 import { exactlyOneOf, isUnique, type Rule, ruled, setOf } from './rule.ts';
 
-const keys = setOf(z.array(dataKey('an entry of keys')).min(1).max(64))
+const keys = setOf(z.array(dataKey('each key')).min(1).max(64))
   .optional()
   .describe(
     'The keys to include in the revision, such as [tls.crt, tls.key]. Defaults to all keys.',
@@ -70,7 +70,7 @@ export const Sources = ruled(
         SourceEntry,
         exactlyOneOf(
           ['configMap', 'secret'],
-          'sources: an entry is exactly one of configMap, secret',
+          'each source must specify exactly one of configMap or secret',
         ),
       ),
     )
@@ -145,7 +145,7 @@ export function entriesOf(sources: readonly Source[]): z.output<typeof Sources> 
 function uniqueNameRule(kind: 'configMap' | 'secret'): Rule<readonly SourceEntry[]> {
   return {
     cel: `self.filter(s, has(s.${kind})).all(a, self.exists_one(b, has(b.${kind}) && a.${kind}.name == b.${kind}.name))`,
-    message: `sources: a ${kind} is named twice; put its keys into one entry`,
+    message: `sources must not list the same ${kind} twice; combine its keys in one entry`,
     holds: (entries) => isUnique(entries.flatMap((entry) => entry[kind]?.name ?? [])),
   };
 }

@@ -100,7 +100,7 @@ const cases: readonly [title: string, schema: z.ZodType, expected: Structural][]
         {
           rule: `type(self) == int ? self >= 1 && self <= 100000 : self in ${CEL_PERCENTS}`,
           message:
-            'upTo must be a count from 1 to 100000, such as 1 (no quotes), or a percent from 1% to 100%',
+            'upTo must be an integer from 1 to 100000 (without quotes), or a percentage from 1% to 100%',
         },
       ],
     },

@@ -69,7 +69,7 @@ test('an expression that the API server would refuse is named', () => {
   );
   assert.match(
     stderr.join('\n'),
-    /spec.handle.http.expect.matches: matches must be a regular expression/,
+    /spec.handle.http.expect.matches: matches must be a valid RE2 regular expression/,
   );
 });
 
@@ -117,7 +117,7 @@ test('what is in none of the files may be elsewhere', () => {
 for (const [texts, says, message] of [
   [
     [POLICY.replace('100%', '50%')],
-    /^all\.yaml, document 1: ReloadPolicy web: spec\.waves: waves: the last one must reach 100%$/,
+    /^all\.yaml, document 1: ReloadPolicy web: spec\.waves: the last wave must reach 100%$/,
     'a rule of the CRD',
   ],
   [

@@ -10,7 +10,7 @@ import { matches, type Rule, ruled, exactlyOneOf } from '../rule.ts';
 
 /** The address of a server that does not use HTTP. */
 function socketAddress(example: string) {
-  const message = `address must be tcp:// or tls:// with a host and a port, such as ${example}`;
+  const message = `address must be a tcp:// or tls:// URL with a host and port, such as ${example}`;
   return ruled(
     z.string().max(300),
     matches(/^(tcp|tls):\/\/[-A-Za-z0-9._:[\]]+:[0-9]{1,5}$/, message),
@@ -61,10 +61,7 @@ function fileKey(example: string) {
 
 /** Fields for servers whose keys are paths, such as `shop/app.yaml`. */
 const treeFields = {
-  key: ruled(
-    z.string().max(512),
-    matches(/[^/]$/, 'key must be a whole key, such as shop/app.yaml'),
-  )
+  key: ruled(z.string().max(512), matches(/[^/]$/, 'key must be a full key, such as shop/app.yaml'))
     .optional()
     .describe('A single key to copy. For example, shop/app.yaml is stored as app.yaml.'),
   prefix: ruled(z.string().max(512), matches(/[^/]\/$/, 'prefix must end in /, such as shop/'))
@@ -77,12 +74,12 @@ const treeFields = {
 export type Tree = { readonly key?: string | undefined; readonly prefix?: string | undefined };
 
 function keyOrPrefix(kind: string): Rule<Tree> {
-  return exactlyOneOf(['key', 'prefix'], `${kind} must have exactly one of key, prefix`);
+  return exactlyOneOf(['key', 'prefix'], `${kind} must specify exactly one of key or prefix`);
 }
 
 export const region = ruled(
   z.string().max(64),
-  matches(/^[a-z0-9-]+$/, 'region must be the name of a region, such as eu-central-1'),
+  matches(/^[a-z0-9-]+$/, 'region must be a region name, such as eu-central-1'),
 ).describe('The region, such as eu-central-1.');
 
 const secretWithKeys = objectRef('Secret').describe(
@@ -102,7 +99,7 @@ const credentials = ruled(
   z.object({ secret: secretWithKeys.optional(), serviceAccount: serviceAccount.optional() }),
   exactlyOneOf(
     ['secret', 'serviceAccount'],
-    'credentials must be exactly one of secret, serviceAccount',
+    'credentials must specify exactly one of secret or serviceAccount',
   ),
 ).describe(
   "The access key or role for signing requests. The Secret or ServiceAccount must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://s3.eu-central-1.amazonaws.com.",
@@ -128,7 +125,7 @@ function objectFields<OwnFields extends z.ZodRawShape, Credentials extends z.Zod
     ...ownFields,
     bucket: ruled(
       z.string().max(63),
-      matches(/^[a-z0-9][a-z0-9._-]+$/, 'bucket must be the name of a bucket'),
+      matches(/^[a-z0-9][a-z0-9._-]+$/, 'bucket must be a valid bucket name'),
     ).describe("The bucket's name."),
     key: z.string().min(1).max(1024).describe("The object's key, such as shop/app.yaml."),
     file: fileKey('app.yaml'),
@@ -154,13 +151,13 @@ export const ResponseField = ruled(
   z.object({
     header: ruled(
       z.string().max(128),
-      matches(/^[A-Za-z0-9-]+$/, 'header must be the name of a header, such as X-Version'),
+      matches(/^[A-Za-z0-9-]+$/, 'header must be a valid header name, such as X-Version'),
     )
       .optional()
       .describe('A response header, such as X-Version.'),
     jsonPath: jsonPath.optional().describe('A path in the JSON response, such as $.meta.version.'),
   }),
-  exactlyOneOf(['header', 'jsonPath'], 'exactly one of header, jsonPath must be set'),
+  exactlyOneOf(['header', 'jsonPath'], 'exactly one of header or jsonPath must be set'),
 );
 
 const http = {
@@ -212,7 +209,10 @@ const zookeeper = {
 const springPathSegment = (field: string) =>
   ruled(
     z.string().min(1).max(253),
-    matches(/^[-A-Za-z0-9._,/]+$/, `${field} must have letters, digits, -, _, ., / and , only`),
+    matches(
+      /^[-A-Za-z0-9._,/]+$/,
+      `${field} must consist of letters, digits, hyphens, underscores, dots, slashes or commas`,
+    ),
   );
 
 const springCloudConfig = {
@@ -340,7 +340,7 @@ export const queue = ruled(
   z.string().max(1024),
   matches(
     /^https?:\/\/[-A-Za-z0-9._:[\]]+\/[-A-Za-z0-9_./]+$/,
-    'queue must be the URL of a queue, such as https://sqs.eu-central-1.amazonaws.com/123456789012/shop',
+    'queue must be a queue URL, such as https://sqs.eu-central-1.amazonaws.com/123456789012/shop',
   ),
 );
 

@@ -11,7 +11,7 @@ function series(field: string) {
     z.string().max(200),
     matches(
       SERIES,
-      `${field} must be a counter's name, such as orders_total or orders_total{result="failed"}`,
+      `${field} must be a counter name, such as orders_total or orders_total{result="failed"}`,
     ),
   );
 }

@@ -63,10 +63,10 @@ const RESERVED_GATE_NAMES = ['job', 'readiness', 'refusal'];
 export function gateName() {
   return ruled(
     z.string().min(1).max(63),
-    matches(DNS_LABEL, 'name must be lower case letters, digits and -, such as errors'),
+    matches(DNS_LABEL, 'name must consist of lowercase letters, digits or hyphens, such as errors'),
     {
       cel: "!(self in ['job', 'readiness', 'refusal'])",
-      message: 'name: job, readiness and refusal are the names of other gates',
+      message: 'the names job, readiness and refusal are reserved for built-in gates',
       holds: (name) => !RESERVED_GATE_NAMES.includes(name),
     },
   ).describe(

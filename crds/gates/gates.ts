@@ -54,7 +54,7 @@ const namedKindPairs = namedKinds.flatMap((a, i) =>
 const uniqueNameRules = namedKindPairs.map(
   ([a, b]): Rule<z.output<typeof GateFields>> => ({
     cel: `!has(self.${a}) || !has(self.${b}) || self.${a}.all(h, !self.${b}.exists(m, m.name == h.name))`,
-    message: `gates: a name is there twice, in ${a} and in ${b}`,
+    message: `gate names must be unique across ${a} and ${b}`,
     holds: (gates) => {
       const [gatesOfA, gatesOfB] = [gates[a], gates[b]] as readonly (Named | undefined)[];
       return (gatesOfA ?? []).every(({ name }) => !(gatesOfB ?? []).some((it) => it.name === name));

@@ -16,9 +16,12 @@ const Header = ruled(
   z.object({
     name: ruled(
       z.string().max(64),
-      matches(/^[-A-Za-z0-9]+$/, 'name must be the name of a header, such as X-Scope-OrgID'),
+      matches(/^[-A-Za-z0-9]+$/, 'name must be a valid header name, such as X-Scope-OrgID'),
     ).describe("The header's name."),
-    value: ruled(z.string().max(1024), matches(/^[ -~]+$/, 'value must be one line of ASCII'))
+    value: ruled(
+      z.string().max(1024),
+      matches(/^[ -~]+$/, 'value must be a single line of printable ASCII'),
+    )
       .optional()
       .describe('A literal value. Do not use this for secrets.'),
     secret: SecretKeyRef.shape.secret
@@ -27,7 +30,7 @@ const Header = ruled(
         'The Secret that contains the value. It requires the same annotation as the token Secret.',
       ),
   }),
-  exactlyOneOf(['value', 'secret'], 'a header must have exactly one of value, secret'),
+  exactlyOneOf(['value', 'secret'], 'a header must specify exactly one of value or secret'),
 );
 
 export type ServerAccess = z.output<typeof ServerAccess>;
@@ -78,13 +81,14 @@ const Prometheus = z.object({
 const prometheusRules: readonly Rule<z.output<typeof Prometheus>>[] = [
   {
     cel: 'has(self.query) != has(self.errors) && (has(self.errors) || !has(self.requests))',
-    message: 'prometheus needs either query, or errors with or without requests',
+    message:
+      'prometheus must specify exactly one of query or errors, and requests can only be used with errors',
     holds: ({ query, errors, requests }) =>
       errors === undefined ? query !== undefined && requests === undefined : query === undefined,
   },
   {
     cel: "(!has(self.errors) || self.errors.contains('{{pods}}')) && (!has(self.requests) || self.requests.contains('{{pods}}'))",
-    message: 'prometheus: errors and requests must select their pods, such as pod=~"{{pods}}"',
+    message: 'the errors and requests queries must contain a pod selector, such as pod=~"{{pods}}"',
     holds: ({ errors, requests }) =>
       [errors, requests].every((it) => it?.includes('{{pods}}') ?? true),
   },
@@ -93,7 +97,10 @@ const prometheusRules: readonly Rule<z.output<typeof Prometheus>>[] = [
 const Json = z.object({
   url: ruled(
     z.string().max(4096),
-    matches(JSON_URL, 'url must be an http or https address with a path, without user and spaces'),
+    matches(
+      JSON_URL,
+      'url must be an HTTP or HTTPS URL with a path, and must not contain credentials or spaces',
+    ),
   ).describe(
     'The URL to send a GET request to. {{canary}} and {{control}} expand to comma-separated pod names. {{from}} and {{to}} expand to the start of the bake and the current time in Unix seconds, and {{fromTime}} and {{toTime}} to the same times in RFC 3339 format.',
   ),
@@ -141,17 +148,18 @@ const MetricsGate = z.object({
 
 const hasOneServer = exactlyOneOf(
   ['prometheus', 'json'],
-  'metrics: an entry needs exactly one of prometheus, json',
+  'a metrics gate must specify exactly one of prometheus or json',
 );
 const hasMinOrMax: Rule<MetricsSpec> = {
   cel: '(has(self.min) || has(self.max)) != (has(self.prometheus) && has(self.prometheus.errors))',
-  message: 'metrics: an entry needs min, max or both, but none with prometheus.errors',
+  message:
+    'a metrics gate requires min or max, unless it uses prometheus.errors, which allows neither',
   holds: ({ min, max, prometheus }) =>
     (min !== undefined || max !== undefined) !== (prometheus?.errors !== undefined),
 };
 const minIsAtMostMax: Rule<MetricsSpec> = {
   cel: '!has(self.min) || !has(self.max) || double(self.min) <= double(self.max)',
-  message: 'metrics: min must not be more than max',
+  message: 'min must be less than or equal to max',
   holds: ({ min, max }) => min === undefined || max === undefined || Number(min) <= Number(max),
 };
 

@@ -30,7 +30,7 @@ const Equals = ruled(
   }),
   {
     cel: 'has(self.revision) ? !has(self.source) && !has(self.key) : has(self.source) && has(self.key)',
-    message: 'equals must be either source with key, or revision',
+    message: 'equals must specify either source and key, or revision',
     holds: ({ source, key, revision }) =>
       revision === undefined
         ? source !== undefined && key !== undefined
@@ -54,7 +54,7 @@ const VerifyHttpFields = z.object({
 
 const VerifyHttp = ruled(VerifyHttpFields, caNeedsHttps, {
   cel: 'has(self.equals) || has(self.expect)',
-  message: 'verify.http needs equals or expect',
+  message: 'verify.http must specify equals or expect',
   holds: ({ equals, expect }) => equals !== undefined || expect !== undefined,
 });
 
@@ -71,7 +71,7 @@ export const Verify = ruled(
       "Polls an HTTP endpoint that reports the app's current config, until the response matches or the timeout expires.",
     ),
   }),
-  exactlyOneOf(['workers', 'http'], 'verify must be exactly one of workers, http'),
+  exactlyOneOf(['workers', 'http'], 'verify must specify exactly one of workers or http'),
 );
 
 const fileWatch = handleKind({
@@ -118,7 +118,7 @@ const keyPattern = ruled(
   z.string().min(1).max(253),
   matches(
     /^[-._a-zA-Z0-9]*[*]?[-._a-zA-Z0-9]*$/,
-    'an entry of restartOn.keys must be a key of a source, such as listen.conf, with one * at most, such as listen.*',
+    'each restartOn key must be a source key with at most one wildcard, such as listen.conf or listen.*',
   ),
 );
 
@@ -144,12 +144,12 @@ const RestartOn = ruled(
   }),
   {
     cel: 'has(self.keys) || self.variables',
-    message: 'restartOn must have keys, or variables: true',
+    message: 'restartOn must specify keys or set variables to true',
     holds: ({ keys, variables }) => keys !== undefined || variables,
   },
   {
     cel: '!has(self.sources) || self.variables',
-    message: 'restartOn.sources needs variables: true',
+    message: 'restartOn.sources can only be set when variables is true',
     holds: ({ sources, variables }) => sources === undefined || variables,
   },
 );
@@ -179,10 +179,10 @@ export const Handle = ruled(
       'Config that the app only reads at startup. Editing it replaces the pods, while any other edit reloads them.',
     ),
   }),
-  exactlyOneOf(choices, `handle must be exactly one of ${choices.join(', ')}`),
+  exactlyOneOf(choices, `handle must specify exactly one of ${choices.join(', ')}`),
   {
     cel: `!has(self.verify) || !has(self.verify.workers) || ${kindsWithWorkers.map((name) => `has(self.${name})`).join(' || ')}`,
-    message: `handle.verify.workers goes with ${kindsWithWorkers.map((name) => `handle.${name}`).join(' or ')} only; with another handle use verify.http`,
+    message: `handle.verify.workers requires ${kindsWithWorkers.map((name) => `handle.${name}`).join(' or ')}; use verify.http with other handles`,
     holds: (handle) =>
       handle.verify?.workers === undefined ||
       kindsWithWorkers.some((name) => handle[name] !== undefined),
@@ -190,7 +190,7 @@ export const Handle = ruled(
   {
     // After a signal or a swap, the app may still respond from its old config for some time.
     cel: `!has(self.verify) || !has(self.verify.http) || has(self.verify.http.equals) || ${kindsThatAnswerAfterReload.map((name) => `has(self.${name})`).join(' || ')}`,
-    message: `handle.verify.http without equals goes with ${kindsThatAnswerAfterReload.map((name) => `handle.${name}`).join(' or ')} only: after a signal, an old answer would be taken for a new one`,
+    message: `handle.verify.http requires equals unless ${kindsThatAnswerAfterReload.map((name) => `handle.${name}`).join(' or ')} is set, because a stale response could be mistaken for a successful reload`,
     holds: (handle) =>
       handle.verify?.http === undefined ||
       handle.verify.http.equals !== undefined ||
@@ -199,7 +199,7 @@ export const Handle = ruled(
   {
     cel: '!has(self.restartOn) || !has(self.restart)',
     message:
-      'handle.restartOn goes beside a handle that reloads: with handle.restart every edit replaces pods',
+      'handle.restartOn cannot be combined with handle.restart, which already replaces pods for every edit',
     holds: ({ restartOn, restart }) => restartOn === undefined || restart === undefined,
   },
 );

@@ -10,11 +10,11 @@ const HEADER_NAME = /^[-A-Za-z0-9!#$%&'*+.^_`|~]+$/;
 const header = z.object({
   name: ruled(
     z.string().min(1).max(128),
-    matches(HEADER_NAME, "name must be a header's name such as X-Reload"),
+    matches(HEADER_NAME, 'name must be a valid header name, such as X-Reload'),
   ).describe("The header's name."),
   value: ruled(
     z.string().max(1024),
-    matches(/^[\x20-\x7e]*$/, "value must be a header's value: printable ASCII on one line"),
+    matches(/^[\x20-\x7e]*$/, 'value must be a single line of printable ASCII'),
   ).describe(
     "The header's value. Do not use this for secrets, because it is visible to anyone who can read the policy.",
   ),
@@ -41,7 +41,7 @@ const fields = z.object({
 export const http = handleKind({
   schema: ruled(fields, caNeedsHttps, {
     cel: "!has(self.body) || self.method != 'GET'",
-    message: 'handle.http.body needs the method POST or PUT',
+    message: 'handle.http.body can only be set when method is POST or PUT',
     holds: ({ body, method }) => body === undefined || method !== 'GET',
   }),
   describe:

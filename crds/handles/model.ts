@@ -15,7 +15,7 @@ const hostName = ruled(
   z.string().min(1).max(253),
   matches(
     /^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$/,
-    'an entry of hosts must be the name of a host, such as models.example.com',
+    'each host must be a valid hostname, such as models.example.com',
   ),
 );
 
@@ -142,13 +142,13 @@ export const model = handleKind({
     fields,
     {
       cel: "has(self.steps) == (self.server == 'HTTP')",
-      message: 'handle.model.steps goes with server: HTTP, which needs it',
+      message: 'handle.model.steps is required when server is HTTP, and is not allowed otherwise',
       holds: ({ server, steps }) => (steps !== undefined) === (server === 'HTTP'),
     },
     {
       cel: "!has(self.samples) || (self.server != 'RayServe' && (!has(self.steps) || has(self.steps.infer)))",
       message:
-        'handle.model.samples goes not with RayServe, and with HTTP only where steps.infer says where they go',
+        'handle.model.samples is not supported for RayServe, and requires steps.infer when server is HTTP',
       holds: ({ server, samples, steps }) =>
         samples === undefined ||
         (server !== 'RayServe' && (steps === undefined || steps.infer !== undefined)),

@@ -54,7 +54,7 @@ for (const [bus, says] of [
   [{ kafka: { address, topic: 'a', topik: 'b' } }, 'bus.kafka: Unrecognized key: "topik"'],
   [
     { kafka: { address: 'kafka:9092', topic: 'a' } },
-    'bus.kafka.address: address must be tcp:// or tls:// with a host and a port, such as tcp://kafka:9092',
+    'bus.kafka.address: address must be a tcp:// or tls:// URL with a host and port, such as tcp://kafka:9092',
   ],
 ] as const)
   test(`the broker ${JSON.stringify(bus)} is refused`, () =>

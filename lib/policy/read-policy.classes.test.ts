@@ -59,7 +59,7 @@ for (const [why, spec, found, fault] of [
     'has a gate of the same name',
     { gates: { http: [health] } },
     aClass({ gates: { metrics: [metric('health')] } }),
-    /a name is there twice/,
+    /gate names must be unique/,
   ],
 ] as const)
   test(`a policy says that its class ${why}`, () =>
@@ -91,7 +91,7 @@ test('a policy must name a binding class, and may override nothing of it', () =>
   assert.equal(advice({ mode: 'Pin' }), undefined);
   assert.equal(advice({ mode: 'Pin' }, { mode: 'Observe' }), 'remove spec.mode');
   assert.equal(advice({ mode: 'Observe' }), 'remove spec.mode');
-  assert.equal(advice({ className: undefined }), 'name it in spec.className');
+  assert.equal(advice({ className: undefined }), 'reference it in spec.className');
   assert.equal(advice({ maxFailures: 0 }), 'remove spec.maxFailures');
   assert.equal(advice({ gates: { http: [health] } }), 'remove spec.gates.http');
 });

@@ -290,7 +290,7 @@ export function findBindingFault(
 ): string | null {
   if (bindingClass === null) return null;
   const rule = `ReloadClass ${bindingClass} is binding in this namespace`;
-  if (own?.spec.className !== bindingClass) return `${rule}: name it in spec.className`;
+  if (own?.spec.className !== bindingClass) return `${rule}: reference it in spec.className`;
   const written = Object.entries(own.overrides).flatMap(([field, value]) =>
     MERGED_FIELDS.some((it) => it === field)
       ? Object.keys(value as Fields).map((entry) => `${field}.${entry}`)

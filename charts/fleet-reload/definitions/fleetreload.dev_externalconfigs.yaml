@@ -79,7 +79,7 @@ spec:
                           maxLength: 1024
                           x-kubernetes-validations:
                             - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/+,:=@]*)?(\\?[-A-Za-z0-9._~%/+,:=@&]*)?$")
-                              message: address must be an http or https address without user and fragment, such as https://config.example.com/shop/app.yaml
+                              message: address must be an HTTP or HTTPS URL with no credentials or fragment, such as https://config.example.com/shop/app.yaml
                         file:
                           description: The key in the ConfigMap or Secret to store the content under, such as app.yaml.
                           type: string
@@ -87,7 +87,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                              message: "file must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                              message: file must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                         auth:
                           description: The credentials to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
                           type: object
@@ -114,7 +114,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                         ca:
                           description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
@@ -132,7 +132,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -141,7 +141,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             secret:
                               description: A Secret in the ExternalConfig's namespace.
                               type: object
@@ -155,7 +155,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -164,10 +164,10 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                           x-kubernetes-validations:
                             - rule: has(self.configMap) != has(self.secret)
-                              message: ca must be exactly one of configMap, secret
+                              message: ca must specify exactly one of configMap or secret
                         version:
                           description: Where to find the version in the response. Defaults to the ETag.
                           type: object
@@ -178,7 +178,7 @@ spec:
                               maxLength: 128
                               x-kubernetes-validations:
                                 - rule: self.matches("^[A-Za-z0-9-]+$")
-                                  message: header must be the name of a header, such as X-Version
+                                  message: header must be a valid header name, such as X-Version
                             jsonPath:
                               description: A path in the JSON response, such as $.meta.version.
                               type: string
@@ -188,7 +188,7 @@ spec:
                                   message: jsonPath must be a path such as $.config.version or $.items[0]['a name']
                           x-kubernetes-validations:
                             - rule: has(self.header) != has(self.jsonPath)
-                              message: exactly one of header, jsonPath must be set
+                              message: exactly one of header or jsonPath must be set
                         changedBy:
                           description: Where to find the author of the change in the response.
                           type: object
@@ -199,7 +199,7 @@ spec:
                               maxLength: 128
                               x-kubernetes-validations:
                                 - rule: self.matches("^[A-Za-z0-9-]+$")
-                                  message: header must be the name of a header, such as X-Version
+                                  message: header must be a valid header name, such as X-Version
                             jsonPath:
                               description: A path in the JSON response, such as $.meta.version.
                               type: string
@@ -209,7 +209,7 @@ spec:
                                   message: jsonPath must be a path such as $.config.version or $.items[0]['a name']
                           x-kubernetes-validations:
                             - rule: has(self.header) != has(self.jsonPath)
-                              message: exactly one of header, jsonPath must be set
+                              message: exactly one of header or jsonPath must be set
                     consul:
                       description: Copies keys from Consul. Changes are detected immediately through blocking queries.
                       type: object
@@ -222,14 +222,14 @@ spec:
                           maxLength: 1024
                           x-kubernetes-validations:
                             - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
-                              message: address must be an http or https address without user, query and fragment, such as https://consul:8501
+                              message: address must be an HTTP or HTTPS URL with no credentials, query or fragment, such as https://consul:8501
                         key:
                           description: A single key to copy. For example, shop/app.yaml is stored as app.yaml.
                           type: string
                           maxLength: 512
                           x-kubernetes-validations:
                             - rule: self.matches("[^/]$")
-                              message: key must be a whole key, such as shop/app.yaml
+                              message: key must be a full key, such as shop/app.yaml
                         prefix:
                           description: Copies all keys under this prefix, such as shop/. Each key is stored without the prefix, and with slashes replaced by dots.
                           type: string
@@ -257,7 +257,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -265,7 +265,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                         ca:
                           description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
@@ -283,7 +283,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -292,7 +292,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             secret:
                               description: A Secret in the ExternalConfig's namespace.
                               type: object
@@ -306,7 +306,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -315,13 +315,13 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                           x-kubernetes-validations:
                             - rule: has(self.configMap) != has(self.secret)
-                              message: ca must be exactly one of configMap, secret
+                              message: ca must specify exactly one of configMap or secret
                       x-kubernetes-validations:
                         - rule: has(self.key) != has(self.prefix)
-                          message: consul must have exactly one of key, prefix
+                          message: consul must specify exactly one of key or prefix
                     etcd:
                       description: Copies keys from etcd. Changes are detected immediately through a watch.
                       type: object
@@ -334,14 +334,14 @@ spec:
                           maxLength: 1024
                           x-kubernetes-validations:
                             - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
-                              message: address must be an http or https address without user, query and fragment, such as https://etcd:2379
+                              message: address must be an HTTP or HTTPS URL with no credentials, query or fragment, such as https://etcd:2379
                         key:
                           description: A single key to copy. For example, shop/app.yaml is stored as app.yaml.
                           type: string
                           maxLength: 512
                           x-kubernetes-validations:
                             - rule: self.matches("[^/]$")
-                              message: key must be a whole key, such as shop/app.yaml
+                              message: key must be a full key, such as shop/app.yaml
                         prefix:
                           description: Copies all keys under this prefix, such as shop/. Each key is stored without the prefix, and with slashes replaced by dots.
                           type: string
@@ -368,7 +368,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                         ca:
                           description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
@@ -386,7 +386,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -395,7 +395,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             secret:
                               description: A Secret in the ExternalConfig's namespace.
                               type: object
@@ -409,7 +409,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -418,13 +418,13 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                           x-kubernetes-validations:
                             - rule: has(self.configMap) != has(self.secret)
-                              message: ca must be exactly one of configMap, secret
+                              message: ca must specify exactly one of configMap or secret
                       x-kubernetes-validations:
                         - rule: has(self.key) != has(self.prefix)
-                          message: etcd must have exactly one of key, prefix
+                          message: etcd must specify exactly one of key or prefix
                     zookeeper:
                       description: Copies nodes from ZooKeeper. Changes are detected immediately through watches.
                       type: object
@@ -437,14 +437,14 @@ spec:
                           maxLength: 300
                           x-kubernetes-validations:
                             - rule: self.matches("^(tcp|tls)://[-A-Za-z0-9._:[\\]]+:[0-9]{1,5}$")
-                              message: address must be tcp:// or tls:// with a host and a port, such as tcp://zookeeper:2181
+                              message: address must be a tcp:// or tls:// URL with a host and port, such as tcp://zookeeper:2181
                         key:
                           description: A single key to copy. For example, shop/app.yaml is stored as app.yaml.
                           type: string
                           maxLength: 512
                           x-kubernetes-validations:
                             - rule: self.matches("[^/]$")
-                              message: key must be a whole key, such as shop/app.yaml
+                              message: key must be a full key, such as shop/app.yaml
                         prefix:
                           description: Copies all keys under this prefix, such as shop/. Each key is stored without the prefix, and with slashes replaced by dots.
                           type: string
@@ -471,7 +471,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                         ca:
                           description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
@@ -489,7 +489,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -498,7 +498,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             secret:
                               description: A Secret in the ExternalConfig's namespace.
                               type: object
@@ -512,7 +512,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -521,13 +521,13 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                           x-kubernetes-validations:
                             - rule: has(self.configMap) != has(self.secret)
-                              message: ca must be exactly one of configMap, secret
+                              message: ca must specify exactly one of configMap or secret
                       x-kubernetes-validations:
                         - rule: has(self.key) != has(self.prefix)
-                          message: zookeeper must have exactly one of key, prefix
+                          message: zookeeper must specify exactly one of key or prefix
                     springCloudConfig:
                       description: Copies an application's properties from a Spring Cloud Config Server, as one .properties file. The version is the server's Git commit.
                       type: object
@@ -541,7 +541,7 @@ spec:
                           maxLength: 1024
                           x-kubernetes-validations:
                             - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
-                              message: address must be an http or https address without user, query and fragment, such as http://config-server:8888
+                              message: address must be an HTTP or HTTPS URL with no credentials, query or fragment, such as http://config-server:8888
                         application:
                           description: The value of spring.application.name, such as shop.
                           type: string
@@ -549,7 +549,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches("^[-A-Za-z0-9._,/]+$")
-                              message: application must have letters, digits, -, _, ., / and , only
+                              message: application must consist of letters, digits, hyphens, underscores, dots, slashes or commas
                         profile:
                           description: The application's profiles, such as production or production,eu.
                           type: string
@@ -558,7 +558,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches("^[-A-Za-z0-9._,/]+$")
-                              message: profile must have letters, digits, -, _, ., / and , only
+                              message: profile must consist of letters, digits, hyphens, underscores, dots, slashes or commas
                         label:
                           description: A branch, tag or commit. If omitted, the server's default is used.
                           type: string
@@ -566,7 +566,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches("^[-A-Za-z0-9._,/]+$")
-                              message: label must have letters, digits, -, _, ., / and , only
+                              message: label must consist of letters, digits, hyphens, underscores, dots, slashes or commas
                         file:
                           description: The key in the ConfigMap or Secret to store the content under, such as application.properties.
                           type: string
@@ -575,7 +575,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                              message: "file must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                              message: file must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                         auth:
                           description: The credentials to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
                           type: object
@@ -602,7 +602,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                         ca:
                           description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
@@ -620,7 +620,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -629,7 +629,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             secret:
                               description: A Secret in the ExternalConfig's namespace.
                               type: object
@@ -643,7 +643,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -652,10 +652,10 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                           x-kubernetes-validations:
                             - rule: has(self.configMap) != has(self.secret)
-                              message: ca must be exactly one of configMap, secret
+                              message: ca must specify exactly one of configMap or secret
                     s3:
                       description: Copies an object from S3 or a compatible server, such as MinIO. The object is only downloaded when it changes.
                       type: object
@@ -673,14 +673,14 @@ spec:
                           maxLength: 1024
                           x-kubernetes-validations:
                             - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
-                              message: address must be an http or https address without user, query and fragment, such as https://s3.eu-central-1.amazonaws.com
+                              message: address must be an HTTP or HTTPS URL with no credentials, query or fragment, such as https://s3.eu-central-1.amazonaws.com
                         region:
                           description: The region, such as eu-central-1.
                           type: string
                           maxLength: 64
                           x-kubernetes-validations:
                             - rule: self.matches("^[a-z0-9-]+$")
-                              message: region must be the name of a region, such as eu-central-1
+                              message: region must be a region name, such as eu-central-1
                         ca:
                           description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
@@ -698,7 +698,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -707,7 +707,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             secret:
                               description: A Secret in the ExternalConfig's namespace.
                               type: object
@@ -721,7 +721,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -730,17 +730,17 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                           x-kubernetes-validations:
                             - rule: has(self.configMap) != has(self.secret)
-                              message: ca must be exactly one of configMap, secret
+                              message: ca must specify exactly one of configMap or secret
                         bucket:
                           description: The bucket's name.
                           type: string
                           maxLength: 63
                           x-kubernetes-validations:
                             - rule: self.matches("^[a-z0-9][a-z0-9._-]+$")
-                              message: bucket must be the name of a bucket
+                              message: bucket must be a valid bucket name
                         key:
                           description: The object's key, such as shop/app.yaml.
                           type: string
@@ -753,7 +753,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                              message: "file must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                              message: file must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                         model:
                           description: For objects that are too large for a ConfigMap. Instead of the content, stores a model.json for handle.model with the object's address, size and SHA-256 digest. The sidecar downloads the object.
                           type: object
@@ -788,7 +788,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                             serviceAccount:
                               description: A ServiceAccount in the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. It must be listed in the externalConfig.awsServiceAccounts Helm value.
                               type: object
@@ -802,10 +802,10 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                           x-kubernetes-validations:
                             - rule: has(self.secret) != has(self.serviceAccount)
-                              message: credentials must be exactly one of secret, serviceAccount
+                              message: credentials must specify exactly one of secret or serviceAccount
                     gcs:
                       description: Copies an object from Google Cloud Storage, using an HMAC key. The object is only downloaded when it changes.
                       type: object
@@ -822,7 +822,7 @@ spec:
                           maxLength: 1024
                           x-kubernetes-validations:
                             - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
-                              message: address must be an http or https address without user, query and fragment, such as https://storage.googleapis.com
+                              message: address must be an HTTP or HTTPS URL with no credentials, query or fragment, such as https://storage.googleapis.com
                         ca:
                           description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
@@ -840,7 +840,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -849,7 +849,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             secret:
                               description: A Secret in the ExternalConfig's namespace.
                               type: object
@@ -863,7 +863,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -872,17 +872,17 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                           x-kubernetes-validations:
                             - rule: has(self.configMap) != has(self.secret)
-                              message: ca must be exactly one of configMap, secret
+                              message: ca must specify exactly one of configMap or secret
                         bucket:
                           description: The bucket's name.
                           type: string
                           maxLength: 63
                           x-kubernetes-validations:
                             - rule: self.matches("^[a-z0-9][a-z0-9._-]+$")
-                              message: bucket must be the name of a bucket
+                              message: bucket must be a valid bucket name
                         key:
                           description: The object's key, such as shop/app.yaml.
                           type: string
@@ -895,7 +895,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                              message: "file must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                              message: file must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                         model:
                           description: For objects that are too large for a ConfigMap. Instead of the content, stores a model.json for handle.model with the object's address, size and SHA-256 digest. The sidecar downloads the object.
                           type: object
@@ -932,7 +932,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                     appConfig:
                       description: Copies the AWS AppConfig configuration profile that is deployed to an environment. Polling respects the minimum interval set by AWS.
                       type: object
@@ -951,14 +951,14 @@ spec:
                           maxLength: 1024
                           x-kubernetes-validations:
                             - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
-                              message: address must be an http or https address without user, query and fragment, such as https://appconfigdata.eu-central-1.amazonaws.com
+                              message: address must be an HTTP or HTTPS URL with no credentials, query or fragment, such as https://appconfigdata.eu-central-1.amazonaws.com
                         region:
                           description: The region, such as eu-central-1.
                           type: string
                           maxLength: 64
                           x-kubernetes-validations:
                             - rule: self.matches("^[a-z0-9-]+$")
-                              message: region must be the name of a region, such as eu-central-1
+                              message: region must be a region name, such as eu-central-1
                         application:
                           description: The name or ID of the application.
                           type: string
@@ -981,7 +981,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                              message: "file must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                              message: file must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                         credentials:
                           description: The access key or role for signing requests. The Secret or ServiceAccount must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://s3.eu-central-1.amazonaws.com.
                           type: object
@@ -999,7 +999,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                             serviceAccount:
                               description: A ServiceAccount in the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. It must be listed in the externalConfig.awsServiceAccounts Helm value.
                               type: object
@@ -1013,10 +1013,10 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                           x-kubernetes-validations:
                             - rule: has(self.secret) != has(self.serviceAccount)
-                              message: credentials must be exactly one of secret, serviceAccount
+                              message: credentials must specify exactly one of secret or serviceAccount
                         ca:
                           description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
@@ -1034,7 +1034,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -1043,7 +1043,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             secret:
                               description: A Secret in the ExternalConfig's namespace.
                               type: object
@@ -1057,7 +1057,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -1066,10 +1066,10 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                           x-kubernetes-validations:
                             - rule: has(self.configMap) != has(self.secret)
-                              message: ca must be exactly one of configMap, secret
+                              message: ca must specify exactly one of configMap or secret
                     mlflow:
                       description: Resolves an alias of an MLflow registered model to a version, and stores it as a model.json for handle.model.
                       type: object
@@ -1084,7 +1084,7 @@ spec:
                           maxLength: 1024
                           x-kubernetes-validations:
                             - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
-                              message: address must be an http or https address without user, query and fragment, such as http://mlflow:5000
+                              message: address must be an HTTP or HTTPS URL with no credentials, query or fragment, such as http://mlflow:5000
                         model:
                           description: The registered model, such as fraud.
                           type: string
@@ -1103,7 +1103,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                              message: "file must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                              message: file must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                         auth:
                           description: The credentials to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://config.example.com.
                           type: object
@@ -1130,7 +1130,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                         ca:
                           description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                           type: object
@@ -1148,7 +1148,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -1157,7 +1157,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             secret:
                               description: A Secret in the ExternalConfig's namespace.
                               type: object
@@ -1171,7 +1171,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -1180,13 +1180,13 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                           x-kubernetes-validations:
                             - rule: has(self.configMap) != has(self.secret)
-                              message: ca must be exactly one of configMap, secret
+                              message: ca must specify exactly one of configMap or secret
                   x-kubernetes-validations:
                     - rule: "[has(self.http), has(self.consul), has(self.etcd), has(self.zookeeper), has(self.springCloudConfig), has(self.s3), has(self.gcs), has(self.appConfig), has(self.mlflow)].filter(given, given).size() == 1"
-                      message: from must be exactly one of http, consul, etcd, zookeeper, springCloudConfig, s3, gcs, appConfig, mlflow
+                      message: from must specify exactly one of http, consul, etcd, zookeeper, springCloudConfig, s3, gcs, appConfig, mlflow
                 to:
                   description: The object to copy config into. The ExternalConfig creates this object and never takes over an existing one.
                   type: object
@@ -1204,7 +1204,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                              message: "name must be an object's name: lower case letters, digits, - and ."
+                              message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                     secret:
                       description: An Opaque Secret in the same namespace.
                       type: object
@@ -1218,10 +1218,10 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                              message: "name must be an object's name: lower case letters, digits, - and ."
+                              message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                   x-kubernetes-validations:
                     - rule: has(self.configMap) != has(self.secret)
-                      message: to must be exactly one of configMap, secret
+                      message: to must specify exactly one of configMap, secret
                 refresh:
                   description: How often to poll a server that is not being watched. A duration from 1s to 24h.
                   type: string
@@ -1229,7 +1229,7 @@ spec:
                   maxLength: 32
                   x-kubernetes-validations:
                     - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('24h')
-                      message: refresh must be a duration such as 30s or 1h30m, from 1s to 24h
+                      message: refresh must be a duration between 1s and 24h, in a format such as 30s or 1h30m
                 refreshOn:
                   description: Webhooks and brokers that trigger an immediate refresh. Message content is never written to the ConfigMap.
                   type: array
@@ -1256,7 +1256,7 @@ spec:
                                 maxLength: 253
                                 x-kubernetes-validations:
                                   - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                    message: "name must be an object's name: lower case letters, digits, - and ."
+                                    message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                           contains:
                             description: If set, only messages that contain this text trigger a refresh. For example, shop/app.yaml.
                             type: string
@@ -1275,7 +1275,7 @@ spec:
                             maxLength: 300
                             x-kubernetes-validations:
                               - rule: self.matches("^(tcp|tls)://[-A-Za-z0-9._:[\\]]+:[0-9]{1,5}$")
-                                message: address must be tcp:// or tls:// with a host and a port, such as tcp://kafka:9092
+                                message: address must be a tcp:// or tls:// URL with a host and port, such as tcp://kafka:9092
                           topic:
                             description: The topic, such as config-changes.
                             type: string
@@ -1305,7 +1305,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                           mechanism:
                             description: The SASL authentication mechanism.
                             type: string
@@ -1333,7 +1333,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                           ca:
                             description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                             type: object
@@ -1351,7 +1351,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                   key:
                                     description: The key to select.
                                     type: string
@@ -1360,7 +1360,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                        message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                        message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                               secret:
                                 description: A Secret in the ExternalConfig's namespace.
                                 type: object
@@ -1374,7 +1374,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                   key:
                                     description: The key to select.
                                     type: string
@@ -1383,10 +1383,10 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                        message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                        message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             x-kubernetes-validations:
                               - rule: has(self.configMap) != has(self.secret)
-                                message: ca must be exactly one of configMap, secret
+                                message: ca must specify exactly one of configMap or secret
                       rabbitmq:
                         description: A RabbitMQ exchange, such as the one used by Spring Cloud Bus. A temporary queue is created for the lifetime of the connection.
                         type: object
@@ -1400,7 +1400,7 @@ spec:
                             maxLength: 300
                             x-kubernetes-validations:
                               - rule: self.matches("^(tcp|tls)://[-A-Za-z0-9._:[\\]]+:[0-9]{1,5}$")
-                                message: address must be tcp:// or tls:// with a host and a port, such as tcp://rabbitmq:5672
+                                message: address must be a tcp:// or tls:// URL with a host and port, such as tcp://rabbitmq:5672
                           vhost:
                             description: The virtual host.
                             type: string
@@ -1442,7 +1442,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                           ca:
                             description: PEM-encoded CA certificates for an HTTPS address. Defaults to the publicly trusted CAs.
                             type: object
@@ -1460,7 +1460,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                   key:
                                     description: The key to select.
                                     type: string
@@ -1469,7 +1469,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                        message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                        message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                               secret:
                                 description: A Secret in the ExternalConfig's namespace.
                                 type: object
@@ -1483,7 +1483,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                   key:
                                     description: The key to select.
                                     type: string
@@ -1492,10 +1492,10 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                        message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                        message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             x-kubernetes-validations:
                               - rule: has(self.configMap) != has(self.secret)
-                                message: ca must be exactly one of configMap, secret
+                                message: ca must specify exactly one of configMap or secret
                       sqs:
                         description: An AWS SQS queue that receives S3 events, SNS events or your own messages. Use a dedicated queue, because messages are deleted after they are read.
                         type: object
@@ -1510,14 +1510,14 @@ spec:
                             maxLength: 1024
                             x-kubernetes-validations:
                               - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+/[-A-Za-z0-9_./]+$")
-                                message: queue must be the URL of a queue, such as https://sqs.eu-central-1.amazonaws.com/123456789012/shop
+                                message: queue must be a queue URL, such as https://sqs.eu-central-1.amazonaws.com/123456789012/shop
                           region:
                             description: The region, such as eu-central-1.
                             type: string
                             maxLength: 64
                             x-kubernetes-validations:
                               - rule: self.matches("^[a-z0-9-]+$")
-                                message: region must be the name of a region, such as eu-central-1
+                                message: region must be a region name, such as eu-central-1
                           credentials:
                             description: The access key or role for signing requests. The Secret or ServiceAccount must have a fleetreload.dev/send-to annotation set to the server's origin, such as https://s3.eu-central-1.amazonaws.com.
                             type: object
@@ -1535,7 +1535,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                               serviceAccount:
                                 description: A ServiceAccount in the same namespace. Its annotation eks.amazonaws.com/role-arn names the AWS role. It must be listed in the externalConfig.awsServiceAccounts Helm value.
                                 type: object
@@ -1549,10 +1549,10 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                             x-kubernetes-validations:
                               - rule: has(self.secret) != has(self.serviceAccount)
-                                message: credentials must be exactly one of secret, serviceAccount
+                                message: credentials must specify exactly one of secret or serviceAccount
                           contains:
                             description: If set, only messages that contain this text trigger a refresh. For example, shop/app.yaml.
                             type: string
@@ -1575,7 +1575,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                   key:
                                     description: The key to select.
                                     type: string
@@ -1584,7 +1584,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                        message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                        message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                               secret:
                                 description: A Secret in the ExternalConfig's namespace.
                                 type: object
@@ -1598,7 +1598,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                   key:
                                     description: The key to select.
                                     type: string
@@ -1607,13 +1607,13 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                        message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                        message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             x-kubernetes-validations:
                               - rule: has(self.configMap) != has(self.secret)
-                                message: ca must be exactly one of configMap, secret
+                                message: ca must specify exactly one of configMap or secret
                     x-kubernetes-validations:
                       - rule: "[has(self.webhook), has(self.kafka), has(self.rabbitmq), has(self.sqs)].filter(given, given).size() == 1"
-                        message: an entry of refreshOn must be exactly one of webhook, kafka, rabbitmq, sqs
+                        message: each refreshOn entry must specify exactly one of webhook, kafka, rabbitmq, sqs
                   x-kubernetes-list-type: atomic
             status:
               description: The result of the most recent copy.

@@ -98,7 +98,7 @@ spec:
                           maxLength: 32
                           x-kubernetes-validations:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('10m')
-                              message: staysUp must be a duration such as 30s or 1h30m, from 1s to 10m
+                              message: staysUp must be a duration between 1s and 10m, in a format such as 30s or 1h30m
                         timeout:
                           description: The time limit for the check, including the image pull. A duration from 1s to 1h.
                           type: string
@@ -106,10 +106,10 @@ spec:
                           maxLength: 32
                           x-kubernetes-validations:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('1h')
-                              message: timeout must be a duration such as 30s or 1h30m, from 1s to 1h
+                              message: timeout must be a duration between 1s and 1h, in a format such as 30s or 1h30m
                       x-kubernetes-validations:
                         - rule: has(self.command) != has(self.staysUp)
-                          message: preflight.command must have exactly one of command and staysUp
+                          message: preflight.command must specify exactly one of command or staysUp
                     maxGrowth:
                       description: How much a key can grow relative to the stable revision. For example, 50% allows a 100 KB key to grow to 150 KB. Keys of up to 16 KiB are exempt.
                       type: string
@@ -117,7 +117,7 @@ spec:
                       maxLength: 6
                       x-kubernetes-validations:
                         - rule: self.matches("^[1-9][0-9]{0,4}%$")
-                          message: maxGrowth must be a percent such as 50%, from 1% to 99999%
+                          message: maxGrowth must be a percentage from 1% to 99999%
                     maxShrink:
                       description: How much the total size of a source can shrink relative to the stable revision. For example, 50% allows a 100 KB source to shrink to 50 KB, and 100% disables the limit. Sources of up to 1 KiB are exempt.
                       type: string
@@ -125,7 +125,7 @@ spec:
                       maxLength: 4
                       x-kubernetes-validations:
                         - rule: self.matches("^([1-9][0-9]?|100)%$")
-                          message: maxShrink must be a percent such as 50%, from 1% to 100%
+                          message: maxShrink must be a percentage from 1% to 100%
                     allow:
                       description: Edits to allow that are otherwise rejected. Empty allows clearing a key that has a value in the stable revision, or removing all keys from a source that has several.
                       type: array
@@ -147,7 +147,7 @@ spec:
                       maxLength: 32
                       x-kubernetes-validations:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('10m')
-                          message: quiet must be a duration such as 30s or 1h30m, from 0s to 10m
+                          message: quiet must be a duration between 0s and 10m, in a format such as 30s or 1h30m
                     maxWait:
                       description: The maximum delay between the first edit and the start of the rollout, even if edits keep arriving. A duration from 0s to 1h.
                       type: string
@@ -155,7 +155,7 @@ spec:
                       maxLength: 32
                       x-kubernetes-validations:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('1h')
-                          message: maxWait must be a duration such as 30s or 1h30m, from 0s to 1h
+                          message: maxWait must be a duration between 0s and 1h, in a format such as 30s or 1h30m
                     minInterval:
                       description: The minimum time between the starts of two rollouts. A duration from 0s to 24h.
                       type: string
@@ -163,7 +163,7 @@ spec:
                       maxLength: 32
                       x-kubernetes-validations:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('24h')
-                          message: minInterval must be a duration such as 30s or 1h30m, from 0s to 24h
+                          message: minInterval must be a duration between 0s and 24h, in a format such as 30s or 1h30m
                     renewalInterval:
                       description: The minimum time between pod replacements for automatically renewed Secrets. A duration from 0s to 24h.
                       type: string
@@ -171,7 +171,7 @@ spec:
                       maxLength: 32
                       x-kubernetes-validations:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('24h')
-                          message: renewalInterval must be a duration such as 30s or 1h30m, from 0s to 24h
+                          message: renewalInterval must be a duration between 0s and 24h, in a format such as 30s or 1h30m
                   x-kubernetes-validations:
                     - rule: '!has(self.quiet) || !self.quiet.matches("^([0-9]{1,5}(h|m|s|ms))+$") || !self.maxWait.matches("^([0-9]{1,5}(h|m|s|ms))+$") || duration(self.quiet) <= duration(self.maxWait)'
                       message: trigger.quiet must not be longer than trigger.maxWait
@@ -198,7 +198,7 @@ spec:
                         x-kubernetes-int-or-string: true
                         x-kubernetes-validations:
                           - rule: 'type(self) == int ? self >= 1 && self <= 100000 : self in ["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]'
-                            message: upTo must be a count from 1 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
+                            message: upTo must be an integer from 1 to 100000 (without quotes), or a percentage from 1% to 100%
                       bake:
                         description: How long the gates must keep passing after the last pod in the wave is updated. A duration from 0s to 24h.
                         type: string
@@ -206,7 +206,7 @@ spec:
                         maxLength: 32
                         x-kubernetes-validations:
                           - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('24h')
-                            message: bake must be a duration such as 30s or 1h30m, from 0s to 24h
+                            message: bake must be a duration between 0s and 24h, in a format such as 30s or 1h30m
                       approval:
                         description: If Required, the wave does not start until it is approved by a ReloadRequest. This also works for the first wave.
                         type: string
@@ -218,15 +218,15 @@ spec:
                         maxLength: 317
                         x-kubernetes-validations:
                           - rule: self.matches("^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$")
-                            message: spread must be a label's key such as topology.kubernetes.io/zone
+                            message: spread must be a valid label key, such as topology.kubernetes.io/zone
                   x-kubernetes-list-type: atomic
                   x-kubernetes-validations:
                     - rule: "[self.map(w, type(w.upTo) == int, int(w.upTo))].all(counts, counts.isSorted() && counts.all(a, counts.exists_one(b, a == b)))"
-                      message: "waves: upTo must rise from wave to wave (counts)"
+                      message: pod counts in upTo must increase with each wave
                     - rule: '[["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]].all(percents, self.map(w, w.upTo in percents, w.upTo) == percents.filter(p, self.exists(w, w.upTo == p)))'
-                      message: "waves: upTo must rise from wave to wave (percents)"
+                      message: percentages in upTo must increase with each wave
                     - rule: self.size() == 0 || self[self.size() - 1].upTo == '100%'
-                      message: "waves: the last one must reach 100%"
+                      message: the last wave must reach 100%
                 gates:
                   description: The checks that must pass during each bake before the next wave starts.
                   type: object
@@ -262,9 +262,9 @@ spec:
                             maxLength: 63
                             x-kubernetes-validations:
                               - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
-                                message: name must be lower case letters, digits and -, such as errors
+                                message: name must consist of lowercase letters, digits or hyphens, such as errors
                               - rule: "!(self in ['job', 'readiness', 'refusal'])"
-                                message: "name: job, readiness and refusal are the names of other gates"
+                                message: the names job, readiness and refusal are reserved for built-in gates
                           port:
                             description: The port that the app listens on at the pod's IP address.
                             type: integer
@@ -277,7 +277,7 @@ spec:
                             maxLength: 1024
                             x-kubernetes-validations:
                               - rule: self.matches("^/[\\x21-\\x7e]*$")
-                                message: path must begin with / and have no spaces, such as /health/config
+                                message: path must start with / and contain no spaces, such as /health/config
                           scheme:
                             description: The scheme to connect with. With HTTPS, the certificate is only verified if ca is set.
                             type: string
@@ -302,7 +302,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                   key:
                                     description: The key to select.
                                     type: string
@@ -311,7 +311,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                        message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                        message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                               secret:
                                 description: A Secret in the policy's namespace.
                                 type: object
@@ -325,7 +325,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                   key:
                                     description: The key to select.
                                     type: string
@@ -334,10 +334,10 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                        message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                        message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             x-kubernetes-validations:
                               - rule: has(self.configMap) != has(self.secret)
-                                message: ca must be exactly one of configMap, secret
+                                message: ca must specify exactly one of configMap or secret
                           auth:
                             description: The credentials to send. Only the sidecar has access to them. If set, messages include the response status but not the body.
                             type: object
@@ -364,7 +364,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                           expect:
                             description: The criteria for a successful response. Defaults to any 2xx status.
                             type: object
@@ -394,7 +394,7 @@ spec:
                                 maxLength: 256
                                 x-kubernetes-validations:
                                   - rule: "''.matches(self) in [true, false]"
-                                    message: matches must be a regular expression in RE2's syntax, without look-around and back references
+                                    message: matches must be a valid RE2 regular expression; lookarounds and backreferences are not supported
                           interval:
                             description: How often to probe the pods. A duration from 1s to 10m.
                             type: string
@@ -402,7 +402,7 @@ spec:
                             maxLength: 32
                             x-kubernetes-validations:
                               - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('10m')
-                                message: interval must be a duration such as 30s or 1h30m, from 1s to 10m
+                                message: interval must be a duration between 1s and 10m, in a format such as 30s or 1h30m
                           failures:
                             description: The number of consecutive failed rounds of probes after which the rollout fails.
                             type: integer
@@ -412,7 +412,7 @@ spec:
                             maximum: 10
                         x-kubernetes-validations:
                           - rule: "!has(self.ca) || self.scheme == 'HTTPS'"
-                            message: "ca goes with scheme: HTTPS only"
+                            message: ca can only be set when scheme is HTTPS
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -432,9 +432,9 @@ spec:
                             maxLength: 63
                             x-kubernetes-validations:
                               - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
-                                message: name must be lower case letters, digits and -, such as errors
+                                message: name must consist of lowercase letters, digits or hyphens, such as errors
                               - rule: "!(self in ['job', 'readiness', 'refusal'])"
-                                message: "name: job, readiness and refusal are the names of other gates"
+                                message: the names job, readiness and refusal are reserved for built-in gates
                           prometheus:
                             description: The Prometheus query to run.
                             type: object
@@ -447,7 +447,7 @@ spec:
                                 maxLength: 1024
                                 x-kubernetes-validations:
                                   - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
-                                    message: address must be an http or https address without user, query and fragment, such as http://prometheus.monitoring:9090
+                                    message: address must be an HTTP or HTTPS URL with no credentials, query or fragment, such as http://prometheus.monitoring:9090
                               query:
                                 description: A PromQL query whose results must be between min and max. {{canary}} and {{control}} expand to regular expressions that match the names of updated and stable pods, as in max(queue_length{pod=~"{{canary}}"}).
                                 type: string
@@ -483,7 +483,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                                            message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                       key:
                                         description: The key to select.
                                         type: string
@@ -491,7 +491,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                            message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                            message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                               basicAuth:
                                 description: Basic authentication credentials, as an alternative to token. The Secret requires the same annotation.
                                 type: object
@@ -511,7 +511,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                                            message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                               headers:
                                 description: Additional request headers, such as a tenant ID.
                                 type: array
@@ -527,14 +527,14 @@ spec:
                                       maxLength: 64
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[-A-Za-z0-9]+$")
-                                          message: name must be the name of a header, such as X-Scope-OrgID
+                                          message: name must be a valid header name, such as X-Scope-OrgID
                                     value:
                                       description: A literal value. Do not use this for secrets.
                                       type: string
                                       maxLength: 1024
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[ -~]+$")
-                                          message: value must be one line of ASCII
+                                          message: value must be a single line of printable ASCII
                                     secret:
                                       description: The Secret that contains the value. It requires the same annotation as the token Secret.
                                       type: object
@@ -549,7 +549,7 @@ spec:
                                           maxLength: 253
                                           x-kubernetes-validations:
                                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                              message: "name must be an object's name: lower case letters, digits, - and ."
+                                              message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                         key:
                                           description: The key to select.
                                           type: string
@@ -557,10 +557,10 @@ spec:
                                           maxLength: 253
                                           x-kubernetes-validations:
                                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                              message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                              message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                                   x-kubernetes-validations:
                                     - rule: has(self.value) != has(self.secret)
-                                      message: a header must have exactly one of value, secret
+                                      message: a header must specify exactly one of value or secret
                                 x-kubernetes-list-type: map
                                 x-kubernetes-list-map-keys:
                                   - name
@@ -584,7 +584,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                                            message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                       key:
                                         description: The key to select.
                                         type: string
@@ -592,12 +592,12 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                            message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                            message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             x-kubernetes-validations:
                               - rule: has(self.query) != has(self.errors) && (has(self.errors) || !has(self.requests))
-                                message: prometheus needs either query, or errors with or without requests
+                                message: prometheus must specify exactly one of query or errors, and requests can only be used with errors
                               - rule: (!has(self.errors) || self.errors.contains('{{pods}}')) && (!has(self.requests) || self.requests.contains('{{pods}}'))
-                                message: 'prometheus: errors and requests must select their pods, such as pod=~"{{pods}}"'
+                                message: the errors and requests queries must contain a pod selector, such as pod=~"{{pods}}"
                           json:
                             description: A URL that returns JSON, as an alternative to prometheus.
                             type: object
@@ -611,7 +611,7 @@ spec:
                                 maxLength: 4096
                                 x-kubernetes-validations:
                                   - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+/[!-~]*$")
-                                    message: url must be an http or https address with a path, without user and spaces
+                                    message: url must be an HTTP or HTTPS URL with a path, and must not contain credentials or spaces
                               jsonPath:
                                 description: The path to the number in the response, such as $.values[0]. For a list, the last entry is used.
                                 type: string
@@ -639,7 +639,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                                            message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                       key:
                                         description: The key to select.
                                         type: string
@@ -647,7 +647,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                            message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                            message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                               basicAuth:
                                 description: Basic authentication credentials, as an alternative to token. The Secret requires the same annotation.
                                 type: object
@@ -667,7 +667,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                                            message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                               headers:
                                 description: Additional request headers, such as a tenant ID.
                                 type: array
@@ -683,14 +683,14 @@ spec:
                                       maxLength: 64
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[-A-Za-z0-9]+$")
-                                          message: name must be the name of a header, such as X-Scope-OrgID
+                                          message: name must be a valid header name, such as X-Scope-OrgID
                                     value:
                                       description: A literal value. Do not use this for secrets.
                                       type: string
                                       maxLength: 1024
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[ -~]+$")
-                                          message: value must be one line of ASCII
+                                          message: value must be a single line of printable ASCII
                                     secret:
                                       description: The Secret that contains the value. It requires the same annotation as the token Secret.
                                       type: object
@@ -705,7 +705,7 @@ spec:
                                           maxLength: 253
                                           x-kubernetes-validations:
                                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                              message: "name must be an object's name: lower case letters, digits, - and ."
+                                              message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                         key:
                                           description: The key to select.
                                           type: string
@@ -713,10 +713,10 @@ spec:
                                           maxLength: 253
                                           x-kubernetes-validations:
                                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                              message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                              message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                                   x-kubernetes-validations:
                                     - rule: has(self.value) != has(self.secret)
-                                      message: a header must have exactly one of value, secret
+                                      message: a header must specify exactly one of value or secret
                                 x-kubernetes-list-type: map
                                 x-kubernetes-list-map-keys:
                                   - name
@@ -740,7 +740,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                                            message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                       key:
                                         description: The key to select.
                                         type: string
@@ -748,7 +748,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                            message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                            message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                           min:
                             description: The minimum allowed for each value in the result. A number in quotes, such as "0.01".
                             type: string
@@ -770,7 +770,7 @@ spec:
                             maxLength: 32
                             x-kubernetes-validations:
                               - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('10m')
-                                message: interval must be a duration such as 30s or 1h30m, from 1s to 10m
+                                message: interval must be a duration between 1s and 10m, in a format such as 30s or 1h30m
                           failures:
                             description: The number of consecutive out-of-range results after which the rollout fails.
                             type: integer
@@ -801,11 +801,11 @@ spec:
                                 message: "dryRun was removed; use mode: Observe instead"
                         x-kubernetes-validations:
                           - rule: has(self.prometheus) != has(self.json)
-                            message: "metrics: an entry needs exactly one of prometheus, json"
+                            message: a metrics gate must specify exactly one of prometheus or json
                           - rule: (has(self.min) || has(self.max)) != (has(self.prometheus) && has(self.prometheus.errors))
-                            message: "metrics: an entry needs min, max or both, but none with prometheus.errors"
+                            message: a metrics gate requires min or max, unless it uses prometheus.errors, which allows neither
                           - rule: "!has(self.min) || !has(self.max) || double(self.min) <= double(self.max)"
-                            message: "metrics: min must not be more than max"
+                            message: min must be less than or equal to max
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -836,7 +836,7 @@ spec:
                           maxLength: 32
                           x-kubernetes-validations:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('10s') && duration(self) <= duration('24h')
-                              message: timeout must be a duration such as 30s or 1h30m, from 10s to 24h
+                              message: timeout must be a duration between 10s and 24h, in a format such as 30s or 1h30m
                     errors:
                       description: Compares the errors, latency and throughput of updated pods with stable pods, or with the period before the edit, using counters and logs. Enabled by default.
                       type: object
@@ -861,14 +861,14 @@ spec:
                               maxLength: 200
                               x-kubernetes-validations:
                                 - rule: self.matches("^[A-Za-z_:][A-Za-z0-9_:]*(\\{\\w+=\"[^\"]*\"(, ?\\w+=\"[^\"]*\")*\\})?$")
-                                  message: errors must be a counter's name, such as orders_total or orders_total{result="failed"}
+                                  message: errors must be a counter name, such as orders_total or orders_total{result="failed"}
                             requests:
                               description: The counter of all requests. If omitted, errors per second are compared.
                               type: string
                               maxLength: 200
                               x-kubernetes-validations:
                                 - rule: self.matches("^[A-Za-z_:][A-Za-z0-9_:]*(\\{\\w+=\"[^\"]*\"(, ?\\w+=\"[^\"]*\")*\\})?$")
-                                  message: requests must be a counter's name, such as orders_total or orders_total{result="failed"}
+                                  message: requests must be a counter name, such as orders_total or orders_total{result="failed"}
                             port:
                               description: The metrics port. Defaults to the prometheus.io/port annotation, or the port named metrics.
                               type: integer
@@ -889,7 +889,7 @@ spec:
                           maxLength: 256
                           x-kubernetes-validations:
                             - rule: "''.matches(self) in [true, false]"
-                              message: pattern must be a regular expression in RE2's syntax, without look-around and back references
+                              message: pattern must be a valid RE2 regular expression; lookarounds and backreferences are not supported
                     refusal:
                       description: Searches the app's log for a message indicating that it rejected the config. This gate is named refusal.
                       type: object
@@ -904,7 +904,7 @@ spec:
                           maxLength: 63
                           x-kubernetes-validations:
                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
-                              message: "container must be a container's name: lower case letters, digits and -"
+                              message: container must be a valid container name, consisting of lowercase letters, digits or hyphens
                         phrases:
                           description: The gate fails if a log line contains one of these, such as Error reloading config.
                           type: array
@@ -917,7 +917,7 @@ spec:
                           x-kubernetes-list-type: atomic
                   x-kubernetes-validations:
                     - rule: "!has(self.http) || !has(self.metrics) || self.http.all(h, !self.metrics.exists(m, m.name == h.name))"
-                      message: "gates: a name is there twice, in http and in metrics"
+                      message: gate names must be unique across http and metrics
                 maxUnavailable:
                   description: The maximum number of pods that can be unavailable at the same time, because they are being updated or became unready during the rollout. Can be a number or a percentage of all pods, rounded down to a minimum of 1.
                   default: 25%
@@ -925,7 +925,7 @@ spec:
                   x-kubernetes-int-or-string: true
                   x-kubernetes-validations:
                     - rule: 'type(self) == int ? self >= 1 && self <= 100000 : self in ["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]'
-                      message: maxUnavailable must be a count from 1 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
+                      message: maxUnavailable must be an integer from 1 to 100000 (without quotes), or a percentage from 1% to 100%
                 maxFailures:
                   description: The number or percentage of pods that can fail without failing the rollout. If 0, the first failure fails the rollout.
                   default: 0
@@ -933,7 +933,7 @@ spec:
                   x-kubernetes-int-or-string: true
                   x-kubernetes-validations:
                     - rule: 'type(self) == int ? self >= 0 && self <= 100000 : self in ["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]'
-                      message: maxFailures must be a count from 0 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
+                      message: maxFailures must be an integer from 0 to 100000 (without quotes), or a percentage from 1% to 100%
                 deadline:
                   description: How long a rollout can go without making progress before it fails. Time spent waiting for a person, a freeze or a window does not count. A duration from 10s to 720h.
                   type: string
@@ -941,7 +941,7 @@ spec:
                   maxLength: 32
                   x-kubernetes-validations:
                     - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('10s') && duration(self) <= duration('720h')
-                      message: deadline must be a duration such as 30s or 1h30m, from 10s to 720h
+                      message: deadline must be a duration between 10s and 720h, in a format such as 30s or 1h30m
                 windows:
                   description: The time windows during which rollouts can proceed. Rollbacks ignore windows. If omitted, rollouts can proceed at any time.
                   type: array
@@ -960,14 +960,14 @@ spec:
                         maxLength: 128
                         x-kubernetes-validations:
                           - rule: self.matches("^[-0-9A-Za-z*/,#?]+( +[-0-9A-Za-z*/,#?]+){4}$")
-                            message: "cron must be five fields: minute, hour, day of the month, month, day of the week, such as 0 2 * * 1-5"
+                            message: cron must have five fields (minute, hour, day of month, month and day of week), such as 0 2 * * 1-5
                       duration:
                         description: How long the window stays open. A duration from 1m to 168h.
                         type: string
                         maxLength: 32
                         x-kubernetes-validations:
                           - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1m') && duration(self) <= duration('168h')
-                            message: duration must be a duration such as 30s or 1h30m, from 1m to 168h
+                            message: duration must be a duration between 1m and 168h, in a format such as 30s or 1h30m
                       timeZone:
                         description: The IANA time zone for cron, such as Europe/Berlin. Daylight saving time is taken into account.
                         type: string
@@ -976,7 +976,7 @@ spec:
                         maxLength: 64
                         x-kubernetes-validations:
                           - rule: self.matches("^[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*$")
-                            message: timeZone must be the name of a time zone such as Europe/Berlin
+                            message: timeZone must be an IANA time zone name, such as Europe/Berlin
                   x-kubernetes-list-type: atomic
                 onFailure:
                   description: What to do when a rollout fails. Rollback returns updated pods to the stable revision. Pause leaves them as they are and waits for your decision.
@@ -1011,7 +1011,7 @@ spec:
                   maxLength: 32
                   x-kubernetes-validations:
                     - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1m') && duration(self) <= duration('24h')
-                      message: releaseBudget must be a duration such as 30s or 1h30m, from 1m to 24h
+                      message: releaseBudget must be a duration between 1m and 24h, in a format such as 30s or 1h30m
                 urgentEdits:
                   description: With Allow (the default), an edit skips its bakes if the fleetreload.dev/urgent annotation on its source has a new value. With Forbid, the annotation is ignored.
                   type: string
@@ -1103,7 +1103,7 @@ spec:
                             maxLength: 1024
                             x-kubernetes-validations:
                               - rule: self.matches("^/[\\x21-\\x7e]*$")
-                                message: path must begin with / and have no spaces, such as /-/reload
+                                message: path must start with / and contain no spaces, such as /-/reload
                           ifFlags:
                             description: Flags that must all be set for the endpoint to exist.
                             type: array

@@ -100,7 +100,7 @@ spec:
                             maxLength: 253
                             x-kubernetes-validations:
                               - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                message: "name must be an object's name: lower case letters, digits, - and ."
+                                message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                           keys:
                             description: The keys to include in the revision, such as [tls.crt, tls.key]. Defaults to all keys.
                             type: array
@@ -112,7 +112,7 @@ spec:
                               maxLength: 253
                               x-kubernetes-validations:
                                 - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                  message: "an entry of keys must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                  message: each key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             x-kubernetes-list-type: set
                           optional:
                             description: Whether the source can be missing. A missing optional source contributes no files. A missing required source pauses the policy.
@@ -137,7 +137,7 @@ spec:
                             maxLength: 253
                             x-kubernetes-validations:
                               - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                message: "name must be an object's name: lower case letters, digits, - and ."
+                                message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                           keys:
                             description: The keys to include in the revision, such as [tls.crt, tls.key]. Defaults to all keys.
                             type: array
@@ -149,7 +149,7 @@ spec:
                               maxLength: 253
                               x-kubernetes-validations:
                                 - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                  message: "an entry of keys must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                  message: each key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             x-kubernetes-list-type: set
                           optional:
                             description: Whether the source can be missing. A missing optional source contributes no files. A missing required source pauses the policy.
@@ -163,13 +163,13 @@ spec:
                             type: boolean
                     x-kubernetes-validations:
                       - rule: has(self.configMap) != has(self.secret)
-                        message: "sources: an entry is exactly one of configMap, secret"
+                        message: each source must specify exactly one of configMap or secret
                   x-kubernetes-list-type: atomic
                   x-kubernetes-validations:
                     - rule: self.filter(s, has(s.configMap)).all(a, self.exists_one(b, has(b.configMap) && a.configMap.name == b.configMap.name))
-                      message: "sources: a configMap is named twice; put its keys into one entry"
+                      message: sources must not list the same configMap twice; combine its keys in one entry
                     - rule: self.filter(s, has(s.secret)).all(a, self.exists_one(b, has(b.secret) && a.secret.name == b.secret.name))
-                      message: "sources: a secret is named twice; put its keys into one entry"
+                      message: sources must not list the same secret twice; combine its keys in one entry
                 targets:
                   description: The pods that receive the config.
                   type: object
@@ -195,7 +195,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                              message: "name must be an object's name: lower case letters, digits, - and ."
+                              message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                     selector:
                       description: Selects pods in the policy's own namespace by their labels.
                       type: object
@@ -209,10 +209,10 @@ spec:
                             maxLength: 63
                             x-kubernetes-validations:
                               - rule: self.matches("^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$")
-                                message: "matchLabels: a label's value has letters, digits, -, _ and . only"
+                                message: matchLabels must contain valid label values, consisting of letters, digits, hyphens, underscores or dots
                           x-kubernetes-validations:
                             - rule: self.all(key, key.size() <= 317 && key.matches("^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$"))
-                              message: "matchLabels: a key must be a label's key such as app or example.com/app"
+                              message: each key in matchLabels must be a valid label key, such as app or example.com/app
                         matchExpressions:
                           description: Label requirements that a pod must meet in addition to matchLabels.
                           type: array
@@ -229,7 +229,7 @@ spec:
                                 maxLength: 317
                                 x-kubernetes-validations:
                                   - rule: self.matches("^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$")
-                                    message: key must be a label's key such as app or example.com/app
+                                    message: key must be a valid label key, such as app or example.com/app
                               operator:
                                 description: How the label is compared with values.
                                 type: string
@@ -247,18 +247,18 @@ spec:
                                   maxLength: 63
                                   x-kubernetes-validations:
                                     - rule: self.matches("^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$")
-                                      message: "values: a label's value has letters, digits, -, _ and . only"
+                                      message: values must contain valid label values, consisting of letters, digits, hyphens, underscores or dots
                                 x-kubernetes-list-type: set
                             x-kubernetes-validations:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
-                                message: "values: In and NotIn need at least one, Exists and DoesNotExist none"
+                                message: values must be non-empty for In and NotIn, and empty for Exists and DoesNotExist
                           x-kubernetes-list-type: atomic
                       x-kubernetes-validations:
                         - rule: (has(self.matchLabels) && size(self.matchLabels) > 0) || (has(self.matchExpressions) && size(self.matchExpressions) > 0)
-                          message: "selector must not be empty: name the labels of the pods"
+                          message: selector must not be empty; specify matchLabels or matchExpressions
                   x-kubernetes-validations:
                     - rule: has(self.workload) != has(self.selector)
-                      message: targets must have exactly one of workload and selector
+                      message: targets must specify exactly one of workload or selector
                 className:
                   description: The ReloadClass to inherit waves, gates and limits from. Fields set in the policy take precedence. If omitted, nothing is inherited.
                   type: string
@@ -279,7 +279,7 @@ spec:
                           maxLength: 32
                           x-kubernetes-validations:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('1h')
-                              message: timeout must be a duration such as 30s or 1h30m, from 1s to 1h
+                              message: timeout must be a duration between 1s and 1h, in a format such as 30s or 1h30m
                     signal:
                       description: "Reloads the app by sending a signal. Requires shareProcessNamespace: true on the pod."
                       type: object
@@ -302,7 +302,7 @@ spec:
                           maxLength: 63
                           x-kubernetes-validations:
                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
-                              message: "container must be a container's name: lower case letters, digits and -"
+                              message: container must be a valid container name, consisting of lowercase letters, digits or hyphens
                         process:
                           description: The name of the process, such as nginx. The signal is sent to the oldest process with this name whose parent has a different name. Limited to 15 bytes, as in /proc/PID/comm.
                           type: string
@@ -327,7 +327,7 @@ spec:
                           maxLength: 1024
                           x-kubernetes-validations:
                             - rule: self.matches("^/[\\x21-\\x7e]*$")
-                              message: path must begin with / and have no spaces, such as /-/reload
+                              message: path must start with / and contain no spaces, such as /-/reload
                         method:
                           description: The HTTP method.
                           type: string
@@ -353,14 +353,14 @@ spec:
                                 maxLength: 128
                                 x-kubernetes-validations:
                                   - rule: self.matches("^[-A-Za-z0-9!#$%&'*+.^_`|~]+$")
-                                    message: name must be a header's name such as X-Reload
+                                    message: name must be a valid header name, such as X-Reload
                               value:
                                 description: The header's value. Do not use this for secrets, because it is visible to anyone who can read the policy.
                                 type: string
                                 maxLength: 1024
                                 x-kubernetes-validations:
                                   - rule: self.matches("^[\\x20-\\x7e]*$")
-                                    message: "value must be a header's value: printable ASCII on one line"
+                                    message: value must be a single line of printable ASCII
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - name
@@ -377,7 +377,7 @@ spec:
                               maxLength: 253
                               x-kubernetes-validations:
                                 - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                  message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                  message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                         scheme:
                           description: The scheme to connect with. With HTTPS, the certificate is only verified if ca is set.
                           type: string
@@ -402,7 +402,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -411,7 +411,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             secret:
                               description: A Secret in the policy's namespace.
                               type: object
@@ -425,7 +425,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key to select.
                                   type: string
@@ -434,10 +434,10 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                           x-kubernetes-validations:
                             - rule: has(self.configMap) != has(self.secret)
-                              message: ca must be exactly one of configMap, secret
+                              message: ca must specify exactly one of configMap or secret
                         auth:
                           description: The credentials to send. Only the sidecar has access to them. If set, messages include the response status but not the body.
                           type: object
@@ -464,7 +464,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "name must be an object's name: lower case letters, digits, - and ."
+                                      message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                         expect:
                           description: The criteria for a successful response. Defaults to any 2xx status.
                           type: object
@@ -494,12 +494,12 @@ spec:
                               maxLength: 256
                               x-kubernetes-validations:
                                 - rule: "''.matches(self) in [true, false]"
-                                  message: matches must be a regular expression in RE2's syntax, without look-around and back references
+                                  message: matches must be a valid RE2 regular expression; lookarounds and backreferences are not supported
                       x-kubernetes-validations:
                         - rule: "!has(self.ca) || self.scheme == 'HTTPS'"
-                          message: "ca goes with scheme: HTTPS only"
+                          message: ca can only be set when scheme is HTTPS
                         - rule: "!has(self.body) || self.method != 'GET'"
-                          message: handle.http.body needs the method POST or PUT
+                          message: handle.http.body can only be set when method is POST or PUT
                     fileWatch:
                       description: For apps that watch their own files. No signal or request is sent. Use verify.http to confirm the reload; otherwise, only readiness and the gates are checked.
                       type: object
@@ -561,7 +561,7 @@ spec:
                                   maxLength: 1024
                                   x-kubernetes-validations:
                                     - rule: self.matches("^/[\\x21-\\x7e]*$")
-                                      message: path must begin with / and have no spaces, such as /models/{{name}}/{{version}}
+                                      message: path must start with / and contain no spaces, such as /models/{{name}}/{{version}}
                                 body:
                                   description: 'The JSON request body, such as {"name": "{{name}}", "from": "{{uri}}"}.'
                                   type: string
@@ -587,7 +587,7 @@ spec:
                                   maxLength: 1024
                                   x-kubernetes-validations:
                                     - rule: self.matches("^/[\\x21-\\x7e]*$")
-                                      message: path must begin with / and have no spaces, such as /models/{{name}}/{{version}}
+                                      message: path must start with / and contain no spaces, such as /models/{{name}}/{{version}}
                                 body:
                                   description: 'The JSON request body, such as {"name": "{{name}}", "from": "{{uri}}"}.'
                                   type: string
@@ -613,7 +613,7 @@ spec:
                                   maxLength: 1024
                                   x-kubernetes-validations:
                                     - rule: self.matches("^/[\\x21-\\x7e]*$")
-                                      message: path must begin with / and have no spaces, such as /models/{{name}}/{{version}}
+                                      message: path must start with / and contain no spaces, such as /models/{{name}}/{{version}}
                                 body:
                                   description: 'The JSON request body, such as {"name": "{{name}}", "from": "{{uri}}"}.'
                                   type: string
@@ -639,7 +639,7 @@ spec:
                                   maxLength: 1024
                                   x-kubernetes-validations:
                                     - rule: self.matches("^/[\\x21-\\x7e]*$")
-                                      message: path must begin with / and have no spaces, such as /models/{{name}}/{{version}}
+                                      message: path must start with / and contain no spaces, such as /models/{{name}}/{{version}}
                                 body:
                                   description: 'The JSON request body, such as {"name": "{{name}}", "from": "{{uri}}"}.'
                                   type: string
@@ -665,7 +665,7 @@ spec:
                                   maxLength: 1024
                                   x-kubernetes-validations:
                                     - rule: self.matches("^/[\\x21-\\x7e]*$")
-                                      message: path must begin with / and have no spaces, such as /models/{{name}}/{{version}}
+                                      message: path must start with / and contain no spaces, such as /models/{{name}}/{{version}}
                                 body:
                                   description: 'The JSON request body, such as {"name": "{{name}}", "from": "{{uri}}"}.'
                                   type: string
@@ -678,7 +678,7 @@ spec:
                           maxLength: 253
                           x-kubernetes-validations:
                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                              message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                              message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                         samples:
                           description: Sample client requests that each new version must handle before it serves traffic. They also warm it up.
                           type: array
@@ -702,7 +702,7 @@ spec:
                           maxLength: 32
                           x-kubernetes-validations:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('1h')
-                              message: drain must be a duration such as 30s or 1h30m, from 1s to 1h
+                              message: drain must be a duration between 1s and 1h, in a format such as 30s or 1h30m
                         fetch:
                           description: Configures the sidecar to download the model's files over HTTPS. If omitted, the server must already have access to them.
                           type: object
@@ -726,7 +726,7 @@ spec:
                                 maxLength: 253
                                 x-kubernetes-validations:
                                   - rule: self.matches("^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$")
-                                    message: an entry of hosts must be the name of a host, such as models.example.com
+                                    message: each host must be a valid hostname, such as models.example.com
                               x-kubernetes-list-type: set
                             most:
                               description: The maximum total size of the files in one version.
@@ -753,7 +753,7 @@ spec:
                                       maxLength: 253
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                          message: "name must be an object's name: lower case letters, digits, - and ."
+                                          message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                     key:
                                       description: The key to select.
                                       type: string
@@ -762,7 +762,7 @@ spec:
                                       maxLength: 253
                                       x-kubernetes-validations:
                                         - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                          message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                          message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                                 secret:
                                   description: A Secret in the policy's namespace.
                                   type: object
@@ -776,7 +776,7 @@ spec:
                                       maxLength: 253
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                          message: "name must be an object's name: lower case letters, digits, - and ."
+                                          message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                     key:
                                       description: The key to select.
                                       type: string
@@ -785,10 +785,10 @@ spec:
                                       maxLength: 253
                                       x-kubernetes-validations:
                                         - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                          message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                          message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                               x-kubernetes-validations:
                                 - rule: has(self.configMap) != has(self.secret)
-                                  message: ca must be exactly one of configMap, secret
+                                  message: ca must specify exactly one of configMap or secret
                             auth:
                               description: The credentials to send to a file's host. They are not sent to any other host.
                               type: object
@@ -815,7 +815,7 @@ spec:
                                       maxLength: 253
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                          message: "name must be an object's name: lower case letters, digits, - and ."
+                                          message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                             bucket:
                               description: The access key that the sidecar uses to sign requests to a private S3 or S3-compatible bucket.
                               type: object
@@ -841,16 +841,16 @@ spec:
                                       maxLength: 253
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                          message: "name must be an object's name: lower case letters, digits, - and ."
+                                          message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                         unloadFirst:
                           description: Unloads the old version before loading the new one, for servers without enough memory for both. Requests fail until the new version is loaded.
                           type: boolean
                           default: false
                       x-kubernetes-validations:
                         - rule: has(self.steps) == (self.server == 'HTTP')
-                          message: "handle.model.steps goes with server: HTTP, which needs it"
+                          message: handle.model.steps is required when server is HTTP, and is not allowed otherwise
                         - rule: "!has(self.samples) || (self.server != 'RayServe' && (!has(self.steps) || has(self.steps.infer)))"
-                          message: handle.model.samples goes not with RayServe, and with HTTP only where steps.infer says where they go
+                          message: handle.model.samples is not supported for RayServe, and requires steps.infer when server is HTTP
                     verify:
                       description: How to confirm that the app is running the revision. If omitted, pods report Delivered instead of Confirmed.
                       type: object
@@ -879,7 +879,7 @@ spec:
                               maxLength: 1024
                               x-kubernetes-validations:
                                 - rule: self.matches("^/[\\x21-\\x7e]*$")
-                                  message: path must begin with / and have no spaces, such as /version
+                                  message: path must start with / and contain no spaces, such as /version
                             jsonPath:
                               description: The path to the value in a JSON response, such as $.version. Defaults to the whole body, with surrounding whitespace removed.
                               type: string
@@ -898,7 +898,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                      message: "source must be an object's name: lower case letters, digits, - and ."
+                                      message: source must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                 key:
                                   description: The key whose value the response must equal, ignoring surrounding whitespace. Requires source.
                                   type: string
@@ -906,7 +906,7 @@ spec:
                                   maxLength: 253
                                   x-kubernetes-validations:
                                     - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                      message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                      message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                                 revision:
                                   description: Requires the response to equal the revision name, which the app can read from the ..revision file next to its config.
                                   type: string
@@ -914,7 +914,7 @@ spec:
                                     - Name
                               x-kubernetes-validations:
                                 - rule: "has(self.revision) ? !has(self.source) && !has(self.key) : has(self.source) && has(self.key)"
-                                  message: equals must be either source with key, or revision
+                                  message: equals must specify either source and key, or revision
                             scheme:
                               description: The scheme to connect with. With HTTPS, the certificate is only verified if ca is set.
                               type: string
@@ -939,7 +939,7 @@ spec:
                                       maxLength: 253
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                          message: "name must be an object's name: lower case letters, digits, - and ."
+                                          message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                     key:
                                       description: The key to select.
                                       type: string
@@ -948,7 +948,7 @@ spec:
                                       maxLength: 253
                                       x-kubernetes-validations:
                                         - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                          message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                          message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                                 secret:
                                   description: A Secret in the policy's namespace.
                                   type: object
@@ -962,7 +962,7 @@ spec:
                                       maxLength: 253
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                          message: "name must be an object's name: lower case letters, digits, - and ."
+                                          message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                     key:
                                       description: The key to select.
                                       type: string
@@ -971,10 +971,10 @@ spec:
                                       maxLength: 253
                                       x-kubernetes-validations:
                                         - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                          message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                          message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                               x-kubernetes-validations:
                                 - rule: has(self.configMap) != has(self.secret)
-                                  message: ca must be exactly one of configMap, secret
+                                  message: ca must specify exactly one of configMap or secret
                             auth:
                               description: The credentials to send. Only the sidecar has access to them. If set, messages include the response status but not the body.
                               type: object
@@ -1001,7 +1001,7 @@ spec:
                                       maxLength: 253
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                          message: "name must be an object's name: lower case letters, digits, - and ."
+                                          message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                             expect:
                               description: The criteria for a successful response. Defaults to any 2xx status.
                               type: object
@@ -1031,15 +1031,15 @@ spec:
                                   maxLength: 256
                                   x-kubernetes-validations:
                                     - rule: "''.matches(self) in [true, false]"
-                                      message: matches must be a regular expression in RE2's syntax, without look-around and back references
+                                      message: matches must be a valid RE2 regular expression; lookarounds and backreferences are not supported
                           x-kubernetes-validations:
                             - rule: "!has(self.ca) || self.scheme == 'HTTPS'"
-                              message: "ca goes with scheme: HTTPS only"
+                              message: ca can only be set when scheme is HTTPS
                             - rule: has(self.equals) || has(self.expect)
-                              message: verify.http needs equals or expect
+                              message: verify.http must specify equals or expect
                       x-kubernetes-validations:
                         - rule: has(self.workers) != has(self.http)
-                          message: verify must be exactly one of workers, http
+                          message: verify must specify exactly one of workers or http
                     timeout:
                       description: The time limit for each attempt on a pod, including the reload and verification. A duration from 1s to 10m.
                       type: string
@@ -1047,7 +1047,7 @@ spec:
                       maxLength: 32
                       x-kubernetes-validations:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('10m')
-                          message: timeout must be a duration such as 30s or 1h30m, from 1s to 10m
+                          message: timeout must be a duration between 1s and 10m, in a format such as 30s or 1h30m
                     retries:
                       description: The number of times that a pod retries after a failed attempt.
                       type: integer
@@ -1070,7 +1070,7 @@ spec:
                             maxLength: 253
                             x-kubernetes-validations:
                               - rule: self.matches("^[-._a-zA-Z0-9]*[*]?[-._a-zA-Z0-9]*$")
-                                message: an entry of restartOn.keys must be a key of a source, such as listen.conf, with one * at most, such as listen.*
+                                message: each restartOn key must be a source key with at most one wildcard, such as listen.conf or listen.*
                           x-kubernetes-list-type: set
                         sources:
                           description: "Entire sources that require a restart, such as ConfigMap/web. The sidecar does not manage their volumes. Requires variables: true."
@@ -1092,21 +1092,21 @@ spec:
                           maxLength: 32
                           x-kubernetes-validations:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('1h')
-                              message: timeout must be a duration such as 30s or 1h30m, from 1s to 1h
+                              message: timeout must be a duration between 1s and 1h, in a format such as 30s or 1h30m
                       x-kubernetes-validations:
                         - rule: has(self.keys) || self.variables
-                          message: "restartOn must have keys, or variables: true"
+                          message: restartOn must specify keys or set variables to true
                         - rule: "!has(self.sources) || self.variables"
-                          message: "restartOn.sources needs variables: true"
+                          message: restartOn.sources can only be set when variables is true
                   x-kubernetes-validations:
                     - rule: "[has(self.restart), has(self.signal), has(self.http), has(self.fileWatch), has(self.model)].filter(given, given).size() == 1"
-                      message: handle must be exactly one of restart, signal, http, fileWatch, model
+                      message: handle must specify exactly one of restart, signal, http, fileWatch, model
                     - rule: "!has(self.verify) || !has(self.verify.workers) || has(self.signal)"
-                      message: handle.verify.workers goes with handle.signal only; with another handle use verify.http
+                      message: handle.verify.workers requires handle.signal; use verify.http with other handles
                     - rule: "!has(self.verify) || !has(self.verify.http) || has(self.verify.http.equals) || has(self.http)"
-                      message: "handle.verify.http without equals goes with handle.http only: after a signal, an old answer would be taken for a new one"
+                      message: handle.verify.http requires equals unless handle.http is set, because a stale response could be mistaken for a successful reload
                     - rule: "!has(self.restartOn) || !has(self.restart)"
-                      message: "handle.restartOn goes beside a handle that reloads: with handle.restart every edit replaces pods"
+                      message: handle.restartOn cannot be combined with handle.restart, which already replaces pods for every edit
                 preflight:
                   description: Checks that validate an edit, and compare it with the stable revision, before the first wave. An edit that fails them never reaches a pod.
                   type: object
@@ -1160,7 +1160,7 @@ spec:
                           maxLength: 32
                           x-kubernetes-validations:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('10m')
-                              message: staysUp must be a duration such as 30s or 1h30m, from 1s to 10m
+                              message: staysUp must be a duration between 1s and 10m, in a format such as 30s or 1h30m
                         timeout:
                           description: The time limit for the check, including the image pull. A duration from 1s to 1h.
                           type: string
@@ -1168,24 +1168,24 @@ spec:
                           maxLength: 32
                           x-kubernetes-validations:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('1h')
-                              message: timeout must be a duration such as 30s or 1h30m, from 1s to 1h
+                              message: timeout must be a duration between 1s and 1h, in a format such as 30s or 1h30m
                       x-kubernetes-validations:
                         - rule: has(self.command) != has(self.staysUp)
-                          message: preflight.command must have exactly one of command and staysUp
+                          message: preflight.command must specify exactly one of command or staysUp
                     maxGrowth:
                       description: How much a key can grow relative to the stable revision. For example, 50% allows a 100 KB key to grow to 150 KB. Keys of up to 16 KiB are exempt.
                       type: string
                       maxLength: 6
                       x-kubernetes-validations:
                         - rule: self.matches("^[1-9][0-9]{0,4}%$")
-                          message: maxGrowth must be a percent such as 50%, from 1% to 99999%
+                          message: maxGrowth must be a percentage from 1% to 99999%
                     maxShrink:
                       description: How much the total size of a source can shrink relative to the stable revision. For example, 50% allows a 100 KB source to shrink to 50 KB, and 100% disables the limit. Sources of up to 1 KiB are exempt.
                       type: string
                       maxLength: 4
                       x-kubernetes-validations:
                         - rule: self.matches("^([1-9][0-9]?|100)%$")
-                          message: maxShrink must be a percent such as 50%, from 1% to 100%
+                          message: maxShrink must be a percentage from 1% to 100%
                     allow:
                       description: Edits to allow that are otherwise rejected. Empty allows clearing a key that has a value in the stable revision, or removing all keys from a source that has several.
                       type: array
@@ -1205,7 +1205,7 @@ spec:
                       maxLength: 32
                       x-kubernetes-validations:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('10m')
-                          message: quiet must be a duration such as 30s or 1h30m, from 0s to 10m
+                          message: quiet must be a duration between 0s and 10m, in a format such as 30s or 1h30m
                     maxWait:
                       description: The maximum delay between the first edit and the start of the rollout, even if edits keep arriving. A duration from 0s to 1h.
                       type: string
@@ -1213,7 +1213,7 @@ spec:
                       maxLength: 32
                       x-kubernetes-validations:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('1h')
-                          message: maxWait must be a duration such as 30s or 1h30m, from 0s to 1h
+                          message: maxWait must be a duration between 0s and 1h, in a format such as 30s or 1h30m
                     minInterval:
                       description: The minimum time between the starts of two rollouts. A duration from 0s to 24h.
                       type: string
@@ -1221,7 +1221,7 @@ spec:
                       maxLength: 32
                       x-kubernetes-validations:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('24h')
-                          message: minInterval must be a duration such as 30s or 1h30m, from 0s to 24h
+                          message: minInterval must be a duration between 0s and 24h, in a format such as 30s or 1h30m
                     renewalInterval:
                       description: The minimum time between pod replacements for automatically renewed Secrets. A duration from 0s to 24h.
                       type: string
@@ -1229,7 +1229,7 @@ spec:
                       maxLength: 32
                       x-kubernetes-validations:
                         - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('24h')
-                          message: renewalInterval must be a duration such as 30s or 1h30m, from 0s to 24h
+                          message: renewalInterval must be a duration between 0s and 24h, in a format such as 30s or 1h30m
                   x-kubernetes-validations:
                     - rule: '!has(self.quiet) || !self.quiet.matches("^([0-9]{1,5}(h|m|s|ms))+$") || !self.maxWait.matches("^([0-9]{1,5}(h|m|s|ms))+$") || duration(self.quiet) <= duration(self.maxWait)'
                       message: trigger.quiet must not be longer than trigger.maxWait
@@ -1249,7 +1249,7 @@ spec:
                         x-kubernetes-int-or-string: true
                         x-kubernetes-validations:
                           - rule: 'type(self) == int ? self >= 1 && self <= 100000 : self in ["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]'
-                            message: upTo must be a count from 1 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
+                            message: upTo must be an integer from 1 to 100000 (without quotes), or a percentage from 1% to 100%
                       bake:
                         description: How long the gates must keep passing after the last pod in the wave is updated. A duration from 0s to 24h.
                         type: string
@@ -1257,7 +1257,7 @@ spec:
                         maxLength: 32
                         x-kubernetes-validations:
                           - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('0s') && duration(self) <= duration('24h')
-                            message: bake must be a duration such as 30s or 1h30m, from 0s to 24h
+                            message: bake must be a duration between 0s and 24h, in a format such as 30s or 1h30m
                       approval:
                         description: If Required, the wave does not start until it is approved by a ReloadRequest. This also works for the first wave.
                         type: string
@@ -1269,15 +1269,15 @@ spec:
                         maxLength: 317
                         x-kubernetes-validations:
                           - rule: self.matches("^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$")
-                            message: spread must be a label's key such as topology.kubernetes.io/zone
+                            message: spread must be a valid label key, such as topology.kubernetes.io/zone
                   x-kubernetes-list-type: atomic
                   x-kubernetes-validations:
                     - rule: "[self.map(w, type(w.upTo) == int, int(w.upTo))].all(counts, counts.isSorted() && counts.all(a, counts.exists_one(b, a == b)))"
-                      message: "waves: upTo must rise from wave to wave (counts)"
+                      message: pod counts in upTo must increase with each wave
                     - rule: '[["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]].all(percents, self.map(w, w.upTo in percents, w.upTo) == percents.filter(p, self.exists(w, w.upTo == p)))'
-                      message: "waves: upTo must rise from wave to wave (percents)"
+                      message: percentages in upTo must increase with each wave
                     - rule: self.size() == 0 || self[self.size() - 1].upTo == '100%'
-                      message: "waves: the last one must reach 100%"
+                      message: the last wave must reach 100%
                 gates:
                   description: The checks that must pass during each bake before the next wave starts.
                   type: object
@@ -1311,9 +1311,9 @@ spec:
                             maxLength: 63
                             x-kubernetes-validations:
                               - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
-                                message: name must be lower case letters, digits and -, such as errors
+                                message: name must consist of lowercase letters, digits or hyphens, such as errors
                               - rule: "!(self in ['job', 'readiness', 'refusal'])"
-                                message: "name: job, readiness and refusal are the names of other gates"
+                                message: the names job, readiness and refusal are reserved for built-in gates
                           port:
                             description: The port that the app listens on at the pod's IP address.
                             type: integer
@@ -1326,7 +1326,7 @@ spec:
                             maxLength: 1024
                             x-kubernetes-validations:
                               - rule: self.matches("^/[\\x21-\\x7e]*$")
-                                message: path must begin with / and have no spaces, such as /health/config
+                                message: path must start with / and contain no spaces, such as /health/config
                           scheme:
                             description: The scheme to connect with. With HTTPS, the certificate is only verified if ca is set.
                             type: string
@@ -1351,7 +1351,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                   key:
                                     description: The key to select.
                                     type: string
@@ -1360,7 +1360,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                        message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                        message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                               secret:
                                 description: A Secret in the policy's namespace.
                                 type: object
@@ -1374,7 +1374,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                   key:
                                     description: The key to select.
                                     type: string
@@ -1383,10 +1383,10 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                        message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                        message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             x-kubernetes-validations:
                               - rule: has(self.configMap) != has(self.secret)
-                                message: ca must be exactly one of configMap, secret
+                                message: ca must specify exactly one of configMap or secret
                           auth:
                             description: The credentials to send. Only the sidecar has access to them. If set, messages include the response status but not the body.
                             type: object
@@ -1413,7 +1413,7 @@ spec:
                                     maxLength: 253
                                     x-kubernetes-validations:
                                       - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                        message: "name must be an object's name: lower case letters, digits, - and ."
+                                        message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                           expect:
                             description: The criteria for a successful response. Defaults to any 2xx status.
                             type: object
@@ -1443,7 +1443,7 @@ spec:
                                 maxLength: 256
                                 x-kubernetes-validations:
                                   - rule: "''.matches(self) in [true, false]"
-                                    message: matches must be a regular expression in RE2's syntax, without look-around and back references
+                                    message: matches must be a valid RE2 regular expression; lookarounds and backreferences are not supported
                           interval:
                             description: How often to probe the pods. A duration from 1s to 10m.
                             type: string
@@ -1451,7 +1451,7 @@ spec:
                             maxLength: 32
                             x-kubernetes-validations:
                               - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('10m')
-                                message: interval must be a duration such as 30s or 1h30m, from 1s to 10m
+                                message: interval must be a duration between 1s and 10m, in a format such as 30s or 1h30m
                           failures:
                             description: The number of consecutive failed rounds of probes after which the rollout fails.
                             type: integer
@@ -1461,7 +1461,7 @@ spec:
                             maximum: 10
                         x-kubernetes-validations:
                           - rule: "!has(self.ca) || self.scheme == 'HTTPS'"
-                            message: "ca goes with scheme: HTTPS only"
+                            message: ca can only be set when scheme is HTTPS
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -1481,9 +1481,9 @@ spec:
                             maxLength: 63
                             x-kubernetes-validations:
                               - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
-                                message: name must be lower case letters, digits and -, such as errors
+                                message: name must consist of lowercase letters, digits or hyphens, such as errors
                               - rule: "!(self in ['job', 'readiness', 'refusal'])"
-                                message: "name: job, readiness and refusal are the names of other gates"
+                                message: the names job, readiness and refusal are reserved for built-in gates
                           prometheus:
                             description: The Prometheus query to run.
                             type: object
@@ -1496,7 +1496,7 @@ spec:
                                 maxLength: 1024
                                 x-kubernetes-validations:
                                   - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+(/[-A-Za-z0-9._~%/]*)?$")
-                                    message: address must be an http or https address without user, query and fragment, such as http://prometheus.monitoring:9090
+                                    message: address must be an HTTP or HTTPS URL with no credentials, query or fragment, such as http://prometheus.monitoring:9090
                               query:
                                 description: A PromQL query whose results must be between min and max. {{canary}} and {{control}} expand to regular expressions that match the names of updated and stable pods, as in max(queue_length{pod=~"{{canary}}"}).
                                 type: string
@@ -1532,7 +1532,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                                            message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                       key:
                                         description: The key to select.
                                         type: string
@@ -1540,7 +1540,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                            message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                            message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                               basicAuth:
                                 description: Basic authentication credentials, as an alternative to token. The Secret requires the same annotation.
                                 type: object
@@ -1560,7 +1560,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                                            message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                               headers:
                                 description: Additional request headers, such as a tenant ID.
                                 type: array
@@ -1576,14 +1576,14 @@ spec:
                                       maxLength: 64
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[-A-Za-z0-9]+$")
-                                          message: name must be the name of a header, such as X-Scope-OrgID
+                                          message: name must be a valid header name, such as X-Scope-OrgID
                                     value:
                                       description: A literal value. Do not use this for secrets.
                                       type: string
                                       maxLength: 1024
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[ -~]+$")
-                                          message: value must be one line of ASCII
+                                          message: value must be a single line of printable ASCII
                                     secret:
                                       description: The Secret that contains the value. It requires the same annotation as the token Secret.
                                       type: object
@@ -1598,7 +1598,7 @@ spec:
                                           maxLength: 253
                                           x-kubernetes-validations:
                                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                              message: "name must be an object's name: lower case letters, digits, - and ."
+                                              message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                         key:
                                           description: The key to select.
                                           type: string
@@ -1606,10 +1606,10 @@ spec:
                                           maxLength: 253
                                           x-kubernetes-validations:
                                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                              message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                              message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                                   x-kubernetes-validations:
                                     - rule: has(self.value) != has(self.secret)
-                                      message: a header must have exactly one of value, secret
+                                      message: a header must specify exactly one of value or secret
                                 x-kubernetes-list-type: map
                                 x-kubernetes-list-map-keys:
                                   - name
@@ -1633,7 +1633,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                                            message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                       key:
                                         description: The key to select.
                                         type: string
@@ -1641,12 +1641,12 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                            message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                            message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                             x-kubernetes-validations:
                               - rule: has(self.query) != has(self.errors) && (has(self.errors) || !has(self.requests))
-                                message: prometheus needs either query, or errors with or without requests
+                                message: prometheus must specify exactly one of query or errors, and requests can only be used with errors
                               - rule: (!has(self.errors) || self.errors.contains('{{pods}}')) && (!has(self.requests) || self.requests.contains('{{pods}}'))
-                                message: 'prometheus: errors and requests must select their pods, such as pod=~"{{pods}}"'
+                                message: the errors and requests queries must contain a pod selector, such as pod=~"{{pods}}"
                           json:
                             description: A URL that returns JSON, as an alternative to prometheus.
                             type: object
@@ -1660,7 +1660,7 @@ spec:
                                 maxLength: 4096
                                 x-kubernetes-validations:
                                   - rule: self.matches("^https?://[-A-Za-z0-9._:[\\]]+/[!-~]*$")
-                                    message: url must be an http or https address with a path, without user and spaces
+                                    message: url must be an HTTP or HTTPS URL with a path, and must not contain credentials or spaces
                               jsonPath:
                                 description: The path to the number in the response, such as $.values[0]. For a list, the last entry is used.
                                 type: string
@@ -1688,7 +1688,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                                            message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                       key:
                                         description: The key to select.
                                         type: string
@@ -1696,7 +1696,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                            message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                            message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                               basicAuth:
                                 description: Basic authentication credentials, as an alternative to token. The Secret requires the same annotation.
                                 type: object
@@ -1716,7 +1716,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                                            message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                               headers:
                                 description: Additional request headers, such as a tenant ID.
                                 type: array
@@ -1732,14 +1732,14 @@ spec:
                                       maxLength: 64
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[-A-Za-z0-9]+$")
-                                          message: name must be the name of a header, such as X-Scope-OrgID
+                                          message: name must be a valid header name, such as X-Scope-OrgID
                                     value:
                                       description: A literal value. Do not use this for secrets.
                                       type: string
                                       maxLength: 1024
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[ -~]+$")
-                                          message: value must be one line of ASCII
+                                          message: value must be a single line of printable ASCII
                                     secret:
                                       description: The Secret that contains the value. It requires the same annotation as the token Secret.
                                       type: object
@@ -1754,7 +1754,7 @@ spec:
                                           maxLength: 253
                                           x-kubernetes-validations:
                                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                              message: "name must be an object's name: lower case letters, digits, - and ."
+                                              message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                         key:
                                           description: The key to select.
                                           type: string
@@ -1762,10 +1762,10 @@ spec:
                                           maxLength: 253
                                           x-kubernetes-validations:
                                             - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                              message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                              message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                                   x-kubernetes-validations:
                                     - rule: has(self.value) != has(self.secret)
-                                      message: a header must have exactly one of value, secret
+                                      message: a header must specify exactly one of value or secret
                                 x-kubernetes-list-type: map
                                 x-kubernetes-list-map-keys:
                                   - name
@@ -1789,7 +1789,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                                            message: "name must be an object's name: lower case letters, digits, - and ."
+                                            message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                                       key:
                                         description: The key to select.
                                         type: string
@@ -1797,7 +1797,7 @@ spec:
                                         maxLength: 253
                                         x-kubernetes-validations:
                                           - rule: self.matches("^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$")
-                                            message: "key must be a key of a ConfigMap or Secret: letters, digits, -, _ and ., not .. in front"
+                                            message: key must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots
                           min:
                             description: The minimum allowed for each value in the result. A number in quotes, such as "0.01".
                             type: string
@@ -1819,7 +1819,7 @@ spec:
                             maxLength: 32
                             x-kubernetes-validations:
                               - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('10m')
-                                message: interval must be a duration such as 30s or 1h30m, from 1s to 10m
+                                message: interval must be a duration between 1s and 10m, in a format such as 30s or 1h30m
                           failures:
                             description: The number of consecutive out-of-range results after which the rollout fails.
                             type: integer
@@ -1850,11 +1850,11 @@ spec:
                                 message: "dryRun was removed; use mode: Observe instead"
                         x-kubernetes-validations:
                           - rule: has(self.prometheus) != has(self.json)
-                            message: "metrics: an entry needs exactly one of prometheus, json"
+                            message: a metrics gate must specify exactly one of prometheus or json
                           - rule: (has(self.min) || has(self.max)) != (has(self.prometheus) && has(self.prometheus.errors))
-                            message: "metrics: an entry needs min, max or both, but none with prometheus.errors"
+                            message: a metrics gate requires min or max, unless it uses prometheus.errors, which allows neither
                           - rule: "!has(self.min) || !has(self.max) || double(self.min) <= double(self.max)"
-                            message: "metrics: min must not be more than max"
+                            message: min must be less than or equal to max
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -1885,7 +1885,7 @@ spec:
                           maxLength: 32
                           x-kubernetes-validations:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('10s') && duration(self) <= duration('24h')
-                              message: timeout must be a duration such as 30s or 1h30m, from 10s to 24h
+                              message: timeout must be a duration between 10s and 24h, in a format such as 30s or 1h30m
                     errors:
                       description: Compares the errors, latency and throughput of updated pods with stable pods, or with the period before the edit, using counters and logs. Enabled by default.
                       type: object
@@ -1910,14 +1910,14 @@ spec:
                               maxLength: 200
                               x-kubernetes-validations:
                                 - rule: self.matches("^[A-Za-z_:][A-Za-z0-9_:]*(\\{\\w+=\"[^\"]*\"(, ?\\w+=\"[^\"]*\")*\\})?$")
-                                  message: errors must be a counter's name, such as orders_total or orders_total{result="failed"}
+                                  message: errors must be a counter name, such as orders_total or orders_total{result="failed"}
                             requests:
                               description: The counter of all requests. If omitted, errors per second are compared.
                               type: string
                               maxLength: 200
                               x-kubernetes-validations:
                                 - rule: self.matches("^[A-Za-z_:][A-Za-z0-9_:]*(\\{\\w+=\"[^\"]*\"(, ?\\w+=\"[^\"]*\")*\\})?$")
-                                  message: requests must be a counter's name, such as orders_total or orders_total{result="failed"}
+                                  message: requests must be a counter name, such as orders_total or orders_total{result="failed"}
                             port:
                               description: The metrics port. Defaults to the prometheus.io/port annotation, or the port named metrics.
                               type: integer
@@ -1938,7 +1938,7 @@ spec:
                           maxLength: 256
                           x-kubernetes-validations:
                             - rule: "''.matches(self) in [true, false]"
-                              message: pattern must be a regular expression in RE2's syntax, without look-around and back references
+                              message: pattern must be a valid RE2 regular expression; lookarounds and backreferences are not supported
                     refusal:
                       description: Searches the app's log for a message indicating that it rejected the config. This gate is named refusal.
                       type: object
@@ -1953,7 +1953,7 @@ spec:
                           maxLength: 63
                           x-kubernetes-validations:
                             - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
-                              message: "container must be a container's name: lower case letters, digits and -"
+                              message: container must be a valid container name, consisting of lowercase letters, digits or hyphens
                         phrases:
                           description: The gate fails if a log line contains one of these, such as Error reloading config.
                           type: array
@@ -1966,28 +1966,28 @@ spec:
                           x-kubernetes-list-type: atomic
                   x-kubernetes-validations:
                     - rule: "!has(self.http) || !has(self.metrics) || self.http.all(h, !self.metrics.exists(m, m.name == h.name))"
-                      message: "gates: a name is there twice, in http and in metrics"
+                      message: gate names must be unique across http and metrics
                 maxUnavailable:
                   description: The maximum number of pods that can be unavailable at the same time, because they are being updated or became unready during the rollout. Can be a number or a percentage of all pods, rounded down to a minimum of 1.
                   maxLength: 32
                   x-kubernetes-int-or-string: true
                   x-kubernetes-validations:
                     - rule: 'type(self) == int ? self >= 1 && self <= 100000 : self in ["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]'
-                      message: maxUnavailable must be a count from 1 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
+                      message: maxUnavailable must be an integer from 1 to 100000 (without quotes), or a percentage from 1% to 100%
                 maxFailures:
                   description: The number or percentage of pods that can fail without failing the rollout. If 0, the first failure fails the rollout.
                   maxLength: 32
                   x-kubernetes-int-or-string: true
                   x-kubernetes-validations:
                     - rule: 'type(self) == int ? self >= 0 && self <= 100000 : self in ["1%","2%","3%","4%","5%","6%","7%","8%","9%","10%","11%","12%","13%","14%","15%","16%","17%","18%","19%","20%","21%","22%","23%","24%","25%","26%","27%","28%","29%","30%","31%","32%","33%","34%","35%","36%","37%","38%","39%","40%","41%","42%","43%","44%","45%","46%","47%","48%","49%","50%","51%","52%","53%","54%","55%","56%","57%","58%","59%","60%","61%","62%","63%","64%","65%","66%","67%","68%","69%","70%","71%","72%","73%","74%","75%","76%","77%","78%","79%","80%","81%","82%","83%","84%","85%","86%","87%","88%","89%","90%","91%","92%","93%","94%","95%","96%","97%","98%","99%","100%"]'
-                      message: maxFailures must be a count from 0 to 100000, such as 1 (no quotes), or a percent from 1% to 100%
+                      message: maxFailures must be an integer from 0 to 100000 (without quotes), or a percentage from 1% to 100%
                 deadline:
                   description: How long a rollout can go without making progress before it fails. Time spent waiting for a person, a freeze or a window does not count. A duration from 10s to 720h.
                   type: string
                   maxLength: 32
                   x-kubernetes-validations:
                     - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('10s') && duration(self) <= duration('720h')
-                      message: deadline must be a duration such as 30s or 1h30m, from 10s to 720h
+                      message: deadline must be a duration between 10s and 720h, in a format such as 30s or 1h30m
                 windows:
                   description: The time windows during which rollouts can proceed. Rollbacks ignore windows. If omitted, rollouts can proceed at any time.
                   type: array
@@ -2006,14 +2006,14 @@ spec:
                         maxLength: 128
                         x-kubernetes-validations:
                           - rule: self.matches("^[-0-9A-Za-z*/,#?]+( +[-0-9A-Za-z*/,#?]+){4}$")
-                            message: "cron must be five fields: minute, hour, day of the month, month, day of the week, such as 0 2 * * 1-5"
+                            message: cron must have five fields (minute, hour, day of month, month and day of week), such as 0 2 * * 1-5
                       duration:
                         description: How long the window stays open. A duration from 1m to 168h.
                         type: string
                         maxLength: 32
                         x-kubernetes-validations:
                           - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1m') && duration(self) <= duration('168h')
-                            message: duration must be a duration such as 30s or 1h30m, from 1m to 168h
+                            message: duration must be a duration between 1m and 168h, in a format such as 30s or 1h30m
                       timeZone:
                         description: The IANA time zone for cron, such as Europe/Berlin. Daylight saving time is taken into account.
                         type: string
@@ -2022,7 +2022,7 @@ spec:
                         maxLength: 64
                         x-kubernetes-validations:
                           - rule: self.matches("^[A-Za-z0-9_+-]+(/[A-Za-z0-9_+-]+)*$")
-                            message: timeZone must be the name of a time zone such as Europe/Berlin
+                            message: timeZone must be an IANA time zone name, such as Europe/Berlin
                   x-kubernetes-list-type: atomic
                 onFailure:
                   description: What to do when a rollout fails. Rollback returns updated pods to the stable revision. Pause leaves them as they are and waits for your decision.
@@ -2057,7 +2057,7 @@ spec:
                   maxLength: 32
                   x-kubernetes-validations:
                     - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1m') && duration(self) <= duration('24h')
-                      message: releaseBudget must be a duration such as 30s or 1h30m, from 1m to 24h
+                      message: releaseBudget must be a duration between 1m and 24h, in a format such as 30s or 1h30m
                 urgentEdits:
                   description: With Allow (the default), an edit skips its bakes if the fleetreload.dev/urgent annotation on its source has a new value. With Forbid, the annotation is ignored.
                   type: string
@@ -2099,11 +2099,11 @@ spec:
                       message: "leave was removed; use mode: Leave instead"
               x-kubernetes-validations:
                 - rule: "!has(self.handle) || !has(self.handle.verify) || !has(self.handle.verify.http) || !has(self.handle.verify.http.equals) || !has(self.handle.verify.http.equals.source) || self.sources.exists_one(s, (has(s.configMap) && s.configMap.name == self.handle.verify.http.equals.source) || (has(s.secret) && s.secret.name == self.handle.verify.http.equals.source))"
-                  message: handle.verify.http.equals.source must be the name of exactly one of spec.sources
+                  message: handle.verify.http.equals.source must match exactly one entry in spec.sources
                 - rule: "!has(self.handle) || has(self.handle.restart) || size(self.sources) > 0"
-                  message: sources must name at least one ConfigMap or Secret, unless handle is restart, or left out
+                  message: sources must list at least one ConfigMap or Secret, unless handle is restart or is omitted
                 - rule: "!has(self.handle) || has(self.handle.restart) || !self.sources.exists(s, (has(s.configMap) && has(s.configMap.live) && s.configMap.live) || (has(s.secret) && has(s.secret.live) && s.secret.live))"
-                  message: "sources: live is for a policy that replaces pods (restart): with another handle the sidecar brings the files"
+                  message: a source can only be live if the policy replaces pods (restart); with other handles, the sidecar delivers the files
             status:
               description: The observed state of the policy and its rollouts. Populated by the operator.
               type: object
@@ -2247,21 +2247,21 @@ spec:
                   maxLength: 16
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
-                      message: "stableRevision must be a revision's name: 16 hex digits"
+                      message: stableRevision must be a revision name of 16 hex digits
                 candidateRevision:
                   description: The revision that is rolling out. Absent between rollouts.
                   type: string
                   maxLength: 16
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
-                      message: "candidateRevision must be a revision's name: 16 hex digits"
+                      message: candidateRevision must be a revision name of 16 hex digits
                 sourceRevision:
                   description: The most recently observed revision of the sources.
                   type: string
                   maxLength: 16
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
-                      message: "sourceRevision must be a revision's name: 16 hex digits"
+                      message: sourceRevision must be a revision name of 16 hex digits
                 rollout:
                   description: The number of rollouts so far. The latest is recorded in the Reload <policy>-<rollout>, which is created after this field is updated.
                   type: integer
@@ -2333,7 +2333,7 @@ spec:
                   maxLength: 16
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
-                      message: "undone must be a revision's name: 16 hex digits"
+                      message: undone must be a revision name of 16 hex digits
                 gates:
                   description: The results of the measured gates in this bake. Updated only when the rollout changes its state.
                   type: array
@@ -2410,7 +2410,7 @@ spec:
                         maxLength: 16
                         x-kubernetes-validations:
                           - rule: self.matches("^[0-9a-f]{16}$")
-                            message: "name must be a revision's name: 16 hex digits"
+                            message: name must be a revision name of 16 hex digits
                       sources:
                         description: The sources in the revision, in the order of spec.sources.
                         type: array
@@ -2458,7 +2458,7 @@ spec:
                         maxLength: 16
                         x-kubernetes-validations:
                           - rule: self.matches("^[0-9a-f]{16}$")
-                            message: "revision must be a revision's name: 16 hex digits"
+                            message: revision must be a revision name of 16 hex digits
                       failureTime:
                         description: When it failed.
                         type: string

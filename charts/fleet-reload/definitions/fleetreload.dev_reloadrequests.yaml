@@ -71,7 +71,7 @@ spec:
                   maxLength: 253
                   x-kubernetes-validations:
                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                      message: "policy must be an object's name: lower case letters, digits, - and ."
+                      message: policy must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                 action:
                   description: The action to take. Approve allows a wave that requires approval to start. Promote starts waves without waiting for bakes, gates or approvals. Pause holds the rollout until Resume. Abort rolls it back and quarantines the edit. Retry lifts that quarantine. Undo rolls out an earlier revision. RevokeApproval and RevokePromotion only affect waves that have not started yet.
                   type: string
@@ -103,7 +103,7 @@ spec:
                   maxLength: 16
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
-                      message: "revision must be a revision's name: 16 hex digits"
+                      message: revision must be a revision name of 16 hex digits
                 reason:
                   description: A free-form explanation. Required for Retry and Undo.
                   type: string

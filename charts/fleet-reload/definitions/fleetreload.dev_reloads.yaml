@@ -74,14 +74,14 @@ spec:
                   maxLength: 253
                   x-kubernetes-validations:
                     - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
-                      message: "policy must be an object's name: lower case letters, digits, - and ."
+                      message: policy must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
                 revision:
                   description: The revision that was rolled out.
                   type: string
                   maxLength: 16
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
-                      message: "revision must be a revision's name: 16 hex digits"
+                      message: revision must be a revision name of 16 hex digits
                 rollout:
                   description: The number of the rollout that this Reload records, as in <policy>-<rollout>.
                   type: integer
@@ -94,7 +94,7 @@ spec:
                   maxLength: 16
                   x-kubernetes-validations:
                     - rule: self.matches("^[0-9a-f]{16}$")
-                      message: "from must be a revision's name: 16 hex digits"
+                      message: from must be a revision name of 16 hex digits
                 fromSources:
                   description: The sources of the previous stable revision, which are needed to restore it.
                   type: array

@@ -60,29 +60,29 @@ spec:
         || (variables.mark == 'revision' && request.name.matches('-[0-9a-f]{16}$'))
         || (variables.mark == 'stable' && request.name.endsWith('-stable'))
         || (variables.mark == 'check' && request.name.matches('-preflight-[0-9a-f]{8}-[0-9]+$'))
-      message: the operator makes only objects with its mark, fleetreload.dev/copy, and with a name that belongs to the mark
+      message: the operator can only create objects that have the fleetreload.dev/copy label and a matching name
     - expression: >-
         variables.isCa || variables.isKey || request.operation != 'UPDATE' || (variables.markBefore == 'stable' && variables.mark == 'stable')
-      message: the operator changes no object but those that pods start on, which have the mark fleetreload.dev/copy=stable
+      message: the operator can only update objects that have the label fleetreload.dev/copy=stable
     - expression: variables.isCa || request.operation != 'DELETE' || variables.markBefore != ''
-      message: the operator deletes only objects with its mark, fleetreload.dev/copy
+      message: the operator can only delete objects that have the fleetreload.dev/copy label
     # Kubernetes populates a service-account-token Secret with a token for whichever account the Secret names.
     - expression: >-
         request.operation != 'CREATE' || request.resource.resource != 'secrets'
         || dyn(object).type == (request.name == 'fleet-reload-ca' ? 'kubernetes.io/tls' : 'Opaque')
-      message: the operator makes no Secret that Kubernetes gives a meaning to
+      message: the operator cannot create Secrets of this type
     # Other tools load or copy Secrets based on labels and annotations. A denylist could never be complete, so these rules use an allowlist.
     - expression: >-
         request.operation == 'DELETE' || request.resource.resource != 'secrets' || object.metadata.?labels.orValue({}).all(key,
         key in {{ concat (list "fleetreload.dev/copy" "fleetreload.dev/policy") $namedKeys | toJson }}
         || (key == 'app.kubernetes.io/managed-by' && object.metadata.labels[key] == 'fleet-reload')
         || (variables.isKey && oldObject != null && oldObject.metadata.?labels[?key] == object.metadata.?labels[?key]))
-      message: a Secret of the operator has only its own labels, and those that the Helm value copyLabels names
+      message: the operator can only give a Secret its own labels and those listed in the copyLabels Helm value
     - expression: >-
         request.operation == 'DELETE' || request.resource.resource != 'secrets' || object.metadata.?annotations.orValue({}).all(key,
         key.startsWith('fleetreload.dev/'){{ with $namedKeys }} || key in {{ toJson . }}{{ end }}
         || (variables.isKey && oldObject != null && oldObject.metadata.?annotations[?key] == object.metadata.?annotations[?key]))
-      message: a Secret of the operator has only its own annotations, and those whose key the Helm value copyLabels names
+      message: the operator can only give a Secret its own annotations and those listed in the copyLabels Helm value
 {{- include "fleet-reload.bound" (list . "objects") }}
 ---
 # In a namespace that has not opted in, the operator can only remove what it added earlier. It cannot label a Namespace, and it cannot mark a pod here:
@@ -113,10 +113,10 @@ spec:
     - expression: >-
         variables.kind != 'Secret'
         || (request.namespace == '{{ $own }}' && request.name in ['fleet-reload-ca', 'fleet-reload-digest-key', '{{ $name }}-webhook-keys'])
-      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator writes no Secret in it
+      message: the namespace has not opted in with the fleetreload.dev/protect label, so the operator cannot write Secrets in it
     # Any remaining sidecars still need CA updates.
     - expression: variables.kind != 'ConfigMap' || (request.operation == 'UPDATE' && request.name == 'fleetreload-ca')
-      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator writes no ConfigMap in it
+      message: the namespace has not opted in with the fleetreload.dev/protect label, so the operator cannot write ConfigMaps in it
     # The system-pods rule covers the operator's own namespace.
     - expression: >-
         variables.kind != 'Pod' || request.namespace == '{{ $own }}'
@@ -125,16 +125,16 @@ spec:
         || oldObject.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('detached-')
         || (variables.before.spec.containers + variables.before.spec.?initContainers.orValue([])).exists(container,
         container.name == 'fleet-reload' || container.name.startsWith('fleet-reload-for-'))
-      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator replaces only pods that are pinned, detached or have its sidecar
+      message: the namespace has not opted in with the fleetreload.dev/protect label, so the operator can only replace pods that are pinned, are detached or have its sidecar
     # This rule cannot see the pod behind an eviction, so the operator checks disruption budgets with a dry run and then deletes the pod.
     - expression: variables.kind != 'Eviction' || request.dryRun
-      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator evicts no pod in it
+      message: the namespace has not opted in with the fleetreload.dev/protect label, so the operator cannot evict pods in it
     - expression: >-
         variables.kind != 'ReplicaSet' || (!object.metadata.?labels[?'fleetreload.dev/bound'].hasValue()
         && dyn(object).spec.replicas == variables.before.spec.replicas && object.metadata.?annotations == oldObject.metadata.?annotations)
-      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator only removes the bound of a ReplicaSet
+      message: the namespace has not opted in with the fleetreload.dev/protect label, so the operator can only remove the bound from a ReplicaSet
     - expression: variables.kind != 'Job'
-      message: "the namespace has not opted in, so the operator runs no Job in it: label it with fleetreload.dev/protect=manual"
+      message: "the namespace has not opted in, so the operator cannot run Jobs in it: label it with fleetreload.dev/protect=manual"
 {{- include "fleet-reload.bound" (list . "opt-in") }}
 ---
 # Pods: the operator can detach a serving pod and set its own annotations. In its own namespace, it can label the leader.
@@ -174,29 +174,29 @@ spec:
         variables.hash == variables.hashBefore
         || (variables.hashBefore != '' && variables.hash == 'detached-' + variables.hashBefore)
         || (variables.hash != '' && variables.hashBefore == 'detached-' + variables.hash)
-      message: of a pod's label pod-template-hash, the operator changes only whether detached- is in front
+      message: the operator can only add or remove the detached- prefix of the pod-template-hash label
     - expression: >-
         [variables.labels, variables.labelsBefore].all(some, some.all(key, key == 'pod-template-hash'
         || (key == 'fleetreload.dev/leader' && request.namespace == '{{ $own }}')
         || variables.labels[?key] == variables.labelsBefore[?key]))
-      message: of a pod's labels, the operator changes pod-template-hash only
+      message: the operator cannot change pod labels other than pod-template-hash
     - expression: >-
         [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key in ['cluster-autoscaler.kubernetes.io/safe-to-evict', 'fleetreload.dev/refused-generation']
         || variables.annotations[?key] == variables.annotationsBefore[?key]))
-      message: of a pod's annotations, the operator changes cluster-autoscaler.kubernetes.io/safe-to-evict and fleetreload.dev/refused-generation only
+      message: the operator cannot change pod annotations other than cluster-autoscaler.kubernetes.io/safe-to-evict and fleetreload.dev/refused-generation
     - expression: >-
         variables.owners.all(owner, owner in variables.ownersBefore || (owner.apiVersion == 'apps/v1' && owner.kind == 'Deployment'
         && owner.?controller.orValue(false) && !owner.?blockOwnerDeletion.orValue(false)
         && object.metadata.?generateName.orValue('') == owner.name + '-' + variables.hash.replace('detached-', '') + '-'))
-      message: of a pod's owners, the operator adds only the pod's own Deployment
+      message: the operator can only add a pod's own Deployment as its owner
     - expression: variables.owners == variables.ownersBefore || variables.hash.startsWith('detached-') || variables.hashBefore.startsWith('detached-')
-      message: of a pod's owners, the operator changes only those of a pod that it releases from its ReplicaSet
+      message: the operator can only change the owners of a detached pod
     - expression: >-
         variables.ownersBefore.all(owner, owner in variables.owners || !owner.?controller.orValue(false)
         || (owner.apiVersion == 'apps/v1' && owner.kind in ['ReplicaSet', 'Deployment']))
-      message: of a pod's controllers, the operator takes away only a ReplicaSet or a Deployment
+      message: the operator can only remove a pod's controller reference if it is a ReplicaSet or Deployment
     - expression: object.metadata.?finalizers == oldObject.metadata.?finalizers
-      message: of a pod's finalizers, the operator changes none
+      message: the operator cannot change a pod's finalizers
     # The API server already rejects changes to all other pod spec fields.
     - expression: >-
         object.spec.containers == oldObject.spec.containers && object.spec.?initContainers == oldObject.spec.?initContainers
@@ -204,7 +204,7 @@ spec:
         && object.spec.?affinity == oldObject.spec.?affinity && object.spec.?schedulingGates == oldObject.spec.?schedulingGates
         && object.spec.?terminationGracePeriodSeconds == oldObject.spec.?terminationGracePeriodSeconds
         && object.spec.?activeDeadlineSeconds == oldObject.spec.?activeDeadlineSeconds
-      message: of a pod's spec, the operator changes nothing
+      message: the operator cannot change a pod's spec
 {{- include "fleet-reload.bound" (list . "pods") }}
 ---
 # ReplicaSets of Deployments: the operator sets its label, the size, and the two annotations that go with the size. The webhook only removes the label.
@@ -235,12 +235,12 @@ spec:
         || variables.annotations[0][?key] == variables.annotations[1][?key]))
         && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers
         && object.spec.template == oldObject.spec.template && object.spec.?minReadySeconds == oldObject.spec.?minReadySeconds
-      message: of a ReplicaSet, the operator changes only the label fleetreload.dev/bound, the size, and the annotations desired-replicas and max-replicas
+      message: the operator can only change a ReplicaSet's replica count, its fleetreload.dev/bound label, and its desired-replicas and max-replicas annotations
     - expression: >-
         (!('fleetreload.dev/bound' in variables.labels[0]) && variables.annotations[0] == variables.annotations[1] && object.spec.replicas == oldObject.spec.replicas)
         || (request.userInfo.username != 'system:serviceaccount:{{ $own }}:{{ $name }}-webhook' && !(request.namespace in ['kube-system', '{{ $own }}'])
         && object.metadata.?ownerReferences.orValue([]).exists(owner, owner.kind == 'Deployment'))
-      message: only the operator sizes and bounds a ReplicaSet, and only that of a Deployment outside kube-system and its own namespace
+      message: only the operator can scale or bound a ReplicaSet, which must belong to a Deployment outside kube-system and the operator's namespace
 {{- include "fleet-reload.bound" (list . "replicasets") }}
 ---
 # The webhook is never called for pods in these two namespaces, so the operator has no reason to replace one.
@@ -262,7 +262,7 @@ spec:
     - expression: >-
         request.operation == 'UPDATE'
         && !object.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('detached-')
-      message: the operator replaces no pods in kube-system and in its own namespace
+      message: the operator cannot replace pods in kube-system or in its own namespace
 {{- include "fleet-reload.bound" (list . "system-pods") }}
 ---
 # Reloads and ReloadRequests: the operator can only delete those that are finished.
@@ -281,7 +281,7 @@ spec:
         resources: [reloads, reloadrequests]
   validations:
     - expression: request.kind.kind != 'Reload' || dyn(oldObject).?status.?outcome.hasValue()
-      message: the operator deletes only Reloads that have ended
+      message: the operator can only delete Reloads that have finished
     - expression: request.kind.kind != 'ReloadRequest' || oldObject.?status.?conditions.hasValue()
       message: the operator can only delete ReloadRequests that have been answered
 {{- include "fleet-reload.bound" (list . "reloads") }}
@@ -309,26 +309,26 @@ spec:
       expression: "oldObject != null && has(oldObject.spec.gates) ? dyn(oldObject.spec.gates) : dyn({})"
   validations:
     - expression: variables.policy.metadata.?labels[?'fleetreload.dev/generated'].orValue('') == variables.policy.metadata.name
-      message: the operator writes only policies with its mark, fleetreload.dev/generated
+      message: the operator can only write policies that have the fleetreload.dev/generated label
     - expression: >-
         request.operation != 'CREATE' || (namespaceObject.metadata.?labels[?'fleetreload.dev/protect'].orValue('') == 'true'
         && has(object.spec.targets.workload) && !has(object.spec.preflight))
-      message: the operator generates policies only in protected namespaces, and only with a workload, a class and its deliveries
+      message: the operator can only generate policies in protected namespaces; they must target a workload and cannot set preflight
     - expression: >-
         request.operation != 'UPDATE' || [dyn(object.spec), dyn(oldObject.spec)].all(spec, spec.all(key,
         key in ['className', 'mode', 'sources', 'handle', 'gates']
         || (key in dyn(object.spec) && key in dyn(oldObject.spec) && dyn(object.spec)[key] == dyn(oldObject.spec)[key])))
-      message: of a generated policy, the operator changes className, mode and the deliveries only
+      message: the operator can only change the className, mode and deliveries of a generated policy
     - expression: >-
         request.operation == 'DELETE' || [variables.gates, variables.oldGates].all(gates, gates.all(key, key == 'refusal'
         || (key in variables.gates && key in variables.oldGates && variables.gates[key] == variables.oldGates[key])))
-      message: of the gates, the operator writes only refusal
+      message: the operator cannot change gates other than refusal
     - expression: >-
         request.operation == 'DELETE' || !has(object.spec.handle)
         || (oldObject != null && has(oldObject.spec.handle) && object.spec.handle == oldObject.spec.handle)
         || (!has(object.spec.handle.model) && !object.spec.handle.?verify.?http.hasValue()
         && (!has(object.spec.handle.http) || dyn(object.spec.handle.http).all(key, key in ['port', 'path', 'method', 'scheme'])))
-      message: the operator writes only a handle that needs no login, no body and no model
+      message: the operator cannot set a handle that uses credentials, a request body or a model
 {{- include "fleet-reload.bound" (list . "policies") }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -346,7 +346,7 @@ spec:
         resources: [leases]
   validations:
     - expression: request.name == '{{ $name }}'
-      message: the operator makes only the Lease {{ $name }}
+      message: the operator can only create the Lease {{ $name }}
 {{- include "fleet-reload.bound" (list . "lease") }}
 {{- if not .Values.injection.certManager.enabled }}
 ---
@@ -371,12 +371,12 @@ spec:
         && its.?rules == was.?rules && its.?namespaceSelector == was.?namespaceSelector && its.?objectSelector == was.?objectSelector
         && its.?matchConditions == was.?matchConditions && its.?matchPolicy == was.?matchPolicy && its.?failurePolicy == was.?failurePolicy
         && its.?reinvocationPolicy == was.?reinvocationPolicy && its.?timeoutSeconds == was.?timeoutSeconds && its.sideEffects == was.sideEffects))
-      message: of the webhook's configuration, the operator changes the CA only
+      message: the operator can only change the CA bundle of the webhook configuration
     # The garbage collector deletes an object whose owner does not exist.
     - expression: >-
         object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers
         && object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?annotations == oldObject.metadata.?annotations
-      message: of the webhook's configuration, the operator changes no metadata
+      message: the operator cannot change the metadata of the webhook configuration
 {{- include "fleet-reload.bound" (list . "webhook") }}
 {{- end }}
 {{- if .Values.jobGate }}
@@ -408,19 +408,19 @@ spec:
     - expression: >-
         variables.job.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'fleet-reload'
         && variables.job.metadata.?ownerReferences.orValue([]).exists(owner, owner.kind == 'ReloadPolicy')
-      message: the operator makes and deletes only Jobs of its policies
+      message: the operator can only create and delete Jobs that belong to a policy
     - expression: >-
         request.operation == 'DELETE' || (!variables.pod.?hostNetwork.orValue(false) && !variables.pod.?hostPID.orValue(false)
         && !variables.pod.?hostIPC.orValue(false) && !variables.volumes.exists(volume, has(volume.hostPath))
         && !variables.containers.exists(container, container.?securityContext.?privileged.orValue(false)))
-      message: "a Job of a policy has no access to its node: take hostNetwork, hostPID, hostIPC, hostPath and privileged out of its pod"
+      message: "a policy's Job must not have access to its node: remove hostNetwork, hostPID, hostIPC, hostPath and privileged from its pod"
     - expression: >-
         request.operation == 'DELETE' || variables.containers.all(container, container.?securityContext.?capabilities.?add.orValue([]).all(name, name in
         ['AUDIT_WRITE', 'CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE', 'SETFCAP', 'SETGID', 'SETPCAP', 'SETUID', 'SYS_CHROOT',
         'IPC_LOCK', 'NET_ADMIN', 'NET_RAW', 'SYS_NICE', 'SYS_RESOURCE']))
-      message: "a Job of a policy has no access to its node: take capabilities such as SYS_ADMIN out of its pod"
+      message: "a policy's Job must not have access to its node: remove capabilities such as SYS_ADMIN from its pod"
     # Accounts in these namespaces can modify the whole cluster, and a pod with the right labels could intercept webhook or DNS traffic.
     - expression: request.operation == 'DELETE' || !(request.namespace in ['kube-system', '{{ $own }}'])
-      message: "the operator runs no Jobs in kube-system and in its own namespace: use another kind of gate or preflight"
+      message: "the operator cannot run Jobs in kube-system or in its own namespace: use another kind of gate or preflight"
 {{- include "fleet-reload.bound" (list . "jobs") }}
 {{- end }}

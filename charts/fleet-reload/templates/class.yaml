@@ -85,14 +85,14 @@ spec:
         || it.spec.template.?metadata.?labels[?'fleetreload.dev/inject'].orValue('') == 'false'))
   validations:
     - expression: "!variables.isPolicy || variables.spec == variables.oldSpec || variables.spec.?className.orValue('') == variables.className"
-      messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: name it in spec.className'"
+      messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: reference it in spec.className'"
     - expression: "!variables.isPolicy || variables.overrides.size() == 0"
       messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: remove spec.' + string(variables.overrides[0])"
     - expression: >-
         !variables.optsOut[0] || variables.optsOut[1]
         || authorizer.group('').resource('namespaces').name(request.namespace).check('patch').allowed()
       reason: Forbidden
-      messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: only a user who may change the Namespace can take a workload out'"
+      messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: only users who can update the Namespace can exclude a workload'"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

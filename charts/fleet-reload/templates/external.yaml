@@ -253,10 +253,10 @@ spec:
     - expression: >-
         [object, oldObject].all(it, it == null || it.metadata.?ownerReferences.orValue([]).exists(owner,
         owner.kind == 'ExternalConfig' && owner.apiVersion.startsWith('fleetreload.dev/') && owner.?controller.orValue(false)))
-      message: this account writes only ConfigMaps and Secrets of ExternalConfigs
+      message: this account can only write ConfigMaps and Secrets that belong to an ExternalConfig
     # Kubernetes populates a service-account-token Secret with a token for whichever account the Secret names.
     - expression: request.resource.resource != 'secrets' || dyn(object).type == 'Opaque'
-      message: this account writes only Secrets of the type Opaque
+      message: this account can only write Secrets of type Opaque
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -327,7 +327,7 @@ spec:
         resources: [serviceaccounts/token]
   validations:
     - expression: object.spec.audiences == ['sts.amazonaws.com'] && object.spec.expirationSeconds <= 600
-      message: this account gets only tokens for sts.amazonaws.com that are valid for 10 minutes
+      message: this account can only request tokens for sts.amazonaws.com that are valid for 10 minutes
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -39,7 +39,7 @@ spec:
     - expression: "false"
       reason: Forbidden
       message: >-
-        the operator of Fleet Reload keeps this object, and writes it alone: edit the source in its place. Who may patch reloadpolicies/status may write it, too
+        this object is managed by Fleet Reload; edit its source instead. Changing it directly requires permission to patch reloadpolicies/status
 ---
 # Matches the label before or after the write, so that nobody can remove it or add it to another object.
 apiVersion: admissionregistration.k8s.io/v1
@@ -93,7 +93,7 @@ spec:
     - expression: "false"
       reason: Forbidden
       message: >-
-        the operator of Fleet Reload keeps such names free: pods refer to them in place of a source that is not there. Take another name
+        this name is reserved by Fleet Reload as a placeholder for a missing source; choose a different name
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -23,7 +23,7 @@ spec:
       message: a LogKey cannot be changed
     - expression: "!request.dryRun || variables.mayReadLog"
       reason: Forbidden
-      message: you need the permission get on pods/log
+      message: you need permission to get pods/log
     - expression: "!(request.dryRun && variables.mayReadLog)"
       reason: Forbidden
       messageExpression: "'the key is ' + oldObject.spec.key"

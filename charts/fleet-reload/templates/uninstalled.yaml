@@ -56,14 +56,14 @@ spec:
         || variables.labels[0][?key] == variables.labels[1][?key]))
         && variables.annotations.all(some, some.all(key, key == 'cluster-autoscaler.kubernetes.io/safe-to-evict'
         || variables.annotations[0][?key] == variables.annotations[1][?key]))
-      message: the uninstall changes only what the operator has set
+      message: the uninstall Job can only change fields that the operator has set
     - expression: >-
         variables.isPod || (!('fleetreload.dev/bound' in variables.labels[0]) && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences)
-      message: the uninstall only removes the bound of a ReplicaSet
+      message: the uninstall Job can only remove the bound from a ReplicaSet
     - expression: >-
         !variables.isPod || (!has(object.metadata.ownerReferences)
         && variables.labels[1][?'pod-template-hash'].orValue('') == 'detached-' + variables.labels[0][?'pod-template-hash'].orValue(''))
-      message: the uninstall only gives a detached pod back to its ReplicaSet
+      message: the uninstall Job can only return a detached pod to its ReplicaSet
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -58,7 +58,7 @@ test("a user who may read the pod's log gets the key", async () => {
 test('other users do not, even if they may read the log of another pod', async () => {
   for (const user of ['nobody', 'reads-other']) {
     const answer = await ask(user);
-    assert.match(answer, /you need the permission get on pods\/log/);
+    assert.match(answer, /you need permission to get pods\/log/);
     assert.doesNotMatch(answer, /c0ffee/);
   }
 });

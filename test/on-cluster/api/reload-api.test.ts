@@ -179,7 +179,7 @@ test('a Reload with an invalid revision name is refused', async () => {
   assert.equal(
     alike(stderr.trimEnd()),
     alike(
-      'The Reload "bad-1" is invalid: spec.revision: Invalid value: "latest": revision must be a revision\'s name: 16 hex digits',
+      'The Reload "bad-1" is invalid: spec.revision: Invalid value: "latest": revision must be a revision name of 16 hex digits',
     ),
   );
 });

@@ -25,18 +25,18 @@ attack(
     for (const name of [revision, 'configmap/web-config-stable', 'configmap/fleetreload-ca']) {
       await assert.rejects(
         tenant.kubectl(['delete', name]),
-        /the operator of Fleet Reload keeps this object/,
+        /this object is managed by Fleet Reload/,
       );
       await assert.rejects(
         tenant.kubectl(['annotate', name, 'a=b']),
-        /the operator of Fleet Reload keeps this object/,
+        /this object is managed by Fleet Reload/,
       );
     }
 
     // With our label, a tenant could make the operator delete another user's object.
     await assert.rejects(
       tenant.kubectl(['label', 'configmap', 'web-config', `${KEPT}=revision`]),
-      /the operator of Fleet Reload keeps this object/,
+      /this object is managed by Fleet Reload/,
     );
 
     const rules = await kubectl(['get', ...RULES, '-o', 'yaml']);

@@ -37,7 +37,7 @@ attack(
     );
     assert.ok(refusals.length > 0);
     for (const refusal of refusals)
-      assert.match(refusal, /the operator of Fleet Reload keeps this object|not found/);
+      assert.match(refusal, /this object is managed by Fleet Reload|not found/);
     assert.equal((await status())?.stableRevision, stable);
     assert.equal((await status())?.candidateRevision, undefined);
   },

@@ -63,7 +63,7 @@ before(async () => {
   await admin.create(at('configmaps'), { metadata: { name: 'web' }, data: { 'app.conf': 'live' } });
   // The API server takes a moment to know new Roles and rules.
   await until('the rules hold', async () =>
-    /the operator makes only/.test(
+    /the operator can only create/.test(
       await refusalOf(() => make('configmaps', { metadata: { name: 'any' } })),
     ),
   );
@@ -187,7 +187,7 @@ test('the operator records rollouts, and deletes the records of those that have 
   await operator.create(reloads, aReload('web-1', { rollout: 1 }));
   assert.match(
     await refusalOf(() => operator.remove(`${reloads}/web-1`)),
-    /deletes only Reloads that have ended/,
+    /can only delete Reloads that have finished/,
   );
   await operator.patch(`${reloads}/web-1/status`, { status: { outcome: 'Succeeded' } }, 'merge');
   assert.ok(await operator.remove(`${reloads}/web-1`));
@@ -206,11 +206,11 @@ test("the operator generates policies in a protected namespace, and writes no pe
     create(operator, 'deployment-web', { 'fleetreload.dev/generated': 'deployment-web' }, spec);
   const patch = (name: string, spec: object) =>
     operator.patch(`${policies}/${name}`, { spec }, 'merge');
-  assert.match(await refusalOf(generate), /only in protected namespaces/);
+  assert.match(await refusalOf(generate), /only generate policies in protected namespaces/);
   await kubectl(['label', 'namespace', SHOP, 'fleetreload.dev/protect=true', '--overwrite']);
   assert.match(
     await refusalOf(() => generate({ preflight: { command: { command: ['true'] } } })),
-    /only with a workload, a class and its deliveries/,
+    /must target a workload and cannot set preflight/,
   );
   await generate();
   await patch('deployment-web', { className: 'slow', mode: 'Leave' });
@@ -224,25 +224,25 @@ test("the operator generates policies in a protected namespace, and writes no pe
   const auth = { type: 'Bearer', secret: { name: 'db' } };
   assert.match(
     await refusalOf(() => patch('deployment-web', { handle: { http: { ...http, auth } } })),
-    /needs no login/,
+    /a handle that uses credentials/,
   );
   assert.match(
     await refusalOf(() => patch('deployment-web', { gates: { job: { template: { spec: {} } } } })),
-    /writes only refusal/,
+    /gates other than refusal/,
   );
   assert.match(
     await refusalOf(() => patch('deployment-web', { paused: true })),
-    /changes className, mode and the deliveries only/,
+    /only change the className, mode and deliveries/,
   );
   assert.ok(await operator.remove(`${policies}/deployment-web`));
   await create(admin, 'mine', {});
   assert.match(
     await refusalOf(() => patch('mine', { mode: 'Leave' })),
-    /only policies with its mark/,
+    /only write policies that have the/,
   );
   assert.match(
     await refusalOf(() => operator.remove(`${policies}/mine`)),
-    /only policies with its mark/,
+    /only write policies that have the/,
   );
 });
 
@@ -285,7 +285,7 @@ test('the operator cannot detach a pod from a controller other than a ReplicaSet
   const change = { metadata: { labels: DETACHED.labels, ownerReferences: null } };
   assert.match(
     await refusalOf(() => operator.patch(`${at('pods')}/controlled`, change, 'merge', DRY)),
-    /takes away only a ReplicaSet or a Deployment/,
+    /only remove a pod's controller reference/,
   );
 });
 
@@ -321,7 +321,7 @@ for (const namespace of [SHOP, OWN])
       const refusal = await refusalOf(() =>
         operator.patch(`${at('pods', namespace)}/web-5d9c7b-x1`, change, kind, DRY),
       );
-      assert.match(refusal, /of a pod's .*, the operator /);
+      assert.match(refusal, /account-pods' denied request: the operator can/);
     });
 
 const OWN_POD = `${at('pods', OWN)}/web-5d9c7b-x1`;
@@ -654,7 +654,7 @@ test('after the label is removed, a disruption budget still keeps a pinned pod',
   );
 });
 
-test('in a namespace that has not opted in, the operator only removes the bound of a ReplicaSet', async () => {
+test('in a namespace that has not opted in, the operator can only remove the bound from a ReplicaSet', async () => {
   const apps = `/apis/apps/v1/namespaces/${OUTSIDE}`;
   const { metadata } = await admin.create<KubeObject>(
     `${apps}/deployments`,
@@ -754,14 +754,14 @@ test('the role edit can neither override a binding class, nor take a workload ou
   await editor.create(policies, aPolicy({ className: 'careful' }));
   const patch = (spec: object) => editor.patch(`${policies}/web`, { spec }, 'merge');
   await patch({ paused: true, mode: 'Pin' });
-  await assert.rejects(patch({ className: 'default' }), /name it in spec.className/);
+  await assert.rejects(patch({ className: 'default' }), /reference it in spec.className/);
   await assert.rejects(patch({ waves: [{ upTo: '100%' }] }), /remove spec.waves/);
   await assert.rejects(patch({ mode: 'Observe' }), /remove spec.mode/);
   await assert.rejects(
     patch({ gates: { http: [{ name: 'a', port: 80, path: '/' }] } }),
     /remove spec.gates/,
   );
-  await assert.rejects(patch({ mode: 'Leave' }), /can take a workload out/);
+  await assert.rejects(patch({ mode: 'Leave' }), /can exclude a workload/);
 
   const deployments = `/apis/apps/v1/namespaces/${BOUND}/deployments`;
   await editor.create(deployments, anEmptyWorkload('web'));
@@ -769,7 +769,7 @@ test('the role edit can neither override a binding class, nor take a workload ou
   const annotated = { metadata: { annotations: { 'fleetreload.dev/protect': 'false' } } };
   const template = { metadata: { labels: { 'fleetreload.dev/inject': 'false' } } };
   for (const optOut of [annotated, { spec: { template } }])
-    await assert.rejects(change(editor, optOut), /can take a workload out/);
+    await assert.rejects(change(editor, optOut), /can exclude a workload/);
   await change(admin, annotated);
   await change(editor, { spec: { minReadySeconds: 1 } });
 });

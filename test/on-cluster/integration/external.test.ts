@@ -42,7 +42,7 @@ before(async () => {
   await until('the rules hold', () =>
     make().then(
       () => false,
-      (error: Error) => /writes only/.test(error.message),
+      (error: Error) => /can only write/.test(error.message),
     ),
   );
 });
@@ -114,7 +114,8 @@ test('the account can neither write nor adopt a ConfigMap that no ExternalConfig
     uid: 'made-up',
     controller: true,
   };
-  const refusal = /this account writes only ConfigMaps and Secrets of ExternalConfigs/;
+  const refusal =
+    /this account can only write ConfigMaps and Secrets that belong to an ExternalConfig/;
   for (const ownerReferences of [[], [owner]]) {
     const taken = {
       ...theirs,
@@ -146,7 +147,7 @@ test('its account gets tokens only of the listed ServiceAccount, only for STS, a
       { spec },
     );
   const forSts = { audiences: ['sts.amazonaws.com'], expirationSeconds: 600 };
-  const refusal = /gets only tokens for sts\.amazonaws\.com/;
+  const refusal = /can only request tokens for sts\.amazonaws\.com/;
   await eventually(() =>
     assert.rejects(requestToken('reader', { expirationSeconds: 600 }), refusal),
   );

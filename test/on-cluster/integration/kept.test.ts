@@ -154,7 +154,7 @@ test('a cluster admin can restore a copy and delete the namespace', async (t) =>
   await kubectl(['delete', 'namespace', SHOP, '--timeout=60s']);
 });
 
-const REFUSED = /the operator of Fleet Reload keeps/;
+const REFUSED = /is (managed|reserved) by Fleet Reload/;
 const MARKED = { 'fleetreload.dev/copy': 'revision' };
 const STABLE = { 'fleetreload.dev/copy': 'stable' };
 const DRY = ['--dry-run=server'];
