@@ -262,6 +262,7 @@ export const reloadPolicyKind: Kind = {
   removed: [
     { parent: 'spec', name: 'pin', type: 'boolean', replacement: 'mode: Pin' },
     { parent: 'spec', name: 'leave', type: 'boolean', replacement: 'mode: Leave' },
+    { parent: 'spec.handle.model.fetch', name: 'most', type: 'string', replacement: 'maxSize' },
     REMOVED_DRY_RUN,
   ],
   inherited: [

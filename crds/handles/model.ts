@@ -96,9 +96,9 @@ const fields = z.object({
       hosts: setOf(z.array(hostName).min(1).max(16)).describe(
         'The hosts that files can be downloaded from, including redirect targets, such as models.example.com.',
       ),
-      most: ruled(
+      maxSize: ruled(
         z.string().max(8),
-        matches(/^[1-9][0-9]{0,4}(Mi|Gi)$/, 'most must be a size such as 500Mi or 20Gi'),
+        matches(/^[1-9][0-9]{0,4}(Mi|Gi)$/, 'maxSize must be a size such as 500Mi or 20Gi'),
       )
         .default('10Gi')
         .describe('The maximum total size of the files in one version.'),
@@ -208,13 +208,12 @@ function stepsToWire({ ready, load, swap, unload, infer }: NonNullable<Spec['ste
   };
 }
 
-function fetchToWire(fetch: NonNullable<Spec['fetch']>) {
+function fetchToWire({ maxSize, ...fetch }: NonNullable<Spec['fetch']>) {
   const { ca, auth } = accessToWire({ ...fetch, scheme: 'HTTPS' });
-  const mostBytes =
-    Number.parseInt(fetch.most, 10) * (fetch.most.endsWith('Gi') ? 2 ** 30 : 2 ** 20);
+  const maxBytes = Number.parseInt(maxSize, 10) * (maxSize.endsWith('Gi') ? 2 ** 30 : 2 ** 20);
   const bucket =
     fetch.bucket === undefined
       ? null
       : { region: fetch.bucket.region, secret: fetch.bucket.secret.name };
-  return { ...fetch, most: mostBytes, ca, auth, bucket };
+  return { ...fetch, most: maxBytes, ca, auth, bucket };
 }

@@ -110,7 +110,7 @@ const cases: [before: Progress | null, after: Progress, reason: string | null, w
   [
     rolling,
     withAction(rolling, 'approve', 'wave 2 is already open'),
-    'VerbRefused',
+    'ActionRefused',
     'an action is invalid',
   ],
   [

@@ -151,7 +151,7 @@ function acknowledgedEvent({ rollout, phase }: Progress, acknowledged: Acknowled
   const { verb, wave, refused } = acknowledged;
   const say = (action: string) => `rollout ${rollout}: ${sayAction(action, acknowledged)}`;
   if (refused !== null)
-    return warning('VerbRefused', `${say(actionName(acknowledged))} is refused: ${refused}`);
+    return warning('ActionRefused', `${say(actionName(acknowledged))} is refused: ${refused}`);
   switch (verb) {
     case 'abort':
       return warning('Aborted', say('aborted'));

@@ -62,8 +62,8 @@ groups:
 
       - alert: FleetReloadUnmanagedPods
         expr: |
-          max by (namespace, policy) (fleet_members{job="fleet-reload-metrics", state="total"})
-          - max by (namespace, policy) (fleet_members{job="fleet-reload-metrics", state="protected"}) > 0
+          max by (namespace, policy) (fleet_pods{job="fleet-reload-metrics", state="total"})
+          - max by (namespace, policy) (fleet_pods{job="fleet-reload-metrics", state="protected"}) > 0
           unless on (namespace, policy) policy_reason{job="fleet-reload-metrics", reason=~"Observing|Leaving|Left"}
         for: 15m
         labels: { severity: warning }

@@ -728,14 +728,14 @@ spec:
                                   - rule: self.matches("^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$")
                                     message: each host must be a valid hostname, such as models.example.com
                               x-kubernetes-list-type: set
-                            most:
+                            maxSize:
                               description: The maximum total size of the files in one version.
                               type: string
                               default: 10Gi
                               maxLength: 8
                               x-kubernetes-validations:
                                 - rule: self.matches("^[1-9][0-9]{0,4}(Mi|Gi)$")
-                                  message: most must be a size such as 500Mi or 20Gi
+                                  message: maxSize must be a size such as 500Mi or 20Gi
                             ca:
                               description: PEM-encoded CA certificates for the hosts. Defaults to the publicly trusted CAs.
                               type: object
@@ -842,6 +842,12 @@ spec:
                                       x-kubernetes-validations:
                                         - rule: self.matches("^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
                                           message: name must be a valid object name, consisting of lowercase letters, digits, hyphens or dots
+                            most:
+                              description: Removed. Use maxSize instead.
+                              type: string
+                              x-kubernetes-validations:
+                                - rule: "false"
+                                  message: most was removed; use maxSize instead
                         unloadFirst:
                           description: Unloads the old version before loading the new one, for servers without enough memory for both. Requests fail until the new version is loaded.
                           type: boolean

@@ -199,7 +199,7 @@ function policyGauges(
     ({ skewedSince }) => [[skewedSince === null ? 0 : Math.max(0, now() - skewedSince) / 1000]],
   );
   register(
-    'fleet_members',
+    'fleet_pods',
     ['state'],
     'Pods, as in status.pods. The states overlap: do not add them up.',
     ({ pods }) => Object.entries(pods).map(([state, count]) => [count ?? 0, { state }]),
@@ -258,8 +258,8 @@ function policyCounters(metered: Metered) {
   );
   const rollouts = counter('rollouts_total', ['outcome'], 'Rollouts that ended, by their outcome.');
   const actions = counter(
-    'verbs_total',
-    ['verb', 'result'],
+    'actions_total',
+    ['action', 'result'],
     'Actions that people requested for rollouts: taken, or refused.',
   );
 
@@ -298,7 +298,12 @@ function policyCounters(metered: Metered) {
     rolledOut: (namespace: string, policy: string, outcome: Outcome) =>
       count(rollouts, { namespace, policy, outcome }),
     acknowledged: (namespace: string, policy: string, { verb, refused }: Acknowledged) =>
-      count(actions, { namespace, policy, verb, result: refused === null ? 'taken' : 'refused' }),
+      count(actions, {
+        namespace,
+        policy,
+        action: verb,
+        result: refused === null ? 'taken' : 'refused',
+      }),
     /** Prometheus sees no increase in a series that begins at 1, so it would miss the first rollout. */
     beginAtZero: (policy: Policy) => {
       for (const outcome of OutcomeField.options) count(rollouts, { ...policy, outcome }, 0);

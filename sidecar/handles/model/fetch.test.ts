@@ -252,7 +252,7 @@ test('the size limit is enforced with and without Content-Length', async (t) => 
   const host = await aHost(t, FILES, (path) => (path === '/c' ? endless : undefined));
   await assert.rejects(
     host.fetchVersion('1', BOTH, { most: 200_000 }),
-    /is larger than the 200000 bytes that are left of handle\.model\.fetch\.most/,
+    /is larger than the 200000 bytes that are left of handle\.model\.fetch\.maxSize/,
   );
   await assert.rejects(host.fetchVersion('1', { c: '/c' }), /c is larger than the 1000000 bytes/);
   await assert.rejects(

@@ -98,7 +98,7 @@ export async function fetchModel(
       : await download(file, store, { ...spec, most: bytesLeft }, context);
     bytesLeft -= bytes;
     if (bytesLeft < 0)
-      throw new Error(`the files have more than ${maxBytes} bytes (handle.model.fetch.most)`);
+      throw new Error(`the files have more than ${maxBytes} bytes (handle.model.fetch.maxSize)`);
     diskOperation(volume, () => link(root, store, `${idOf(model)}/${file.path}`, file.sha256));
   }
   return maxBytes - bytesLeft;
@@ -235,7 +235,7 @@ async function receive(
         : partial.bytes + Number(headers['content-length']);
     const tooLarge = () =>
       new PermanentError(
-        `${file.path} is larger than the ${spec.most} bytes that are left of handle.model.fetch.most`,
+        `${file.path} is larger than the ${spec.most} bytes that are left of handle.model.fetch.maxSize`,
       );
     if (expected !== null && expected > spec.most) throw tooLarge();
     for await (const piece of response as AsyncIterable<Buffer>) {

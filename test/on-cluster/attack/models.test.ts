@@ -58,7 +58,7 @@ attack(
     const fetch = {
       volume: 'models',
       hosts: [host],
-      most: '1Mi',
+      maxSize: '1Mi',
       ca: { configMap: { name: 'web-config', key: 'ca.crt' } },
     };
     const handle = { timeout: '10s', retries: 0, model: { server: 'V2', port: 8000, fetch } };

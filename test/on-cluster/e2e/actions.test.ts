@@ -61,7 +61,7 @@ withFourPods(
     assert.deepEqual(fleet.told(), each(fleet.told(), 1));
     const events = (await fleet.events()).map(({ reason, message }) => `${reason} ${message}`);
     for (const told of [
-      /^VerbRefused .*wave 2 comes before wave 3/,
+      /^ActionRefused .*wave 2 comes before wave 3/,
       /^Approved .*wave 2 approved by alice: the canary looks good/,
     ])
       assert.ok(

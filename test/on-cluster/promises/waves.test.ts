@@ -125,7 +125,7 @@ story(
     assert.ok(canary('config_skew_seconds') > 0);
     const pods = (metrics: Measured) =>
       ['total', 'managed', 'connected', 'applied'].map((it) =>
-        metrics('fleet_members', `state="${it}"`),
+        metrics('fleet_pods', `state="${it}"`),
       );
     assert.deepEqual(pods(canary), [4, 4, 4, 1]);
     const follower = fleet.operator

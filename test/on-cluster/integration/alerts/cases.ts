@@ -23,7 +23,7 @@ const phase = (phase: string, outcome = '') =>
   `policy_phase${web(`phase="${phase}",outcome="${outcome}"`)}`;
 const skew = `config_skew_seconds${web('')}`;
 const step = `rollout_step_timestamp_seconds${web('')}`;
-const pods = (state: string) => `fleet_members${web(`state="${state}"`)}`;
+const pods = (state: string) => `fleet_pods${web(`state="${state}"`)}`;
 const of = (name: string, labels: string) => `${name}{job="fleet-reload-metrics",${labels}}`;
 const serving = 'certificate="serving",pod="operator-0"';
 
