@@ -157,12 +157,16 @@ rules:
     resources: [reloadpolicies/status]
     verbs: [patch]
   - apiGroups: [fleetreload.dev]
-    resources: [reloads/status]
+    resources: [reloads/status, reloadrequests/status]
     verbs: [patch]
   # Record each rollout in a Reload, and delete records beyond revisionHistoryLimit.
   - apiGroups: [fleetreload.dev]
     resources: [reloads]
     verbs: [list, watch, create, delete]
+  # Handle users' requests, and delete old ones. The operator cannot create or change a request.
+  - apiGroups: [fleetreload.dev]
+    resources: [reloadrequests]
+    verbs: [list, watch, delete]
   # Watch the pods that policies select.
   - apiGroups: [""]
     resources: [pods]
@@ -272,7 +276,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [fleetreload.dev]
-    resources: [reloadpolicies, reloads]
+    resources: [reloadpolicies, reloads, reloadrequests]
     verbs: [get, list, watch]
   # Requests the key of an encrypted log: see log-keys.yaml, which denies every change.
   # An update never returns the stored key. Do not add patch or delete, which can return it.
@@ -296,11 +300,15 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [fleetreload.dev]
-    resources: [reloadpolicies, reloads]
+    resources: [reloadpolicies, reloads, reloadrequests]
     verbs: [get, list, watch]
   - apiGroups: [fleetreload.dev]
+    resources: [reloadrequests]
+    verbs: [create]
+  # verbs.yaml checks these verbs when a user creates a request to approve or promote.
+  - apiGroups: [fleetreload.dev]
     resources: [reloads]
-    verbs: [create, patch, update, approve, promote]
+    verbs: [approve, promote]
 ---
 # Source: fleet-reload/templates/roles.yaml
 # A policy author can signal apps and send the namespace's Secrets to selected pods. The edit role already allows both,
@@ -319,8 +327,11 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [fleetreload.dev]
-    resources: [reloadpolicies, reloads]
+    resources: [reloadpolicies, reloadrequests]
     verbs: [get, list, watch, create, patch, update, delete, deletecollection]
+  - apiGroups: [fleetreload.dev]
+    resources: [reloads]
+    verbs: [get, list, watch, delete, deletecollection]
 ---
 # Source: fleet-reload/templates/webhook.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -924,29 +935,29 @@ spec:
         || (variables.mark == 'revision' && request.name.matches('-[0-9a-f]{16}$'))
         || (variables.mark == 'stable' && request.name.endsWith('-stable'))
         || (variables.mark == 'check' && request.name.matches('-preflight-[0-9a-f]{8}-[0-9]+$'))
-      message: the operator makes only objects with its mark, fleetreload.dev/copy, and with a name that belongs to the mark
+      message: the operator can only create objects that have the fleetreload.dev/copy label and a matching name
     - expression: >-
         variables.isCa || variables.isKey || request.operation != 'UPDATE' || (variables.markBefore == 'stable' && variables.mark == 'stable')
-      message: the operator changes no object but those that pods start on, which have the mark fleetreload.dev/copy=stable
+      message: the operator can only update objects that have the label fleetreload.dev/copy=stable
     - expression: variables.isCa || request.operation != 'DELETE' || variables.markBefore != ''
-      message: the operator deletes only objects with its mark, fleetreload.dev/copy
+      message: the operator can only delete objects that have the fleetreload.dev/copy label
     # Kubernetes populates a service-account-token Secret with a token for whichever account the Secret names.
     - expression: >-
         request.operation != 'CREATE' || request.resource.resource != 'secrets'
         || dyn(object).type == (request.name == 'fleet-reload-ca' ? 'kubernetes.io/tls' : 'Opaque')
-      message: the operator makes no Secret that Kubernetes gives a meaning to
+      message: the operator cannot create Secrets of this type
     # Other tools load or copy Secrets based on labels and annotations. A denylist could never be complete, so these rules use an allowlist.
     - expression: >-
         request.operation == 'DELETE' || request.resource.resource != 'secrets' || object.metadata.?labels.orValue({}).all(key,
         key in ["fleetreload.dev/copy","fleetreload.dev/policy"]
         || (key == 'app.kubernetes.io/managed-by' && object.metadata.labels[key] == 'fleet-reload')
         || (variables.isKey && oldObject != null && oldObject.metadata.?labels[?key] == object.metadata.?labels[?key]))
-      message: a Secret of the operator has only its own labels, and those that the Helm value copyLabels names
+      message: the operator can only give a Secret its own labels and those listed in the copyLabels Helm value
     - expression: >-
         request.operation == 'DELETE' || request.resource.resource != 'secrets' || object.metadata.?annotations.orValue({}).all(key,
         key.startsWith('fleetreload.dev/')
         || (variables.isKey && oldObject != null && oldObject.metadata.?annotations[?key] == object.metadata.?annotations[?key]))
-      message: a Secret of the operator has only its own annotations, and those whose key the Helm value copyLabels names
+      message: the operator can only give a Secret its own annotations and those listed in the copyLabels Helm value
 ---
 # Source: fleet-reload/templates/account.yaml
 # In a namespace that has not opted in, the operator can only remove what it added earlier. It cannot label a Namespace, and it cannot mark a pod here:
@@ -986,10 +997,10 @@ spec:
     - expression: >-
         variables.kind != 'Secret'
         || (request.namespace == 'fleet-reload-system' && request.name in ['fleet-reload-ca', 'fleet-reload-digest-key', 'fleet-reload-webhook-keys'])
-      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator writes no Secret in it
+      message: the namespace has not opted in with the fleetreload.dev/protect label, so the operator cannot write Secrets in it
     # Any remaining sidecars still need CA updates.
     - expression: variables.kind != 'ConfigMap' || (request.operation == 'UPDATE' && request.name == 'fleetreload-ca')
-      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator writes no ConfigMap in it
+      message: the namespace has not opted in with the fleetreload.dev/protect label, so the operator cannot write ConfigMaps in it
     # The system-pods rule covers the operator's own namespace.
     - expression: >-
         variables.kind != 'Pod' || request.namespace == 'fleet-reload-system'
@@ -998,16 +1009,16 @@ spec:
         || oldObject.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('detached-')
         || (variables.before.spec.containers + variables.before.spec.?initContainers.orValue([])).exists(container,
         container.name == 'fleet-reload' || container.name.startsWith('fleet-reload-for-'))
-      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator replaces only pods that are pinned, detached or have its sidecar
+      message: the namespace has not opted in with the fleetreload.dev/protect label, so the operator can only replace pods that are pinned, are detached or have its sidecar
     # This rule cannot see the pod behind an eviction, so the operator checks disruption budgets with a dry run and then deletes the pod.
     - expression: variables.kind != 'Eviction' || request.dryRun
-      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator evicts no pod in it
+      message: the namespace has not opted in with the fleetreload.dev/protect label, so the operator cannot evict pods in it
     - expression: >-
         variables.kind != 'ReplicaSet' || (!object.metadata.?labels[?'fleetreload.dev/bound'].hasValue()
         && dyn(object).spec.replicas == variables.before.spec.replicas && object.metadata.?annotations == oldObject.metadata.?annotations)
-      message: the namespace has not opted in by the label fleetreload.dev/protect, so the operator only removes the bound of a ReplicaSet
+      message: the namespace has not opted in with the fleetreload.dev/protect label, so the operator can only remove the bound from a ReplicaSet
     - expression: variables.kind != 'Job'
-      message: "the namespace has not opted in, so the operator runs no Job in it: label it with fleetreload.dev/protect=manual"
+      message: "the namespace has not opted in, so the operator cannot run Jobs in it: label it with fleetreload.dev/protect=manual"
 ---
 # Source: fleet-reload/templates/account.yaml
 # Pods: the operator can detach a serving pod and set its own annotations. In its own namespace, it can label the leader.
@@ -1056,29 +1067,29 @@ spec:
         variables.hash == variables.hashBefore
         || (variables.hashBefore != '' && variables.hash == 'detached-' + variables.hashBefore)
         || (variables.hash != '' && variables.hashBefore == 'detached-' + variables.hash)
-      message: of a pod's label pod-template-hash, the operator changes only whether detached- is in front
+      message: the operator can only add or remove the detached- prefix of the pod-template-hash label
     - expression: >-
         [variables.labels, variables.labelsBefore].all(some, some.all(key, key == 'pod-template-hash'
         || (key == 'fleetreload.dev/leader' && request.namespace == 'fleet-reload-system')
         || variables.labels[?key] == variables.labelsBefore[?key]))
-      message: of a pod's labels, the operator changes pod-template-hash only
+      message: the operator cannot change pod labels other than pod-template-hash
     - expression: >-
         [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key in ['cluster-autoscaler.kubernetes.io/safe-to-evict', 'fleetreload.dev/refused-generation']
         || variables.annotations[?key] == variables.annotationsBefore[?key]))
-      message: of a pod's annotations, the operator changes cluster-autoscaler.kubernetes.io/safe-to-evict and fleetreload.dev/refused-generation only
+      message: the operator cannot change pod annotations other than cluster-autoscaler.kubernetes.io/safe-to-evict and fleetreload.dev/refused-generation
     - expression: >-
         variables.owners.all(owner, owner in variables.ownersBefore || (owner.apiVersion == 'apps/v1' && owner.kind == 'Deployment'
         && owner.?controller.orValue(false) && !owner.?blockOwnerDeletion.orValue(false)
         && object.metadata.?generateName.orValue('') == owner.name + '-' + variables.hash.replace('detached-', '') + '-'))
-      message: of a pod's owners, the operator adds only the pod's own Deployment
+      message: the operator can only add a pod's own Deployment as its owner
     - expression: variables.owners == variables.ownersBefore || variables.hash.startsWith('detached-') || variables.hashBefore.startsWith('detached-')
-      message: of a pod's owners, the operator changes only those of a pod that it releases from its ReplicaSet
+      message: the operator can only change the owners of a detached pod
     - expression: >-
         variables.ownersBefore.all(owner, owner in variables.owners || !owner.?controller.orValue(false)
         || (owner.apiVersion == 'apps/v1' && owner.kind in ['ReplicaSet', 'Deployment']))
-      message: of a pod's controllers, the operator takes away only a ReplicaSet or a Deployment
+      message: the operator can only remove a pod's controller reference if it is a ReplicaSet or Deployment
     - expression: object.metadata.?finalizers == oldObject.metadata.?finalizers
-      message: of a pod's finalizers, the operator changes none
+      message: the operator cannot change a pod's finalizers
     # The API server already rejects changes to all other pod spec fields.
     - expression: >-
         object.spec.containers == oldObject.spec.containers && object.spec.?initContainers == oldObject.spec.?initContainers
@@ -1086,7 +1097,7 @@ spec:
         && object.spec.?affinity == oldObject.spec.?affinity && object.spec.?schedulingGates == oldObject.spec.?schedulingGates
         && object.spec.?terminationGracePeriodSeconds == oldObject.spec.?terminationGracePeriodSeconds
         && object.spec.?activeDeadlineSeconds == oldObject.spec.?activeDeadlineSeconds
-      message: of a pod's spec, the operator changes nothing
+      message: the operator cannot change a pod's spec
 ---
 # Source: fleet-reload/templates/account.yaml
 # ReplicaSets of Deployments: the operator sets its label, the size, and the two annotations that go with the size. The webhook only removes the label.
@@ -1122,12 +1133,12 @@ spec:
         || variables.annotations[0][?key] == variables.annotations[1][?key]))
         && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers
         && object.spec.template == oldObject.spec.template && object.spec.?minReadySeconds == oldObject.spec.?minReadySeconds
-      message: of a ReplicaSet, the operator changes only the label fleetreload.dev/bound, the size, and the annotations desired-replicas and max-replicas
+      message: the operator can only change a ReplicaSet's replica count, its fleetreload.dev/bound label, and its desired-replicas and max-replicas annotations
     - expression: >-
         (!('fleetreload.dev/bound' in variables.labels[0]) && variables.annotations[0] == variables.annotations[1] && object.spec.replicas == oldObject.spec.replicas)
         || (request.userInfo.username != 'system:serviceaccount:fleet-reload-system:fleet-reload-webhook' && !(request.namespace in ['kube-system', 'fleet-reload-system'])
         && object.metadata.?ownerReferences.orValue([]).exists(owner, owner.kind == 'Deployment'))
-      message: only the operator sizes and bounds a ReplicaSet, and only that of a Deployment outside kube-system and its own namespace
+      message: only the operator can scale or bound a ReplicaSet, which must belong to a Deployment outside kube-system and the operator's namespace
 ---
 # Source: fleet-reload/templates/account.yaml
 # The webhook is never called for pods in these two namespaces, so the operator has no reason to replace one.
@@ -1158,10 +1169,10 @@ spec:
     - expression: >-
         request.operation == 'UPDATE'
         && !object.metadata.?labels[?'pod-template-hash'].orValue('').startsWith('detached-')
-      message: the operator replaces no pods in kube-system and in its own namespace
+      message: the operator cannot replace pods in kube-system or in its own namespace
 ---
 # Source: fleet-reload/templates/account.yaml
-# Reloads: the operator can create rollout records, but not requests.
+# Reloads and ReloadRequests: the operator can only delete those that are finished.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1182,13 +1193,13 @@ spec:
     resourceRules:
       - apiGroups: [fleetreload.dev]
         apiVersions: ["*"]
-        operations: [CREATE, DELETE]
-        resources: [reloads]
+        operations: [DELETE]
+        resources: [reloads, reloadrequests]
   validations:
-    - expression: request.operation != 'CREATE' || has(object.spec.rollout)
-      message: the operator makes only Reloads that are the record of a rollout, and no request in a person's name
-    - expression: request.operation != 'DELETE' || oldObject.?status.?outcome.hasValue()
-      message: the operator deletes only Reloads that have ended
+    - expression: request.kind.kind != 'Reload' || dyn(oldObject).?status.?outcome.hasValue()
+      message: the operator can only delete Reloads that have finished
+    - expression: request.kind.kind != 'ReloadRequest' || oldObject.?status.?conditions.hasValue()
+      message: the operator can only delete ReloadRequests that have been answered
 ---
 # Source: fleet-reload/templates/account.yaml
 # Policies: the operator writes only those that it generates for a protected namespace. These cannot run Jobs, mount credentials or send requests outside a pod.
@@ -1223,26 +1234,26 @@ spec:
       expression: "oldObject != null && has(oldObject.spec.gates) ? dyn(oldObject.spec.gates) : dyn({})"
   validations:
     - expression: variables.policy.metadata.?labels[?'fleetreload.dev/generated'].orValue('') == variables.policy.metadata.name
-      message: the operator writes only policies with its mark, fleetreload.dev/generated
+      message: the operator can only write policies that have the fleetreload.dev/generated label
     - expression: >-
         request.operation != 'CREATE' || (namespaceObject.metadata.?labels[?'fleetreload.dev/protect'].orValue('') == 'true'
         && has(object.spec.targets.workload) && !has(object.spec.preflight))
-      message: the operator generates policies only in protected namespaces, and only with a workload, a class and its deliveries
+      message: the operator can only generate policies in protected namespaces; they must target a workload and cannot set preflight
     - expression: >-
         request.operation != 'UPDATE' || [dyn(object.spec), dyn(oldObject.spec)].all(spec, spec.all(key,
         key in ['className', 'mode', 'sources', 'handle', 'gates']
         || (key in dyn(object.spec) && key in dyn(oldObject.spec) && dyn(object.spec)[key] == dyn(oldObject.spec)[key])))
-      message: of a generated policy, the operator changes className, mode and the deliveries only
+      message: the operator can only change the className, mode and deliveries of a generated policy
     - expression: >-
         request.operation == 'DELETE' || [variables.gates, variables.oldGates].all(gates, gates.all(key, key == 'refusal'
         || (key in variables.gates && key in variables.oldGates && variables.gates[key] == variables.oldGates[key])))
-      message: of the gates, the operator writes only refusal
+      message: the operator cannot change gates other than refusal
     - expression: >-
         request.operation == 'DELETE' || !has(object.spec.handle)
         || (oldObject != null && has(oldObject.spec.handle) && object.spec.handle == oldObject.spec.handle)
         || (!has(object.spec.handle.model) && !object.spec.handle.?verify.?http.hasValue()
         && (!has(object.spec.handle.http) || dyn(object.spec.handle.http).all(key, key in ['port', 'path', 'method', 'scheme'])))
-      message: the operator writes only a handle that needs no login, no body and no model
+      message: the operator cannot set a handle that uses credentials, a request body or a model
 ---
 # Source: fleet-reload/templates/account.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -1269,7 +1280,7 @@ spec:
         resources: [leases]
   validations:
     - expression: request.name == 'fleet-reload'
-      message: the operator makes only the Lease fleet-reload
+      message: the operator can only create the Lease fleet-reload
 ---
 # Source: fleet-reload/templates/account.yaml
 # Write access to the rest of the configuration would let an attacker intercept and modify every object in the cluster.
@@ -1302,12 +1313,12 @@ spec:
         && its.?rules == was.?rules && its.?namespaceSelector == was.?namespaceSelector && its.?objectSelector == was.?objectSelector
         && its.?matchConditions == was.?matchConditions && its.?matchPolicy == was.?matchPolicy && its.?failurePolicy == was.?failurePolicy
         && its.?reinvocationPolicy == was.?reinvocationPolicy && its.?timeoutSeconds == was.?timeoutSeconds && its.sideEffects == was.sideEffects))
-      message: of the webhook's configuration, the operator changes the CA only
+      message: the operator can only change the CA bundle of the webhook configuration
     # The garbage collector deletes an object whose owner does not exist.
     - expression: >-
         object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?finalizers == oldObject.metadata.?finalizers
         && object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?annotations == oldObject.metadata.?annotations
-      message: of the webhook's configuration, the operator changes no metadata
+      message: the operator cannot change the metadata of the webhook configuration
 ---
 # Source: fleet-reload/templates/class.yaml
 # The fleetreload.dev/binding-class label on a Namespace makes that class mandatory. The operator pauses existing policies that differ from it.
@@ -1356,14 +1367,14 @@ spec:
         || it.spec.template.?metadata.?labels[?'fleetreload.dev/inject'].orValue('') == 'false'))
   validations:
     - expression: "!variables.isPolicy || variables.spec == variables.oldSpec || variables.spec.?className.orValue('') == variables.className"
-      messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: name it in spec.className'"
+      messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: reference it in spec.className'"
     - expression: "!variables.isPolicy || variables.overrides.size() == 0"
       messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: remove spec.' + string(variables.overrides[0])"
     - expression: >-
         !variables.optsOut[0] || variables.optsOut[1]
         || authorizer.group('').resource('namespaces').name(request.namespace).check('patch').allowed()
       reason: Forbidden
-      messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: only a user who may change the Namespace can take a workload out'"
+      messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: only users who can update the Namespace can exclude a workload'"
 ---
 # Source: fleet-reload/templates/injection.yaml
 # A refused template stays refused while the webhook is unavailable. Scaling the ReplicaSet to all replicas is allowed, because the Deployment may have no other pod.
@@ -1426,7 +1437,7 @@ spec:
     - expression: "false"
       reason: Forbidden
       message: >-
-        the operator of Fleet Reload keeps this object, and writes it alone: edit the source in its place. Who may patch reloadpolicies/status may write it, too
+        this object is managed by Fleet Reload; edit its source instead. Changing it directly requires permission to patch reloadpolicies/status
 ---
 # Source: fleet-reload/templates/kept.yaml
 # Pinned pods refer to this name if an optional source is missing. An object of that name would reach pods without any gate.
@@ -1455,7 +1466,7 @@ spec:
     - expression: "false"
       reason: Forbidden
       message: >-
-        the operator of Fleet Reload keeps such names free: pods refer to them in place of a source that is not there. Take another name
+        this name is reserved by Fleet Reload as a placeholder for a missing source; choose a different name
 ---
 # Source: fleet-reload/templates/log-keys.yaml
 # The log of a failed pod that uses a Secret is encrypted in its Reload. `kubectl reload get` requests the key with a dry-run update.
@@ -1485,17 +1496,16 @@ spec:
       message: a LogKey cannot be changed
     - expression: "!request.dryRun || variables.mayReadLog"
       reason: Forbidden
-      message: you need the permission get on pods/log
+      message: you need permission to get pods/log
     - expression: "!(request.dryRun && variables.mayReadLog)"
       reason: Forbidden
       messageExpression: "'the key is ' + oldObject.spec.key"
 ---
 # Source: fleet-reload/templates/verbs.yaml
-# Users can only act under their own name: spec.by, and the by field of each action, must match the requesting user.
-# Modified actions are checked again, so nobody can change an action while keeping another user's name on it.
+# Users can only act under their own name: spec.by of a ReloadRequest must match the user who creates it.
 # If by is omitted, the field manager is recorded instead.
 # Only the operator can create rollout records, because a forged record could reintroduce a quarantined revision under another name.
-# When restoring a backup, exclude Reloads that have spec.rollout. Policies work without them.
+# When restoring a backup, exclude Reloads and ReloadRequests. Policies work without them.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -1512,54 +1522,33 @@ spec:
     resourceRules:
       - apiGroups: [fleetreload.dev]
         apiVersions: ["*"]
-        operations: [CREATE, UPDATE]
-        resources: [reloads]
+        # Both kinds have an immutable spec, so updates need no check.
+        operations: [CREATE]
+        resources: [reloads, reloadrequests]
   matchConditions:
-    # If a Reload is deleted during its rollout, the operator re-creates it with its actions.
-    - name: not-the-operator
-      expression: request.userInfo.username != 'system:serviceaccount:fleet-reload-system:fleet-reload'
+    - name: not-a-record-of-the-operator
+      expression: request.kind.kind != 'Reload' || request.userInfo.username != 'system:serviceaccount:fleet-reload-system:fleet-reload'
   variables:
-    - name: user
-      expression: request.userInfo.username
+    - name: spec
+      expression: dyn(object.spec)
   validations:
-    # RBAC sees only a patch, so these actions have their own verbs. Promoting also skips required approvals.
+    - expression: request.kind.kind != 'Reload'
+      message: only the operator can create a Reload. To control a rollout, create a ReloadRequest. When restoring a backup, exclude both kinds
+    # RBAC sees only a create, so these actions have their own verbs. Promoting also skips required approvals.
     - expression: >-
-        !has(object.spec.approve) || (oldObject != null && has(oldObject.spec.approve) && object.spec.approve == oldObject.spec.approve)
-        || authorizer.group('fleetreload.dev').resource('reloads').namespace(request.namespace).name(request.name).check('approve').allowed()
+        !has(variables.spec.action) || variables.spec.action != 'Approve'
+        || authorizer.group('fleetreload.dev').resource('reloads').namespace(request.namespace)
+        .name(object.spec.policy + '-' + string(object.spec.rollout)).check('approve').allowed()
       reason: Forbidden
-      message: you need the verb approve on reloads, which the role edit does not include. The ClusterRole fleet-reload-approver has it
+      message: you need the verb approve on reloads, which is granted by the fleet-reload-approver ClusterRole but not by the edit role
     - expression: >-
-        !has(object.spec.promote) || (oldObject != null && has(oldObject.spec.promote) && object.spec.promote == oldObject.spec.promote)
-        || authorizer.group('fleetreload.dev').resource('reloads').namespace(request.namespace).name(request.name).check('promote').allowed()
+        !has(variables.spec.action) || variables.spec.action != 'Promote'
+        || authorizer.group('fleetreload.dev').resource('reloads').namespace(request.namespace)
+        .name(object.spec.policy + '-' + string(object.spec.rollout)).check('promote').allowed()
       reason: Forbidden
-      message: you need the verb promote on reloads, which the role edit does not include. The ClusterRole fleet-reload-approver has it
-    - expression: request.operation != 'CREATE' || !has(object.spec.rollout)
-      message: >-
-        spec.rollout is the operator's: a Reload that you make is a request and has none. Restore a backup without the records of rollouts
-    - expression: >-
-        !has(object.spec.by) || object.spec.by == variables.user
-        || (oldObject != null && has(oldObject.spec.by) && object.spec.by == oldObject.spec.by)
-      messageExpression: "'spec.by must be your own user name, ' + variables.user + ', or be left out (a merge patch keeps the one that is there: use --type json)'"
-    - expression: >-
-        !has(object.spec.abort) || !has(object.spec.abort.by) || object.spec.abort.by == variables.user
-        || (oldObject != null && has(oldObject.spec.abort) && object.spec.abort == oldObject.spec.abort)
-      messageExpression: "'spec.abort.by must be your own user name, ' + variables.user + ', or be left out (a merge patch keeps the one that is there: use --type json)'"
-    - expression: >-
-        !has(object.spec.pause) || !has(object.spec.pause.by) || object.spec.pause.by == variables.user
-        || (oldObject != null && has(oldObject.spec.pause) && object.spec.pause == oldObject.spec.pause)
-      messageExpression: "'spec.pause.by must be your own user name, ' + variables.user + ', or be left out (a merge patch keeps the one that is there: use --type json)'"
-    - expression: >-
-        !has(object.spec.promote) || !has(object.spec.promote.by) || object.spec.promote.by == variables.user
-        || (oldObject != null && has(oldObject.spec.promote) && object.spec.promote == oldObject.spec.promote)
-      messageExpression: "'spec.promote.by must be your own user name, ' + variables.user + ', or be left out (a merge patch keeps the one that is there: use --type json)'"
-    - expression: >-
-        !has(object.spec.approve) || !has(object.spec.approve.by) || object.spec.approve.by == variables.user
-        || (oldObject != null && has(oldObject.spec.approve) && object.spec.approve == oldObject.spec.approve)
-      messageExpression: "'spec.approve.by must be your own user name, ' + variables.user + ', or be left out (a merge patch keeps the one that is there: use --type json)'"
-    - expression: >-
-        !has(object.spec.retry) || !has(object.spec.retry.by) || object.spec.retry.by == variables.user
-        || (oldObject != null && has(oldObject.spec.retry) && object.spec.retry == oldObject.spec.retry)
-      messageExpression: "'spec.retry.by must be your own user name, ' + variables.user + ', or be left out (a merge patch keeps the one that is there: use --type json)'"
+      message: you need the verb promote on reloads, which is granted by the fleet-reload-approver ClusterRole but not by the edit role
+    - expression: "!has(object.spec.by) || object.spec.by == request.userInfo.username"
+      messageExpression: "'spec.by must be your own username (' + request.userInfo.username + ') or be omitted'"
 ---
 # Source: fleet-reload/templates/account.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2343,14 +2332,14 @@ spec:
         || variables.labels[0][?key] == variables.labels[1][?key]))
         && variables.annotations.all(some, some.all(key, key == 'cluster-autoscaler.kubernetes.io/safe-to-evict'
         || variables.annotations[0][?key] == variables.annotations[1][?key]))
-      message: the uninstall changes only what the operator has set
+      message: the uninstall Job can only change fields that the operator has set
     - expression: >-
         variables.isPod || (!('fleetreload.dev/bound' in variables.labels[0]) && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences)
-      message: the uninstall only removes the bound of a ReplicaSet
+      message: the uninstall Job can only remove the bound from a ReplicaSet
     - expression: >-
         !variables.isPod || (!has(object.metadata.ownerReferences)
         && variables.labels[1][?'pod-template-hash'].orValue('') == 'detached-' + variables.labels[0][?'pod-template-hash'].orValue(''))
-      message: the uninstall only gives a detached pod back to its ReplicaSet
+      message: the uninstall Job can only return a detached pod to its ReplicaSet
 ---
 # Source: fleet-reload/templates/uninstalled.yaml
 apiVersion: admissionregistration.k8s.io/v1
