@@ -21,3 +21,26 @@ test('a live source is left to the app: it is in no revision, and no pod is repl
     [['web', undefined]],
   );
 });
+
+for (const [wanted, expected, why] of [
+  [1, ['ConfigMap/web'], 'a pod is coming, and may not be able to wait for a second one'],
+  [0, [], 'the workload is installed without replicas'],
+] as const)
+  test(`the first reconcile examines ${expected.join() || 'nothing'}: ${why}`, async () => {
+    const context = {
+      pods: { list: () => [] },
+      policies: { list: () => [] },
+      slots: { expected: () => [] },
+      workloadOf: () => ({ wanted }),
+      discovery: { sourcesFor: async () => [] },
+    } as unknown as ObserveContext;
+    const policy = aPolicy({ targets: { workload: { kind: 'Deployment', name: 'web' } } });
+    const deliveries = { sources: [{ source: 'ConfigMap/web', delivery: 'Restart' }] } as never;
+    const { found } = await withSources(
+      policy,
+      { templates: [], selected: [], deliveries },
+      {},
+      context,
+    );
+    assert.deepEqual(found, new Set(expected));
+  });

@@ -16,7 +16,7 @@ import { newestTemplates, type Workloads } from './observe-workloads.ts';
 import { selectedPods } from './selected-pods.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { reloadedIn, sourcesOfYounger } from './other-policies.ts';
-import { distinctOwners } from '../../lib/kube/workload-id.ts';
+import { distinctOwners, workloadId } from '../../lib/kube/workload-id.ts';
 import { hasRefusedEdit } from '../../lib/inject/claim.ts';
 
 type Listed = {
@@ -82,7 +82,8 @@ async function withDiscoveredSources(
 ): Promise<Listed> {
   const { namespace, uid } = policy.metadata;
   const pods = selected.filter(({ phase, owner }) => phase !== 'ended' && owner !== null);
-  const newPodReferences = new Set(context.slots.expected(uid));
+  const ofFirstPod = pods.length === 0 ? predictReferences(policy, deliveries, context) : [];
+  const newPodReferences = new Set([...context.slots.expected(uid), ...ofFirstPod]);
   const found = collectReferences(pods, newPodReferences);
   const tooMany = (count: string): Listed => ({
     // The policy keeps the sources that it had: the API server refuses a status with more.
@@ -127,6 +128,23 @@ async function withDiscoveredSources(
   return sources.length <= SOURCES_MAX
     ? { policy: withSourceList(policy, sources), found, tooManyMessage: null }
     : tooMany(`${sources.length}`);
+}
+
+/**
+ * The objects that the first pod of a new workload is going to read. Without them, the first stable
+ * revision is empty, and that pod can be pinned only after a second reconcile.
+ */
+function predictReferences(
+  { metadata, spec, status }: ReloadPolicy,
+  deliveries: Deliveries | null,
+  context: ObserveContext,
+): readonly string[] {
+  const { workload } = spec.targets;
+  if (deliveries === null || workload === undefined || status?.stableRevision !== undefined)
+    return [];
+  const owner = workloadId(workload.kind, workload.name);
+  const wanted = context.workloadOf(metadata.namespace, owner)?.wanted ?? 0;
+  return wanted > 0 ? deliveries.sources.map(({ source }) => source) : [];
 }
 
 /** By source: false if it is Live. A source with a refused edit stays ours, or new pods would read it. */
