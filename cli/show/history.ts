@@ -144,7 +144,7 @@ export function auditReloads(
 
 function toAuditRecord(reload: Reload): AuditRecord {
   const { spec, status = {} } = reload;
-  const { revision, from, changedBy, reason, rollout = 0 } = spec;
+  const { revision, from, changedBy, reason, rollout } = spec;
   const {
     startTime,
     completionTime,
