@@ -44,3 +44,29 @@ for (const [wanted, expected, why] of [
     );
     assert.deepEqual(found, new Set(expected));
   });
+
+test('a renamed source stays until the ReplicaSet with its new name is seen', async () => {
+  const web = { kind: 'ConfigMap', name: 'web', keys: null, optional: false };
+  const context = {
+    pods: { list: () => [] },
+    policies: { list: () => [] },
+    slots: { expected: () => [] },
+    discovery: { sourcesFor: async () => [web, { ...web, name: 'injected' }] },
+  } as unknown as ObserveContext;
+  const [before, after] = ['ConfigMap/web-7c8d9bk4t2', 'ConfigMap/web-g5h6f2m9t8'];
+  const status = { stableRevision: 'r1', revisions: [{ name: 'r1', sources: [web] }] };
+  const { policy } = await withSources(
+    { ...aPolicy({ sources: [], handle: { restart: {} } }), status } as never,
+    {
+      templates: [{ number: 1, places: { [before]: 'envFrom' } }],
+      selected: [],
+      deliveries: { harm: 'OnlyPodStops', sources: [{ source: after, delivery: 'NextStart' }] },
+    } as never,
+    { 'ConfigMap/web': [before] },
+    context,
+  );
+  assert.deepEqual(
+    policy.spec.sources.map(({ configMap }) => configMap?.name),
+    ['web'],
+  );
+});

@@ -117,8 +117,12 @@ async function withDiscoveredSources(
   );
   // Other webhooks add sources to pods. With NextStart these stay live, because the app may reread them.
   const takesOthers = deliveries?.harm == null;
+  // Deliveries come from the workload, which may name a renamed object before any template does.
+  // Dropping the source for that moment would lose its stable content.
+  const stillFollowed = inNewest.intersection(new Set(sourcesOfPolicy(policy).map(keyOfSource)));
+  const isOurs = (key: string) => isDelivered.get(key) ?? (takesOthers || stillFollowed.has(key));
   const sources = discovered
-    .filter((source) => isDelivered.get(keyOfSource(source)) ?? takesOthers)
+    .filter((source) => isOurs(keyOfSource(source)))
     .filter((source) => !reloadedByOthers.has(keyOfSource(source)))
     .map((source) =>
       templates.length === 0 || inNewest.has(keyOfSource(source))
