@@ -1,5 +1,5 @@
 /**
- * Three cases in which the next change arrives while the candidate already serves on all pods.
+ * The cases in which the next change arrives while the candidate already serves on all pods.
  * The candidate then becomes stable before its bake ends. Going back first would replace
  * every pod, and start old code, for nothing.
  */
@@ -15,14 +15,33 @@ import { recordsOfRollout } from '../releases/release-records.ts';
 import { isInProvedLastWave } from '../rollout.ts';
 import type { ActiveView } from '../snapshot.ts';
 import { judgeGates } from './measured-gates.ts';
+import { isOnAllPods } from './measurements.ts';
 
 /** An earlier wave has passed, and the last one is baking. */
 export function isNearlyDone(view: ActiveView): boolean {
-  const { rollout, answers } = view;
+  return isInProvedLastWave(view.rollout) && isWaveHealthy(view) && isBakingWell(view);
+}
 
+/**
+ * With `revisionHistoryLimit: 0`, Kubernetes deletes the old ReplicaSet as soon as it is empty. The
+ * release and its record go with it. Superseding it now would give the new pod spec the old config.
+ */
+export function hasOutlivedOldTemplate(view: ActiveView): boolean {
+  const { state, rollout, workloads } = view;
+  const hasNewSpec = workloads.length === 1 && rollout.candidate.specs !== state.stable?.specs;
+  const cameWithTemplate = hasNewSpec || rollout.startedBy?.kind === 'Release';
+  if (!cameWithTemplate || recordsOfRollout(view).length > 0) return false;
+  return isOnAllPods(view) && isWaveHealthy(view) && isBakingWell(view, acceptedVerdicts(view));
+}
+
+function isWaveHealthy(view: ActiveView): boolean {
   const hasAllPods = countUnreleased(view) + countMissing(view) === 0;
-  const areAllHealthy = answers.every(({ answer }) => answer.kind === 'applied');
-  return isInProvedLastWave(rollout) && hasAllPods && areAllHealthy && isBakingWell(view);
+  return hasAllPods && view.answers.every(({ answer }) => answer.kind === 'applied');
+}
+
+/** Gates that have passed an earlier wave need not have measured the last one yet. */
+function acceptedVerdicts({ rollout }: ActiveView): readonly string[] {
+  return isInProvedLastWave(rollout) ? ['pass', 'wait'] : ['pass'];
 }
 
 /**
@@ -49,11 +68,8 @@ export function isCompleteAndOvertaken(view: ActiveView): boolean {
   const templates = recordsOfRollout(view).map(({ template }) => template);
   const servesCandidate = (pod: TargetPod) =>
     pod.ready && templates.includes(pod.template ?? '') && isPinnedTo(pod, candidate);
-  // The gates may not have measured this bake yet, but they have passed an earlier one.
-  return (
-    situation.pods.every(servesCandidate) &&
-    isBakingWell(view, isProved ? ['pass', 'wait'] : ['pass'])
-  );
+
+  return situation.pods.every(servesCandidate) && isBakingWell(view, acceptedVerdicts(view));
 }
 
 /** With `releases: None`, the controller has not waited for the waves. */

@@ -24,7 +24,7 @@ import { type State, withoutBake } from '../rollout.ts';
 import type { ActiveView, Release } from '../snapshot.ts';
 import { targetOf } from '../targets.ts';
 import { hasOtherTemplate } from './another-try.ts';
-import { isNearlyDone } from './early-success.ts';
+import { hasOutlivedOldTemplate, isNearlyDone } from './early-success.ts';
 import { holdBeforeStart } from './holds.ts';
 import { describeStart, startIfAllowed, startRollout } from './start.ts';
 import { succeed } from './succeed.ts';
@@ -39,7 +39,7 @@ export function addTemplates(view: ActiveView): State | null {
     (it) => fitsInStatus(it) && rollsOutWith(view, candidate, it),
   );
   if (added.length === 0 || unreportedPods(view).length > 0) return null;
-  if (isNearlyDone(view)) return succeed(view);
+  if (isNearlyDone(view) || hasOutlivedOldTemplate(view)) return succeed(view);
   if (!mayJoin(view, added)) {
     const isHeld = holdBeforeStart(view) !== null;
     return isHeld ? null : startRollout(view, state, describeStart(view, candidate));

@@ -18,7 +18,7 @@ import { startedPods } from '../pods/state.ts';
 import type { State } from '../rollout.ts';
 import type { ActiveView } from '../snapshot.ts';
 import { createView } from '../view.ts';
-import { isNearlyDone, isRolledOutByKubernetes } from './early-success.ts';
+import { hasOutlivedOldTemplate, isNearlyDone, isRolledOutByKubernetes } from './early-success.ts';
 import { adoptCandidate } from './first-stable.ts';
 import { holdBeforeStart } from './holds.ts';
 import { addTemplates, followTemplateInUndo } from './late-templates.ts';
@@ -83,5 +83,6 @@ function followNewerEdit(view: ActiveView, revision: Revision): State | null {
   }
   const isRelease = releases.some(({ stage }) => stage === 'open');
   if (isRelease && isNearlyDone(view)) return succeed(view);
+  if (hasOutlivedOldTemplate(view)) return succeed(view);
   return startRollout(view, withFailureKept, start);
 }

@@ -63,6 +63,16 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'replicas=1 strategy=surge0 policy=restart history=0 bake=10 : bad-release+picky-image 60 revert',
   },
+  // A release that has lost its old ReplicaSet is stable when the next one comes.
+  'next-release-without-history': {
+    story: 'replicas=1 history=0 bake=30 : release+picky-image 12 bad-release+image 40 revert',
+  },
+  // A source keeps its stable content while it is renamed.
+  'rename-for-only-pod': {
+    story:
+      'replicas=1 strategy=surge0 reads=env prune=0 bad=crash bake=15 : rename 3 bad-rename 5 scale=4 20 revert',
+    copies: 3,
+  },
   // Pods that are added during a bad release get its config, as in the twin. The status is true.
   'scale-in-bad-release': {
     story:
