@@ -3,7 +3,7 @@
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { earliest, sentence } from '../../../lib/model/words.ts';
 import { readAnswer } from '../pods/answer.ts';
-import { hasRefused } from '../pods/attempts.ts';
+import { hasRefused, isExhausted } from '../pods/attempts.ts';
 import { isFailing } from '../pods/pod-health.ts';
 import { returnsAtOnce } from '../pods/pod-revision.ts';
 import { reportsDeadline, unreportedPods } from '../pods/sidecar-reports.ts';
@@ -68,8 +68,9 @@ function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
   if (isBack || isLeftToController(view, pod)) return false;
   switch (link.kind) {
     case 'connected':
-      // A pod that only lags behind since an earlier rollout is no part of this rollback.
-      return returnsAtOnce(pod, view) || isRefusing;
+      // A pod that only lags behind since an earlier rollout is no part of this rollback. Its
+      // retries wait for budget and for holds, so only its last refusal counts.
+      return returnsAtOnce(pod, view) || isExhausted(view, pod, stable);
     case 'away':
       return asked !== null || (running?.at ?? 0) >= (view.rollout.startedAt ?? 0);
     case 'unreported':
