@@ -32,7 +32,7 @@ const cases: [what: string, pod: Partial<TargetPod>, isSent: boolean][] = [
   [
     'runs it, and refused an earlier attempt',
     { running: running('r2'), refused: { ...refused, attempt: '1.1' } },
-    false,
+    true,
   ],
 ];
 

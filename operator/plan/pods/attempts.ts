@@ -69,17 +69,16 @@ export function retryWaitsUntil({ rollout, now }: Snapshot, { refused }: TargetP
 }
 
 /**
- * Whether the assignment has to be sent: the pod is not being asked for it, does not run it, and
- * has not refused this attempt.
+ * Whether the assignment asks the pod for something new. A pod that has refused the revision is asked
+ * again by each new attempt, even if it has the files by now.
  */
 export function needsSending(
   { running, asked, refused }: TargetPod,
   { revision, attempt }: Pick<Assignment, 'revision' | 'attempt'>,
 ): boolean {
   if (asked !== null) return asked.revision !== revision || asked.attempt !== attempt;
-  // A sidecar reports a revision that it refused as running only once it does run it.
-  if (running?.revision === revision) return false;
-  return refused?.revision !== revision || refused.attempt !== attempt;
+  if (refused?.revision === revision) return refused.attempt !== attempt;
+  return running?.revision !== revision;
 }
 
 function allowedRetries({ rollout }: Snapshot, { retries }: Policy): number {
