@@ -48,7 +48,8 @@ function nextInRelease(
   if (isMovedByController) {
     // We replace only the pods that it made before the content came. Each successor gets the
     // candidate, so the set has to shrink to the wave first.
-    const fitsWave = (template.size ?? 0) <= allowed;
+    const taken = isUnbounded(release, view.rollout) ? 0 : countOldCanaries(view, release);
+    const fitsWave = (template.size ?? 0) + taken <= allowed;
     return fitsWave ? behind.filter(hasNewTemplate) : [];
   }
   return fillWave(view, release, behind, allowed);

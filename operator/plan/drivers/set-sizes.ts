@@ -15,6 +15,7 @@
  * spare pod keeps the Deployment from looking complete before the verdict.
  */
 
+import type { TargetPod } from '../../../lib/model/situation.ts';
 import { byOwner } from '../pods/state.ts';
 import { allowedInRelease, countOldCanaries } from '../releases/reach.ts';
 import { isInProvedLastWave } from '../rollout.ts';
@@ -24,15 +25,9 @@ import { type Sized, sizeOf, sizeStableSet } from './stable-set.ts';
 
 /** Also sizes the sets for a rollback: a template that waits or has failed has a reach of 0. */
 export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
-  const { owner, template, from, stage } = release;
+  const { owner, from, stage } = release;
   const pods = byOwner(view.pods)(owner);
-  const allowed = stage === 'open' ? allowedInRelease(view, release) : 0;
-  // Old pods that already have the candidate use up a part of the wave. They keep the new set from
-  // growing, but never shrink it.
-  const reach = Math.max(
-    Math.min(sizeOf(template), allowed),
-    allowed - countOldCanaries(view, release),
-  );
+  const reach = stage === 'open' ? countReach(view, release, pods) : 0;
   const { capped, dispensable } = capOtherSets(release, pods, reach);
 
   // Recreate never runs two templates at once, and makes no new set while the old one has pods. So
@@ -51,4 +46,16 @@ export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
   // After a passed wave, the last one keeps no spare pod.
   const isProved = stage === 'open' && isInProvedLastWave(view.rollout);
   return [...capped, sizeStableSet(release, { reach, elsewhere, evictable, isProved })];
+}
+
+/**
+ * Old pods that already have the candidate use up a part of the wave. They keep the new set from
+ * getting more canaries, but take none away.
+ */
+function countReach(view: View, release: Release, pods: readonly TargetPod[]): number {
+  const { template } = release;
+  const allowed = allowedInRelease(view, release);
+  const onOtherContent = pods.filter((pod) => pod.template === template.name && pod.isBehind);
+  const canaries = Math.min(allowed, sizeOf(template) - onOtherContent.length);
+  return Math.max(0, canaries, allowed - countOldCanaries(view, release));
 }
