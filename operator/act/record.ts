@@ -66,9 +66,10 @@ export async function record(
     contents.find((it) => it.name === name) ?? before?.revisions?.find((it) => it.name === name);
   const files = maxFilesIn(contents);
   const input = collectStatusInput(observed, context);
-  const verdict = judgeStatus(situation, progress, input);
+
   // A failed read is never a change.
   const lastReadRevision = reading.kind === 'unknown' ? before?.sourceRevision : undefined;
+  const verdict = judgeStatus(situation, progress, { ...input, lastRead: lastReadRevision });
   const facts: StatusFacts = {
     progress,
     ...observed.judged,

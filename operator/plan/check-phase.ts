@@ -18,23 +18,25 @@
 
 import { isQuarantined } from '../../lib/model/progress.ts';
 import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
-import type { Progress, Reason, Situation } from '../../lib/model/situation.ts';
+import type { Progress, Reason, Revision, Situation } from '../../lib/model/situation.ts';
 import type { Finding, Verdict } from '../../lib/model/verdict.ts';
 import { failuresAtRest, mayUndo, whyInactive } from './failures-at-rest.ts';
 import type { Health } from './pods/reported-health.ts';
 import { isCutOff } from './pods/sidecar-reports.ts';
 import { startedPods } from './pods/state.ts';
 import { type Gap, GAP_EFFECTS } from './protection-gaps.ts';
+import { liveRevision } from './snapshot.ts';
 
 /** A phase, with the reason and the message of its conditions. */
 export type Summary = Pick<Verdict, 'phase' | 'findings' | 'message'> & { readonly reason: string };
 
-/** Rows 1 to 4, and row 8. */
+/** Rows 1 to 4, and row 8. `lastRead` stands in for sources that cannot be read now. */
 export function checkPhase(
   situation: Situation,
   progress: Progress,
   health: Health,
   gaps: readonly Gap[],
+  lastRead?: Revision,
 ): Summary {
   const revert = summarizeRevert(situation, progress);
   if (revert !== null) return revert;
@@ -43,7 +45,7 @@ export function checkPhase(
   const isCatchingUp =
     proposed === 'Healthy' &&
     whyInactive(progress).length === 0 &&
-    differsFromStable(situation, progress);
+    differsFromStable(situation, progress, lastRead);
   const isOnlyUnmanaged = proposed === 'Paused' && codeOf(reasons) === 'Unmanaged';
   const claimsAllIsWell = (proposed === 'Healthy' && !isCatchingUp) || isOnlyUnmanaged;
 
@@ -94,10 +96,14 @@ function findReportedFailure({ quarantined, rollout, reasons: [first] }: Progres
 }
 
 /** The sources have moved on, or a sidecar has yet to answer for stable. */
-function differsFromStable(situation: Situation, { stable }: Progress): boolean {
+function differsFromStable(
+  situation: Situation,
+  { stable }: Progress,
+  lastRead?: Revision,
+): boolean {
   const { source, pods } = situation;
   const isOff = (revision: string | null = null) => revision !== null && revision !== stable;
-  if (source.kind === 'present' && isOff(source.revision)) return true;
+  if (isOff(liveRevision(source) ?? lastRead)) return true;
   // A renewal has just become stable. Only the next reconcile sees the edit that waited behind it.
   if (source.kind === 'present' && source.hidesEdit !== undefined) return true;
   // The last report of a sidecar that is cut off says nothing about its files.

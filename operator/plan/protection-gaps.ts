@@ -60,6 +60,8 @@ export type StatusInput = {
   readonly mistake?: string | null;
   /** False if the policy follows no source. */
   readonly hasSources?: boolean;
+  /** While the sources cannot be read: the revision that they had before. */
+  readonly lastRead?: string | undefined;
 };
 
 /** Lists the gaps, each with its remedy. The first one becomes the condition's reason. */

@@ -116,6 +116,12 @@ for (const [kinds, given, summary, why] of [
     'all pods run stable',
   ],
   [
+    ['pinned', 'pinned'],
+    { situation: { source: { kind: 'unknown', message: '' } }, input: { lastRead: 'r3' } },
+    'Progressing Ready=False UpToDate, Protected=True 2',
+    'the sources cannot be read, and had another edit before',
+  ],
+  [
     ['crashing', 'crashing', 'pinned'],
     {},
     'Degraded Ready=False PodsFailing, Protected=True 3',

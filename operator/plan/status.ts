@@ -23,7 +23,7 @@ export function judgeStatus(situation: Situation, progress: Progress, input: Sta
   const isInForce = inactive.length === 0;
   const gaps = isInForce ? findGaps(situation, input) : [];
 
-  const ownSummary = checkPhase(situation, progress, health, gaps);
+  const ownSummary = checkPhase(situation, progress, health, gaps, input.lastRead);
   const summary = withOtherVerdict(withDeliveryNote(ownSummary, situation, input), input);
   const protection = isInForce ? sayProtection(gaps, input) : sayInactive(inactive);
   const conditions = [...conditionsOfPhase(summary), protection];
