@@ -91,6 +91,8 @@ function trackPredecessors(fleet: Fleet) {
 
 export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => void {
   let before = fleet.serving;
+  /** By uid: the replicas that the workload wanted when the pod's ReplicaSet was scaled to zero. */
+  let wantedAtRemoval = new Map<string, number>();
   const checkReloads = trackFailedReloads(fleet, promise);
   return () => {
     const { serving, workload, progress } = fleet;
@@ -110,11 +112,15 @@ export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => v
     const taken = lost.filter((pod) => !fleet.drained.has(pod.uid) && !judgedApart.includes(pod));
     // A reload that goes wrong costs its one pod, whatever the strategy allows.
     const allowed = workload.unavailable + Number(fleet.onlyReloads);
+    // A pod goes a second after its ReplicaSet was lowered. A scale-up in between comes too late.
+    const wantedFor = ({ uid }: Pod) =>
+      Math.min(workload.wanted, wantedAtRemoval.get(uid) ?? Infinity);
     promise(
-      taken.length === 0 || serving.length >= workload.wanted - allowed,
+      taken.every((pod) => serving.length >= wantedFor(pod) - allowed),
       'no Ready pod is taken while too few serve (I15)',
       `taken: ${taken.map(({ name }) => name).join(', ')}`,
     );
+    wantedAtRemoval = new Map(serving.filter(isUnwanted).map(({ uid }) => [uid, workload.wanted]));
   };
 }
 

@@ -24,6 +24,8 @@ export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks
     acked: progress,
     recorded: (_, { status: before = {} }, { status: after = {} }) => {
       if (JSON.stringify(stepIn(before)) !== JSON.stringify(stepIn(after))) progress();
+      // The deadline counts from the end of a hold, such as a closed window.
+      if (waitsForPerson(before) && !waitsForPerson(after)) progress();
     },
     waits: () => {
       const { api, time, pods } = contextOf();
