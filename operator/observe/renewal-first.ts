@@ -56,15 +56,18 @@ export function renewalFirst(
     return sources === undefined ? [] : { revision, reason, ...split(sources) };
   });
   const lastTry = failed.findLast(({ written }) => written === parts.live.written);
-  const isLiveRollingOut = progress.candidate === live.name && progress.pace === 'Moving';
+  // An edit has the new Secret only if the renewal alone got nowhere. If that renewal came back
+  // while pods are failing, the two would supersede each other for ever.
+  const mayBeFix = progress.startedBy?.kind === 'Edit' && progress.unhealthy.length > 0;
+  const isLiveRollingOut =
+    progress.candidate === live.name && (progress.pace === 'Moving' || mayBeFix);
   const isStuck = progress.pace !== 'Moving' && causeOf(progress).renews;
   const isNewEdit = (source: SourceRef) =>
     (input.editedAt.get(keyOfSource(source)) ?? 0) > (progress.startedAt ?? 0);
-  const isEditedWhileStuck = isStuck && live.sources.filter(isWrittenByPeople).some(isNewEdit);
+  const wasEditedSince = live.sources.filter(isWrittenByPeople).some(isNewEdit);
+  const mayEditUnblock = isStuck && (wasEditedSince || progress.uncured.length > 0);
 
-  switch (
-    chooseContent({ ...parts, failed, isLiveRollingOut, isEditedWhileStuck, workloads, now })
-  ) {
+  switch (chooseContent({ ...parts, failed, isLiveRollingOut, mayEditUnblock, workloads, now })) {
     case 'live':
       return { revision: live, includesRenewal: parts.live.renewed !== parts.stable.renewed };
     case 'spent':

@@ -26,10 +26,10 @@ export type ContentChoice = {
   readonly stable: ContentParts & Pick<Target, 'specs'>;
   /** The content in quarantine. */
   readonly failed: readonly (ContentParts & Pick<Failure, 'reason'>)[];
-  /** The live content is the candidate of a rollout that is moving. */
+  /** The live content is the candidate of a rollout that is moving, or that may fix failing pods. */
   readonly isLiveRollingOut: boolean;
-  /** A renewal stands still, and a person has edited the sources since it began. */
-  readonly isEditedWhileStuck: boolean;
+  /** A renewal stands still. The edit came since then, or pods fail with both Secrets. */
+  readonly mayEditUnblock: boolean;
   readonly workloads: readonly Owner[];
   readonly now: Millis;
 };
@@ -70,7 +70,7 @@ export function chooseContent(choice: ContentChoice): 'renewal' | 'live' | 'spen
 
 /** Whether the edit and the Secret must not be split. */
 function mustRollOutTogether(choice: ContentChoice, hasEditFailed: boolean): boolean {
-  const { workloads, stable, isLiveRollingOut, isEditedWhileStuck, now } = choice;
+  const { workloads, stable, isLiveRollingOut, mayEditUnblock, now } = choice;
   if (isLiveRollingOut) return true;
   const hasNewSpec = stable.specs !== undefined && digestSpecs(workloads) !== stable.specs;
   // A release may need both its edit and its Secret.
@@ -78,7 +78,7 @@ function mustRollOutTogether(choice: ContentChoice, hasEditFailed: boolean): boo
   // A mere restart brings no failed edit back.
   if (hasEditFailed) return hasNewRelease && hasNewSpec;
   // The edit may be the fix for what stops the renewal.
-  if (hasNewRelease || isEditedWhileStuck) return true;
+  if (hasNewRelease || mayEditUnblock) return true;
   // The renewal alone would give the new pod spec the old config. With several workloads, the
   // digest does not tell whose spec is new.
   return hasNewSpec && workloads.length === 1 && !workloads.some(canMakeOldPods);
