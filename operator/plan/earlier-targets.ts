@@ -1,14 +1,15 @@
 /**
- * Keeps the history of the targets that were stable (`state.earlier`, the latest first), and
- * recognizes a return to one. Going back to a recent one needs no waves. It happens in two ways:
- * - A revert: somebody edits the sources back to what they were.
- * - `kubectl rollout undo` brings old templates back, and we bring back their config.
+ * Recognizes a return to a target that was stable before. Such a return needs no waves.
  *
- * For example, r1 was stable with template A. A release brought r2 with B, and then an edit brought
- * r3. The history is now r2 (`templates: null`, because no template changed) and r1 (`templates: A`).
+ * | A person               | Function         | The last target counts | Older ones count |
+ * | ---------------------- | ---------------- | ---------------------- | ---------------- |
+ * | edits the sources back | `isRevert`       | for a day              | for a day        |
+ * | `helm rollback`        | `isRevert`       | for ever               | for a day        |
+ * | `kubectl reload undo`  | `wasStable`      | for ever               | for a day        |
+ * | `kubectl rollout undo` | `findUndoTarget` | for ever               | for a day        |
  *
- * A target knows only pod specs. `templates` also tells apart templates that differ in a checksum
- * or a restart, which `kubectl rollout undo` needs. For `heldBack`, see targets.ts.
+ * `state.earlier` has these targets, the latest first: see target-history.ts. A template `isBack` if
+ * its workload had it before.
  */
 
 import type { EarlierTarget, Millis, Owner, Revision } from '../../lib/model/situation.ts';
@@ -19,11 +20,9 @@ import { currentTemplates, digestNames, isSameTarget, targetOf } from './targets
 
 const DAY_MS: Millis = 24 * 3_600_000;
 
-const MAX_EARLIER = 10;
-
 /**
- * Whether going to the revision is a return: it was stable recently, in the pod specs that the
- * workloads have now, and is not stable now.
+ * Whether the revision was stable recently, in the pod specs that the workloads have now, and is
+ * not stable now. The workloads of `heldBack` count with their old templates.
  */
 export function wasStable(
   snapshot: Snapshot,
@@ -51,21 +50,20 @@ export function isRevert(snapshot: Snapshot, revision: Revision): boolean {
   return wasStable(snapshot, revision) && (bringsTemplate || wasLeftWithinDay);
 }
 
-/**
- * The earlier target to which `kubectl rollout undo` has taken the workloads. Its content returns,
- * too.
- */
+/** The target to which `kubectl rollout undo` has taken the workloads. Its content returns, too. */
 export function findUndoTarget(facts: Facts): EarlierTarget | null {
-  const { state, workloads, kept, source } = facts;
-  const found = earlierOfTemplates(state, workloads);
-  if (found === null || !isRecent(facts, found) || !kept.includes(found.revision)) return null;
-  if (hasExpiredCertificate(facts, found.revision)) return null;
-  // An old template may also come with new content, as a release like any other.
-  const hasOtherContent = source.kind === 'present' && source.revision !== found.revision;
-  const isPaired = currentTemplates(workloads).some(
-    (it) => it.isBack && cameWithLastEdit(facts, it),
-  );
-  return hasOtherContent && isPaired ? null : found;
+  const found = earlierOfTemplates(facts.state, facts.workloads);
+  if (found === null || !isRecent(facts, found)) return null;
+  const isStillStored = facts.kept.includes(found.revision);
+  if (!isStillStored || hasExpiredCertificate(facts, found.revision)) return null;
+  return cameBackWithNewContent(facts, found) ? null : found;
+}
+
+/** An old template may come together with an edit. That is a release like any other. */
+function cameBackWithNewContent(facts: Facts, { revision }: EarlierTarget): boolean {
+  const { source, workloads } = facts;
+  if (source.kind !== 'present' || source.revision === revision) return false;
+  return currentTemplates(workloads).some((it) => it.isBack && cameWithLastEdit(facts, it));
 }
 
 /** The earlier target whose templates the workloads have again. */
@@ -87,36 +85,4 @@ export function earlierOfTemplates(
 /** The target before the present one counts for ever. Older ones count for a day. */
 function isRecent({ state, now }: Facts, { leftAt }: EarlierTarget): boolean {
   return leftAt >= (state.stable?.since ?? 0) || now < leftAt + DAY_MS;
-}
-
-/**
- * The history after the pods have moved on to `revision`, and have left the old templates of
- * `releases`. A template that is still waiting was never a part of the target that they have left.
- */
-export function historyAfterAdvance(
-  snapshot: Snapshot,
-  revision: Revision,
-  releases: readonly Release[],
-): State['earlier'] {
-  const { state, stable, workloads, now } = snapshot;
-  const isUnchanged = revision === stable && releases.length === 0;
-  if (stable === null || isUnchanged) return state.earlier;
-  // The entry describes the time before the releases, so their workloads count with the old
-  // templates.
-  const heldBack = [...releases, ...snapshot.releases.filter(({ stage }) => stage === 'waiting')];
-  const templates = releases.length === 0 ? null : digestNames(workloads, releases);
-  const left = { ...targetOf(snapshot, stable, heldBack), templates, leftAt: now };
-  return [left, ...state.earlier].slice(0, MAX_EARLIER);
-}
-
-/**
- * The history after going back to `revision`. That target is stable again, so its entry goes.
- * The target that was left gets no entry, so that it needs its waves again.
- */
-export function historyAfterReturn(facts: Facts, revision: Revision): State['earlier'] {
-  const target = targetOf(facts, revision);
-  const names = digestNames(facts.workloads);
-  const isStableAgain = (it: EarlierTarget) =>
-    isSameTarget(it, target) && (it.templates === null || it.templates === names);
-  return facts.state.earlier.filter((it) => !isStableAgain(it));
 }

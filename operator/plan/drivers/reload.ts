@@ -1,55 +1,46 @@
 /**
- * The driver for apps that reload: each sidecar gets an assignment. A pod with a sidecar may still
- * be replaced, for a key that its app reads only at startup. choose-driver.ts says when that is so,
- * and the sidecar then delivers only the first files.
+ * The driver for apps that reload. pods/assign.ts has said which revision each pod should run. This
+ * driver passes those assignments on to the sidecars, and sets timers for the ones that stay silent.
  */
 
-import type { Assignment, Millis, Revision, TargetPod } from '../../../lib/model/situation.ts';
+import type { Assignment, Millis } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
-import { createAssignment, needsSending, retryWaitsUntil } from '../pods/attempts.ts';
-import { isPinnedTo } from '../pods/pod-revision.ts';
+import { needsSending, retryWaitsUntil } from '../pods/attempts.ts';
 import { cutOffAt } from '../pods/sidecar-reports.ts';
 import { reloadsInPlace, timeoutMs } from '../pods/state.ts';
 import type { Driver, View } from '../snapshot.ts';
-import { bootsOnCandidate } from './new-release-pods.ts';
+import { assignFirstFiles } from './first-files.ts';
 import { replaceForReleases } from './release.ts';
 
 export const reloadDriver: Driver = {
   replacesPods: false,
   keepsOldTemplate: true,
   move: (view, assignments) => ({ forSidecars: sidecarAssignments(view, assignments) }),
-  wakeTimes: (view, assignments) => [
-    ...retryTimes(view),
-    earliest(
-      view.pods.map((pod) => cutOffAt(view, pod)).filter((at) => at !== null && at > view.now),
-    ),
-    earliest(answerDeadlines(view, assignments).filter((at) => at !== null && at > view.now)),
-  ],
+  wakeTimes: sidecarTimes,
 };
 
-/** The sidecar of a pod that is replaced gets only the files that its app starts with. */
+/** A pod that gets its revision by being replaced must not also reload it. */
 function sidecarAssignments(view: View, assignments: readonly Assignment[]): readonly Assignment[] {
-  const replaced = view.situation.pods.filter((pod) => !reloadsInPlace(pod));
-  const replacedUids = new Set([...replaced, ...replaceForReleases(view)].map(({ uid }) => uid));
-  if (replacedUids.size === 0) return assignments;
-  const starts = replaced
-    .filter(({ pin }) => pin?.sidecar === 'starting')
-    .flatMap((pod) => {
-      const revision = startingRevision(view, pod);
-      return revision === null ? [] : createAssignment(view, pod, revision);
-    });
-  return [...assignments.filter(({ uid }) => !replacedUids.has(uid)), ...starts];
+  const replacedForContent = view.situation.pods.filter((pod) => !reloadsInPlace(pod));
+  const replacedForTemplate = replaceForReleases(view);
+  const replaced = new Set([...replacedForContent, ...replacedForTemplate].map(({ uid }) => uid));
+  if (replaced.size === 0) return assignments;
+  const reloads = assignments.filter(({ uid }) => !replaced.has(uid));
+  return [...reloads, ...assignFirstFiles(view)];
 }
 
-/** Null if the pod is pinned to a revision that was given up. Such a pod is replaced again. */
-function startingRevision(view: View, pod: TargetPod): Revision | null {
-  const { candidate, stable, releases } = view;
-  // The files must agree with the pinned variables.
-  if (pod.pin?.on != null) return [candidate, stable].find((it) => isPinnedTo(pod, it)) ?? null;
-  const release = releases.find(({ template }) => template.name === pod.template);
-  return release && bootsOnCandidate(view, release) ? candidate : stable;
+/** When a retry is due, when a silent sidecar counts as cut off, and when an answer is overdue. */
+function sidecarTimes(view: View, assignments: readonly Assignment[]): readonly (Millis | null)[] {
+  const nextOf = (times: readonly (Millis | null)[]) =>
+    earliest(times.filter((at) => at !== null && at > view.now));
+  return [
+    nextOf(retryTimes(view)),
+    nextOf(view.pods.map((pod) => cutOffAt(view, pod))),
+    nextOf(answerDeadlines(view, assignments)),
+  ];
 }
 
+/** A pod that has refused a rollback is asked again after a pause. */
 function retryTimes(view: View): readonly Millis[] {
   const refusing = view.pods.filter(({ refused }) => refused?.revision === view.stable);
   return refusing.flatMap((pod) => retryWaitsUntil(view, pod) ?? []);

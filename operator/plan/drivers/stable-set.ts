@@ -1,6 +1,17 @@
 /**
- * Sizes the ReplicaSet ("set") of the stable template during a release. It gets the replicas that
- * set-sizes.ts has not given to other sets. The webhook keeps it from falling below that "floor".
+ * Sizes the ReplicaSet ("set") of the stable template during a release. The Deployment's controller
+ * wants to empty that set, so the webhook keeps it from falling below a "floor":
+ *
+ * floor = replicas - pods of other sets + extra pods
+ *
+ * For 10 replicas with a `maxSurge` of 2:
+ *
+ * | Situation                              | Other sets | Extra pods   | Floor |
+ * | -------------------------------------- | ---------- | ------------ | ----- |
+ * | a wave of 3 pods                       | 3          | 1, a spare   | 8     |
+ * | the same, under a full quota           | 3          | 0            | 7     |
+ * | the last wave, after one that passed   | 10         | 0            | 0     |
+ * | a rollback, while 5 new pods are left  | 5          | 2, the surge | 7     |
  */
 
 import type { Bound, Template } from '../../../lib/model/situation.ts';
@@ -15,16 +26,15 @@ type PodCounts = {
   readonly reach: number;
   /** The pods that other sets may have. In a rollback these are more than the reach. */
   readonly elsewhere: number;
-  /** The Ready pods that may go to make room for new ones. It falls to 0 once they are gone. */
+  /** If a quota or full nodes block new pods: how many Ready pods `maxUnavailable` lets go. Else 0. */
   readonly evictable: number;
   /** This is the last wave, and an earlier one has passed. The Deployment may look complete now. */
   readonly isProved: boolean;
 };
 
 /**
- * With 10 replicas, 3 pods elsewhere and one spare, the floor is 8. A set of 6 is raised to 8
- * at once. A set of 10 is left for the controller to lower, unless pods are evictable: with 1,
- * it goes to 9.
+ * A set below its floor is raised at once. One above it is left for the controller to lower, except
+ * for the pods that are evictable.
  */
 export function sizeStableSet(release: Release, counts: PodCounts): Sized {
   const { owner, from } = release;
@@ -36,28 +46,29 @@ export function sizeStableSet(release: Release, counts: PodCounts): Sized {
   const lowered = isPaused ? sizeOf(from) : Math.min(wanted, sizeOf(from) - counts.evictable);
   return {
     set: from,
-    // A floor is written as the replicas that the set may lack, so that it follows a scaling.
+    // The bound says how many replicas the set may lack: 2 for a floor of 8 in 10. So it still
+    // holds after the Deployment is scaled.
     bound: { role: 'stable', pods: wanted - floor },
     size: Math.max(floor, lowered),
   };
 }
 
-/** How much of the surge the stable set uses. */
-function countExtraPods(
-  { owner, template, from }: Release,
-  { reach, elsewhere, evictable, isProved }: PodCounts,
-): number {
-  // The other sets can shrink only when more stable pods are Ready, so those start as early as possible.
-  const isRollingBack = elsewhere > reach;
-  if (isRollingBack) return owner.surge;
-  if (isProved) return 0;
-  // One spare pod stays, or the Deployment would be complete before the verdict. But where pods
-  // have to be evicted, there is no room for it.
-  const mayHaveSpare = owner.surge > 0 && !mustRunAlone(owner) && evictable === 0;
-  // Once the new set has pods, a spare that is gone is not started again.
-  const hasBegun = sizeOf(template) > 0;
-  const isSpareGone = hasBegun && sizeOf(from) <= owner.wanted - elsewhere;
-  return mayHaveSpare && !isSpareGone ? 1 : 0;
+function countExtraPods(release: Release, counts: PodCounts): number {
+  // The other sets can shrink only when more stable pods are Ready, so those start early.
+  const isRollingBack = counts.elsewhere > counts.reach;
+  if (isRollingBack) return release.owner.surge;
+  return keepsSpare(release, counts) ? 1 : 0;
+}
+
+/** One old pod more keeps `kubectl rollout status` and Helm waiting until there is a verdict. */
+function keepsSpare({ owner, template, from }: Release, counts: PodCounts): boolean {
+  if (counts.isProved || mustRunAlone(owner)) return false;
+  const hasRoom = owner.surge > 0 && counts.evictable === 0;
+  if (!hasRoom) return false;
+  // A spare that has made room for a canary must not be started again.
+  const hasCanaries = sizeOf(template) > 0;
+  const isSpareStillThere = sizeOf(from) + counts.elsewhere > owner.wanted;
+  return !hasCanaries || isSpareStillThere;
 }
 
 /** The size below which the webhook does not let the stable set fall. */

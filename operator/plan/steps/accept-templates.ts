@@ -6,12 +6,13 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Revision } from '../../../lib/model/situation.ts';
-import { findUndoTarget, historyAfterAdvance, historyAfterReturn } from '../earlier-targets.ts';
+import { findUndoTarget } from '../earlier-targets.ts';
 import { isServing } from '../pods/pod-health.ts';
 import { hasTwoTemplates } from '../releases/find-releases.ts';
 import { findJustPassed, refreshRecords } from '../releases/release-records.ts';
 import { isActive, type State } from '../rollout.ts';
 import { liveRevision, pendingEdit, type Snapshot } from '../snapshot.ts';
+import { historyAfterAdvance, historyAfterReturn } from '../target-history.ts';
 import { inServingSpecs } from '../targets.ts';
 
 /** Brings the records, the stable target and its history up to date. Null for no change. */

@@ -12,7 +12,7 @@ import { endAs, type State } from '../rollout.ts';
 import type { ActiveView, View } from '../snapshot.ts';
 import { createView } from '../view.ts';
 import { adopt } from './adopt.ts';
-import { startIfAllowed } from './start.ts';
+import { startIfAllowed } from './start-from-sources.ts';
 
 /**
  * A policy without a stable target takes the sources' revision if no pod runs another one.

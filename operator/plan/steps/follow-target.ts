@@ -24,7 +24,7 @@ import { findFirstStable } from './first-stable.ts';
 import { holdBeforeStart } from './holds.ts';
 import { followRestarts } from './restarts.ts';
 import { cancelUndoneRelease, followRolloutUndo } from './rollout-undo.ts';
-import { startIfAllowed } from './start.ts';
+import { startIfAllowed } from './start-from-sources.ts';
 import { followDuringRollout } from './supersede.ts';
 import { followUrgentMark } from './urgency.ts';
 

@@ -26,25 +26,36 @@ import { targetOf } from '../targets.ts';
 import { hasOtherTemplate } from './another-try.ts';
 import { hasOutlivedOldTemplate, isNearlyDone } from './early-success.ts';
 import { holdBeforeStart } from './holds.ts';
-import { describeStart, startIfAllowed, startRollout } from './start.ts';
+import { describeStart, startIfAllowed } from './start-from-sources.ts';
+import { startRollout } from './start.ts';
 import { succeed } from './succeed.ts';
 
-/** Templates came after their content. They join the rollout, or it begins again with them. */
+/** The first three rows of the table. */
 export function addTemplates(view: ActiveView): State | null {
-  const { state, rollout, candidate, releases } = view;
+  const added = findAddedTemplates(view);
+  // A new leader first has to learn which pods have the candidate.
+  if (added.length === 0 || unreportedPods(view).length > 0) return null;
+
+  if (isNearlyDone(view) || hasOutlivedOldTemplate(view)) return succeed(view);
+  if (mayJoin(view, added)) return join(view, added);
+  if (holdBeforeStart(view) !== null) return null;
+  return startRollout(view, view.state, describeStart(view, view.candidate));
+}
+
+function findAddedTemplates(view: ActiveView): readonly Release[] {
+  const records = view.state.releases;
   // A template for which the status has no room waits for the next rollout.
   const fitsInStatus = ({ owner }: Release) =>
-    state.releases.length < MAX_RELEASES || state.releases.some((it) => it.owner === owner.name);
-  const added = waitingReleases(view).filter(
-    (it) => fitsInStatus(it) && rollsOutWith(view, candidate, it),
-  );
-  if (added.length === 0 || unreportedPods(view).length > 0) return null;
-  if (isNearlyDone(view) || hasOutlivedOldTemplate(view)) return succeed(view);
-  if (!mayJoin(view, added)) {
-    const isHeld = holdBeforeStart(view) !== null;
-    return isHeld ? null : startRollout(view, state, describeStart(view, candidate));
-  }
-  const heldBack = releases.filter((it) => it.stage === 'waiting' && !added.includes(it));
+    records.length < MAX_RELEASES || records.some((it) => it.owner === owner.name);
+  return waitingReleases(view)
+    .filter(fitsInStatus)
+    .filter((it) => rollsOutWith(view, view.candidate, it));
+}
+
+/** The candidate gets the new pod specs. Its wave stays open, and needs new canaries. */
+function join(view: ActiveView, added: readonly Release[]): State {
+  const { state, rollout, candidate } = view;
+  const heldBack = waitingReleases(view).filter((it) => !added.includes(it));
   const joined = {
     ...withoutBake(rollout),
     candidate: targetOf(view, candidate, heldBack),
@@ -55,13 +66,17 @@ export function addTemplates(view: ActiveView): State | null {
 
 function mayJoin(view: ActiveView, added: readonly Release[]): boolean {
   const { rollout, candidate } = view;
+  if (rollout.failed !== null) return false;
+
   // Waves that have passed prove nothing about another pod spec.
-  const areWavesStillValid =
-    openedWaves(rollout) <= 1 || added.every(({ isSameSpec }) => isSameSpec);
-  // `wasStable` looks at the newest templates, which include the added ones. They may turn an edit
-  // into a revert, or a revert into a new target.
-  const keepsDirection = wasStable(view, candidate) === (rollout.noWaves === 'GoingBack');
-  return areWavesStillValid && keepsDirection && rollout.failed === null;
+  const hasNewSpec = added.some(({ isSameSpec }) => !isSameSpec);
+  if (hasNewSpec && openedWaves(rollout) > 1) return false;
+
+  // A revert has no waves. In a slow `helm rollback`, the old content looks like an edit until its
+  // template comes. Old content with a new image looks like a revert until the image comes.
+  const beganAsRevert = rollout.noWaves === 'GoingBack';
+  const isRevertNow = wasStable(view, candidate);
+  return beganAsRevert === isRevertNow;
 }
 
 /**

@@ -12,8 +12,9 @@ import { inServingSpecs } from '../targets.ts';
 import { followTarget, mayRollbackHang } from './follow-target.ts';
 import { addToQuarantine } from './quarantine.ts';
 import { isChangingTarget, waitsForDecision, whyRefused, whyStopped } from './refuse-request.ts';
-import { failCandidate, rememberTakenBack } from './roll-back.ts';
+import { failCandidate } from './roll-back.ts';
 import { startRollout } from './start.ts';
+import { rememberTakenBack } from './undone-changes.ts';
 
 /** `state` is null for no change. `answer` is null if there is nothing to reply yet. */
 type RequestResult = { readonly state: State | null } & Pick<Plan, 'answer'>;

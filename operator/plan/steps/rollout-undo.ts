@@ -1,6 +1,10 @@
 /**
  * `kubectl rollout undo` brings an old template back, and leaves the sources as they are. These steps
  * bring back the config of that template. Each returns the new state, or null for no change.
+ *
+ * For example, a release replaces the template A and the config r1 by B and r2. Then A returns:
+ * - During the rollout, r1 is still stable. Giving r2 up is enough.
+ * - Afterwards, r2 is stable. A new rollout goes to r1, and r2 stays behind in the sources.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
@@ -50,7 +54,10 @@ export function followRolloutUndo(view: View): State | null {
   });
 }
 
-/** The old template came back in the same commit as the edit. That is a release, and not an undo. */
+/**
+ * The old template came back in the same commit as the edit. That is a release, and not an undo. If
+ * the template that was left is just as young, the edit belongs to that one instead.
+ */
 function cameWithCandidate(view: ActiveView, { owner, template }: ReleaseRecord): boolean {
   const { workloads, rollout, source, candidate, stable } = view;
   const templates = workloads.find(({ name }) => name === owner)?.templates ?? [];

@@ -1,24 +1,26 @@
 /**
- * Begins a rollout: Idle → Pending, and on to Rolling unless a person has to approve the first
- * wave.
+ * Begins a rollout: Idle → Pending, and on to Rolling unless a person has to approve the first wave.
+ * A rollout that is still active is superseded.
+ *
+ * The candidate is a revision together with the new pod templates that the rollout "takes". Other new
+ * templates are "held back" for a later rollout. For example, a `helm upgrade` takes its template,
+ * and `kubectl reload undo` takes none. causes.ts has that rule for each cause.
  */
 
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
-import type { NoWaves, Quarantined, Revision, StartCause } from '../../../lib/model/situation.ts';
+import type { NoWaves, Revision, StartCause } from '../../../lib/model/situation.ts';
 import { causeOf } from '../causes.ts';
-import { isRevert, wasStable } from '../earlier-targets.ts';
+import { wasStable } from '../earlier-targets.ts';
 import { hasNeverServed, isScaledToZero } from '../pods/nothing-to-protect.ts';
 import { findUnhealthy } from '../pods/uncured.ts';
 import { recordOpened } from '../releases/release-records.ts';
-import { rollsOutWith, joinsRunningRenewal, isRenewal } from '../renewals.ts';
+import { joinsRunningRenewal, rollsOutWith } from '../renewals.ts';
 import type { ActiveRollout, State } from '../rollout.ts';
 import type { Release, View } from '../snapshot.ts';
 import { candidacyIn } from '../stored-state.ts';
 import { targetOf } from '../targets.ts';
 import { createView } from '../view.ts';
 import { followServingSpecs } from './accept-templates.ts';
-import { findAnotherTry, hasOtherTemplate } from './another-try.ts';
-import { holdBeforeStart } from './holds.ts';
 import { approvalNeeded, openWave } from './open-wave.ts';
 
 export type Start = {
@@ -28,61 +30,55 @@ export type Start = {
   readonly undone?: Revision | null;
 };
 
-/** Begins a rollout of the sources' revision. Null if that is in quarantine, or has to wait. */
-export function startIfAllowed(view: View, revision: Revision): State | null {
-  const { state, quarantined, source } = view;
-  // A "spent" edit has used up its tries: see choose-content.ts.
-  if (source.kind === 'present' && source.isSpent) return null;
-  const failure = quarantined.find((entry) => entry.revision === revision);
-  const anotherTry = failure === undefined ? null : findAnotherTry(view, failure);
-  const isUntried = failure === undefined || hasOtherTemplate(view, failure);
-  const mayTry = isUntried || anotherTry !== null;
-  if (!mayTry) return null;
-  if (holdBeforeStart(view) !== null) return null;
-  const start = describeStart(view, revision);
-  return startRollout(view, state, { ...start, startedBy: anotherTry ?? start.startedBy });
-}
-
-/** Finds the cause for a rollout of the sources' revision. */
-export function describeStart(view: View, revision: Revision): Start {
-  if (isRenewal(view)) return { revision, startedBy: { kind: 'Renewal' } };
-  if (isRevert(view, revision))
-    return { revision, startedBy: { kind: 'Rollback', by: 'the sources', reason: null } };
-  const hasTemplate = view.releases.some(({ stage }) => stage !== 'passed');
-  return { revision, startedBy: { kind: hasTemplate ? 'Release' : 'Edit' } };
-}
-
 /**
- * `state` is the view's state, or what the caller has made of it. A rollout in it is superseded.
+ * The result is built on `state`. That is `view.state`, unless the caller has just changed the
+ * quarantine or `takenBack`.
  */
 export function startRollout(view: View, state: State, start: Start): State {
-  const { revision } = start;
-  const { takesTemplates, renews } = causeOf(start);
-  const unfinished = view.releases.filter(({ stage }) => stage !== 'passed');
-  const taken = takesTemplates ? unfinished.filter((it) => rollsOutWith(view, revision, it)) : [];
-  const heldBack = unfinished.filter((it) => !taken.includes(it));
+  const { taken, heldBack } = divideTemplates(view, start);
   const rollout = createRollout(view, start, heldBack);
-  // The revision leaves the quarantine for this try. But its entry may stand for a template that
-  // failed with it. So it stays during an undo or a restart, which take no templates.
-  const isTriedAgain = (it: Quarantined) => takesTemplates && it.revision === revision;
-  const pending = createView(view.situation, {
+  const pending: State = {
     ...state,
     stable: followServingSpecs(view),
     rollout,
-    quarantined: state.quarantined.filter((it) => !isTriedAgain(it)),
+    quarantined: quarantineDuring(start, state),
     releases: recordOpened(state.releases, rollout, taken),
-    // `trigger.renewalInterval` counts from the first of several renewals that roll out together.
-    renewedAt: renews && !joinsRunningRenewal(view) ? view.now : state.renewedAt,
+    renewedAt: beginsRenewalInterval(view, start) ? view.now : state.renewedAt,
     request: null,
-  });
-  const approval = approvalNeeded(pending);
-  if (approval === null) return openWave({ ...pending, rollout, candidate: revision });
-  return { ...pending.state, rollout: { ...rollout, pace: 'Held' }, reasons: approval };
+  };
+
+  // The pods have other roles in the new rollout, so the first wave needs a new view.
+  const next = createView(view.situation, pending);
+  const approval = approvalNeeded(next);
+  if (approval === null) return openWave({ ...next, rollout, candidate: start.revision });
+  return { ...pending, rollout: { ...rollout, pace: 'Held' }, reasons: approval };
+}
+
+function divideTemplates(view: View, start: Start) {
+  const isTaken = (release: Release) =>
+    causeOf(start).takesTemplates && rollsOutWith(view, start.revision, release);
+  const unfinished = view.releases.filter(({ stage }) => stage !== 'passed');
+  return { taken: unfinished.filter(isTaken), heldBack: unfinished.filter((it) => !isTaken(it)) };
+}
+
+/**
+ * A revision leaves the quarantine while it is tried again. But suppose that a new template has failed
+ * with r1, and an undo goes to r1 in the old template. That entry stays, or the template would return.
+ */
+function quarantineDuring(start: Start, { quarantined }: State): State['quarantined'] {
+  if (!causeOf(start).takesTemplates) return quarantined;
+  return quarantined.filter(({ revision }) => revision !== start.revision);
+}
+
+/** `trigger.renewalInterval` counts from the first of several renewals that roll out together. */
+function beginsRenewalInterval(view: View, start: Start): boolean {
+  return causeOf(start).renews && !joinsRunningRenewal(view);
 }
 
 function createRollout(view: View, start: Start, heldBack: readonly Release[]): ActiveRollout {
   const { revision, startedBy, undone = null } = start;
   return {
+    // The defaults: nothing has failed, and no pod has the candidate yet.
     ...candidacyIn(INITIAL_PROGRESS),
     kind: 'Pending',
     // The count continues if the policy was recreated. Otherwise the Reload's name would be taken,
@@ -103,10 +99,12 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
   };
 }
 
+/** Why all pods move at once. Null for the usual waves. */
 function whyNoWaves(view: View, start: Start, heldBack: readonly Release[]): NoWaves | null {
   const { source } = view;
   const { revision } = start;
   const { restart, skipsWaves, wasRefused } = causeOf(start);
+  // A restart cures nothing, and content that was refused once has to prove itself on one pod.
   if (restart !== null || wasRefused) return null;
   if (skipsWaves === 'always') return 'GoingBack';
   if (skipsWaves === 'ifStableBefore' && wasStable(view, revision, heldBack)) return 'GoingBack';

@@ -1,19 +1,18 @@
 /** Active → Idle: the candidate becomes stable. */
 
-import type { Quarantined, WaveRecord } from '../../../lib/model/progress.ts';
-import type { Source } from '../../../lib/model/situation.ts';
+import type { Quarantined, Source, WaveRecord } from '../../../lib/model/situation.ts';
 import { formatDuration } from '../../../lib/model/words.ts';
 import { causeOf } from '../causes.ts';
-import { historyAfterAdvance, historyAfterReturn } from '../earlier-targets.ts';
 import { isPinnedTo } from '../pods/pod-revision.ts';
 import { openBakeMs } from '../pods/waves.ts';
 import { recordsOfRollout } from '../releases/release-records.ts';
 import { bakingSince, endAs, type State } from '../rollout.ts';
 import type { ActiveView } from '../snapshot.ts';
+import { historyAfterAdvance, historyAfterReturn } from '../target-history.ts';
 import { NO_WAVES } from '../way-back.ts';
 import { findPromoter } from './accepted-actions.ts';
 import { judgeGates } from './measured-gates.ts';
-import { quarantineUndone } from './roll-back.ts';
+import { quarantineUndone } from './undone-changes.ts';
 
 export function succeed(view: ActiveView): State {
   const { state, rollout, candidate, stable, now } = view;

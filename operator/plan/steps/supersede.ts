@@ -25,7 +25,8 @@ import { addTemplates, followTemplateInUndo } from './late-templates.ts';
 import { finishesFirst, hasWorkloadMovedOn } from './next-revision.ts';
 import { addToQuarantine } from './quarantine.ts';
 import { beginRollback } from './roll-back.ts';
-import { describeStart, startRollout } from './start.ts';
+import { describeStart } from './start-from-sources.ts';
+import { startRollout } from './start.ts';
 import { succeed } from './succeed.ts';
 
 /** `live` is the sources' revision. */
@@ -59,7 +60,7 @@ function followsRolloutUndo({ rollout }: ActiveView): boolean {
 
 /** The sources have left the candidate for `revision`. */
 function followNewerEdit(view: ActiveView, revision: Revision): State | null {
-  const { state, rollout, stable, releases } = view;
+  const { state, rollout, stable } = view;
   const { failed } = rollout;
   // A candidate that failed and waited for a person is not tried again when the sources return to
   // it.
@@ -74,15 +75,18 @@ function followNewerEdit(view: ActiveView, revision: Revision): State | null {
   const waitsForFinish = finishesFirst(view) && failed === null && causeOf(start).waitsForFinish;
   if (waitsForFinish || holdBeforeStart(view) !== null) return null;
 
-  // A rollout that has failed never succeeds early, so neither case has a failure to keep.
+  return succeedBefore(view, revision) ?? startRollout(view, withFailureKept, start);
+}
+
+/** Makes a release stable that serves on all pods, instead of superseding it. Null for any other. */
+function succeedBefore(view: ActiveView, next: Revision): State | null {
   if (isRolledOutByKubernetes(view)) {
     // The success and the next start are one step. Between two steps, the controller would make
     // pods of the next template on stable.
     const passed = createView(view.situation, succeed(view));
-    return startRollout(passed, passed.state, describeStart(passed, revision));
+    return startRollout(passed, passed.state, describeStart(passed, next));
   }
-  const isRelease = releases.some(({ stage }) => stage === 'open');
-  if (isRelease && isNearlyDone(view)) return succeed(view);
-  if (hasOutlivedOldTemplate(view)) return succeed(view);
-  return startRollout(view, withFailureKept, start);
+  const isRelease = view.releases.some(({ stage }) => stage === 'open');
+  const isDone = isRelease ? isNearlyDone(view) : hasOutlivedOldTemplate(view);
+  return isDone ? succeed(view) : null;
 }

@@ -1,0 +1,43 @@
+/**
+ * Decides whether the sources' present revision begins a rollout now, and with which cause. start.ts
+ * then creates the rollout.
+ */
+
+import type { Revision } from '../../../lib/model/situation.ts';
+import { isRevert } from '../earlier-targets.ts';
+import { isRenewal } from '../renewals.ts';
+import type { State } from '../rollout.ts';
+import type { View } from '../snapshot.ts';
+import { findAnotherTry, hasOtherTemplate } from './another-try.ts';
+import { holdBeforeStart } from './holds.ts';
+import { type Start, startRollout } from './start.ts';
+
+/** Null if the revision may not be tried, or has to wait. */
+export function startIfAllowed(view: View, revision: Revision): State | null {
+  const start = findAllowedStart(view, revision);
+  if (start === null || holdBeforeStart(view) !== null) return null;
+  return startRollout(view, view.state, start);
+}
+
+function findAllowedStart(view: View, revision: Revision): Start | null {
+  const { quarantined, source } = view;
+  // A "spent" edit has used up its tries: see choose-content.ts.
+  if (source.kind === 'present' && source.isSpent) return null;
+
+  const failure = quarantined.find((entry) => entry.revision === revision);
+  if (failure === undefined) return describeStart(view, revision);
+
+  // The revision has failed before. It needs a reason for another try, or another pod template.
+  const anotherTry = findAnotherTry(view, failure);
+  if (anotherTry !== null) return { revision, startedBy: anotherTry };
+  return hasOtherTemplate(view, failure) ? describeStart(view, revision) : null;
+}
+
+/** Finds the cause for a rollout of the sources' revision. */
+export function describeStart(view: View, revision: Revision): Start {
+  if (isRenewal(view)) return { revision, startedBy: { kind: 'Renewal' } };
+  if (isRevert(view, revision))
+    return { revision, startedBy: { kind: 'Rollback', by: 'the sources', reason: null } };
+  const hasTemplate = view.releases.some(({ stage }) => stage !== 'passed');
+  return { revision, startedBy: { kind: hasTemplate ? 'Release' : 'Edit' } };
+}

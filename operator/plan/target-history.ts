@@ -1,0 +1,51 @@
+/**
+ * Writes the history of the targets that were stable (`state.earlier`, the latest first).
+ * earlier-targets.ts reads it. For example, r1 is stable with the pod template A:
+ *
+ * | Then becomes stable         | The history gains                                  |
+ * | --------------------------- | -------------------------------------------------- |
+ * | r2 with the template B      | r1, with `templates: A`                            |
+ * | r3, an edit alone           | r2, with `templates: null`, because B has stayed   |
+ * | r2 again, a revert          | nothing, and it loses r2                           |
+ *
+ * `templates` is a digest of the templates' names, by which `kubectl rollout undo` is recognized.
+ */
+
+import type { EarlierTarget, Revision } from '../../lib/model/situation.ts';
+import type { State } from './rollout.ts';
+import type { Facts, Release, Snapshot } from './snapshot.ts';
+import { digestNames, isSameTarget, targetOf } from './targets.ts';
+
+const MAX_EARLIER = 10;
+
+/**
+ * The history after the pods have moved on to `revision`, and have left the old templates of
+ * `releases`. A template that is still waiting was never a part of the target that they have left.
+ */
+export function historyAfterAdvance(
+  snapshot: Snapshot,
+  revision: Revision,
+  releases: readonly Release[],
+): State['earlier'] {
+  const { state, stable, workloads, now } = snapshot;
+  const isUnchanged = revision === stable && releases.length === 0;
+  if (stable === null || isUnchanged) return state.earlier;
+  // The entry describes the time before the releases, so their workloads count with the old
+  // templates.
+  const heldBack = [...releases, ...snapshot.releases.filter(({ stage }) => stage === 'waiting')];
+  const templates = releases.length === 0 ? null : digestNames(workloads, releases);
+  const left = { ...targetOf(snapshot, stable, heldBack), templates, leftAt: now };
+  return [left, ...state.earlier].slice(0, MAX_EARLIER);
+}
+
+/**
+ * The history after going back to `revision`. That target is stable again, so its entry goes.
+ * The target that was left gets no entry, so that it needs its waves again.
+ */
+export function historyAfterReturn(facts: Facts, revision: Revision): State['earlier'] {
+  const target = targetOf(facts, revision);
+  const names = digestNames(facts.workloads);
+  const isStableAgain = (it: EarlierTarget) =>
+    isSameTarget(it, target) && (it.templates === null || it.templates === names);
+  return facts.state.earlier.filter((it) => !isStableAgain(it));
+}
