@@ -81,7 +81,7 @@ const PROGRESSING = {
   ),
   PodRestarting: reason(
     ['wave', 'waves', 'text'],
-    ({ text, ...wave }) => `${sayWave(wave)} bakes: ${text}`,
+    ({ text, ...wave }) => `${sayWave(wave)} is baking: ${text}`,
   ),
   PodsNotReady: reason(
     ['limit', 'names'],
