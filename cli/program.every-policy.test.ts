@@ -64,7 +64,7 @@ const underWay: ReloadPolicyStatus = {
   ...rolling,
   ...known,
   ...remembering({
-    heard: [
+    actions: [
       anAction('approve', { wave: 3 }),
       anAction('promote', { wave: 3 }),
       anAction('pause'),

@@ -62,7 +62,7 @@ const PROGRESS_FIELDS = {
   usedMarks: texts,
   isAtZero: z.boolean(),
   noRoom: z.object({ owner: text, until: millis, message: text }).nullable(),
-  heard: listOf({
+  actions: listOf({
     ...attribution,
     id: text.optional(),
     verb: z.enum(['abort', 'pause', 'promote', 'approve']),

@@ -90,7 +90,7 @@ function notAnswered(requestName: string, timeoutMs: number): Outcome {
 
 /** Whether a user has paused the open rollout. */
 export function isRolloutPaused(policy: ReloadPolicy): boolean {
-  const pause = rememberedIn(policy.status).heard.find(({ verb }) => verb === 'pause');
+  const pause = rememberedIn(policy.status).actions.find(({ verb }) => verb === 'pause');
   return openReloadName(policy) !== null && pause?.refused === null;
 }
 

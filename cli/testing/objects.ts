@@ -122,5 +122,5 @@ export function anAnswer(answer: RequestAnswer = { refused: null }) {
 
 export const pausedByUser: ReloadPolicyStatus = {
   ...rolling,
-  ...remembering({ heard: [anAction('pause')] }),
+  ...remembering({ actions: [anAction('pause')] }),
 };

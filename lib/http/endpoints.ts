@@ -222,7 +222,7 @@ export function watchMetrics(metered: Metered): (stores: Watched) => void {
 
   register(
     'gauge',
-    'watch_heard_timestamp_seconds',
+    'watch_last_response_timestamp_seconds',
     'When the API server last sent an event, a bookmark or a list. Each replica; under a minute old.',
     ({ lastHeardAt }) => lastHeardAt && lastHeardAt / 1000,
   );

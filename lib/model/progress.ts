@@ -44,7 +44,7 @@ export type Progress = {
   /** The number of pod failures that a person accepted by `promote`. */
   readonly forgiven: number;
   /** The acknowledged actions of the rollout's Reload, at most one of each kind. */
-  readonly heard: readonly Acknowledged[];
+  readonly actions: readonly Acknowledged[];
   /** The revision that the sources had when a person went to another one. It does not roll out until the sources change. */
   readonly undone: Revision | null;
   /** The last changes that people have undone, each from `base` to `revision`. The sources may still have them. */
@@ -209,7 +209,7 @@ export const INITIAL_PROGRESS: Progress = {
   trialStartedAt: null,
   failed: null,
   forgiven: 0,
-  heard: [],
+  actions: [],
   undone: null,
   takenBack: [],
   noWaves: null,

@@ -230,7 +230,7 @@ function progresses(): fc.Arbitrary<Progress> {
     noRoom: fc.option(fc.constant({ owner: 'Deployment web', until: 1000, message: 'full' })),
     usedMarks: fc.array(fc.stringMatching(/^[0-9a-f]{8}$/), { maxLength: 16 }),
     isAtZero: fc.boolean(),
-    heard: fc.array(
+    actions: fc.array(
       plain({
         verb: fc.constantFrom('abort', 'pause', 'promote', 'approve'),
         wave: fc.option(fc.integer({ min: 1, max: WAVES_MAX })),

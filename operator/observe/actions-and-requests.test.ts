@@ -123,7 +123,7 @@ test('a pause outlives its request, and only a resume withdraws it', () => {
     at: 0,
     refused: null,
   } as const;
-  const paused = { ...rolling, heard: [pause] };
+  const paused = { ...rolling, actions: [pause] };
   assert.equal(readActions([], paused), null);
   assert.deepEqual(readActions([aRequest('a', 'Approve', { wave: 2, by: 'alice' })], paused), {
     abort: null,

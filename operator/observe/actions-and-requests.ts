@@ -118,7 +118,7 @@ export function readActions(
   if (current.length === 0) return null;
   const read = (action: keyof Actions) => {
     const request = current.find(({ spec }) => EFFECTS[spec.action].on === action);
-    if (request === undefined) return progress?.heard.find(({ verb }) => verb === action) ?? null;
+    if (request === undefined) return progress?.actions.find(({ verb }) => verb === action) ?? null;
     if (EFFECTS[request.spec.action].withdraws) return null;
     return { ...readAttribution(request), wave: request.spec.wave ?? null, id: requestId(request) };
   };

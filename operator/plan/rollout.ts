@@ -65,7 +65,7 @@ type RolloutRecord = { readonly number: number } & Pick<
   | 'noWaves' // Why all pods move at once, if they do.
   | 'wave' // The open wave, from 0.
   | 'waves' // The waves that were opened so far.
-  | 'heard' // People's actions that were read, such as a pause.
+  | 'actions' // People's actions that were read, such as a pause.
   | 'uncured' // Pods that fail with and without the candidate.
 >;
 
@@ -112,8 +112,8 @@ export function withoutBake(rollout: ActiveRollout): ActiveRollout {
 
 /** Ends a rollout. Only its record stays. */
 export function endAs(rollout: Rollout, stage: EndedStage): Rollout {
-  const { number, startedBy, startedAt, noWaves, wave, waves, heard, uncured } = rollout;
-  return { number, startedBy, startedAt, noWaves, wave, waves, heard, uncured, ...stage };
+  const { number, startedBy, startedAt, noWaves, wave, waves, actions, uncured } = rollout;
+  return { number, startedBy, startedAt, noWaves, wave, waves, actions, uncured, ...stage };
 }
 
 /** The failure that ended the last rollout, if any. */

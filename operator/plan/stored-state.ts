@@ -32,9 +32,18 @@ export function loadState(progress: Progress): State {
 
 /** `Left` is loaded as `Idle`, because each plan looks at the pods again. */
 function loadRollout(progress: Progress): Rollout {
-  const { rollout: number, startedBy, startedAt, noWaves, wave, waves, heard, uncured } = progress;
+  const {
+    rollout: number,
+    startedBy,
+    startedAt,
+    noWaves,
+    wave,
+    waves,
+    actions,
+    uncured,
+  } = progress;
   const { stable, candidate, outcome } = progress;
-  const record = { number, startedBy, startedAt, noWaves, wave, waves, heard, uncured };
+  const record = { number, startedBy, startedAt, noWaves, wave, waves, actions, uncured };
   if (candidate !== null) {
     const target = { revision: candidate, specs: progress.candidateSpecs ?? undefined };
     return { ...record, candidate: target, ...candidacyIn(progress), ...loadStage(progress) };
@@ -50,8 +59,8 @@ function loadStage({ bakeStartedAt, trialStartedAt, waves }: Progress): ActiveSt
 }
 
 export function storeState({ stable, rollout, ...unchanged }: State): Progress {
-  const { number, startedBy, startedAt, noWaves, wave, waves, heard, uncured } = rollout;
-  const record = { rollout: number, startedBy, startedAt, noWaves, wave, waves, heard, uncured };
+  const { number, startedBy, startedAt, noWaves, wave, waves, actions, uncured } = rollout;
+  const record = { rollout: number, startedBy, startedAt, noWaves, wave, waves, actions, uncured };
   return {
     ...INITIAL_PROGRESS,
     ...unchanged,

@@ -28,7 +28,7 @@ const withAction = (
   refused: string | null = null,
 ): Progress => ({
   ...progress,
-  heard: [acknowledged(action, refused)],
+  actions: [acknowledged(action, refused)],
 });
 const opened = (waves: number): Progress => ({
   ...rolling,

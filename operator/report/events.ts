@@ -1,6 +1,6 @@
 /**
  * Decides which Kubernetes Events a policy gets, by comparing its progress before and after a reconcile.
- * In a progress, `heard` lists the acknowledged actions of people, and `verb` is the action: pause, abort, approve or promote.
+ * In a progress, `actions` lists the acknowledged actions of people, and `verb` is the action: pause, abort, approve or promote.
  */
 
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
@@ -85,8 +85,8 @@ export function newlyAcknowledged(
   before: Progress | null,
   after: Progress,
 ): readonly Acknowledged[] {
-  const known = before?.rollout === after.rollout ? before.heard : [];
-  return after.heard.filter(
+  const known = before?.rollout === after.rollout ? before.actions : [];
+  return after.actions.filter(
     ({ verb, at }) => !known.some((it) => it.verb === verb && it.at === at),
   );
 }
@@ -131,8 +131,8 @@ function actionEvent(before: Progress, after: Progress, answer: Plan['answer']):
   // An action that a person has removed again. A removed pause is left out: `holdEvent` reports it as Resumed.
   const removed =
     before.rollout === after.rollout
-      ? before.heard.find(
-          ({ verb }) => verb !== 'pause' && !after.heard.some((it) => it.verb === verb),
+      ? before.actions.find(
+          ({ verb }) => verb !== 'pause' && !after.actions.some((it) => it.verb === verb),
         )
       : undefined;
   if (removed?.refused === null)

@@ -49,6 +49,6 @@ async function isPolicyCurrent(policy: ReloadPolicy, kube: Context['kube']): Pro
 }
 
 function handledRequests({ status }: ReloadPolicy) {
-  const { heard, request } = rememberedIn(status);
-  return { rollout: status?.rollout, request, actions: heard.map(({ id }) => id) };
+  const { actions, request } = rememberedIn(status);
+  return { rollout: status?.rollout, request, actions: actions.map(({ id }) => id) };
 }

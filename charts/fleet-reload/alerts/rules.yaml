@@ -114,7 +114,7 @@ groups:
       - alert: FleetReloadWatchFails
         expr: |
           max by (resource) (watch_failing{job="fleet-reload-metrics"}) == 1
-          or max by (resource) (time() - watch_heard_timestamp_seconds{job="fleet-reload-metrics"}) > 300
+          or max by (resource) (time() - watch_last_response_timestamp_seconds{job="fleet-reload-metrics"}) > 300
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -1,4 +1,4 @@
-/** Looks up what people have decided about a rollout. actions.ts records that in `rollout.heard`. */
+/** Looks up what people have decided about a rollout. actions.ts records that in `rollout.actions`. */
 
 import { openedWaves } from '../../../lib/model/progress.ts';
 import type { Acknowledged } from '../../../lib/model/situation.ts';
@@ -31,6 +31,9 @@ export function isAborted(rollout: Rollout): boolean {
   return findAccepted(rollout, 'abort') !== undefined;
 }
 
-function findAccepted({ heard }: Rollout, action: Acknowledged['verb']): Acknowledged | undefined {
-  return heard.find((entry) => entry.verb === action && entry.refused === null);
+function findAccepted(
+  { actions }: Rollout,
+  action: Acknowledged['verb'],
+): Acknowledged | undefined {
+  return actions.find((entry) => entry.verb === action && entry.refused === null);
 }

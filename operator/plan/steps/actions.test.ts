@@ -15,7 +15,7 @@ function fleetWithActions(actions: Partial<Actions>): Fleet {
   fleet.source = { kind: 'present', revision: 'r2' };
   fleet.reconcile();
   fleet.actions = { ...NOTHING, ...actions };
-  assert.equal(fleet.reconcile().progress.heard.length, 1);
+  assert.equal(fleet.reconcile().progress.actions.length, 1);
   return fleet;
 }
 
@@ -25,9 +25,9 @@ function isKnown(recorded: string, reason: string): boolean {
   assert.ok(fleet.progress);
   fleet.progress = {
     ...fleet.progress,
-    heard: fleet.progress.heard.map((it) => ({ ...it, reason: recorded })),
+    actions: fleet.progress.actions.map((it) => ({ ...it, reason: recorded })),
   };
-  return fleet.reconcile().progress.heard[0]?.reason === recorded;
+  return fleet.reconcile().progress.actions[0]?.reason === recorded;
 }
 
 test('a reason that was truncated in the status still matches its original, and no other reason', () => {
@@ -49,7 +49,7 @@ test('withdrawing a pause resets the progress deadline, but withdrawing an appro
     fleet.now += 1_000;
     fleet.actions = NOTHING;
     const { progress } = fleet.reconcile();
-    assert.deepEqual(progress.heard, []);
+    assert.deepEqual(progress.actions, []);
     return progress.progressedAt;
   };
   // The clock of the fleet starts at 1_000_000, and the pause is withdrawn 1 s later.

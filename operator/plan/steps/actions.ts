@@ -1,6 +1,6 @@
 /**
  * Applies the actions that people request for a rollout: abort, pause, promote and approve.
- * `rollout.heard` records the actions that were read.
+ * `rollout.actions` records the actions that were read.
  */
 
 import { openedWaves } from '../../../lib/model/progress.ts';
@@ -28,7 +28,7 @@ export function acknowledgeAction(view: View): State | null {
   if (actions === null) return null;
   for (const action of ACTIONS_BY_PRIORITY) {
     const given = actions[action];
-    const last = rollout.heard.find(({ verb }) => verb === action);
+    const last = rollout.actions.find(({ verb }) => verb === action);
     if (given === null && last !== undefined)
       return { ...state, rollout: withdrawAction(rollout, last, now) };
     if (given !== null && !isAlreadyRecorded(given, last)) return applyAction(view, action, given);
@@ -62,9 +62,9 @@ function isRecordedAs(recorded: string | null, given: string | null): boolean {
  * effects.
  */
 function withdrawAction(rollout: Rollout, last: Acknowledged, now: number): Rollout {
-  const heard = rollout.heard.filter((entry) => entry !== last);
+  const actions = rollout.actions.filter((entry) => entry !== last);
   const isResumed = last.verb === 'pause' && isActive(rollout);
-  return isResumed ? { ...rollout, heard, progressedAt: now } : { ...rollout, heard };
+  return isResumed ? { ...rollout, actions, progressedAt: now } : { ...rollout, actions };
 }
 
 function applyAction(
@@ -76,9 +76,9 @@ function applyAction(
   const { by, reason, id } = given;
   const wave = 'wave' in given ? given.wave : null;
   const refused = whyRefused(view, verb, wave);
-  const others = rollout.heard.filter((it) => it.verb !== verb);
-  const heard = [...others, { verb, by, reason, wave, at: now, refused, ...(id && { id }) }];
-  const acknowledged = { ...state, rollout: { ...rollout, heard } };
+  const others = rollout.actions.filter((it) => it.verb !== verb);
+  const actions = [...others, { verb, by, reason, wave, at: now, refused, ...(id && { id }) }];
+  const acknowledged = { ...state, rollout: { ...rollout, actions } };
   if (refused !== null || !hasCandidate(view)) return acknowledged;
   switch (verb) {
     case 'abort':
@@ -93,7 +93,7 @@ function applyAction(
         ...state,
         rollout: {
           ...view.rollout,
-          heard,
+          actions,
           forgiven,
           failed: null,
           canaries: [],

@@ -85,7 +85,7 @@ export function currentStop(
 }
 
 function pauseOfRollout({ rollout }: Snapshot): Hold | null {
-  const pause = rollout.heard.find(({ verb, refused }) => verb === 'pause' && refused === null);
+  const pause = rollout.actions.find(({ verb, refused }) => verb === 'pause' && refused === null);
   if (pause === undefined || !isActive(rollout)) return null;
   return holdIndefinitely({ reason: 'RolloutPaused', by: pause.by, text: pause.reason ?? '' });
 }

@@ -91,7 +91,7 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
     noWaves: whyNoWaves(view, start, heldBack),
     wave: 0,
     waves: [],
-    heard: [],
+    actions: [],
     uncured: [],
     unhealthy: findUnhealthy(view),
     // Without replicas a rollout passes at once. But a last try has to prove itself on a pod.

@@ -14,7 +14,7 @@ const idle: Progress = { ...adopted, rollout: 2, outcome: 'Succeeded' };
 const rolling: Progress = { ...adopted, rollout: 3, outcome: null };
 const paused = (id: string, refused: string | null = null): Progress => ({
   ...rolling,
-  heard: [{ verb: 'pause', id, by: 'alice', reason: null, wave: null, at: NOW, refused }],
+  actions: [{ verb: 'pause', id, by: 'alice', reason: null, wave: null, at: NOW, refused }],
 });
 const ACCEPTED = { refused: null };
 const REFUSED = { refused: 'no' };

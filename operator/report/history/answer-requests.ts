@@ -60,14 +60,14 @@ function answerAction(
   before: Progress | null,
   after: Progress,
 ): RequestAnswer | null {
-  const recorded = [...after.heard, ...(before?.heard ?? [])].find(
+  const recorded = [...after.actions, ...(before?.actions ?? [])].find(
     ({ id }) => id === requestId(request),
   );
   if (recorded !== undefined) return { refused: recorded.refused };
   if (!isForOpenRollout(request, before))
     return { refused: `rollout ${request.spec.rollout} is not in progress` };
   const { on, withdraws = false } = EFFECTS[request.spec.action];
-  const isWithdrawn = withdraws && !after.heard.some(({ verb }) => verb === on);
+  const isWithdrawn = withdraws && !after.actions.some(({ verb }) => verb === on);
   return isWithdrawn ? { refused: null } : null;
 }
 

@@ -146,13 +146,13 @@ test('an undone rollout gets undoneIn once, and its seal stays valid', async () 
 test('a record is sealed with its actions and the history limit, and ignores later actions', async () => {
   const shop = aShop();
   const approved = [acknowledged('approve', { wave: 2 })];
-  const ended = { ...done, heard: approved };
+  const ended = { ...done, actions: approved };
   await shop.pass(policy, idle, { progress: rolling });
   await shop.pass(policy, rolling, { progress: ended });
   await shop.pass(policy, ended, {
     progress: {
       ...done,
-      heard: [...approved, acknowledged('abort', { refused: 'the rollout has ended' })],
+      actions: [...approved, acknowledged('abort', { refused: 'the rollout has ended' })],
     },
   });
   const { status = {}, ...record } = shop.reloads.get('web-3') ?? aReload('none');
@@ -199,7 +199,7 @@ test('a record deleted during its rollout is recreated with its actions', async 
   const shop = aShop();
   const withActions = {
     ...rolling,
-    heard: [
+    actions: [
       acknowledged('pause', { reason: 'lunch' }),
       acknowledged('approve', { wave: 2 }),
       acknowledged('promote', { wave: 9, refused: 'no' }),
@@ -236,7 +236,7 @@ test('accepted and refused actions stay on the record until they are withdrawn',
   const shop = aShop([aReload('web-3')]);
   const recorded = {
     ...rolling,
-    heard: [
+    actions: [
       acknowledged('pause'),
       acknowledged('approve', { wave: 1, refused: 'wave 1 is already open' }),
     ],
@@ -339,7 +339,7 @@ test('the conditions of a finished record say whether it succeeded', async () =>
 const STORIES: readonly (readonly [string, Progress, Progress])[] = [
   ['a request supersedes a rollout', { ...rolling, rollout: 2 }, { ...rolling, request: UNDO }],
   ['a requested rollout ends', { ...rolling, request: UNDO }, { ...done, request: UNDO }],
-  ['an action is acknowledged', rolling, { ...rolling, heard: [acknowledged('pause')] }],
+  ['an action is acknowledged', rolling, { ...rolling, actions: [acknowledged('pause')] }],
 ];
 for (const [what, before, after] of STORIES) {
   test(`the next reconcile recovers from a crash at any write when ${what}`, async () => {

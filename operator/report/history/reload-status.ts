@@ -253,9 +253,9 @@ function acknowledgedIn(
   { before, after }: Transition,
 ): Pick<ReloadStatus, 'actions'> {
   const progress = [after, before].find((it) => it?.rollout === rollout);
-  if (!progress || (progress.heard.length === 0 && (currentStatus.actions ?? []).length === 0))
+  if (!progress || (progress.actions.length === 0 && (currentStatus.actions ?? []).length === 0))
     return {};
-  const actions = progress.heard.map(({ verb, wave, by, reason, at, refused }) => ({
+  const actions = progress.actions.map(({ verb, wave, by, reason, at, refused }) => ({
     action: verb,
     ...(wave !== null && { wave }),
     by,

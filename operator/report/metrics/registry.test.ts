@@ -160,8 +160,8 @@ test('each watch reports its last contact with the API server and whether it is 
   });
   await metrics.registry.metrics();
   const text = await metrics.registry.metrics();
-  assert.match(text, /watch_heard_timestamp_seconds\{resource="pods"\} 1700000000\n/);
-  assert.doesNotMatch(text, /watch_heard_timestamp_seconds\{resource="secrets"\}/);
+  assert.match(text, /watch_last_response_timestamp_seconds\{resource="pods"\} 1700000000\n/);
+  assert.doesNotMatch(text, /watch_last_response_timestamp_seconds\{resource="secrets"\}/);
   assert.match(text, /watch_failing\{resource="pods"\} 0\n.*"secrets"\} 1\n/);
   assert.match(text, /watch_relists_total\{resource="pods"\} 2\n/);
 });

@@ -239,7 +239,7 @@ export function retell(script: string): string {
     const before = fleet.progress;
     const { progress, news, wakeAt, answer, measure, gates, restarts } = fleet.reconcile();
     last = { measure, gates };
-    const acknowledged = progress.heard.filter((it) => !before?.heard.includes(it));
+    const acknowledged = progress.actions.filter((it) => !before?.actions.includes(it));
     const { candidate, stable, wave, phase, reasons, outcome } = progress;
     const what =
       candidate === null

@@ -297,13 +297,13 @@ function findStates(
   const isNew = (code: string) => hasReason(after, code) && !hasReason(before, code);
   const opened = after.rollout === before.rollout ? after.waves[before.waves.length] : undefined;
   return [
-    ...after.heard
-      .filter((it) => !before.heard.includes(it))
+    ...after.actions
+      .filter((it) => !before.actions.includes(it))
       .map(({ verb, refused }) => `${verb} ${refused === null ? 'accepted' : 'refused'}`),
     answer !== null && `${requests[0]?.kind} ${answer.refused === null ? 'accepted' : 'refused'}`,
     hasReason(before, 'RolloutPaused') &&
       after.candidate === before.candidate &&
-      !after.heard.some(({ verb }) => verb === 'pause') &&
+      !after.actions.some(({ verb }) => verb === 'pause') &&
       'resumed',
     opened?.approvedBy != null && 'a person opened a wave',
     opened?.approvedBy === null && 'a gate passed',

@@ -12,7 +12,7 @@ export function isStableBroken({ progress, contents, app }: Fleet): boolean {
 
 export function isPromoted({ progress }: Fleet): boolean {
   return (
-    progress?.heard.some(({ verb, refused }) => verb === 'promote' && refused === null) === true
+    progress?.actions.some(({ verb, refused }) => verb === 'promote' && refused === null) === true
   );
 }
 

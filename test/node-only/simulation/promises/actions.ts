@@ -24,8 +24,8 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
     answered: (_, request) => void handled.add(requestId(request)),
     recorded: (_, { status: before = {} }, { status: after = {} }) => {
       if (after.rollout !== before.rollout) return;
-      const news = rememberedIn(after).heard.filter(
-        (it) => !rememberedIn(before).heard.some((last) => isDeepStrictEqual(it, last)),
+      const news = rememberedIn(after).actions.filter(
+        (it) => !rememberedIn(before).actions.some((last) => isDeepStrictEqual(it, last)),
       );
       check('a pass hears at most one verb', news.length <= 1, () => JSON.stringify(news));
       for (const it of news) hears(it, before, after);

@@ -166,7 +166,7 @@ export function accepted(
   status: ReloadPolicyStatus,
   action: 'abort' | 'pause' | 'promote' | 'approve',
 ) {
-  return rememberedIn(status).heard.find((it) => it.verb === action && it.refused === null);
+  return rememberedIn(status).actions.find((it) => it.verb === action && it.refused === null);
 }
 
 /** The status says that the rollout is held, or that it has failed and stays so. */

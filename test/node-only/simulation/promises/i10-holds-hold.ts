@@ -32,7 +32,7 @@ export function holdsHold(judge: Judge): Partial<Hooks> {
       const isBegun = after.rollout !== before.rollout;
       const isOpening = (after.waves?.length ?? 0) > (isBegun ? 0 : (before.waves?.length ?? 0));
       if (!isOpening) return;
-      const progress = { ...after.memory?.progress, failed: null, ...(isBegun && { heard: [] }) };
+      const progress = { ...after.memory?.progress, failed: null, ...(isBegun && { actions: [] }) };
       const hold = holdIn(observed, { ...after, memory: { progress } }, true);
       check(
         'what is held opens no wave (I10)',

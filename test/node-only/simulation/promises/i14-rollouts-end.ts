@@ -80,5 +80,5 @@ function stepIn({
   outcome,
   memory,
 }: ReloadPolicyStatus) {
-  return [rollout, wave, candidateRevision, bakeStartTime, outcome, memory?.progress?.['heard']];
+  return [rollout, wave, candidateRevision, bakeStartTime, outcome, memory?.progress?.['actions']];
 }

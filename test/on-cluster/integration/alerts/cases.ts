@@ -291,7 +291,7 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadWatchFails',
     when: 'a watch is silent for ten minutes, and nothing fails',
     series: {
-      [of('watch_heard_timestamp_seconds', 'resource="pods"')]: '0x30',
+      [of('watch_last_response_timestamp_seconds', 'resource="pods"')]: '0x30',
       [of('watch_failing', 'resource="pods"')]: '0x30',
     },
     at: '12m',
@@ -304,7 +304,7 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadWatchFails',
     when: 'watches are receiving events',
     series: {
-      [of('watch_heard_timestamp_seconds', 'resource="pods"')]: '0+60x30',
+      [of('watch_last_response_timestamp_seconds', 'resource="pods"')]: '0+60x30',
       [of('watch_failing', 'resource="pods"')]: '0x30',
     },
     at: '25m',
