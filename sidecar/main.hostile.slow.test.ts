@@ -49,20 +49,20 @@ test('an app that races 500 assignments with symlinks, FIFOs, folders and huge f
   while (n < ASSIGNMENTS || applied === 0 || said.length === 0) {
     const outcome = await next();
     if (outcome.kind === 'applied') applied++;
-    else said.push(outcome.because);
+    else said.push(outcome.message);
   }
   await hostile.stop();
   t.diagnostic(`${applied} of ${n} assignments were applied, ${said.length} refused`);
   assert.deepEqual(
-    said.filter((because) => !SAID.test(because)),
+    said.filter((message) => !SAID.test(message)),
     [],
   );
   assert.deepEqual(outside.look(), outside.before);
 
   for (let outcome = await next(); outcome.kind === 'refused'; outcome = await next()) {
     // Follow the message's advice. The sidecar does not delete a folder that may belong to the app.
-    const [, name] = /in the place of "(sites|b)": remove it/.exec(outcome.because) ?? [];
-    assert.ok(name, outcome.because);
+    const [, name] = /in the place of "(sites|b)": remove it/.exec(outcome.message) ?? [];
+    assert.ok(name, outcome.message);
     fs.rmSync(pod.file('conf', name), { recursive: true });
   }
   const shown = () => ITEMS.map((item) => fs.readFileSync(pod.file('conf', item.path), 'utf8'));

@@ -41,23 +41,25 @@ after(() => fs.rmSync(path.dirname(program), { recursive: true }));
 describe('a sidecar that is killed while applying a good revision finishes or reports why not, and reloads it at most once', {
   concurrency: 2,
 }, () => {
-  for (const place of [
+  for (const failpoint of [
     'in verify',
     ...aroundEach('stage', 'receive', 'precheck', 'swap', 'fire', 'verify', 'ack'),
   ])
     for (const kind of KINDS)
-      test(`${kind}, ${place}`, (t) => killed(t, kind, 'two', place, onTheWay(kind, place)));
+      test(`${kind}, ${failpoint}`, (t) =>
+        killed(t, kind, 'two', failpoint, onTheWay(kind, failpoint)));
 });
 
 describe('a sidecar that is killed during a rollback ends on the last good revision, and reloads it at most once', {
   concurrency: 2,
 }, () => {
-  for (const place of [
+  for (const failpoint of [
     'in verifyBack',
     ...aroundEach('back', 'precheckBack', 'fireBack', 'verifyBack', 'ack'),
   ])
     for (const kind of KINDS)
-      test(`${kind}, ${place}`, (t) => killed(t, kind, 'bad', place, onTheWayBack(kind, place)));
+      test(`${kind}, ${failpoint}`, (t) =>
+        killed(t, kind, 'bad', failpoint, onTheWayBack(kind, failpoint)));
 });
 
 test('the release build contains no failpoints', async () => {
@@ -70,10 +72,10 @@ function aroundEach(...steps: readonly string[]): string[] {
   return steps.flatMap((step) => [`before ${step}`, `after ${step}`]);
 }
 
-function onTheWay(kind: Kind, place: string): Expected {
+function onTheWay(kind: Kind, failpoint: string): Expected {
   // The journal records the intent to reload, but not whether it happened. The sidecar verifies and
   // does not repeat it. With fileWatch, the disk shows whether the swap happened.
-  if (place === 'before fire' && kind !== 'fileWatch')
+  if (failpoint === 'before fire' && kind !== 'fileWatch')
     return {
       outcome: /^unknown: the sidecar was restarted while it told the app, and .*; back on/,
       told: ['one', 'one'],
@@ -81,14 +83,14 @@ function onTheWay(kind: Kind, place: string): Expected {
   return { outcome: /^Confirmed$/, told: ['one', 'two'] };
 }
 
-function onTheWayBack(kind: Kind, place: string): Expected {
-  if (place === 'before fireBack' && kind === 'signal')
+function onTheWayBack(kind: Kind, failpoint: string): Expected {
+  if (failpoint === 'before fireBack' && kind === 'signal')
     return {
       outcome: /; going back to [0-9a-f]{16} failed: .* kept its workers \d+ for/,
       told: ['one', 'bad'],
     };
   // The app never accepted the bad config, so it still reports the old version.
-  if (place === 'before fireBack' && kind === 'http')
+  if (failpoint === 'before fireBack' && kind === 'http')
     return { outcome: /; back on [0-9a-f]{16}$/, told: ['one', 'bad'] };
   return { outcome: /; back on [0-9a-f]{16}$/, told: ['one', 'bad', 'one'] };
 }
@@ -97,12 +99,12 @@ async function killed(
   t: TestContext,
   kind: Kind,
   text: string,
-  place: string,
+  failpoint: string,
   expected: Expected,
 ): Promise<void> {
   const pod = await aPod(['configmaps/web'], [program]);
   t.after(() => pod.close());
-  const sidecar = await pod.start({ FLEETRELOAD_FAILPOINT: `${place} of 2.1` });
+  const sidecar = await pod.start({ FLEETRELOAD_FAILPOINT: `${failpoint} of 2.1` });
   await pod.operator.next('hello');
   // No reload is sent before the app starts, so any port works here.
   const booted = await assign(pod, config('one'), { handle: handleOf(kind, pod, 1) });
@@ -193,7 +195,7 @@ async function ackOf(pod: Pod, sequence: number): Promise<Ack> {
 }
 
 function said({ outcome }: Ack): string {
-  return outcome.kind === 'applied' ? outcome.proof : outcome.because;
+  return outcome.kind === 'applied' ? outcome.proof : outcome.message;
 }
 
 function read(pod: Pod): string {

@@ -28,7 +28,7 @@ test('a pod boots on the assignment, reloads a good one, and goes back from a ba
   const bad = await assign(pod, config('bad'), { epoch: [1, 3], attempt: '3.1', timeoutMs: 300 });
   assert.equal(bad.outcome.kind, 'refused');
   assert.match(
-    because(bad),
+    message(bad),
     /^app\w+ master \d+ kept its workers \d+ for 0\.[23]s after SIGHUP; back on [0-9a-f]{16}$/,
   );
   assert.equal(bad.running, good.content);
@@ -36,7 +36,7 @@ test('a pod boots on the assignment, reloads a good one, and goes back from a ba
   assert.equal(read(pod), 'two\n');
 
   const again = await assign(pod, config('bad'), { epoch: [1, 4], attempt: '3.1' });
-  assert.equal(because(again), because(bad));
+  assert.equal(message(again), message(bad));
   const same = await assign(pod, config('two'), { epoch: [1, 5], attempt: '3.r1' });
   assert.deepEqual([same.outcome.kind, same.firedAt], ['applied', null]);
   assert.equal(app.told().length, 4);
@@ -82,7 +82,7 @@ test('an app that crashes on a config restarts on the last good one', async (t) 
   const { pod, app } = await aRunningPod(t);
   const died = await assign(pod, config('die'), { epoch: [1, 2], attempt: '2.1' });
   assert.match(
-    because(died),
+    message(died),
     /^app\w+ \d+ was gone [\d.]+s after SIGHUP; going back to [0-9a-f]{16} failed: no process named app\w+ runs$/,
   );
   assert.equal(read(pod), 'one\n');
@@ -167,7 +167,7 @@ test('an injected pod shows what its volumes name, from the bootstrap volume and
     { epoch: [1, 2], attempt: '2.1' },
   );
   assert.equal(
-    because(lacks),
+    message(lacks),
     'volume "conf": configmap "web" references non-existent config key: app.conf',
   );
   assert.deepEqual(shown(), ['one\n', 'one\n']);
@@ -207,7 +207,7 @@ test('secret bytes and their digests are in no log line', async (t) => {
     { ...bytes, 'secrets/tls': { 'tls.key': 'hunter3hunter3', '..evil': 'x' } },
     { epoch: [1, 2], attempt: '2.1' },
   );
-  assert.match(because(refused), /^secrets\/tls: key "\.\.evil" must not/);
+  assert.match(message(refused), /^secrets\/tls: key "\.\.evil" must not/);
   const secret = anAssignment(bytes).files.find(({ key }) => key === 'tls.key');
   assert.doesNotMatch(sidecar.text(), new RegExp(`hunter|${secret?.sha256}|a-token`));
   assert.equal(fs.readFileSync(pod.file('secrets/tls', 'tls.key'), 'utf8'), 'hunter2hunter2');
@@ -275,7 +275,7 @@ test('enclosed bytes that do not match the assignment are refused', async (t) =>
       enclosed: { [sha256]: Buffer.from(text).toString('base64') },
     });
     assert.match(
-      because(ack),
+      message(ack),
       /does not match its announced digest|came with more|are incomplete/,
       what,
     );
@@ -318,7 +318,7 @@ test('an error response that repeats part of a Secret appears in neither the ack
   );
   const says = String.raw`POST 127\.0\.0\.1:\d+/-/reload answered 500`;
   assert.match(
-    because(refused),
+    message(refused),
     new RegExp(`^${says}; going back to [0-9a-f]{16} failed: ${says}$`),
   );
   assert.doesNotMatch(sidecar.text(), /hunter/);
@@ -419,8 +419,8 @@ function enclosed(...texts: readonly string[]): Record<string, string> {
   );
 }
 
-function because({ outcome }: Ack): string {
-  return outcome.kind === 'refused' ? outcome.because : '';
+function message({ outcome }: Ack): string {
+  return outcome.kind === 'refused' ? outcome.message : '';
 }
 
 function read(pod: Pod): string {

@@ -59,7 +59,7 @@ function main(): void {
       `no source is mounted below ${options.root}/volumes: each one needs a volume at configmaps/NAME or secrets/NAME`,
     );
 
-  makeMountPoints(folders, (because) => log('error', because));
+  makeMountPoints(folders, (message) => log('error', message));
 
   // The driver is the event loop of the state machine, and the runner does its I/O.
   let stream: OperatorStream | null = null;
@@ -70,7 +70,7 @@ function main(): void {
     wallClock: Date.now,
     kill: (pid, signal) => void process.kill(pid, signal),
     known: () => storedRevisions(driver.state().journal),
-    read: (placed, source, key) => readText(folders, placed, source, key),
+    read: (onDisk, source, key) => readText(folders, onDisk, source, key),
     logins: options.logins,
     models: options.models,
   };
@@ -90,8 +90,8 @@ function main(): void {
   });
   // Between reloads, the keeper loads the model again into a model server that has restarted.
   const keeper = createKeeper({ state: () => driver.state(), context, log });
-  const journal = recoverJournal(readJournal(options.state), folders, (because) =>
-    log('warn', because),
+  const journal = recoverJournal(readJournal(options.state), folders, (message) =>
+    log('warn', message),
   );
   deleteReplacedFiles(folders);
   // Tests use a failpoint to kill the sidecar at a chosen step. The release build sets this variable to ''.
@@ -158,7 +158,7 @@ function main(): void {
       quote: () => null,
       logins: options.logins,
     });
-    return { type: 'answer', id, wrong: answer.kind === 'failed' ? answer.because : null };
+    return { type: 'answer', id, wrong: answer.kind === 'failed' ? answer.message : null };
   };
   stream = createStream({
     operator: options.operator,
@@ -196,7 +196,7 @@ function main(): void {
       deleteReplacedFiles(folders);
       driver.post({
         kind: 'copiedLive',
-        placed: bootstrap(folders, options.bootstrap, new Date(), options.live),
+        onDisk: bootstrap(folders, options.bootstrap, new Date(), options.live),
       });
       log('warn', 'copied an edit of the live sources: the operator is out of reach');
       return true;
@@ -224,7 +224,7 @@ function main(): void {
     if (!driver.state().journal.booted && mayStart(driver.state().journal))
       driver.post({ kind: 'started' });
     const { booted, good: lastGood } = driver.state().journal;
-    return { ready: booted && lastGood !== null, because: firstFiles.because() };
+    return { ready: booted && lastGood !== null, message: firstFiles.message() };
   };
   const logStarted = (port?: number) =>
     log('info', 'started', { volumes: [...folders.keys()], healthPort: port });
@@ -251,7 +251,7 @@ function main(): void {
 function logAck({ revision, attempt, outcome, tookMs }: Ack, log: Log): void {
   if (outcome.kind === 'applied')
     log('info', 'applied', { event: 'Applied', revision, attempt, proof: outcome.proof, tookMs });
-  else log('warn', 'refused', { event: 'Refused', revision, attempt, because: outcome.because });
+  else log('warn', 'refused', { event: 'Refused', revision, attempt, message: outcome.message });
 }
 
 const LIVE_POLL_MS = 5_000;

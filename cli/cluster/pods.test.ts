@@ -94,7 +94,7 @@ const REFUSED = {
   event: 'Refused',
   revision: 'r2',
   attempt: '7.1',
-  because: 'nginx kept its workers',
+  message: 'nginx kept its workers',
 };
 const BACK = [
   { ts: '2026-11-02T10:43:05.000Z', event: 'Assigned', revision: 'r1', attempt: '7.r1' },
@@ -110,6 +110,11 @@ test('a pod that refused and went back runs stable, and what it refused is still
     message: 'nginx kept its workers',
   });
   assert.equal(report.isAcknowledged, true);
+});
+
+test('a refusal is read from the log of an older sidecar', () => {
+  const { message, ...fields } = REFUSED;
+  assert.equal(parseSidecarLog(log({ ...fields, because: message })).refused?.message, message);
 });
 
 test('one that was asked and has not answered is on it', () => {

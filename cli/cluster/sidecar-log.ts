@@ -24,7 +24,7 @@ export type PodReport = {
 };
 
 type Line = Readonly<
-  Partial<Record<'ts' | 'event' | 'msg' | 'revision' | 'attempt' | 'proof' | 'because', string>>
+  Partial<Record<'ts' | 'event' | 'msg' | 'revision' | 'attempt' | 'proof' | 'message', string>>
 >;
 
 export const EMPTY_REPORT: PodReport = {
@@ -49,7 +49,7 @@ function applyLine(report: PodReport, line: Line): PodReport {
     revision = '',
     attempt = '',
     proof = '',
-    because = '',
+    message = '',
   } = line;
   switch (event) {
     case 'Held':
@@ -69,7 +69,7 @@ function applyLine(report: PodReport, line: Line): PodReport {
     case 'Applied':
       return { ...report, running: { revision, proof }, isAcknowledged: true, trouble: null };
     case 'Refused':
-      return { ...report, refused: { attempt, revision, message: because }, isAcknowledged: true };
+      return { ...report, refused: { attempt, revision, message }, isAcknowledged: true };
   }
   return report;
 }
@@ -77,5 +77,7 @@ function applyLine(report: PodReport, line: Line): PodReport {
 /** A line that is not a JSON object counts as empty. The first line may be cut, and a container may print other text. */
 function parseLine(line: string): Line {
   const value = parseJson(line);
-  return isObject(value) ? (value as Line) : {};
+  if (!isObject(value)) return {};
+  // Older sidecars log the message of a refusal as `because`.
+  return { message: value['because'], ...value } as Line;
 }

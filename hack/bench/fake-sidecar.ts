@@ -40,7 +40,7 @@ type Running = {
   readonly proof: Proof;
   readonly at: number;
 };
-type Refused = { readonly assign: Assign; readonly because: string; readonly at: number };
+type Refused = { readonly assign: Assign; readonly message: string; readonly at: number };
 
 /** Starts a fake sidecar. It speaks the real protocol over a real session, but has no files and no app. */
 export function startFakeSidecar(
@@ -114,7 +114,7 @@ export function startFakeSidecar(
     trying = null;
     const at = performance.now();
     if (assign.files.some(({ key }) => key === REFUSED_KEY)) {
-      refused = { assign, because: 'unknown key "timeot" in line 12', at };
+      refused = { assign, message: 'unknown key "timeot" in line 12', at };
       return sendAck(assign, refusal(refused), Date.now());
     }
     const { content, revision } = assign;
@@ -158,7 +158,7 @@ function hello(epoch: Epoch | null, running: Running | null, refused: Refused | 
       content: refused.assign.content,
       revision: refused.assign.revision,
       attempt: refused.assign.attempt,
-      because: refused.because,
+      message: refused.message,
       agoMs: ago(refused.at),
     },
     trying: null,
@@ -171,8 +171,8 @@ function applied({ proof, at }: Running): Outcome {
   return { kind: 'applied', proof, agoMs: ago(at) };
 }
 
-function refusal({ because, at }: Refused): Outcome {
-  return { kind: 'refused', because, agoMs: ago(at) };
+function refusal({ message, at }: Refused): Outcome {
+  return { kind: 'refused', message, agoMs: ago(at) };
 }
 
 function ago(at: number): number {

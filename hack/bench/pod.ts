@@ -106,7 +106,7 @@ async function reload({ operator }: Pod, n: number, handle: Handle): Promise<voi
     bytes,
   );
   const { outcome } = await operator.next('ack');
-  if (outcome.kind !== 'applied') throw new Error(`reload ${n}: ${outcome.because}`);
+  if (outcome.kind !== 'applied') throw new Error(`reload ${n}: ${outcome.message}`);
 }
 
 function handleOf(port: number): Handle {

@@ -145,7 +145,7 @@ export type Outcome =
     }
   | {
       readonly kind: 'refused';
-      readonly because: string;
+      readonly message: string;
       readonly agoMs: number;
       /** Set if the pod has seen this epoch from a newer leader. The assignment was then not tried. */
       readonly seen?: Epoch | undefined;
@@ -188,7 +188,7 @@ export type Hello = {
     readonly agoMs: number;
   } | null;
   /** The last attempt, if it was refused. It comes from the journal. */
-  readonly refused: (Try & { readonly because: string; readonly agoMs: number }) | null;
+  readonly refused: (Try & { readonly message: string; readonly agoMs: number }) | null;
   /** The attempt that is under way. Its ack will follow, so a new leader must not treat the pod as unassigned. */
   readonly trying: Try | null;
   /** The app's container may run: the startup probe has passed once. */

@@ -152,7 +152,7 @@ test('a late epoch refusal is ignored after the assignment was resent, and the l
   const seen = [first.epoch[0] + 1, 1] as const;
   sidecar.say({
     ...ackOf(first),
-    outcome: { kind: 'refused', because: 'too low', seen, agoMs: 0 },
+    outcome: { kind: 'refused', message: 'too low', seen, agoMs: 0 },
   });
   await until(() => counted.includes('ignored ack'));
   assert.equal(link.report('1')?.refused, null);

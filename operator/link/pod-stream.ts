@@ -147,7 +147,7 @@ export function createSession(options: SessionOptions) {
     const parsed = parseFrame(data);
     switch (parsed.kind) {
       case 'unreadable':
-        return end('unreadable', parsed.because);
+        return end('unreadable', parsed.message);
       case 'other version':
         return end('other_version', `protocol ${parsed.theirs} is not ours`.slice(0, 100));
       case 'frame':

@@ -15,7 +15,7 @@ const refuses = ({ content, revision, attempt }: typeof r1) => ({
   content,
   revision,
   attempt,
-  because: 'unknown key',
+  message: 'unknown key',
   agoMs: 1_000,
 });
 const hello = (given: Partial<Hello>, before?: Report) => afterHello(before, aHello(given), NOW);
@@ -39,7 +39,7 @@ const ack = (
 const applied = (of: typeof r1, agoMs = 0, firedAt: number | null = 7) =>
   ack(of, { kind: 'applied', proof: 'Confirmed', agoMs }, of.content, firedAt);
 const refused = (of: typeof r1, running: string | null) =>
-  ack(of, { kind: 'refused', because: 'unknown key', agoMs: 0 }, running);
+  ack(of, { kind: 'refused', message: 'unknown key', agoMs: 0 }, running);
 const askedFor = ({ content, revision, attempt }: typeof r1, at = NOW) => ({
   content,
   revision,
@@ -156,7 +156,7 @@ test('a refusal leaves the running revision unchanged', () => {
   });
   assert.deepEqual(report.refused, {
     ...askedFor(r2, NOW + 100),
-    because: 'unknown key',
+    message: 'unknown key',
     askedAt: NOW,
   });
   assert.equal(report.asked, null);

@@ -23,7 +23,7 @@ export type Report = {
   readonly asked: (Try & { readonly at: number }) | null;
   /** The last refusal, until another attempt succeeds. `askedAt` is set if this leader sent the attempt. */
   readonly refused:
-    | (Try & { readonly at: number; readonly because: string; readonly askedAt?: number })
+    | (Try & { readonly at: number; readonly message: string; readonly askedAt?: number })
     | null;
 };
 
@@ -44,7 +44,7 @@ export function afterHello(before: Report | undefined, hello: Hello, now: number
       at: now - running.agoMs,
     },
     asked: null,
-    refused: refused && { ...tryOf(refused), because: refused.because, at: now - refused.agoMs },
+    refused: refused && { ...tryOf(refused), message: refused.message, at: now - refused.agoMs },
   };
   const asked = before?.asked ?? null;
   const { trying } = hello;
@@ -102,7 +102,7 @@ function withOutcome(report: Report, ack: Ack, now: number): Report {
       const refused =
         report.refused && isSameTry(report.refused, ack)
           ? report.refused
-          : { ...tryOf(ack), at, because: outcome.because, ...askedAt };
+          : { ...tryOf(ack), at, message: outcome.message, ...askedAt };
       return {
         ...report,
         asked: null,

@@ -117,8 +117,8 @@ test('a refusal is reported with the message from the app', () => {
   const { pods, connect, logged } = aRoster();
   const stream = connect('1');
   pods.assign('1', r1, bytes);
-  stream.ack(r1, { kind: 'refused', because: 'unknown key "timeot"', agoMs: 0 });
-  assert.equal(pods.report('1')?.refused?.because, 'unknown key "timeot"');
+  stream.ack(r1, { kind: 'refused', message: 'unknown key "timeot"', agoMs: 0 });
+  assert.equal(pods.report('1')?.refused?.message, 'unknown key "timeot"');
   assert.equal(logged.at(-1)?.message, 'pod refused');
 });
 
@@ -178,7 +178,7 @@ test('an epoch refusal is counted, does not refuse the revision, and is retried 
   pods.assign('1', r1, bytes);
   stream.ack(r1, {
     kind: 'refused',
-    because: 'epoch 5.1 is lower than 6.3',
+    message: 'epoch 5.1 is lower than 6.3',
     seen: [6, 3],
     agoMs: 0,
   });
@@ -198,7 +198,7 @@ test('an epoch refusal does not refuse the revision, even after our epoch was ra
   pods.lead(7);
   stream.ack(r1, {
     kind: 'refused',
-    because: 'epoch 5.1 is lower than 6.3',
+    message: 'epoch 5.1 is lower than 6.3',
     seen: [6, 3],
     agoMs: 0,
   });
@@ -225,7 +225,7 @@ test('a new attempt at the running revision is sent only after a refusal', () =>
   const other = connect('2');
   pods.assign('2', r1, bytes);
   // These are the first files of the pod, so it had nothing to roll back to.
-  other.ack(r1, { kind: 'refused', because: 'no', agoMs: 0 }, r1.content);
+  other.ack(r1, { kind: 'refused', message: 'no', agoMs: 0 }, r1.content);
   pods.assign('2', { ...r1, attempt: '1.2' }, bytes);
   assert.deepEqual(other.sent, ['r1 at 5.2', 'r1 at 5.3']);
 });

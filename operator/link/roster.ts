@@ -38,7 +38,7 @@ export type RosterOptions = {
   /** Whether the pod has our sidecar. Default: true. */
   readonly isManaged?: ((uid: string) => boolean) | undefined;
   /** Removes text that could contain a Secret from a refusal's message. Default: nothing is removed. */
-  readonly redact?: ((uid: string, because: string) => string) | undefined;
+  readonly redact?: ((uid: string, message: string) => string) | undefined;
   /** A pod's report has changed, also by an assignment that was sent. Must not throw. */
   readonly onChange: (uid: string) => void;
   /** Called once for each attempt that ended. If `firedAt` is null, the app was not told to reload. */
@@ -327,12 +327,12 @@ function handleAck(pod: LinkPod, state: PodState, frame: Ack, context: FrameCont
 }
 
 /** Every refusal must pass through here before it is stored, logged or reported. */
-function redacted<T extends { readonly because: string }>(
+function redacted<T extends { readonly message: string }>(
   { uid }: LinkPod,
   refusal: T,
   { redact }: FrameContext,
 ): T {
-  return redact ? { ...refusal, because: redact(uid, refusal.because) } : refusal;
+  return redact ? { ...refusal, message: redact(uid, refusal.message) } : refusal;
 }
 
 /** `firedAt` is the pod's clock, for reports only. */
@@ -346,6 +346,6 @@ function logAck(
     case 'applied':
       return log.info({ ...fields, proof: outcome.proof }, 'pod applied');
     case 'refused':
-      return log.warn({ ...fields, message: outcome.because }, 'pod refused');
+      return log.warn({ ...fields, message: outcome.message }, 'pod refused');
   }
 }

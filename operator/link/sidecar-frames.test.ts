@@ -17,7 +17,7 @@ const ack: Ack = {
   revision: '3f2a9c01d2e4b6a8',
   content,
   attempt: '7.1',
-  outcome: { kind: 'refused', because: 'no', agoMs: 0.5 },
+  outcome: { kind: 'refused', message: 'no', agoMs: 0.5 },
   running: null,
   firedAt: null,
   tookMs: null,
@@ -43,7 +43,7 @@ test('another protocol version is detected before the rest of the hello is valid
   });
 });
 
-for (const [what, frame, because] of [
+for (const [what, frame, message] of [
   ['no JSON', 'hello', 'unreadable frame'],
   ['a JSON null', 'null', 'unreadable frame'],
   ['invalid UTF-8', Buffer.from([0xff, 0xfe, 0x00]), 'unreadable frame'],
@@ -75,13 +75,13 @@ for (const [what, frame, because] of [
   ],
   [
     'an outcome with a negative age',
-    { ...ack, outcome: { kind: 'refused', because: 'no', agoMs: -1 } },
+    { ...ack, outcome: { kind: 'refused', message: 'no', agoMs: -1 } },
     'unreadable frame: outcome.agoMs',
   ],
   ['a revision with a newline', { ...ack, revision: 'r1\nr2' }, 'unreadable frame: revision'],
 ] as const)
   test(`refuses ${what}`, () => {
-    assert.deepEqual(parseFrame(bytesOf(frame)), { kind: 'unreadable', because });
+    assert.deepEqual(parseFrame(bytesOf(frame)), { kind: 'unreadable', message });
   });
 
 test('a message from an app is escaped and truncated', () => {
@@ -90,12 +90,12 @@ test('a message from an app is escaped and truncated', () => {
     'a\\u{a}\\u{1b}[31mred\\u{202e} \u{1f600}',
   );
   const long = parseFrame(
-    bytesOf({ ...ack, outcome: { kind: 'refused', because: 'x'.repeat(100_000), agoMs: 0 } }),
+    bytesOf({ ...ack, outcome: { kind: 'refused', message: 'x'.repeat(100_000), agoMs: 0 } }),
   );
   assert.ok(
     long.kind === 'frame' && long.frame.type === 'ack' && long.frame.outcome.kind === 'refused',
   );
-  assert.equal(long.frame.outcome.because.length, 1024);
+  assert.equal(long.frame.outcome.message.length, 1024);
 });
 
 function bytesOf(frame: object | string): Buffer {

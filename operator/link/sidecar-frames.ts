@@ -12,6 +12,7 @@ import {
   type SourcePath,
   type Want,
 } from '../../lib/protocol/protocol.ts';
+import { fromWireNames } from '../../lib/protocol/wire-names.ts';
 import { MAX_NAMED } from './send-files.ts';
 import { escaped, escapedStart } from '../../lib/text/one-line.ts';
 import { parseJson, isObject } from '../../lib/text/json.ts';
@@ -20,8 +21,8 @@ import { parseJson, isObject } from '../../lib/text/json.ts';
 export type ParsedFrame =
   | { readonly kind: 'frame'; readonly frame: FromSidecar }
   | { readonly kind: 'other version'; readonly theirs: number }
-  /** `because` names the field, and never quotes the frame. */
-  | { readonly kind: 'unreadable'; readonly because: string };
+  /** `message` names the field, and never quotes the frame. */
+  | { readonly kind: 'unreadable'; readonly message: string };
 
 /** A longer frame ends the stream. The longest valid frame is a `want`, in which a sidecar requests files. */
 export const MAX_FRAME_BYTES = 64 * 1024;
@@ -34,10 +35,10 @@ export function parseFrame(bytes: Buffer): ParsedFrame {
   if (greeting?.success && greeting.data.protocol !== PROTOCOL_VERSION)
     return { kind: 'other version', theirs: greeting.data.protocol };
 
-  const parsed = frameSchema.safeParse(json);
+  const parsed = frameSchema.safeParse(fromWireNames(json));
   if (parsed.success) return { kind: 'frame', frame: parsed.data };
   const path = parsed.error.issues[0]?.path.join('.');
-  return { kind: 'unreadable', because: path ? `unreadable frame: ${path}` : 'unreadable frame' };
+  return { kind: 'unreadable', message: path ? `unreadable frame: ${path}` : 'unreadable frame' };
 }
 
 const MAX_MESSAGE_LENGTH = 1024;
@@ -64,7 +65,7 @@ const helloSchema = z.object({
   sidecar: z.string().max(64).transform(escaped),
   epoch: epoch.nullable(),
   running: z.object({ content: sha256, revision: revision.nullable(), proof, agoMs }).nullable(),
-  refused: z.object({ content: sha256, revision, attempt, because: safeText, agoMs }).nullable(),
+  refused: z.object({ content: sha256, revision, attempt, message: safeText, agoMs }).nullable(),
   trying: z.object({ content: sha256, revision, attempt }).nullable(),
   booted: z.boolean(),
   trusts: sha256.nullable(),
@@ -88,7 +89,7 @@ const ackSchema = z.object({
   attempt,
   outcome: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('applied'), proof, agoMs }),
-    z.object({ kind: z.literal('refused'), because: safeText, agoMs, seen: epoch.optional() }),
+    z.object({ kind: z.literal('refused'), message: safeText, agoMs, seen: epoch.optional() }),
   ]),
   running: sha256.nullable(),
   firedAt: z.number().nullable(),

@@ -219,10 +219,7 @@ function addressIn({ uid }: Pod, container: string): string {
   return container === SIDECAR_CONTAINER ? uid : linkAddress(uid, container);
 }
 
-/** Sidecars call the message of a refusal `because`. `revision` is the operator's name for the refused content, if it has one. */
-function readRefusal(
-  { because, ...refusal }: NonNullable<Report['refused']>,
-  revision: string | null | undefined,
-) {
-  return { ...refusal, message: because, revision: revision ?? refusal.revision };
+/** `revision` is the operator's name for the refused content, if it has one. */
+function readRefusal(refusal: NonNullable<Report['refused']>, revision: string | null | undefined) {
+  return { ...refusal, revision: revision ?? refusal.revision };
 }

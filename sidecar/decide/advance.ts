@@ -26,14 +26,14 @@ export function advance(
   if (result.kind === 'failed') {
     const isAppAbsent = result.absent && !currentTry.assign.appRuns;
     const absent = isAppAbsent ? onAppAbsent(state, currentTry, now) : null;
-    return absent ?? failTry(state, currentTry, result.because, result.appReached, now);
+    return absent ?? failTry(state, currentTry, result.message, result.appReached, now);
   }
   const processes = result.kind === 'seen' ? separateDraining(state.journal, result.before) : null;
   switch (currentTry.step) {
     case 'stage':
       return receiveMissingFiles(state, currentTry, result, now);
     case 'receive':
-      return afterStaging(state, currentTry.assign, currentTry.placed, now);
+      return afterStaging(state, currentTry.assign, currentTry.onDisk, now);
     case 'precheck':
       return afterPrecheck(state, currentTry, processes, now);
     case 'swap':
@@ -64,9 +64,9 @@ function receiveMissingFiles(
   now: number,
 ): Decision {
   if (result.kind !== 'staged') return stay(state);
-  const { placed, missingFiles } = result;
-  if (missingFiles.length === 0) return afterStaging(state, currentTry.assign, placed, now);
-  return enter(state, { ...currentTry, step: 'receive', placed, missingFiles }, now);
+  const { onDisk, missingFiles } = result;
+  if (missingFiles.length === 0) return afterStaging(state, currentTry.assign, onDisk, now);
+  return enter(state, { ...currentTry, step: 'receive', onDisk, missingFiles }, now);
 }
 
 function afterPrecheck(
@@ -80,7 +80,7 @@ function afterPrecheck(
   if (state.next !== null) return leaveTry(state, currentTry, false, now);
   const swap = {
     assign: shortenTimeout(assign, now - currentTry.since),
-    placed: currentTry.placed,
+    onDisk: currentTry.onDisk,
     before: processes,
   };
   return enter(
@@ -123,7 +123,7 @@ function onAppAbsent(state: SidecarState, currentTry: Try, now: number): Decisio
   if (currentTry.step === 'precheck')
     return enter(
       state,
-      { step: 'swap', assign, placed: currentTry.placed, before: null, absent: true },
+      { step: 'swap', assign, onDisk: currentTry.onDisk, before: null, absent: true },
       now,
     );
   // In the step `verify`, the app was down until the timeout.
@@ -137,12 +137,12 @@ function onAppAbsent(state: SidecarState, currentTry: Try, now: number): Decisio
 function afterStaging(
   state: SidecarState,
   assign: Assign,
-  placed: DiskRevision,
+  onDisk: DiskRevision,
   now: number,
 ): Decision {
   if (!state.journal.booted)
-    return enter(state, { step: 'swap', assign, placed, before: null }, now);
-  return enter(state, { step: 'precheck', assign, placed, swapped: false, since: now }, now);
+    return enter(state, { step: 'swap', assign, onDisk, before: null }, now);
+  return enter(state, { step: 'precheck', assign, onDisk, swapped: false, since: now }, now);
 }
 
 /** The step `precheck` may take long, for example to load a model. Later steps get the rest of the timeout. */

@@ -7,7 +7,7 @@ import type { WorkResult } from '../state/work.ts';
 describe('an app that is not running', () => {
   const nobody: WorkResult = {
     kind: 'failed',
-    because: 'no process named app runs',
+    message: 'no process named app runs',
     appReached: false,
     absent: true,
   };

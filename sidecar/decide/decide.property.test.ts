@@ -25,7 +25,7 @@ const happening = fc.oneof(
   { arbitrary: named('finish', (fleet) => fleet.finish()), weight: 10 },
   {
     arbitrary: named('fail', (fleet) =>
-      fleet.finish({ kind: 'failed', because: 'no', appReached: fleet.pending() === 'verify' }),
+      fleet.finish({ kind: 'failed', message: 'no', appReached: fleet.pending() === 'verify' }),
     ),
     weight: 1,
   },

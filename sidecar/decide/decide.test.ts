@@ -126,7 +126,7 @@ describe('a pod that is given an assignment', () => {
 });
 
 describe('a refusal', () => {
-  for (const [at, result, because, fires] of [
+  for (const [at, result, message, fires] of [
     ['stage', refuse('ENOSPC: no space left on device'), 'ENOSPC: no space left on device', []],
     ['receive', refuse('other bytes came'), 'other bytes came', []],
     ['precheck', refuse('no process named app runs'), 'no process named app runs', []],
@@ -161,7 +161,7 @@ describe('a refusal', () => {
       finishUntil(fleet, at);
       fleet.finish(result);
       fleet.settle();
-      assert.deepEqual(outcomes(fleet), [`bad refused ${because}`]);
+      assert.deepEqual(outcomes(fleet), [`bad refused ${message}`]);
       assert.deepEqual(
         [fleet.inPlace(), fleet.running(), fleet.acks[0]?.running],
         ['r1', 'r1', 'r1'],
@@ -204,7 +204,7 @@ describe('a refusal', () => {
     fleet.post(assigned('bad', '2.1'));
     fleet.settle();
     fleet.crash();
-    assert.equal(fleet.journal().refused?.because, 'it kept its workers; back on r1');
+    assert.equal(fleet.journal().refused?.message, 'it kept its workers; back on r1');
     fleet.post(assigned('r1', '2.r1'));
     assert.equal(fleet.journal().refused?.attempt, '2.1', 'to run what runs is no try');
     fleet.post(assigned('r2', '3.1'));
@@ -373,7 +373,7 @@ describe('a journal that cannot be written', () => {
   test('causes a refusal before any work starts', () => {
     const fleet = aRunningPod();
     const lost = assigned('r2', '2.1');
-    fleet.post({ kind: 'unwritable', because: 'ENOSPC: no space left on device', lost });
+    fleet.post({ kind: 'unwritable', message: 'ENOSPC: no space left on device', lost });
     assert.deepEqual(outcomes(fleet), [
       'r2 refused the sidecar could not write its journal: ENOSPC: no space left on device',
     ]);

@@ -33,11 +33,11 @@ export type SidecarEvent =
   /** The startup probe has passed, so the app may be running from now on. */
   | { readonly kind: 'started' }
   /** No assignment came, so the files of the bootstrap volume were put in place. */
-  | { readonly kind: 'bootstrapped'; readonly placed: DiskRevision }
+  | { readonly kind: 'bootstrapped'; readonly onDisk: DiskRevision }
   /** The operator is out of reach, so an edit of the live sources was put in place. */
-  | { readonly kind: 'copiedLive'; readonly placed: DiskRevision }
+  | { readonly kind: 'copiedLive'; readonly onDisk: DiskRevision }
   /** The journal could not be written, so the effects of the event `lost` were not run. */
-  | { readonly kind: 'unwritable'; readonly because: string; readonly lost: SidecarEvent };
+  | { readonly kind: 'unwritable'; readonly message: string; readonly lost: SidecarEvent };
 
 /**
  * The sidecar's state machine: returns the new state and the effects for an event. `now` is monotonic, in ms.
@@ -58,11 +58,11 @@ export function step(state: SidecarState, event: SidecarEvent, now: number): Dec
     case 'started':
       return stay({ ...state, journal: { ...state.journal, booted: true } });
     case 'bootstrapped':
-      return stay(onBootstrapped(state, event.placed, now));
+      return stay(onBootstrapped(state, event.onDisk, now));
     case 'copiedLive':
-      return onCopiedLive(state, event.placed, now);
+      return onCopiedLive(state, event.onDisk, now);
     case 'unwritable':
-      return onUnwritable(state, event.because, event.lost, now);
+      return onUnwritable(state, event.message, event.lost, now);
   }
 }
 
@@ -78,10 +78,10 @@ export function mayStart({ good: lastGood, booted, try: currentTry }: Journal): 
 function onAssign(state: SidecarState, assign: Assign, now: number): Decision {
   const { epoch, try: currentTry } = state.journal;
   if (epoch !== null && compareEpochs(assign.epoch, epoch) < 0) {
-    const because = `epoch ${assign.epoch.join('.')} is lower than ${epoch.join('.')}, which this pod has seen: the assignment is from a former leader`;
+    const message = `epoch ${assign.epoch.join('.')} is lower than ${epoch.join('.')}, which this pod has seen: the assignment is from a former leader`;
     return {
       state,
-      effects: [ack(state.journal, assign, { kind: 'refused', because, agoMs: 0, seen: epoch })],
+      effects: [ack(state.journal, assign, { kind: 'refused', message, agoMs: 0, seen: epoch })],
     };
   }
   const withNewEpoch: SidecarState = {
@@ -111,11 +111,11 @@ function dropTry(state: SidecarState, next: Assign | null, now: number): Decisio
   return withEffects([{ do: 'abandon' }], next === null ? stay(idle) : beginTry(idle, next, now));
 }
 
-function onBootstrapped(state: SidecarState, placed: DiskRevision, now: number): SidecarState {
+function onBootstrapped(state: SidecarState, onDisk: DiskRevision, now: number): SidecarState {
   const { journal } = state;
   if (journal.good !== null || journal.try !== null) return state;
   const lastGood = {
-    ...placed,
+    ...onDisk,
     proof: 'Booted',
     at: now,
     attempt: null,
@@ -126,24 +126,22 @@ function onBootstrapped(state: SidecarState, placed: DiskRevision, now: number):
 }
 
 /** Nobody has told the app, so the journal becomes `unsure`, and the next assignment reloads it. */
-function onCopiedLive(state: SidecarState, placed: DiskRevision, now: number): Decision {
-  const next = onBootstrapped({ ...state, journal: { ...state.journal, good: null } }, placed, now);
+function onCopiedLive(state: SidecarState, onDisk: DiskRevision, now: number): Decision {
+  const next = onBootstrapped({ ...state, journal: { ...state.journal, good: null } }, onDisk, now);
   return { state: next, effects: [{ do: 'collect', keep: storedRevisions(next.journal) }] };
 }
 
 function onUnwritable(
   state: SidecarState,
-  because: string,
+  writeError: string,
   lostEvent: SidecarEvent,
   now: number,
 ): Decision {
-  const message = `the sidecar could not write its journal: ${because}`;
+  const message = `the sidecar could not write its journal: ${writeError}`;
   if (lostEvent.kind === 'assign')
     return {
       state,
-      effects: [
-        ack(state.journal, lostEvent.assign, { kind: 'refused', because: message, agoMs: 0 }),
-      ],
+      effects: [ack(state.journal, lostEvent.assign, { kind: 'refused', message, agoMs: 0 })],
     };
   const currentTry = state.journal.try;
   if (lostEvent.kind !== 'done' || lostEvent.ticket !== state.ticket || currentTry === null)
@@ -186,7 +184,7 @@ export function resume(journal: Journal, now: number): Decision {
         {
           step: 'precheck',
           assign: currentTry.assign,
-          placed: currentTry.placed,
+          onDisk: currentTry.onDisk,
           swapped: true,
           since: now,
         },

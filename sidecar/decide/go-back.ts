@@ -15,41 +15,41 @@ import { endAsRefused, isReloadedBySwap, startNext } from './tries.ts';
 export function failTry(
   state: SidecarState,
   currentTry: Try,
-  because: string,
+  message: string,
   appReached: boolean,
   now: number,
 ): Decision {
   const { assign } = currentTry;
   const swapReloads = isReloadedBySwap(state.journal, assign);
   const refuse = () =>
-    endAsRefused(state, { assign, because, firedAt: null }, null, state.journal.unsure, now);
+    endAsRefused(state, { assign, message, firedAt: null }, null, state.journal.unsure, now);
   switch (currentTry.step) {
     case 'stage':
     case 'receive':
       return refuse();
     case 'precheck':
       return currentTry.swapped
-        ? goBack(state, currentTry, { because, firedAt: null, fired: swapReloads }, now)
+        ? goBack(state, currentTry, { message, firedAt: null, fired: swapReloads }, now)
         : refuse();
     case 'swap':
       // With several volumes, the first ones may already be swapped.
-      return goBack(state, currentTry, { because, firedAt: null, fired: swapReloads }, now);
+      return goBack(state, currentTry, { message, firedAt: null, fired: swapReloads }, now);
     case 'fire':
       return goBack(
         state,
         currentTry,
-        { because, firedAt: null, fired: appReached || swapReloads },
+        { message, firedAt: null, fired: appReached || swapReloads },
         now,
       );
     case 'verify': {
       const isUnknown = currentTry.resumed && !swapReloads;
-      const message = isUnknown
-        ? `unknown: the sidecar was restarted while it told the app, and ${because}`
-        : because;
+      const explained = isUnknown
+        ? `unknown: the sidecar was restarted while it told the app, and ${message}`
+        : message;
       return goBack(
         state,
         currentTry,
-        { because: message, firedAt: currentTry.firedAt, fired: true },
+        { message: explained, firedAt: currentTry.firedAt, fired: true },
         now,
       );
     }
@@ -60,7 +60,7 @@ export function failTry(
       return endAsRefused(
         state,
         currentTry,
-        `going back to ${describeLastGood(state.journal)} failed: ${because}`,
+        `going back to ${describeLastGood(state.journal)} failed: ${message}`,
         true,
         now,
       );
@@ -70,7 +70,7 @@ export function failTry(
 }
 
 type Refusal = {
-  readonly because: string;
+  readonly message: string;
   readonly firedAt: number | null;
   readonly fired: boolean;
 };
@@ -78,7 +78,7 @@ type Refusal = {
 /** Starts to restore the last good files. `refusal.fired`: the app may have loaded the refused files. */
 function goBack(
   state: SidecarState,
-  { assign, placed }: StagedTry,
+  { assign, onDisk }: StagedTry,
   refusal: Refusal,
   now: number,
 ): Decision {
@@ -91,7 +91,7 @@ function goBack(
   // The app refused the last good config itself. Another reload would only repeat the failure.
   if (!isReloadedBySwap(state.journal, assign))
     return enter(state, { ...refusedTry, step: 'back', fired: false }, now);
-  const journal = { ...state.journal, good: { ...lastGood, ...placed } };
+  const journal = { ...state.journal, good: { ...lastGood, ...onDisk } };
   return endAsRefused({ ...state, journal }, refusedTry, 'its files stay in place', true, now);
 }
 

@@ -24,15 +24,15 @@ export function beginTry(state: SidecarState, assign: Assign, now: number): Deci
   const { journal } = state;
   const { good: lastGood, refused, unsure } = journal;
   if (refused !== null && isSameTry(refused, assign)) {
-    const outcome = { kind: 'refused', because: refused.because, agoMs: now - refused.at } as const;
+    const outcome = { kind: 'refused', message: refused.message, agoMs: now - refused.at } as const;
     return { state, effects: [ack(journal, assign, outcome, refused.firedAt)] };
   }
   if (lastGood !== null && lastGood.content === assign.content && !unsure)
     return adopt(state, lastGood, assign, now);
   // This try has reloaded the app before, and must not reload it twice.
   if (journal.fired.includes(`${assign.content} ${assign.attempt}`)) {
-    const because = `attempt ${assign.attempt} of revision ${assign.revision} was already made, and is not what is running: send a new attempt`;
-    return { state, effects: [ack(journal, assign, { kind: 'refused', because, agoMs: 0 })] };
+    const message = `attempt ${assign.attempt} of revision ${assign.revision} was already made, and is not what is running: send a new attempt`;
+    return { state, effects: [ack(journal, assign, { kind: 'refused', message, agoMs: 0 })] };
   }
   return enter(state, { step: 'stage', assign }, now);
 }
@@ -68,7 +68,7 @@ export function isSameTry(a: TryId, b: TryId): boolean {
 /** Ends a successful try. Its files become the last good files. `firedAt` and `tookMs` are null if the app was not reloaded. */
 export function endAsApplied(
   state: SidecarState,
-  { assign, placed }: StagedTry,
+  { assign, onDisk }: StagedTry,
   proof: Proof,
   now: number,
   { firedAt, tookMs }: Pick<LastGood, 'firedAt' | 'tookMs'> = { firedAt: null, tookMs: null },
@@ -77,7 +77,7 @@ export function endAsApplied(
   const journal: Journal = {
     ...state.journal,
     good: {
-      ...placed,
+      ...onDisk,
       proof,
       at: now,
       attempt: assign.attempt,
@@ -86,7 +86,7 @@ export function endAsApplied(
       ...handleToKeep(assign),
     },
     previous:
-      lastGood === null || lastGood.content === placed.content
+      lastGood === null || lastGood.content === onDisk.content
         ? previous
         : pickFields(lastGood, ['content', 'revision', 'files', 'folders']),
     unsure: false,
@@ -109,17 +109,17 @@ export function endAsRefused(
   now: number,
 ): Decision {
   const { assign, firedAt } = currentTry;
-  const because = after === null ? currentTry.because : `${currentTry.because}; ${after}`;
+  const message = after === null ? currentTry.message : `${currentTry.message}; ${after}`;
   const { content, revision, attempt } = assign;
   const journal: Journal = {
     ...state.journal,
     try: null,
     unsure,
-    refused: { content, revision, attempt, because, at: now, firedAt },
+    refused: { content, revision, attempt, message, at: now, firedAt },
   };
   return endTry(
     { ...state, journal },
-    ack(journal, assign, { kind: 'refused', because, agoMs: 0 }, firedAt),
+    ack(journal, assign, { kind: 'refused', message, agoMs: 0 }, firedAt),
     now,
   );
 }

@@ -28,8 +28,8 @@ describe('a volume shows', () => {
     const { put, folders, at, read, visible } = injectedVolumes(t, [
       conf(items(['a', 'sites/deep/a.conf', 0o400], ['b', 'sites/b.conf'], ['b', 'again'])),
     ]);
-    const placed = put('r1', { 'configmaps/web': { a: 'A', b: 'B', c: 'not shown' } });
-    swap(folders, placed);
+    const onDisk = put('r1', { 'configmaps/web': { a: 'A', b: 'B', c: 'not shown' } });
+    swap(folders, onDisk);
     assert.deepEqual(visible('conf'), ['again', 'sites']);
     assert.equal(fs.readlinkSync(at('conf', 'sites')), '..data/sites');
     assert.deepEqual(
@@ -40,8 +40,8 @@ describe('a volume shows', () => {
       (path) => fs.lstatSync(at('conf', path)).mode & 0o777,
     );
     assert.deepEqual(modes, [0o400, 0o644, 0o755, 0o755]);
-    assert.deepEqual([findDamage(folders, placed), areInPlace(folders, placed)], [null, true]);
-    assert.equal(readText(folders, placed, 'configmaps/web', 'a'), 'A');
+    assert.deepEqual([findDamage(folders, onDisk), areInPlace(folders, onDisk)], [null, true]);
+    assert.equal(readText(folders, onDisk, 'configmaps/web', 'a'), 'A');
   });
 
   test('several sources, and the later one wins if their paths collide', (t) => {
@@ -72,9 +72,9 @@ describe('a volume shows', () => {
       [{}, []],
       [{ c: 'C' }, ['c']],
     ] as const) {
-      const placed = put('r1', { 'configmaps/web': texts });
-      swap(folders, placed);
-      collectGarbage(folders, [placed]);
+      const onDisk = put('r1', { 'configmaps/web': texts });
+      swap(folders, onDisk);
+      collectGarbage(folders, [onDisk]);
       assert.deepEqual(visible('conf'), names);
     }
   });
@@ -91,7 +91,7 @@ describe('with several volumes', () => {
 
   test('each file is fetched once', (t) => {
     const { folders, read } = injectedVolumes(t, two);
-    const { placed, missingFiles } = stage(
+    const { onDisk, missingFiles } = stage(
       folders,
       wantedOf('r1', { 'configmaps/web': { a: 'AA', b: 'B' } }),
       [],
@@ -101,14 +101,14 @@ describe('with several volumes', () => {
       missingFiles.map(({ key }) => key),
       ['a', 'b'],
     );
-    const receiver = receive(folders, placed, missingFiles);
+    const receiver = receive(folders, onDisk, missingFiles);
     assert.deepEqual(
       ['A', 'A', 'B'].map((piece) => receiver.write(Buffer.from(piece))),
       [false, false, true],
     );
-    swap(folders, placed);
+    swap(folders, onDisk);
     assert.deepEqual(
-      [read('conf', 'a'), read('other', 'x/a'), read('other', 'y'), findDamage(folders, placed)],
+      [read('conf', 'a'), read('other', 'x/a'), read('other', 'y'), findDamage(folders, onDisk)],
       ['AA', 'AA', 'AA', null],
     );
   });
@@ -121,7 +121,7 @@ describe('with several volumes', () => {
       volume(name, `${all.find((each) => each.volume === name)?.name}/${path}`);
     fs.rmSync(kept(one, 'other', 'x/a'));
     fs.writeFileSync(kept(one, 'other', 'y'), 'X');
-    const { placed, missingFiles } = stage(
+    const { onDisk, missingFiles } = stage(
       folders,
       wantedOf('r2', { 'configmaps/web': { a: 'A', b: 'B', empty: '' } }),
       [one],
@@ -130,11 +130,11 @@ describe('with several volumes', () => {
     assert.deepEqual(missingFiles, []);
     assert.match(findDamage(folders, one) ?? '', /^volume "other": "x\/a" is missing$/);
     assert.equal(
-      fs.statSync(kept(placed, 'conf', 'a')).ino,
+      fs.statSync(kept(onDisk, 'conf', 'a')).ino,
       fs.statSync(kept(one, 'conf', 'a')).ino,
       'linked',
     );
-    swap(folders, placed);
+    swap(folders, onDisk);
     assert.deepEqual(
       [read('conf', 'a'), read('other', 'x/a'), read('other', 'y'), read('conf', 'empty')],
       ['A', 'A', 'A', ''],
@@ -148,10 +148,10 @@ describe('with several volumes', () => {
       'configmaps/web': { a: 'A', hidden: 'H' },
       'secrets/tls': { key: 'K' },
     });
-    const { placed, missingFiles } = stage(folders, wanted, [], NOW);
-    assert.deepEqual([missingFiles.map(({ key }) => key), placed.content], [['a'], wanted.content]);
+    const { onDisk, missingFiles } = stage(folders, wanted, [], NOW);
+    assert.deepEqual([missingFiles.map(({ key }) => key), onDisk.content], [['a'], wanted.content]);
     assert.throws(
-      () => readText(folders, placed, 'configmaps/web', 'hidden'),
+      () => readText(folders, onDisk, 'configmaps/web', 'hidden'),
       /configmaps\/web\/hidden is not in any volume of this pod/,
     );
   });
@@ -195,7 +195,7 @@ const http = (key: string) =>
     equals: { source: 'configmaps/web', key },
   }) as const;
 
-for (const [title, volume, texts, because] of [
+for (const [title, volume, texts, message] of [
   [
     'a key that a required volume names and the source lacks',
     conf(items(['a', 'a'])),
@@ -225,7 +225,7 @@ for (const [title, volume, texts, because] of [
       headers: [],
       verify: http('version'),
     } as const;
-    const refusal = { message: because };
+    const refusal = { message };
     assert.throws(
       () => stage(folders, { ...wantedOf('r1', { 'configmaps/web': texts }), handle }, [], NOW),
       refusal,

@@ -34,7 +34,7 @@ test('the volume list that the webhook writes is parsed and normalized', () => {
 
 const source = (more: object) =>
   JSON.stringify([{ name: 'conf', sources: [{ source: 'configmaps/web', ...more }] }]);
-for (const [title, text, because] of [
+for (const [title, text, message] of [
   ['no JSON', '[{', /it is not valid JSON/],
   ['no list', '{}', /volumes must be a list, not \{\}/],
   ['an empty list', '[]', /names no volume/],
@@ -79,11 +79,11 @@ for (const [title, text, because] of [
   ],
 ] as const) {
   test(`FLEETRELOAD_VOLUMES is refused as ${title}`, () => {
-    assert.throws(() => parseVolumes(text), because);
+    assert.throws(() => parseVolumes(text), message);
   });
 }
 
-for (const [path, because] of [
+for (const [path, message] of [
   ['a', null],
   ['sites/default.conf', null],
   ['with space/and:colon', null],
@@ -104,8 +104,8 @@ for (const [path, because] of [
   [Array(20).fill('x'.repeat(250)).join('/'), /4096/],
   [Array(65).fill('x').join('/'), /64 folders/],
 ] as const) {
-  test(`an item’s path ${JSON.stringify(path.slice(0, 20))} of ${path.length} characters is ${because === null ? 'fine' : `refused: ${because}`}`, () => {
-    if (because === null) assert.equal(findPathError(path), null);
-    else assert.match(findPathError(path) ?? '', because);
+  test(`an item’s path ${JSON.stringify(path.slice(0, 20))} of ${path.length} characters is ${message === null ? 'fine' : `refused: ${message}`}`, () => {
+    if (message === null) assert.equal(findPathError(path), null);
+    else assert.match(findPathError(path) ?? '', message);
   });
 }

@@ -52,9 +52,9 @@ function parseVolume(value: unknown): Volume {
 }
 
 function parsePath(value: unknown, where: string): string {
-  const because = typeof value === 'string' ? findPathError(value) : 'it is not a path';
-  if (typeof value !== 'string' || because !== null)
-    throw invalidVolumes(`${where} ${describeValue(value)}: ${because}`);
+  const message = typeof value === 'string' ? findPathError(value) : 'it is not a path';
+  if (typeof value !== 'string' || message !== null)
+    throw invalidVolumes(`${where} ${describeValue(value)}: ${message}`);
   return cleanPath(value);
 }
 
@@ -86,8 +86,8 @@ function parseItem(value: unknown, where: string): Item {
   const { key, path: itemPath, mode } = requireObject(value, `${where}: an item`);
   if (typeof key !== 'string' || typeof itemPath !== 'string')
     throw invalidVolumes(`${where}: an item needs a key and a path`);
-  const because = findKeyError(key) ?? findPathError(itemPath);
-  if (because !== null) throw invalidVolumes(`${where}: ${because}`);
+  const message = findKeyError(key) ?? findPathError(itemPath);
+  if (message !== null) throw invalidVolumes(`${where}: ${message}`);
   return { key, path: cleanPath(itemPath), mode: parseMode(mode, where) };
 }
 
@@ -114,9 +114,9 @@ function describeValue(value: unknown): string {
   return (JSON.stringify(value) ?? 'nothing').slice(0, 80);
 }
 
-function invalidVolumes(because: string): Error {
+function invalidVolumes(message: string): Error {
   return new Error(
-    `FLEETRELOAD_VOLUMES cannot be used: ${because}. Injection writes it: recreate the pod`,
+    `FLEETRELOAD_VOLUMES cannot be used: ${message}. Injection writes it: recreate the pod`,
   );
 }
 

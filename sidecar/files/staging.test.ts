@@ -13,10 +13,10 @@ const web = (texts: Record<string, string | Buffer>) => ({ 'configmaps/web': tex
 describe('files are laid out', () => {
   test('as the kubelet does it, with the revision beside the data', (t) => {
     const { put, folders, at, list, read } = aVolume(t);
-    const placed = put('r1', web({ 'a.conf': 'A', 'b.conf': 'B' }));
+    const onDisk = put('r1', web({ 'a.conf': 'A', 'b.conf': 'B' }));
     assert.equal(fs.existsSync(at('configmaps/web', 'a.conf')), false, 'staged is not in place');
-    swap(folders, placed);
-    const [folder = ''] = placed.folders.map(({ name }) => name);
+    swap(folders, onDisk);
+    const [folder = ''] = onDisk.folders.map(({ name }) => name);
     assert.match(folder, /^\.\.2026_11_24_22_48_33\.\w+$/);
     assert.deepEqual(
       list('configmaps/web'),
@@ -30,8 +30,8 @@ describe('files are laid out', () => {
     );
     assert.equal(fs.statSync(at('configmaps/web', 'a.conf')).mode & 0o777, 0o644);
     assert.equal(fs.statSync(at('configmaps/web', folder)).mode & 0o777, 0o755);
-    assert.equal(areInPlace(folders, placed), true);
-    assert.equal(readText(folders, placed, 'configmaps/web', 'b.conf'), 'B');
+    assert.equal(areInPlace(folders, onDisk), true);
+    assert.equal(readText(folders, onDisk, 'configmaps/web', 'b.conf'), 'B');
   });
 
   test('byte for byte, whatever the bytes', (t) => {
@@ -64,8 +64,8 @@ describe('files are laid out', () => {
     const { put, folders, at, list, read } = aVolume(t);
     for (const name of ['..data', '..data_tmp', '..key0_tmp', '..revision'])
       fs.mkdirSync(at('configmaps/web', `${name}/deep/er`), { recursive: true });
-    const placed = put('r1', web({ a: 'A' }));
-    swap(folders, placed);
+    const onDisk = put('r1', web({ a: 'A' }));
+    swap(folders, onDisk);
     assert.deepEqual(
       [
         read('configmaps/web', 'a'),
@@ -75,9 +75,9 @@ describe('files are laid out', () => {
       ['A', 'r1', 4],
     );
     fs.mkdirSync(at('configmaps/web', 'b'));
-    const because =
+    const message =
       /^Error: volume "configmaps\/web": a folder that is not the sidecar's is in the place of "b": remove it$/;
-    assert.throws(() => swap(folders, put('r2', web({ a: 'A2', b: 'B' }))), because);
+    assert.throws(() => swap(folders, put('r2', web({ a: 'A2', b: 'B' }))), message);
     assert.equal(read('configmaps/web', 'a'), 'A');
   });
 
@@ -97,7 +97,7 @@ describe('a file that is already on disk', () => {
     const one = put('r1', web({ a: 'A', b: 'B' }));
     const two = put('r2', web({ a: 'A', b: 'B2' }));
     swap(folders, two);
-    const { placed, missingFiles } = stage(
+    const { onDisk, missingFiles } = stage(
       folders,
       wantedOf('r3', web({ a: 'A', b: 'B', c: 'C', renamed: 'B2' })),
       [two, one],
@@ -107,9 +107,9 @@ describe('a file that is already on disk', () => {
       missingFiles.map(({ key }) => key),
       ['c'],
     );
-    const receiver = receive(folders, placed, missingFiles);
+    const receiver = receive(folders, onDisk, missingFiles);
     assert.equal(receiver.write(Buffer.from('C')), true);
-    swap(folders, placed);
+    swap(folders, onDisk);
     assert.deepEqual(
       ['a', 'b', 'c', 'renamed'].map((key) => read('configmaps/web', key)),
       ['A', 'B', 'C', 'B2'],
@@ -170,7 +170,7 @@ describe('a file that is already on disk', () => {
 });
 
 describe('a file is refused', () => {
-  for (const [key, because] of [
+  for (const [key, message] of [
     ['..data', /must not be '\.' or begin with '\.\.'/],
     ['..', /must not/],
     ['.', /must not/],
@@ -182,7 +182,7 @@ describe('a file is refused', () => {
   ] as const) {
     test(`if its key is ${JSON.stringify(key.slice(0, 20))}`, (t) => {
       const { folders, kept } = aVolume(t);
-      assert.throws(() => stage(folders, wantedOf('r1', web({ [key]: 'x' })), [], NOW), because);
+      assert.throws(() => stage(folders, wantedOf('r1', web({ [key]: 'x' })), [], NOW), message);
       assert.deepEqual(kept('configmaps/web'), []);
     });
   }
@@ -203,8 +203,8 @@ describe('a file is refused', () => {
     const { folders } = aVolume(t);
     const wanted = wantedOf('r1', web({ a: 'AAAA', b: 'B' }));
     const begin = () => {
-      const { placed, missingFiles } = stage(folders, wanted, [], NOW);
-      return receive(folders, placed, missingFiles);
+      const { onDisk, missingFiles } = stage(folders, wanted, [], NOW);
+      return receive(folders, onDisk, missingFiles);
     };
     assert.throws(
       () => begin().write(Buffer.from('XXXX')),
@@ -234,11 +234,11 @@ describe('writes stay inside the volume', () => {
     const outside = path.join(root, 'outside');
     fs.mkdirSync(outside);
     fs.writeFileSync(path.join(outside, 'precious'), 'x');
-    const { placed, missingFiles } = stage(folders, wantedOf('r1', web({ a: 'A' })), [], NOW);
-    const [folder = ''] = placed.folders.map(({ name }) => name);
+    const { onDisk, missingFiles } = stage(folders, wantedOf('r1', web({ a: 'A' })), [], NOW);
+    const [folder = ''] = onDisk.folders.map(({ name }) => name);
     fs.rmSync(volume('configmaps/web', folder), { recursive: true });
     fs.symlinkSync(outside, volume('configmaps/web', folder));
-    const receiver = receive(folders, placed, missingFiles);
+    const receiver = receive(folders, onDisk, missingFiles);
     assert.throws(() => receiver.write(Buffer.from('A')), /ENOTDIR|ELOOP/);
     collectGarbage(folders, []);
     assert.deepEqual(fs.readdirSync(outside), ['precious']);

@@ -63,16 +63,16 @@ export function stage(
   if (mismatch !== null) throw new Error(mismatch);
   const { content, revision, files } = wanted;
   const createdFolders: { volume: string; name: string }[] = [];
-  const placed: DiskRevision = { content, revision, files, folders: createdFolders };
+  const onDisk: DiskRevision = { content, revision, files, folders: createdFolders };
   try {
     for (const volume of volumes)
       createdFolders.push({ volume: volume.name, name: makeFolder(volume, now) });
-    for (const volume of volumes) prepareFolder(folders, placed, volume);
-    const missingFiles = reuseFiles(folders, placed, storedRevisions);
-    if (missingFiles.length === 0) syncFolders(folders, placed);
-    return { placed, missingFiles };
+    for (const volume of volumes) prepareFolder(folders, onDisk, volume);
+    const missingFiles = reuseFiles(folders, onDisk, storedRevisions);
+    if (missingFiles.length === 0) syncFolders(folders, onDisk);
+    return { onDisk, missingFiles };
   } catch (error) {
-    discard(folders, placed);
+    discard(folders, onDisk);
     throw error;
   }
 }
@@ -91,15 +91,15 @@ function makeFolder(folder: Volume & Folder, now: Date): string {
 }
 
 /** Creates the subfolders and the revision file. */
-function prepareFolder(folders: Folders, placed: DiskRevision, volume: Volume & Folder): void {
-  const { revision } = placed;
+function prepareFolder(folders: Folders, onDisk: DiskRevision, volume: Volume & Folder): void {
+  const { revision } = onDisk;
   // The setgid bit passes the pod's fsGroup on to all files, as in a volume of the kubelet.
   const mode = 0o755 | (fs.fstatSync(volume.fd).mode & 0o2000);
-  inRevisionFolder(folders, placed, volume.name, (inner) => {
+  inRevisionFolder(folders, onDisk, volume.name, (inner) => {
     fs.fchmodSync(inner.fd, mode);
     if (revision !== null)
       writeWhole(inner, REVISION_FILE, 0o644, (write) => write(Buffer.from(revision)));
-    for (const path of parentFolders(locateRevision(folders, placed, volume.name))) {
+    for (const path of parentFolders(locateRevision(folders, onDisk, volume.name))) {
       inParentFolder(inner, path, (into, name) => {
         fs.mkdirSync(pathIn(into, name), 0o700);
         inSubfolder(into, name, (subfolder) => fs.fchmodSync(subfolder.fd, mode));
@@ -109,10 +109,10 @@ function prepareFolder(folders: Folders, placed: DiskRevision, volume: Volume & 
 }
 
 /** Syncs the folders, so that their entries survive a power loss. */
-function syncFolders(folders: Folders, placed: DiskRevision): void {
-  for (const { volume } of placed.folders) {
-    inRevisionFolder(folders, placed, volume, (inner) => {
-      for (const path of parentFolders(locateRevision(folders, placed, volume)))
+function syncFolders(folders: Folders, onDisk: DiskRevision): void {
+  for (const { volume } of onDisk.folders) {
+    inRevisionFolder(folders, onDisk, volume, (inner) => {
+      for (const path of parentFolders(locateRevision(folders, onDisk, volume)))
         inParentFolder(inner, path, (into, name) =>
           inSubfolder(into, name, ({ fd }) => fs.fsyncSync(fd)),
         );
@@ -123,32 +123,32 @@ function syncFolders(folders: Folders, placed: DiskRevision): void {
 }
 
 /** Removes the staged folders. */
-export function discard(folders: Folders, placed: DiskRevision): void {
+export function discard(folders: Folders, onDisk: DiskRevision): void {
   // The folder may be gone, or another container may have put something into it. `collectGarbage` tries again later.
-  for (const { volume, name } of placed.folders)
+  for (const { volume, name } of onDisk.folders)
     nullIfFails(() => removeAll(getVolume(folders, volume), name));
 }
 
 /** A file that is on the disk. */
-type StoredFile = { readonly placed: DiskRevision; readonly location: FileLocation };
+type StoredFile = { readonly onDisk: DiskRevision; readonly location: FileLocation };
 
 /** Fills each location from equal files that are already on the disk. Returns the files that must be fetched, each one once. */
 function reuseFiles(
   folders: Folders,
-  placed: DiskRevision,
+  onDisk: DiskRevision,
   storedRevisions: readonly DiskRevision[],
 ): FileEntry[] {
   const storedByDigest = Map.groupBy(
     storedRevisions.flatMap((from) =>
-      locateRevision(folders, from).map((location) => ({ placed: from, location })),
+      locateRevision(folders, from).map((location) => ({ onDisk: from, location })),
     ),
     ({ location }) => location.file.sha256,
   );
-  const locations = Map.groupBy(locateRevision(folders, placed), ({ file }) => file);
+  const locations = Map.groupBy(locateRevision(folders, onDisk), ({ file }) => file);
   return [...locations].flatMap(([file, fileLocations]) => {
     if (file.bytes === 0) {
       for (const location of fileLocations)
-        atLocation(folders, placed, location, (into, name) =>
+        atLocation(folders, onDisk, location, (into, name) =>
           writeWhole(into, name, location.mode, () => undefined),
         );
       return [];
@@ -160,10 +160,10 @@ function reuseFiles(
           (a, b) =>
             Number(isLinkable(b.location, location)) - Number(isLinkable(a.location, location)),
         )
-        .some((stored) => reuseFile(folders, stored, { placed, location }));
+        .some((stored) => reuseFile(folders, stored, { onDisk, location }));
     if (fileLocations.every(reuseAt)) return [];
     // A fetched file is written to all its locations, so none may exist yet.
-    for (const location of fileLocations) atLocation(folders, placed, location, remove);
+    for (const location of fileLocations) atLocation(folders, onDisk, location, remove);
     return [file];
   });
 }
@@ -171,20 +171,20 @@ function reuseFiles(
 /** Hard-links a file, or copies it if the volume or the mode differs. Returns false if the stored file is damaged. */
 function reuseFile(folders: Folders, from: StoredFile, to: StoredFile): boolean {
   try {
-    atLocation(folders, from.placed, from.location, (inner, stored) =>
-      atLocation(folders, to.placed, to.location, (into, name) => {
+    atLocation(folders, from.onDisk, from.location, (inner, stored) =>
+      atLocation(folders, to.onDisk, to.location, (into, name) => {
         if (isLinkable(from.location, to.location))
           fs.linkSync(pathIn(inner, stored), pathIn(into, name));
         else writeWhole(into, name, to.location.mode, (write) => eachPiece(inner, stored, write));
       }),
     );
-    if (atLocation(folders, to.placed, to.location, digestOf) === to.location.file.sha256)
+    if (atLocation(folders, to.onDisk, to.location, digestOf) === to.location.file.sha256)
       return true;
   } catch (error) {
     // These errors would occur for any other file, too. Other errors mean that the stored file cannot be used.
     if (isCode(error, 'ENOSPC', 'EDQUOT', 'EROFS', 'EIO')) throw error;
   }
-  atLocation(folders, to.placed, to.location, remove);
+  atLocation(folders, to.onDisk, to.location, remove);
   return false;
 }
 
@@ -210,11 +210,11 @@ type OpenFile = {
  */
 export function receive(
   folders: Folders,
-  placed: DiskRevision,
+  onDisk: DiskRevision,
   missingFiles: readonly FileEntry[],
 ) {
   const remainingFiles = [...missingFiles];
-  const locations = Map.groupBy(locateRevision(folders, placed), ({ file }) => nameOf(file));
+  const locations = Map.groupBy(locateRevision(folders, onDisk), ({ file }) => nameOf(file));
   let openFile: OpenFile | null = null;
   const close = () => {
     if (openFile !== null) fs.closeSync(openFile.fd);
@@ -225,12 +225,12 @@ export function receive(
     if (file === undefined) throw new Error('received more bytes than were requested');
     const location = locations.get(nameOf(file))?.[0];
     if (location === undefined) throw new Error(`${nameOf(file)} is not in any volume of this pod`);
-    const { fd } = atLocation(folders, placed, location, createFile);
+    const { fd } = atLocation(folders, onDisk, location, createFile);
     return { file, location, fd, hash: createHash('sha256'), rest: file.bytes };
   };
   const copyToOtherLocations = ({ file, location }: OpenFile): void => {
     for (const to of locations.get(nameOf(file)) ?? []) {
-      if (to !== location && !reuseFile(folders, { placed, location }, { placed, location: to }))
+      if (to !== location && !reuseFile(folders, { onDisk, location }, { onDisk, location: to }))
         throw new Error(
           `${nameOf(file)} was changed on the disk while it was copied to ${to.volume}`,
         );
@@ -246,7 +246,7 @@ export function receive(
     close();
     copyToOtherLocations(current);
     if (remainingFiles.length > 0) return false;
-    syncFolders(folders, placed);
+    syncFolders(folders, onDisk);
     return true;
   };
   /** Like `write`, but a piece may contain bytes of several files. */

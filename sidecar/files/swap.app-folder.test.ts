@@ -10,10 +10,10 @@ import { until } from '../../test/support/until.ts';
 import { collectGarbage, deleteReplacedFiles } from './volume-folders.ts';
 
 const web = (a: string) => ({ 'configmaps/web': { a, b: 'the same' } });
-const runs = (placed: DiskRevision): Journal => ({
+const runs = (onDisk: DiskRevision): Journal => ({
   ...EMPTY_JOURNAL,
   booted: true,
-  good: { ...placed, proof: 'Confirmed', at: 5, attempt: '1.1', firedAt: null, tookMs: null },
+  good: { ...onDisk, proof: 'Confirmed', at: 5, attempt: '1.1', firedAt: null, tookMs: null },
 });
 const say = () => undefined;
 
@@ -53,12 +53,12 @@ test('a watch on a single file sees a deletion, as with the kubelet, even if the
 
 test('after a restart, a damaged file is restored from the kept copy', (t) => {
   const { put, folders, at, read } = aVolume(t);
-  const placed = put('r1', web('1'));
-  swap(folders, placed);
+  const onDisk = put('r1', web('1'));
+  swap(folders, onDisk);
   fs.writeFileSync(at('configmaps/web', 'a'), 'X');
-  const { good, unsure } = recoverJournal(runs(placed), folders, say);
+  const { good, unsure } = recoverJournal(runs(onDisk), folders, say);
   assert.deepEqual(
-    [good?.revision, unsure, read('configmaps/web', 'a'), areInPlace(folders, placed)],
+    [good?.revision, unsure, read('configmaps/web', 'a'), areInPlace(folders, onDisk)],
     ['r1', true, '1', true],
   );
 });

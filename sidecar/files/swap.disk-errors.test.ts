@@ -55,7 +55,7 @@ const NO_CHANGE: Trouble = {
 describe('a disk error refuses the assignment without touching the files or the app, and the next assignment succeeds after the repair:', {
   skip: NO_MOUNTS,
 }, () => {
-  for (const [title, on, trouble, because] of [
+  for (const [title, on, trouble, message] of [
     ['a volume is full', 'volumes/configmaps/web', FULL, USED_UP],
     ['a volume has no inode left', 'volumes/configmaps/web', NO_INODES, USED_UP],
     ['a volume became read-only', 'volumes/configmaps/web', NO_WRITES, READ_ONLY],
@@ -75,7 +75,7 @@ describe('a disk error refuses the assignment without touching the files or the 
         on === 'state'
           ? `the sidecar could not write its journal: volume "${at}"`
           : 'volume "configmaps/web"';
-      assert.deepEqual(refused, { kind: 'refused', because: `${where}: ${because}`, agoMs: 0 });
+      assert.deepEqual(refused, { kind: 'refused', message: `${where}: ${message}`, agoMs: 0 });
       assert.deepEqual([shown(), told()], [before, 0]);
       trouble.end(at, mount);
       assert.equal((await assign('3', 'three')).kind, 'applied');
@@ -90,7 +90,7 @@ describe('a disk error refuses the assignment without touching the files or the 
 describe('a swap of two volumes changes neither, and succeeds after the repair, if the second volume', {
   skip: NO_MOUNTS,
 }, () => {
-  for (const [title, trouble, because] of [
+  for (const [title, trouble, message] of [
     ['has no inode left', NO_INODES, USED_UP],
     ['became read-only', NO_WRITES, READ_ONLY],
     ['was made immutable', NO_CHANGE, IMMUTABLE],
@@ -113,7 +113,7 @@ describe('a swap of two volumes changes neither, and succeeds after the repair, 
         });
         const before = shown();
         trouble.begin(small, mount);
-        assert.throws(() => swap(folders, two), { message: `volume "secrets/tls": ${because}` });
+        assert.throws(() => swap(folders, two), { message: `volume "secrets/tls": ${message}` });
         assert.deepEqual([areInPlace(folders, one), shown()], [true, before]);
         trouble.end(small, mount);
         swap(folders, two);

@@ -19,7 +19,7 @@ function mountedIn(t: TestContext, ...mountPoints: string[]) {
   const volumes = injectedVolumes(t, [conf(mountPoints)]);
   const make = (): readonly string[] => {
     const said: string[] = [];
-    makeMountPoints(volumes.folders, (because) => said.push(because));
+    makeMountPoints(volumes.folders, (message) => said.push(message));
     return said;
   };
   return { ...volumes, root: volumes.at('conf'), make };

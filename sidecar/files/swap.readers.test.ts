@@ -32,10 +32,10 @@ test('a reader that polls through 1,000 swaps never sees a missing file or mixed
   const polls = () => Atomics.load(shared, POLLS);
   let swaps = 0;
   while (swaps < SWAPS || polls() < LEAST_POLLS) {
-    const placed = put(`${++swaps}`, texts(swaps), [last]);
-    swap(folders, placed);
-    last = placed;
-    collectGarbage(folders, [placed]);
+    const onDisk = put(`${++swaps}`, texts(swaps), [last]);
+    swap(folders, onDisk);
+    last = onDisk;
+    collectGarbage(folders, [onDisk]);
     if (swaps % 20 !== 0) continue;
     // The sidecar waits some time before it deletes what the app saw; here, until the reader has read to its end.
     for (const since = polls(); polls() < since + 2; )

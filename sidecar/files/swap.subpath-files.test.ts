@@ -55,11 +55,11 @@ test('a subPath file is not rewritten if unchanged, and stays when its key is re
 
 test('repeating an interrupted swap writes the subPath files', (t) => {
   const { put, folders, volume } = injectedVolumes(t, [conf]);
-  const placed = put('r1', web('one'));
-  swap(folders, placed);
+  const onDisk = put('r1', web('one'));
+  swap(folders, onDisk);
   const file = volume('conf', 'alone/a.conf');
   fs.writeFileSync(file, 'as it was before');
-  assert.equal(areInPlace(folders, placed), false);
-  swap(folders, placed);
-  assert.deepEqual([fs.readFileSync(file, 'utf8'), areInPlace(folders, placed)], ['one', true]);
+  assert.equal(areInPlace(folders, onDisk), false);
+  swap(folders, onDisk);
+  assert.deepEqual([fs.readFileSync(file, 'utf8'), areInPlace(folders, onDisk)], ['one', true]);
 });

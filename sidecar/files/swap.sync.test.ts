@@ -58,8 +58,8 @@ test('reused files are linked or copied, and synced before `..data` points to th
     conf,
     { name: 'copy', sources: [{ source: 'configmaps/web', mode: 0o400 }] },
   ]);
-  const { folders: placed, ...one } = put(null, { 'configmaps/web': { a: 'A', b: 'B' } });
-  const ofConf = { ...one, folders: placed.filter(({ volume }) => volume === 'conf') };
+  const { folders: onDisk, ...one } = put(null, { 'configmaps/web': { a: 'A', b: 'B' } });
+  const ofConf = { ...one, folders: onDisk.filter(({ volume }) => volume === 'conf') };
   const done = watchDisk(t, mounts);
   swap(folders, put(null, { 'configmaps/web': { a: 'A', b: 'B' } }, [ofConf]));
   assertSteps(done, [

@@ -52,14 +52,14 @@ type Link = {
  * The layout is the kubelet's: `..data` → the timestamped folder, and `key` → `..data/key`.
  * A volume that already shows these files is not touched, because an app that watches it would reload twice.
  */
-export function swap(folders: Folders, placed: DiskRevision): void {
+export function swap(folders: Folders, onDisk: DiskRevision): void {
   const appFolders = asAppSees(folders);
-  const volumes = placed.folders.map((each) => ({
+  const volumes = onDisk.folders.map((each) => ({
     timestamped: each.name,
     root: getVolume(folders, each.volume),
     folder: getVolume(appFolders, each.volume),
-    linkNames: namesToLink(folders, placed, each.volume),
-    isShown: isShown(appFolders, placed, each),
+    linkNames: namesToLink(folders, onDisk, each.volume),
+    isShown: isShown(appFolders, onDisk, each),
   }));
   const outdated = volumes.filter(({ isShown }) => !isShown);
   // First the links are planned: `..data` of each volume, and one link for each key.
@@ -88,34 +88,34 @@ export function swap(folders: Folders, placed: DiskRevision): void {
     );
   for (const { folder, linkNames } of volumes)
     withVolumeErrors(folder.name, () => removeStaleLinks(folder, linkNames));
-  writeSubPathFiles(folders, placed);
+  writeSubPathFiles(folders, onDisk);
 }
 
 /** True if every volume shows these files, undamaged. */
-export function areInPlace(folders: Folders, placed: DiskRevision): boolean {
+export function areInPlace(folders: Folders, onDisk: DiskRevision): boolean {
   const appFolders = asAppSees(folders);
   return (
-    placed.folders.every((each) => isShown(appFolders, placed, each)) &&
-    areSubPathFilesCurrent(folders, placed)
+    onDisk.folders.every((each) => isShown(appFolders, onDisk, each)) &&
+    areSubPathFilesCurrent(folders, onDisk)
   );
 }
 
 function isShown(
   appFolders: Folders,
-  placed: DiskRevision,
+  onDisk: DiskRevision,
   each: DiskRevision['folders'][number],
 ): boolean {
   const folder = appFolders.get(each.volume);
   if (folder === undefined) return false;
-  const isIntact = () => findDamage(appFolders, { ...placed, folders: [each] }) === null;
+  const isIntact = () => findDamage(appFolders, { ...onDisk, folders: [each] }) === null;
   return withVolumeErrors(each.volume, () => linkTarget(folder, DATA) === each.name && isIntact());
 }
 
-function namesToLink(folders: Folders, placed: DiskRevision, volume: string): ReadonlySet<string> {
-  const shown = topLevelNames(locateRevision(folders, placed, volume).map(({ path }) => path));
+function namesToLink(folders: Folders, onDisk: DiskRevision, volume: string): ReadonlySet<string> {
+  const shown = topLevelNames(locateRevision(folders, onDisk, volume).map(({ path }) => path));
   // A mount point hides the file of the same name, as with the kubelet.
   const linkNames = shown.difference(topLevelNames(getVolume(folders, volume).mountPoints ?? []));
-  return placed.revision === null ? linkNames : linkNames.add(REVISION_FILE);
+  return onDisk.revision === null ? linkNames : linkNames.add(REVISION_FILE);
 }
 
 function keyLinks(folder: Volume & Folder, linkNames: ReadonlySet<string>): Link[] {
@@ -205,15 +205,15 @@ function moveCopyToApp(volume: OpenVolume, name: string): void {
 const SUBPATH_FOLDER = 'alone';
 
 /** Writes the files that differ. The file of a removed key stays, because it cannot be unmounted from a running container. */
-function writeSubPathFiles(folders: Folders, placed: DiskRevision): void {
-  for (const location of subPathLocations(folders, placed)) {
+function writeSubPathFiles(folders: Folders, onDisk: DiskRevision): void {
+  for (const location of subPathLocations(folders, onDisk)) {
     const volume = getVolume(folders, location.volume);
     const path = `${SUBPATH_FOLDER}/${location.path}`;
     withVolumeErrors(location.volume, () => {
       makeFolders(volume, path.split('/').slice(0, -1));
       inParentFolder(volume, path, (into, name) => {
         if (nullIfCode(['ENOENT'], () => digestOf(into, name)) === location.file.sha256) return;
-        atLocation(folders, placed, location, (from, storedName) =>
+        atLocation(folders, onDisk, location, (from, storedName) =>
           writeInPlace(into, name, location.mode, (write) => eachPiece(from, storedName, write)),
         );
       });
@@ -222,8 +222,8 @@ function writeSubPathFiles(folders: Folders, placed: DiskRevision): void {
 }
 
 /** A file that cannot be read is not current, and must be written again. */
-function areSubPathFilesCurrent(folders: Folders, placed: DiskRevision): boolean {
-  return subPathLocations(folders, placed).every(
+function areSubPathFilesCurrent(folders: Folders, onDisk: DiskRevision): boolean {
+  return subPathLocations(folders, onDisk).every(
     ({ volume, path, file }) =>
       nullIfFails(() =>
         inParentFolder(getVolume(folders, volume), `${SUBPATH_FOLDER}/${path}`, digestOf),
@@ -231,10 +231,10 @@ function areSubPathFilesCurrent(folders: Folders, placed: DiskRevision): boolean
   );
 }
 
-function subPathLocations(folders: Folders, placed: DiskRevision): FileLocation[] {
+function subPathLocations(folders: Folders, onDisk: DiskRevision): FileLocation[] {
   const isIn = (path: string, mounted: string) =>
     path === mounted || path.startsWith(`${mounted}/`);
-  return locateRevision(folders, placed).filter(({ volume, path }) =>
+  return locateRevision(folders, onDisk).filter(({ volume, path }) =>
     folders.get(volume)?.alone?.some((mounted) => isIn(path, mounted)),
   );
 }

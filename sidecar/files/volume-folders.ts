@@ -90,37 +90,37 @@ export function getVolume(folders: Folders, volume: string): OpenVolume {
 /** Lists the locations of a revision's files, in all its volumes or in one. */
 export function locateRevision(
   folders: Folders,
-  placed: DiskRevision,
+  onDisk: DiskRevision,
   volume?: string,
 ): FileLocation[] {
   const names = new Set(
-    volume === undefined ? placed.folders.map((each) => each.volume) : [volume],
+    volume === undefined ? onDisk.folders.map((each) => each.volume) : [volume],
   );
   const volumes = [...folders.values()].filter(({ name }) => names.has(name));
-  return locateFiles(volumes, placed.files);
+  return locateFiles(volumes, onDisk.files);
 }
 
 /** Runs `work` in the revision's timestamped folder in this volume. */
 export function inRevisionFolder<T>(
   folders: Folders,
-  placed: DiskRevision,
+  onDisk: DiskRevision,
   volume: string,
   work: (inner: Folder) => T,
 ): T {
-  const name = placed.folders.find((each) => each.volume === volume)?.name;
+  const name = onDisk.folders.find((each) => each.volume === volume)?.name;
   if (name === undefined)
-    throw new Error(`${volume} has no folder for ${placed.revision ?? 'these files'}`);
+    throw new Error(`${volume} has no folder for ${onDisk.revision ?? 'these files'}`);
   return withVolumeErrors(volume, () => inSubfolder(getVolume(folders, volume), name, work));
 }
 
 /** Runs `work` with the parent folder and the name of a file. */
 export function atLocation<T>(
   folders: Folders,
-  placed: DiskRevision,
+  onDisk: DiskRevision,
   at: FileLocation,
   work: (inner: Folder, name: string) => T,
 ): T {
-  return inRevisionFolder(folders, placed, at.volume, (inner) =>
+  return inRevisionFolder(folders, onDisk, at.volume, (inner) =>
     inParentFolder(inner, at.path, work),
   );
 }
@@ -129,7 +129,7 @@ export function atLocation<T>(
  * Creates the folders where the pod mounts other volumes. The container runtime cannot create them, because the app's mount is read-only.
  * A failure only calls `warn`. The container that needs the folder then reports its own error.
  */
-export function makeMountPoints(folders: Folders, warn: (because: string) => void): void {
+export function makeMountPoints(folders: Folders, warn: (message: string) => void): void {
   for (const folder of asAppSees(folders).values()) {
     for (const path of folder.mountPoints ?? []) {
       try {
@@ -149,7 +149,7 @@ export function hasFiles(folders: Folders): boolean {
 /** Removes the timestamped folders that are neither in `keep` nor in use, and the leftovers of an interrupted swap. */
 export function collectGarbage(folders: Folders, keep: readonly DiskRevision[]): void {
   for (const [volume, folder] of folders) {
-    const kept = keep.flatMap((placed) => placed.folders).filter((each) => each.volume === volume);
+    const kept = keep.flatMap((onDisk) => onDisk.folders).filter((each) => each.volume === volume);
     const namesInUse = new Set([...kept.map(({ name }) => name), linkTarget(folder.app, DATA)]);
     removeMatching(
       folder,
@@ -180,36 +180,36 @@ function removeMatching(folder: Folder, isGarbage: (name: string) => boolean): v
 
 export function readText(
   folders: Folders,
-  placed: DiskRevision,
+  onDisk: DiskRevision,
   source: SourcePath,
   key: string,
 ): string {
-  const location = locateRevision(folders, placed).find(
+  const location = locateRevision(folders, onDisk).find(
     ({ file }) => file.source === source && file.key === key,
   );
   if (location === undefined) throw new Error(`${source}/${key} is not in any volume of this pod`);
-  return atLocation(folders, placed, location, readBytes).toString('utf8');
+  return atLocation(folders, onDisk, location, readBytes).toString('utf8');
 }
 
 /** Describes the first file of a revision that is missing or changed on the disk. Returns null if all are intact. */
-export function findDamage(folders: Folders, placed: DiskRevision): string | null {
-  const missingVolume = placed.folders.find(({ volume }) => !folders.has(volume));
+export function findDamage(folders: Folders, onDisk: DiskRevision): string | null {
+  const missingVolume = onDisk.folders.find(({ volume }) => !folders.has(volume));
   if (missingVolume !== undefined)
     return `volume ${JSON.stringify(missingVolume.volume)} is not in this pod any more`;
-  for (const location of locateRevision(folders, placed)) {
-    const damage = damageAt(folders, placed, location);
+  for (const location of locateRevision(folders, onDisk)) {
+    const damage = damageAt(folders, onDisk, location);
     if (damage !== null)
       return `volume ${JSON.stringify(location.volume)}: ${JSON.stringify(location.path)} ${damage}`;
   }
   return null;
 }
 
-function damageAt(folders: Folders, placed: DiskRevision, location: FileLocation): string | null {
+function damageAt(folders: Folders, onDisk: DiskRevision, location: FileLocation): string | null {
   const { bytes, sha256 } = location.file;
   try {
-    const size = atLocation(folders, placed, location, sizeOf);
+    const size = atLocation(folders, onDisk, location, sizeOf);
     if (size !== bytes) return `has ${size} bytes, and had ${bytes}`;
-    return atLocation(folders, placed, location, digestOf) === sha256
+    return atLocation(folders, onDisk, location, digestOf) === sha256
       ? null
       : 'has different content';
   } catch (error) {

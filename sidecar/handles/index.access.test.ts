@@ -122,9 +122,9 @@ test('a response that matches `expect` succeeds even without a 2xx status', asyn
 
 test('missing credentials are reported before any request is sent', async (t) => {
   const { port, asked } = await anApp(t, (_, response) => response.end());
-  const because = await reload(t, { port, auth: { type: 'Basic', secret: { name: 'other' } } });
+  const message = await reload(t, { port, auth: { type: 'Basic', secret: { name: 'other' } } });
   assert.equal(
-    because,
+    message,
     `POST 127.0.0.1:${port}/-/reload was not sent: Secret other gives this pod no username: create it with username and password. If it has them, restart the pod: it started before the policy named the Secret`,
   );
   assert.deepEqual(asked(), []);
@@ -143,20 +143,20 @@ test("with a CA, the certificate's signature is checked but not its name; withou
     'fired',
   );
   assert.equal(await reload(t, { port, scheme: 'HTTPS' }), 'fired');
-  const because = await reload(
+  const message = await reload(
     t,
     { port, scheme: 'HTTPS', ca, auth: BASIC },
     { 'configmaps/own-ca/ca.crt': other.ca },
   );
-  assert.match(because, /could not connect: ca did not sign the certificate \(/);
+  assert.match(message, /could not connect: ca did not sign the certificate \(/);
   assert.equal(asked().length, 2);
 });
 
 test('HTTPS to a plain HTTP port is reported clearly', async (t) => {
   const { port } = await anApp(t, (_, response) => response.end());
-  const because = await reload(t, { port, scheme: 'HTTPS' });
+  const message = await reload(t, { port, scheme: 'HTTPS' });
   assert.equal(
-    because,
+    message,
     `POST 127.0.0.1:${port}/-/reload could not connect: the port does not use TLS, see scheme`,
   );
 });
@@ -185,7 +185,7 @@ async function reload(
     signal: new AbortController().signal,
   } as HandleContext;
   const fired = await runnerFor(told).fire(told, null, context);
-  return fired.kind === 'fired' ? 'fired' : fired.because;
+  return fired.kind === 'fired' ? 'fired' : fired.message;
 }
 
 async function anApp(

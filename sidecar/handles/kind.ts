@@ -21,13 +21,13 @@ export type HandleContext = {
   readonly wallClock: () => number;
   readonly kill: (pid: number, signal: string) => void;
   /** The files that the app should run. */
-  readonly placed: DiskRevision;
+  readonly onDisk: DiskRevision;
   /** True if the app ran these files before. A rollback must not be blocked by optional checks. */
   readonly isRollback: boolean;
   /** The current and the previous revision on the disk, newest first. */
   readonly known: () => readonly DiskRevision[];
   /** Reads the text of one file of a revision. */
-  readonly read: (placed: DiskRevision, source: SourcePath, key: string) => string;
+  readonly read: (onDisk: DiskRevision, source: SourcePath, key: string) => string;
   /** Filters text from the app before it goes into a message, because the text may contain a Secret. */
   readonly quote: Quote;
   /** The folder where logins and certificates are mounted. */
@@ -42,7 +42,7 @@ export type HandleContext = {
 /** The part of the context that is the same for all tries. */
 export type PodContext = Omit<
   HandleContext,
-  'quote' | 'placed' | 'isRollback' | 'timeoutMs' | 'signal'
+  'quote' | 'onDisk' | 'isRollback' | 'timeoutMs' | 'signal'
 >;
 
 export type PrecheckResult = Extract<WorkResult, { kind: 'seen' | 'failed' }>;
@@ -84,12 +84,12 @@ export function handleRunner<Spec extends object>(runner: HandleRunner<Spec>): H
 /** Reads a key from the files that the app should run. Throws unless exactly one source has the key. */
 export function readKeyText(
   key: string,
-  { placed, read }: Pick<HandleContext, 'placed' | 'read'>,
+  { onDisk, read }: Pick<HandleContext, 'onDisk' | 'read'>,
   field: string,
 ): string {
-  const [file, other] = placed.files.filter((each) => each.key === key);
+  const [file, other] = onDisk.files.filter((each) => each.key === key);
   if (file === undefined) throw new Error(`no source has the key ${key}, which ${field} names`);
   if (other !== undefined)
     throw new Error(`${file.source} and ${other.source} both have the key ${key}`);
-  return read(placed, file.source, key);
+  return read(onDisk, file.source, key);
 }

@@ -31,7 +31,7 @@ const saysAndCloses =
     socket.end();
   };
 
-const REFUSED: readonly (readonly [title: string, behaves: Behaves, because: string | RegExp])[] = [
+const REFUSED: readonly (readonly [title: string, behaves: Behaves, message: string | RegExp])[] = [
   ['answers 500', says('HTTP/1.1 500 X\r\nContent-Length: 4\r\n\r\nno 1'), 'answered 500: no 1'],
   [
     'answers 404 without a body',
@@ -153,20 +153,20 @@ const REFUSED: readonly (readonly [title: string, behaves: Behaves, because: str
   ],
 ];
 
-for (const [title, behaves, because] of REFUSED) {
+for (const [title, behaves, message] of REFUSED) {
   test(`a server that ${title} refuses the reload`, async (t) => {
     const { port, sent } = await listen(t, behaves);
-    const hangs = because === 'did not answer within 0.3s';
+    const hangs = message === 'did not answer within 0.3s';
     const answer = await askApp(post(port), {
       ...CONTEXT,
       timeoutMs: hangs ? 300 : 30_000,
       signal: new AbortController().signal,
     });
     assert.ok(answer.kind === 'failed' && answer.appReached, JSON.stringify(answer));
-    const said = answer.because.replace(`POST 127.0.0.1:${port}/-/reload `, '');
-    if (typeof because === 'string') assert.equal(said, because);
-    else assert.match(said, because);
-    assert.match(answer.because, /^[\x20-\x7e…]{1,400}$/);
+    const said = answer.message.replace(`POST 127.0.0.1:${port}/-/reload `, '');
+    if (typeof message === 'string') assert.equal(said, message);
+    else assert.match(said, message);
+    assert.match(answer.message, /^[\x20-\x7e…]{1,400}$/);
     assert.ok(sent() < FLOOD_BYTES, `it could send ${sent()} bytes`);
   });
 }
@@ -180,7 +180,7 @@ test('a server that resets the connection at once fails the request, but does no
   });
   assert.ok(answer.kind === 'failed' && answer.absent !== true, JSON.stringify(answer));
   assert.match(
-    answer.because,
+    answer.message,
     /(could not connect: connect|broke off: read) ECONNRESET|broke off: socket hang up/,
   );
 });
@@ -196,7 +196,7 @@ test('plain HTTP to a TLS port fails', async (t) => {
   });
   assert.ok(answer.kind === 'failed', JSON.stringify(answer));
   assert.match(
-    answer.because,
+    answer.message,
     /\/-\/reload (did not answer with HTTP: Parse Error: Expected HTTP\/.*|broke off: .*)$/,
   );
 });
@@ -243,7 +243,7 @@ for (const [title, headers, body, shown] of UNPROVED) {
     const check = await verifyAt(port);
     assert.ok(
       check.kind === 'not yet' &&
-        check.because.startsWith(`GET 127.0.0.1:${port}/version answered ${shown}`),
+        check.message.startsWith(`GET 127.0.0.1:${port}/version answered ${shown}`),
       JSON.stringify(check),
     );
   });

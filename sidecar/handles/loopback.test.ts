@@ -11,7 +11,7 @@ const CONTEXT = { quote: (text: string) => text, logins: '/nowhere' };
 
 type Answer = (request: http.IncomingMessage, response: http.ServerResponse) => void;
 
-for (const [title, answer, because] of [
+for (const [title, answer, message] of [
   [
     'answers 500',
     (_, r) => r.writeHead(500).end('cannot parse line 3\nstack…'),
@@ -36,7 +36,7 @@ for (const [title, answer, because] of [
 ] as const satisfies readonly (readonly [string, Answer, string])[]) {
   test(`a reload endpoint that ${title} fails the reload, and the app counts as reached`, async (t) => {
     const port = await serve(t, answer);
-    const late = because.endsWith('within 0.2s');
+    const late = message.endsWith('within 0.2s');
     // Use a long timeout if a response is expected, because the machine may be busy.
     const result = await askApp(post(port), {
       ...CONTEXT,
@@ -45,7 +45,7 @@ for (const [title, answer, because] of [
     });
     assert.deepEqual(result, {
       kind: 'failed',
-      because: `POST 127.0.0.1:${port}/-/reload ${because}`,
+      message: `POST 127.0.0.1:${port}/-/reload ${message}`,
       appReached: true,
       ...(late && { late }),
     });
@@ -65,7 +65,7 @@ test('a closed port means that the app is absent and was not reached', async () 
   });
   assert.deepEqual(result, {
     kind: 'failed',
-    because: `POST 127.0.0.1:${port}/-/reload could not connect: connect ECONNREFUSED 127.0.0.1:${port}`,
+    message: `POST 127.0.0.1:${port}/-/reload could not connect: connect ECONNREFUSED 127.0.0.1:${port}`,
     appReached: false,
     absent: true,
   });
@@ -92,7 +92,7 @@ test('an invalid header is refused before the request is sent', async (t) => {
     { ...CONTEXT, timeoutMs: 1000, signal: new AbortController().signal },
   );
   assert.equal(
-    result.kind === 'failed' && !result.appReached && /cannot be asked/.test(result.because),
+    result.kind === 'failed' && !result.appReached && /cannot be asked/.test(result.message),
     true,
   );
 });
@@ -108,7 +108,7 @@ test('an aborted request ends at once', async (t) => {
 const verify = (port: number, more: Partial<Extract<Verify, { kind: 'http' }>> = {}) =>
   ({ kind: 'http', port, path: '/version', jsonPath: null, equals: 'Revision', ...more }) as const;
 
-for (const [title, body, more, expected, because] of [
+for (const [title, body, more, expected, message] of [
   ['the whole body, trimmed, is the revision', ' r2\n', {}, 'r2', null],
   [
     'a value in JSON is it',
@@ -147,17 +147,17 @@ for (const [title, body, more, expected, because] of [
       timeoutMs: 1000,
       signal: new AbortController().signal,
     });
-    if (because === null) return assert.deepEqual(check, { kind: 'proved' });
+    if (message === null) return assert.deepEqual(check, { kind: 'proved' });
     assert.ok(
       check.kind === 'not yet' &&
-        check.because.startsWith(`GET 127.0.0.1:${port}/version ${because}`),
+        check.message.startsWith(`GET 127.0.0.1:${port}/version ${message}`),
       JSON.stringify(check),
     );
-    assert.doesNotMatch(check.because, /hunter/);
+    assert.doesNotMatch(check.message, /hunter/);
   });
 }
 
-for (const [title, jsonPath, body, because] of [
+for (const [title, jsonPath, body, message] of [
   [
     'a value that is not the one expected',
     null,
@@ -180,8 +180,8 @@ for (const [title, jsonPath, body, because] of [
       signal: new AbortController().signal,
     });
     assert.equal(
-      check.kind === 'not yet' ? check.because : '',
-      `GET 127.0.0.1:${port}/version ${because}`,
+      check.kind === 'not yet' ? check.message : '',
+      `GET 127.0.0.1:${port}/version ${message}`,
     );
   });
 }

@@ -9,7 +9,7 @@ import { verify } from './verify.ts';
  * The app answers only the first poll. `first` and `second` are the times of the polls in ms,
  * within a timeout of 5 s.
  */
-for (const [title, first, second, because] of [
+for (const [title, first, second, message] of [
   [
     'is reported with its previous answer if the last poll had almost no time',
     4500,
@@ -32,7 +32,7 @@ for (const [title, first, second, because] of [
     const result = await verifyAt(port, [first, second]);
     assert.deepEqual(result, {
       kind: 'failed',
-      because: `GET 127.0.0.1:${port}/ ${because}`,
+      message: `GET 127.0.0.1:${port}/ ${message}`,
       appReached: true,
     });
   });
@@ -44,7 +44,7 @@ test('an app that starts listening and then hangs is not reported as absent', as
   const result = await verifyAt(port, [4500, 4900], () => void app.listen(port, '127.0.0.1'));
   assert.deepEqual(result, {
     kind: 'failed',
-    because: `GET 127.0.0.1:${port}/ did not answer within 0.1s`,
+    message: `GET 127.0.0.1:${port}/ did not answer within 0.1s`,
     appReached: true,
   });
 });
@@ -61,7 +61,7 @@ function verifyAt(port: number, [first, second]: readonly [number, number], betw
   };
   const work = {
     assign: { handle: { verify: proof } },
-    placed: { revision: 'r2' },
+    onDisk: { revision: 'r2' },
     timeoutMs: 5000,
   };
   return verify(work as never, context as never);

@@ -45,13 +45,13 @@ export async function verify(work: VerifyWork, context: HandleContext): Promise<
     const check = await checkOnce(handle.verify, work, Math.min(tookMs, work.timeoutMs), context);
     if (check.kind === 'proved') return check;
     if (check.kind === 'never')
-      return failed(summaryLine(check.because, 400), { appReached: true });
+      return failed(summaryLine(check.message, 400), { appReached: true });
     // The last request may time out on a busy app. Then the previous answer is the better message.
     const wasCutShort = check.late && isNearDeadline(work, tookMs);
     const previousAnswer: NotYet | null = previous?.absent ? null : previous;
     const bestResult: NotYet = wasCutShort ? (previousAnswer ?? check) : check;
     if (signal.aborted || tookMs >= work.timeoutMs)
-      return failed(summaryLine(bestResult.because, 400), {
+      return failed(summaryLine(bestResult.message, 400), {
         appReached: true,
         absent: bestResult.absent ?? false,
       });
@@ -65,22 +65,22 @@ async function checkOnce(
   tookMs: number,
   context: HandleContext,
 ): Promise<Check> {
-  const { before, placed, assign, timeoutMs } = work;
+  const { before, onDisk, assign, timeoutMs } = work;
   if (method.kind === 'workers') {
     if (before === null)
-      return { kind: 'never', because: 'its workers before the reload are not known' };
+      return { kind: 'never', message: 'its workers before the reload are not known' };
     return checkWorkers(before, runnerFor(assign.handle).name(assign.handle), tookMs, context.proc);
   }
   // The app must answer with the revision's name, or with the value of a key. If `equals` is null, any successful answer counts.
   const { equals } = method;
   const expected =
     equals === 'Revision'
-      ? placed.revision
-      : equals && context.read(placed, equals.source, equals.key).trim();
+      ? onDisk.revision
+      : equals && context.read(onDisk, equals.source, equals.key).trim();
   if (expected === null && equals !== null)
     return {
       kind: 'never',
-      because: 'the files it booted on have no name that it could answer with',
+      message: 'the files it booted on have no name that it could answer with',
     };
   // Near the deadline this may be the last answer, so its message shows the full timeout.
   const reportedMs = isNearDeadline(work, tookMs) ? timeoutMs : tookMs;
@@ -100,11 +100,11 @@ export type Check =
   /** `absent`: the port is closed. `late`: the request timed out. */
   | {
       readonly kind: 'not yet';
-      readonly because: string;
+      readonly message: string;
       readonly absent?: boolean;
       readonly late?: boolean;
     }
-  | { readonly kind: 'never'; readonly because: string };
+  | { readonly kind: 'never'; readonly message: string };
 
 /** A master starts all new workers together. If it has fewer workers after this time, the new config has fewer. */
 const WORKER_START_MS = 1000;
@@ -126,7 +126,7 @@ export function checkWorkers(
   if (master === null || !isSameProcess(master, before))
     return {
       kind: 'never',
-      because: `${name} ${pid} was gone ${seconds(tookMs)} after ${reloadName}`,
+      message: `${name} ${pid} was gone ${seconds(tookMs)} after ${reloadName}`,
     };
   const isDraining = (child: Process) =>
     before.draining.some((worker) => isSameProcess(child, worker));
@@ -151,7 +151,7 @@ export function checkWorkers(
   const state = describeWorkers(oldWorkers, newWorkers);
   return {
     kind: 'not yet',
-    because: `${name} master ${pid} ${state} for ${seconds(tookMs)} after ${reloadName}`,
+    message: `${name} master ${pid} ${state} for ${seconds(tookMs)} after ${reloadName}`,
   };
 }
 
@@ -184,7 +184,7 @@ export async function checkOverHttp(
   if (answer.kind === 'failed')
     return {
       kind: 'not yet',
-      because: answer.because,
+      message: answer.message,
       absent: answer.absent === true,
       late: answer.late === true,
     };
@@ -195,11 +195,11 @@ export async function checkOverHttp(
   if (isFromSecret)
     return {
       kind: 'not yet',
-      because: `${answer.asked} did not answer with the value expected within ${seconds(tookMs)}`,
+      message: `${answer.asked} did not answer with the value expected within ${seconds(tookMs)}`,
     };
   return {
     kind: 'not yet',
-    because: `${answer.asked} answered ${reported.shown} for ${seconds(tookMs)}, not ${quoted(expected)}`,
+    message: `${answer.asked} answered ${reported.shown} for ${seconds(tookMs)}, not ${quoted(expected)}`,
   };
 }
 

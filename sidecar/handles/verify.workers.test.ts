@@ -24,11 +24,11 @@ type Case = readonly [
   title: string,
   processes: readonly MadeUp[],
   kind: Check['kind'],
-  because: string | null,
+  message: string | null,
   tookMs?: number,
 ];
 
-for (const [title, processes, kind, because, tookMs = 3000] of [
+for (const [title, processes, kind, message, tookMs = 3000] of [
   [
     'passes with as many new workers as before, while the old ones drain',
     [master, worker(12), worker(13), worker(20), worker(21)],
@@ -111,6 +111,6 @@ for (const [title, processes, kind, because, tookMs = 3000] of [
 ] as readonly Case[]) {
   test(`verifying workers: ${title}`, (t) => {
     const check = checkWorkers(before, 'SIGHUP', tookMs, aProc(t, [...processes]));
-    assert.deepEqual([check.kind, check.kind === 'proved' ? null : check.because], [kind, because]);
+    assert.deepEqual([check.kind, check.kind === 'proved' ? null : check.message], [kind, message]);
   });
 }

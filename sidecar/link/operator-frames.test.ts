@@ -39,12 +39,12 @@ for (const handle of [
   test(`an unknown handle from a newer operator is parsed, and then refused with advice: ${JSON.stringify(handle).slice(0, 40)}`, () => {
     const frame = parseOperatorFrame(JSON.stringify({ ...good, handle }));
     assert.ok(frame?.type === 'assign');
-    const because = 'this sidecar is too old for the handle of its policy: restart the pod';
+    const message = 'this sidecar is too old for the handle of its policy: restart the pod';
     assert.deepEqual(
       runnerFor(frame.handle).precheck({ verify: null }, null, {} as HandleContext),
       {
         kind: 'failed',
-        because,
+        message,
         appReached: false,
       },
     );
@@ -53,7 +53,7 @@ for (const handle of [
 test('an unknown frame type is ignored', () =>
   assert.equal(parseOperatorFrame('{"type":"from the future"}'), null));
 
-for (const [broken, because] of [
+for (const [broken, message] of [
   [{ epoch: [1] }, /epoch is not a whole number/],
   [{ epoch: [1, -1] }, /epoch/],
   [{ content: 'x' }, /content is not that of the files/],
@@ -71,7 +71,7 @@ for (const [broken, because] of [
   [{ enclosed: { [good.files[0]?.sha256 ?? '']: 1 } }, /enclosed is not a string/],
 ] as const) {
   test(`an assignment with ${JSON.stringify(broken).slice(0, 60)} is malformed`, () => {
-    assert.throws(() => parseOperatorFrame(JSON.stringify({ ...good, ...broken })), because);
+    assert.throws(() => parseOperatorFrame(JSON.stringify({ ...good, ...broken })), message);
   });
 }
 

@@ -245,7 +245,7 @@ export function buildHello(journal: Journal, now: number, storedCaDigest: string
       proof: running.proof,
       agoMs: msSince(running.at),
     },
-    refused: refused && { ...idOf(refused), because: refused.because, agoMs: msSince(refused.at) },
+    refused: refused && { ...idOf(refused), message: refused.message, agoMs: msSince(refused.at) },
     // The step `leave` undoes a try that a newer assignment has replaced. Such a try is not reported.
     trying: currentTry === null || currentTry.step === 'leave' ? null : idOf(currentTry.assign),
     booted,

@@ -16,6 +16,7 @@ import {
   PING_MS,
   SUBPROTOCOL,
 } from '../../lib/protocol/protocol.ts';
+import { encodeSidecarFrame } from '../../lib/protocol/wire-names.ts';
 import { summaryLine, errorSummary, seconds } from '../../lib/text/one-line.ts';
 import path from 'node:path';
 import { hash } from 'node:crypto';
@@ -97,7 +98,7 @@ export function createStream(options: StreamOptions) {
         closeReason = `the operator was silent for ${seconds(silenceMs)}`;
         current.terminate();
       }, silenceMs);
-      current.send(JSON.stringify(options.hello()));
+      current.send(encodeSidecarFrame(options.hello()));
     });
     current.on('ping', markAlive);
     current.on('error', (error) => (closeReason ||= summaryLine(error.message)));
@@ -121,24 +122,24 @@ export function createStream(options: StreamOptions) {
       socket = null;
       options.onLost();
       if (performance.now() - dialedAt > MIN_HEALTHY_STREAM_MS) failedTries = 0;
-      const because = summaryLine(reason.toString()) || closeReason || `closed with code ${code}`;
+      const message = summaryLine(reason.toString()) || closeReason || `closed with code ${code}`;
       redialAfter(
-        because,
+        message,
         isNotLeader
           ? notLeaderDelayMs(options.random())
           : reconnectDelayMs(failedTries++, options.random()),
       );
     });
   };
-  const redialAfter = (because: string, ms: number): void => {
+  const redialAfter = (message: string, ms: number): void => {
     if (closed) return;
     // Log each reason once, and not for each try.
-    if (because !== lastLogged)
-      options.log('warn', `not connected to the operator: ${because}`, {
+    if (message !== lastLogged)
+      options.log('warn', `not connected to the operator: ${message}`, {
         event: 'Disconnected',
         operator: options.operator,
       });
-    lastLogged = because;
+    lastLogged = message;
     reconnectTimer = setTimeout(dial, ms);
   };
 
@@ -147,7 +148,7 @@ export function createStream(options: StreamOptions) {
     /** Returns false if the stream is not connected. */
     send(frame: FromSidecar): boolean {
       if (socket?.readyState !== WebSocket.OPEN) return false;
-      socket.send(JSON.stringify(frame));
+      socket.send(encodeSidecarFrame(frame));
       return true;
     },
     isConnected: (): boolean => socket?.readyState === WebSocket.OPEN,
@@ -216,9 +217,9 @@ function receive(
     if (isBinary) return onBytes(data);
     frame = parseOperatorFrame(data.toString('utf8'));
   } catch (error) {
-    const because = errorSummary(error);
-    log('error', `a frame of the operator was not understood: ${because}`);
-    return socket.close(1008, because.slice(0, 120));
+    const message = errorSummary(error);
+    log('error', `a frame of the operator was not understood: ${message}`);
+    return socket.close(1008, message.slice(0, 120));
   }
   if (frame !== null) onFrame(frame);
 }

@@ -6,18 +6,18 @@ import { test, type TestContext } from 'node:test';
 import { until } from '../../test/support/until.ts';
 import { serveHealth } from './boot.ts';
 
-const ready = () => ({ ready: true, because: '' });
+const ready = () => ({ ready: true, message: '' });
 
 test('a health port that is in use is reported, and bound once it is free', async (t) => {
   const other = net.createServer().listen(0);
   await once(other, 'listening');
   const { port } = other.address() as AddressInfo;
   const { promise: listening, resolve } = Promise.withResolvers<number>();
-  const because = await new Promise<string>((failed) => {
+  const message = await new Promise<string>((failed) => {
     const server = serveHealth(port, ready, resolve, (error) => failed(error.message));
     t.after(() => server.close());
   });
-  assert.match(because, /EADDRINUSE/);
+  assert.match(message, /EADDRINUSE/);
   other.close();
   assert.equal(await listening, port);
   assert.equal((await fetch(`http://127.0.0.1:${port}/startup`)).status, 200);

@@ -14,11 +14,11 @@ import {
 } from '../state/journal.ts';
 import { aVolume, mountedSources } from '../testing/volume.ts';
 
-const journalOf = (placed: DiskRevision): Journal => ({
+const journalOf = (onDisk: DiskRevision): Journal => ({
   ...EMPTY_JOURNAL,
   epoch: [3, 4],
   booted: true,
-  good: { ...placed, proof: 'Confirmed', at: 5, attempt: '1.1', firedAt: null, tookMs: null },
+  good: { ...onDisk, proof: 'Confirmed', at: 5, attempt: '1.1', firedAt: null, tookMs: null },
 });
 const say = () => undefined;
 const web = (text: string) => ({ 'configmaps/web': { a: text } });
@@ -26,13 +26,13 @@ const web = (text: string) => ({ 'configmaps/web': { a: text } });
 describe('after a restart', () => {
   test('the last good revision is kept if the journal matches the disk', (t) => {
     const { put, folders } = aVolume(t);
-    const placed = put('r1', web('1'));
-    swap(folders, placed);
-    const journal = journalOf(placed);
+    const onDisk = put('r1', web('1'));
+    swap(folders, onDisk);
+    const journal = journalOf(onDisk);
     assert.deepEqual(recoverJournal(journal, folders, say), journal);
   });
 
-  for (const [title, harm, because] of [
+  for (const [title, harm, message] of [
     ['has another byte', (file: string) => fs.writeFileSync(file, 'X'), 'has different content'],
     ['was cut off', (file: string) => fs.truncateSync(file), 'has 0 bytes, and had 1'],
     ['grew', (file: string) => fs.appendFileSync(file, 'X'), 'has 2 bytes, and had 1'],
@@ -56,16 +56,16 @@ describe('after a restart', () => {
   ] as const) {
     test(`the last good revision is reported as damaged and replaced from the bootstrap volume if a file ${title}`, (t) => {
       const { put, folders, volume, read } = aVolume(t);
-      const placed = put('r1', web('1'));
-      swap(folders, placed);
-      harm(volume('configmaps/web', `${placed.folders[0]?.name}/a`));
+      const onDisk = put('r1', web('1'));
+      swap(folders, onDisk);
+      harm(volume('configmaps/web', `${onDisk.folders[0]?.name}/a`));
       const said: string[] = [];
       assert.equal(
-        recoverJournal(journalOf(placed), folders, (line) => said.push(line)).good,
+        recoverJournal(journalOf(onDisk), folders, (line) => said.push(line)).good,
         null,
       );
       assert.deepEqual(said, [
-        `the last good files (r1) are not used: volume "configmaps/web": "a" ${because}`,
+        `the last good files (r1) are not used: volume "configmaps/web": "a" ${message}`,
       ]);
       bootstrap(folders, mountedSources(t, web('stable')), new Date());
       assert.equal(read('configmaps/web', 'a'), 'stable');
@@ -74,21 +74,21 @@ describe('after a restart', () => {
 
   test('the last good files replace any others, and the running revision counts as unknown', (t) => {
     const { put, folders } = aVolume(t);
-    const placed = put('r1', web('1'));
+    const onDisk = put('r1', web('1'));
     swap(folders, put('r2', web('2')));
-    const { good, unsure } = recoverJournal(journalOf(placed), folders, say);
-    assert.deepEqual([good?.revision, unsure, areInPlace(folders, placed)], ['r1', true, true]);
+    const { good, unsure } = recoverJournal(journalOf(onDisk), folders, say);
+    assert.deepEqual([good?.revision, unsure, areInPlace(folders, onDisk)], ['r1', true, true]);
   });
 
   test('files without a journal mean that the app may be running, and a journal without files means a fresh start', (t) => {
     const { put, folders } = aVolume(t);
-    const placed = put('r1', web('1'));
-    assert.deepEqual(recoverJournal(journalOf(placed), folders, say), {
+    const onDisk = put('r1', web('1'));
+    assert.deepEqual(recoverJournal(journalOf(onDisk), folders, say), {
       ...EMPTY_JOURNAL,
       epoch: [3, 4],
     });
     assert.equal(recoverJournal(null, folders, say).booted, false);
-    swap(folders, placed);
+    swap(folders, onDisk);
     assert.equal(recoverJournal(null, folders, say).booted, true);
   });
 
@@ -110,10 +110,10 @@ describe('the bootstrap volume', () => {
   test('is laid out as it is mounted, over all sources', (t) => {
     const { put, folders, read, list } = aVolume(t, ['configmaps/web', 'secrets/tls']);
     const stable = { ...web('stable'), 'secrets/tls': { key: 'k' } };
-    const placed = bootstrap(folders, mountedSources(t, stable), new Date());
+    const onDisk = bootstrap(folders, mountedSources(t, stable), new Date());
     assert.deepEqual([read('configmaps/web', 'a'), read('secrets/tls', 'key')], ['stable', 'k']);
     assert.equal(list('configmaps/web').includes('..revision'), false, 'nobody named it');
-    assert.equal(placed.content, put('r1', stable).content);
+    assert.equal(onDisk.content, put('r1', stable).content);
   });
 
   test('that lacks a source is refused in the kubelet’s words, unless it is optional', (t) => {

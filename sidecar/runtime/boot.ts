@@ -34,7 +34,7 @@ const LOG_EVERY_MS = 60_000;
 export function recoverJournal(
   saved: Journal | null,
   folders: Folders,
-  warn: (because: string) => void,
+  warn: (message: string) => void,
 ): Journal {
   // Files without a journal mean that a sidecar ran here before. So the app may be running.
   if (saved === null) return { ...EMPTY_JOURNAL, booted: hasFiles(folders) };
@@ -66,7 +66,7 @@ export type AwaitFilesOptions = {
 
 /**
  * Waits for the pod's first files: an assignment, or after TIMEOUT_MS the bootstrap volume.
- * The pod cannot start until one of them provides files. `because` returns the reason for the wait.
+ * The pod cannot start until one of them provides files. `message` returns the reason for the wait.
  */
 export function awaitFiles({
   folders,
@@ -75,31 +75,31 @@ export function awaitFiles({
   state: getState,
   post,
   log,
-}: AwaitFilesOptions): { because(): string } {
-  let because = 'waiting for an assignment';
+}: AwaitFilesOptions): { message(): string } {
+  let message = 'waiting for an assignment';
   let loggedAt = Number.NEGATIVE_INFINITY;
   const poll = (): void => {
     const { good: lastGood, refused, try: currentTry } = getState().journal;
     if (lastGood !== null) return;
     if (currentTry === null) {
       try {
-        const placed = bootstrap(folders, bootstrapRoot, new Date(), liveRoot);
+        const onDisk = bootstrap(folders, bootstrapRoot, new Date(), liveRoot);
         log('info', 'using the bootstrap volume: no assignment arrived', {
-          files: placed.files.length,
+          files: onDisk.files.length,
         });
-        return post({ kind: 'bootstrapped', placed });
+        return post({ kind: 'bootstrapped', onDisk });
       } catch (error) {
-        because = `${errorSummary(error)}, and ${refused === null ? 'the operator has assigned none' : `${refused.revision} was refused: ${refused.because}`}`;
+        message = `${errorSummary(error)}, and ${refused === null ? 'the operator has assigned none' : `${refused.revision} was refused: ${refused.message}`}`;
       }
     }
     if (performance.now() - loggedAt >= LOG_EVERY_MS) {
       loggedAt = performance.now();
-      log('warn', `the pod is held: ${because}`, { event: 'Held' });
+      log('warn', `the pod is held: ${message}`, { event: 'Held' });
     }
     setTimeout(poll, POLL_INTERVAL_MS);
   };
   if (getState().journal.good === null) setTimeout(poll, TIMEOUT_MS);
-  return { because: () => because };
+  return { message: () => message };
 }
 
 /**
@@ -136,20 +136,20 @@ export function bootstrap(
     ),
   );
   const files = [...folderByFile.keys()];
-  const { placed, missingFiles } = stage(
+  const { onDisk, missingFiles } = stage(
     folders,
     { content: contentOf(files), revision: null, files, sources },
     [],
     now,
   );
-  using receiver = receive(folders, placed, missingFiles);
+  using receiver = receive(folders, onDisk, missingFiles);
   try {
     for (const file of missingFiles)
       eachPiece(folderByFile.get(file) as Folder, file.key, (piece) => void receiver.write(piece));
-    swap(folders, placed);
-    return placed;
+    swap(folders, onDisk);
+    return onDisk;
   } catch (error) {
-    discard(folders, placed);
+    discard(folders, onDisk);
     throw error;
   }
 }
@@ -217,6 +217,6 @@ function answer({ url, method }: http.IncomingMessage, startup: Startup): [numbe
   if (method !== 'GET' && method !== 'HEAD') return [405, 'GET only'];
   if (url === '/healthz') return [200, 'ok'];
   if (url !== '/startup') return [404, 'not found'];
-  const { ready, because } = startup();
-  return ready ? [200, 'ok'] : [503, because];
+  const { ready, message } = startup();
+  return ready ? [200, 'ok'] : [503, message];
 }

@@ -40,7 +40,7 @@ function aMachine() {
   const run = (effect: Effect) => {
     if (effect.do === 'ack')
       did.push(
-        `ack ${effect.ack.outcome.kind} ${effect.ack.outcome.kind === 'refused' ? effect.ack.outcome.because : ''}`,
+        `ack ${effect.ack.outcome.kind} ${effect.ack.outcome.kind === 'refused' ? effect.ack.outcome.message : ''}`,
       );
     else did.push(effect.do === 'work' ? effect.work.kind : effect.do);
   };

@@ -47,7 +47,7 @@ export function createDriver(initialDecision: Decision, dependencies: DriverDepe
       // The fallback only refuses the assignment and undoes changes, so it is safe even if it cannot be saved.
       const fallback = step(
         state,
-        { kind: 'unwritable', because: errorSummary(error), lost: event },
+        { kind: 'unwritable', message: errorSummary(error), lost: event },
         dependencies.now(),
       );
       // The refusal that goes to the operator already reports the first write error.

@@ -69,18 +69,18 @@ export function createEffectRunner(dependencies: EffectDependencies) {
   /** `quote` hides the app's text if any source is a Secret. The app may know the sources of the volumes and of the assignment. */
   const contextFor = ({
     assign,
-    placed,
+    onDisk,
     timeoutMs,
     isRollback = false,
   }: HandleWork): HandleContext => {
     const quote = createQuote([...mountedSources, ...assign.sources]);
-    return { ...context, placed, isRollback, quote, timeoutMs, signal: abortController.signal };
+    return { ...context, onDisk, isRollback, quote, timeoutMs, signal: abortController.signal };
   };
   const writeEnclosedFiles = (
-    placed: DiskRevision,
+    onDisk: DiskRevision,
     missingFiles: readonly FileEntry[],
   ): WorkResult => {
-    using receiver = receive(folders, placed, missingFiles);
+    using receiver = receive(folders, onDisk, missingFiles);
     const files = enclosed;
     enclosed = {};
     let isComplete = false;
@@ -102,14 +102,14 @@ export function createEffectRunner(dependencies: EffectDependencies) {
   const startWork = (ticket: number, work: Work): WorkResult | Promise<WorkResult> | null => {
     switch (work.kind) {
       case 'stage': {
-        const { placed, missingFiles } = stage(
+        const { onDisk, missingFiles } = stage(
           folders,
           work.assign,
           work.reuse,
           new Date(context.wallClock()),
         );
-        staged = placed;
-        return { kind: 'staged', placed, missingFiles };
+        staged = onDisk;
+        return { kind: 'staged', onDisk, missingFiles };
       }
       case 'receive': {
         if (staged === null) return failed('nothing is staged');
@@ -152,7 +152,7 @@ export function createEffectRunner(dependencies: EffectDependencies) {
           contextFor(work),
         );
       case 'verify':
-        if (work.resumed && !areInPlace(folders, work.placed))
+        if (work.resumed && !areInPlace(folders, work.onDisk))
           return failed('its files are not in place');
         return verify(work, contextFor(work));
     }

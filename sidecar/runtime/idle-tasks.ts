@@ -37,7 +37,7 @@ export function createKeeper({ state: getState, context, log }: KeeperOptions): 
     const quote = createQuote(lastGood.files.map(({ source }) => source));
     const handleContext = {
       ...context,
-      placed: lastGood,
+      onDisk: lastGood,
       isRollback: true,
       quote,
       timeoutMs: KEEP_TIMEOUT_MS,
@@ -53,10 +53,10 @@ export function createKeeper({ state: getState, context, log }: KeeperOptions): 
       lastLogged = '';
     } catch (error) {
       // A starting server fails many polls in the same way. Log each message once.
-      const because = errorSummary(error);
-      if (because !== lastLogged && !signal.aborted)
-        log('warn', because, { revision: lastGood.revision });
-      lastLogged = because;
+      const message = errorSummary(error);
+      if (message !== lastLogged && !signal.aborted)
+        log('warn', message, { revision: lastGood.revision });
+      lastLogged = message;
     }
     runningCall = null;
   };

@@ -33,7 +33,7 @@ test('the probe waits, and passes as soon as the app may start', async (t) => {
   let asked = 0;
   const server = answerStartup(
     socket,
-    () => ({ ready: ++asked > 3, because: 'waiting for an assignment' }),
+    () => ({ ready: ++asked > 3, message: 'waiting for an assignment' }),
     () => {},
   );
   t.after(() => server.close());
@@ -44,7 +44,7 @@ test('a failed probe prints what the pod is waiting for', async (t) => {
   const { socket, probe } = aSidecar(t);
   const server = answerStartup(
     socket,
-    () => ({ ready: false, because: 'waiting for an assignment' }),
+    () => ({ ready: false, message: 'waiting for an assignment' }),
     () => {},
     100,
   );
@@ -59,7 +59,7 @@ test('the probe fails on a missing or stale socket, and passes once a new sideca
   assert.partialDeepStrictEqual(await probe(), { code: 1 });
   const server = answerStartup(
     socket,
-    () => ({ ready: true, because: '' }),
+    () => ({ ready: true, message: '' }),
     () => {},
   );
   t.after(() => server.close());
@@ -71,7 +71,7 @@ test('a probe that starts before the sidecar waits for it', async (t) => {
   const exitCode = new Promise((resolve) => askStartup(socket, () => {}, resolve));
   const server = answerStartup(
     socket,
-    () => ({ ready: true, because: '' }),
+    () => ({ ready: true, message: '' }),
     () => {},
   );
   t.after(() => server.close());

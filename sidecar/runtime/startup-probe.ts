@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import net from 'node:net';
 
 /** Says whether the app may start, and else why it must wait. */
-export type Startup = () => { readonly ready: boolean; readonly because: string };
+export type Startup = () => { readonly ready: boolean; readonly message: string };
 
 const READY = 'ready';
 const POLL_MS = 50;
@@ -28,9 +28,9 @@ export function answerStartup(
   const server = net.createServer((socket) => {
     const end = performance.now() + waitMs;
     const poll = () => {
-      const { ready, because } = startup();
+      const { ready, message } = startup();
       if (ready) socket.end(READY);
-      else if (performance.now() >= end) socket.end(because);
+      else if (performance.now() >= end) socket.end(message);
       else timer = setTimeout(poll, POLL_MS);
     };
     let timer: NodeJS.Timeout | undefined;

@@ -14,6 +14,7 @@ import type {
   Handle,
   Proof,
 } from '../../lib/protocol/protocol.ts';
+import { renameKey } from '../../lib/text/json.ts';
 
 /** The sidecar's persistent state. It is written to the disk before any effect that depends on it. */
 export type Journal = {
@@ -60,7 +61,7 @@ export type LastGood = DiskRevision & {
 };
 
 type Refused = Pick<Assign, 'content' | 'revision' | 'attempt'> &
-  Pick<FailedTry, 'because' | 'firedAt'> & { readonly at: number };
+  Pick<FailedTry, 'message' | 'firedAt'> & { readonly at: number };
 
 /** One try to apply an assignment, in its current step. Only one step runs at a time. */
 export type Try =
@@ -95,14 +96,14 @@ export type Try =
 /** A try that is at one of these steps. */
 export type TryAt<Step extends Try['step']> = Extract<Try, { readonly step: Step }>;
 
-export type StagedTry = { readonly assign: Assign; readonly placed: DiskRevision };
+export type StagedTry = { readonly assign: Assign; readonly onDisk: DiskRevision };
 /** `before`: the app's processes before the reload. `since`: when the reload began. */
 type Reloading = { readonly before: AppProcesses | null; readonly since: number };
 
-/** A try that has failed, and returns to the last good files. `because` is the message for the operator. */
+/** A try that has failed, and returns to the last good files. `message` is the message for the operator. */
 export type FailedTry = {
   readonly assign: Assign;
-  readonly because: string;
+  readonly message: string;
   readonly firedAt: number | null;
 };
 
@@ -131,7 +132,7 @@ export const EMPTY_JOURNAL: Journal = {
 
 /** The revisions that are on the disk, newest first. */
 export function storedRevisions({ good, previous }: Journal): readonly DiskRevision[] {
-  return [good, previous].filter((placed) => placed !== null);
+  return [good, previous].filter((onDisk) => onDisk !== null);
 }
 
 export function isSameProcess(a: Process, b: Process): boolean {
@@ -165,7 +166,7 @@ function durableTry(currentTry: Try): Try | null {
       return {
         step: 'fire',
         assign: currentTry.assign,
-        placed: currentTry.placed,
+        onDisk: currentTry.onDisk,
         before: currentTry.before,
         since: currentTry.since,
       };
@@ -173,7 +174,7 @@ function durableTry(currentTry: Try): Try | null {
       return {
         step: 'back',
         assign: currentTry.assign,
-        because: currentTry.because,
+        message: currentTry.message,
         firedAt: currentTry.firedAt,
         fired: true,
       };
@@ -198,7 +199,7 @@ export function readJournal(folder: string): Journal | null {
       fs.readFileSync(path.join(folder, JOURNAL_FILE), 'utf8'),
     );
     if (version !== JOURNAL_VERSION) return null;
-    const restored: Journal = { ...EMPTY_JOURNAL, ...journal };
+    const restored = fromStoredNames({ ...EMPTY_JOURNAL, ...journal });
     for (const revision of revisionsIn(restored))
       if (revision.content in lists) Object.assign(revision, { files: lists[revision.content] });
     return restored;
@@ -207,8 +208,27 @@ export function readJournal(folder: string): Journal | null {
   }
 }
 
+/** Version 1 of the file has other names for two fields. They stay, since a running pod can get another sidecar image. */
+type StoredJournal = Omit<Journal, 'try' | 'refused'> & Record<'try' | 'refused', unknown>;
+
+function toStoredNames(journal: Journal): StoredJournal {
+  return {
+    ...journal,
+    try: renameKey(renameKey(journal.try, 'onDisk', 'placed'), 'message', 'because'),
+    refused: renameKey(journal.refused, 'message', 'because'),
+  };
+}
+
+function fromStoredNames(stored: StoredJournal): Journal {
+  return {
+    ...stored,
+    try: renameKey(renameKey(stored.try, 'placed', 'onDisk'), 'because', 'message'),
+    refused: renameKey(stored.refused, 'because', 'message'),
+  } as Journal;
+}
+
 /** Serializes a journal without its lists of files. The lists may be long and repeated, and `content` identifies each one. */
-export function withoutLists(journal: Journal): string {
+export function withoutLists(journal: Journal | StoredJournal): string {
   return JSON.stringify(journal, (key, value) => (key === 'files' ? [] : value));
 }
 
@@ -218,7 +238,7 @@ export function revisionsIn({
   previous,
   try: currentTry,
 }: Journal): readonly Pick<DiskRevision, 'content' | 'files'>[] {
-  const staged = currentTry !== null && 'placed' in currentTry ? currentTry.placed : null;
+  const staged = currentTry !== null && 'onDisk' in currentTry ? currentTry.onDisk : null;
   return [good, previous, currentTry?.assign, staged].filter((revision) => revision != null);
 }
 
@@ -229,7 +249,7 @@ export function writeJournal(folder: string, journal: Journal): void {
   );
   writeAtomically(
     path.join(folder, JOURNAL_FILE),
-    `{"version":${JOURNAL_VERSION},"journal":${withoutLists(journal)},"lists":${lists}}`,
+    `{"version":${JOURNAL_VERSION},"journal":${withoutLists(toStoredNames(journal))},"lists":${lists}}`,
   );
 }
 

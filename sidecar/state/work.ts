@@ -55,7 +55,7 @@ export type Work =
 export type WorkResult =
   | {
       readonly kind: 'staged';
-      readonly placed: DiskRevision;
+      readonly onDisk: DiskRevision;
       readonly missingFiles: readonly FileEntry[];
     }
   | { readonly kind: 'received' }
@@ -70,13 +70,13 @@ export type WorkResult =
 /** `appReached`: the app may have got the signal or the request. `absent`: the app's process or port was not found. */
 export type Failure = {
   readonly kind: 'failed';
-  readonly because: string;
+  readonly message: string;
   readonly appReached: boolean;
   readonly absent?: boolean;
 };
 
-export function failed(because: string, { appReached = false, absent = false } = {}): Failure {
-  return { kind: 'failed', because, appReached, ...(absent && { absent }) };
+export function failed(message: string, { appReached = false, absent = false } = {}): Failure {
+  return { kind: 'failed', message, appReached, ...(absent && { absent }) };
 }
 
 /** The timeout to reload and verify after a refusal. The operator waits two seconds longer than the policy's timeout. */
@@ -114,12 +114,12 @@ function workForStep(currentTry: Try, journal: Journal, now: number): Work {
     case 'receive':
       return { kind: 'receive', assign, missingFiles: currentTry.missingFiles };
     case 'precheck': {
-      const { placed } = currentTry;
+      const { onDisk } = currentTry;
       return {
         kind: 'precheck',
         assign,
-        placed,
-        isRollback: placed.content === journal.previous?.content,
+        onDisk,
+        isRollback: onDisk.content === journal.previous?.content,
         timeoutMs: assign.timeoutMs,
       };
     }
@@ -127,17 +127,17 @@ function workForStep(currentTry: Try, journal: Journal, now: number): Work {
       return {
         kind: 'precheck',
         assign,
-        placed: lastGood,
+        onDisk: lastGood,
         isRollback: true,
         timeoutMs: assign.timeoutMs,
       };
     case 'swap':
-      return { kind: 'swap', to: currentTry.placed, checked: true };
+      return { kind: 'swap', to: currentTry.onDisk, checked: true };
     case 'fire':
       return {
         kind: 'fire',
         assign,
-        placed: currentTry.placed,
+        onDisk: currentTry.onDisk,
         before: currentTry.before,
         timeoutMs: assign.timeoutMs,
       };
@@ -148,7 +148,7 @@ function workForStep(currentTry: Try, journal: Journal, now: number): Work {
       return {
         kind: 'verify',
         assign,
-        placed: currentTry.placed,
+        onDisk: currentTry.onDisk,
         before: currentTry.before,
         timeoutMs,
         resumed: currentTry.resumed,
@@ -161,7 +161,7 @@ function workForStep(currentTry: Try, journal: Journal, now: number): Work {
       return {
         kind: 'fire',
         assign,
-        placed: lastGood,
+        onDisk: lastGood,
         before: currentTry.before,
         timeoutMs: ROLLBACK_TIMEOUT_MS,
       };
@@ -170,7 +170,7 @@ function workForStep(currentTry: Try, journal: Journal, now: number): Work {
       return {
         kind: 'verify',
         assign,
-        placed: lastGood,
+        onDisk: lastGood,
         before: currentTry.before,
         timeoutMs,
         resumed: false,

@@ -12,10 +12,10 @@ export function finishUntil(fleet: FleetOfOne, kind: string): void {
 export function outcomes(fleet: FleetOfOne): string[] {
   return fleet.acks.map(
     ({ revision, outcome }) =>
-      `${revision} ${outcome.kind} ${outcome.kind === 'applied' ? outcome.proof : outcome.because}`,
+      `${revision} ${outcome.kind} ${outcome.kind === 'applied' ? outcome.proof : outcome.message}`,
   );
 }
 
-export function refuse(because: string, appReached = false): WorkResult {
-  return { kind: 'failed', because, appReached };
+export function refuse(message: string, appReached = false): WorkResult {
+  return { kind: 'failed', message, appReached };
 }

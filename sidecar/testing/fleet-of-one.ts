@@ -87,7 +87,7 @@ export function fleetOfOne(
     switch (work.kind) {
       case 'stage': {
         const { assign, reuse } = work;
-        const placed: DiskRevision = {
+        const onDisk: DiskRevision = {
           content: assign.content,
           revision: assign.revision,
           files: assign.files,
@@ -95,7 +95,7 @@ export function fleetOfOne(
         };
         return {
           kind: 'staged',
-          placed,
+          onDisk,
           missingFiles: reuse.some(({ content }) => content === assign.content) ? [] : assign.files,
         };
       }
@@ -103,7 +103,7 @@ export function fleetOfOne(
         return { kind: 'received' };
       case 'precheck':
         if (watches) return { kind: 'seen', before: null };
-        if (running === null) return { kind: 'failed', because: 'no process', appReached: false };
+        if (running === null) return { kind: 'failed', message: 'no process', appReached: false };
         return {
           kind: 'seen',
           before: {
@@ -122,13 +122,13 @@ export function fleetOfOne(
         if (!watches) tell(nameOf(work.assign));
         return { kind: 'fired', at: now };
       case 'verify':
-        if (running === work.placed.content && inPlace === work.placed.content)
+        if (running === work.onDisk.content && inPlace === work.onDisk.content)
           return { kind: 'proved' };
         if (watches && running === null)
-          return { kind: 'failed', because: 'nobody listens', appReached: true, absent: true };
+          return { kind: 'failed', message: 'nobody listens', appReached: true, absent: true };
         return {
           kind: 'failed',
-          because: running === null ? 'it was gone' : 'it kept its workers',
+          message: running === null ? 'it was gone' : 'it kept its workers',
           appReached: true,
         };
     }
@@ -165,7 +165,7 @@ export function fleetOfOne(
       pending = null;
       post({
         kind: 'unwritable',
-        because: 'ENOSPC: no space left on device',
+        message: 'ENOSPC: no space left on device',
         lost: { kind: 'done', ticket, result: carryOut(work) },
       });
     },
@@ -193,7 +193,7 @@ export function fleetOfOne(
     bootstrap(content: string): void {
       if (pod.journal.good !== null || pod.journal.try !== null) return;
       [inPlace, folderInPlace] = [content, '..boot'];
-      post({ kind: 'bootstrapped', placed: { content, revision: null, files: [], folders: [] } });
+      post({ kind: 'bootstrapped', onDisk: { content, revision: null, files: [], folders: [] } });
     },
   };
 }

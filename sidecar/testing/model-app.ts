@@ -37,7 +37,7 @@ export function appAt(
   const kind = runnerFor(told);
   const { signal } = new AbortController();
   const had: DiskRevision[] = [];
-  const placedAt = (version: string): DiskRevision => {
+  const revisionAt = (version: string): DiskRevision => {
     const file = {
       source: 'configmaps/fraud',
       key: 'model.json',
@@ -49,7 +49,7 @@ export function appAt(
   };
   const at = (version: string, text?: string): HandleContext => {
     const context = {
-      placed: placedAt(version),
+      onDisk: revisionAt(version),
       isRollback,
       known: () => had,
       read: ({ revision }: DiskRevision) =>
@@ -69,7 +69,7 @@ export function appAt(
     precheck: (version: string, text?: string) => kind.precheck(told, null, at(version, text)),
     fire: async (version: string) => {
       const fired = await kind.fire(told, null, at(version));
-      if (fired.kind === 'fired') had.unshift(placedAt(version));
+      if (fired.kind === 'fired') had.unshift(revisionAt(version));
       return fired;
     },
     keep: (version: string, sinceMs: number) =>

@@ -18,6 +18,7 @@ import {
   SUBPROTOCOL,
   type Want,
 } from '../../lib/protocol/protocol.ts';
+import { fromWireNames } from '../../lib/protocol/wire-names.ts';
 import type { TestCa } from './certificate.ts';
 
 /** The bytes of a revision: `{ 'configmaps/web': { 'app.conf': 'x' } }`. */
@@ -69,14 +70,14 @@ export async function operatorDouble(
     const named = want.files.flatMap((it) => (typeof it === 'number' ? [] : it));
     for (const each of named) say(bytesOf(each));
     const ordered = inOrder(files);
-    const placed = want.files.flatMap((it) => (typeof it === 'number' ? (ordered[it] ?? []) : []));
-    say(Buffer.concat(placed.map(bytesOf)));
+    const onDisk = want.files.flatMap((it) => (typeof it === 'number' ? (ordered[it] ?? []) : []));
+    say(Buffer.concat(onDisk.map(bytesOf)));
   };
   sockets.on('connection', (socket, request) => {
     tokens.push(request.headers.authorization ?? '');
     socket.on('error', () => undefined);
     socket.on('message', (data: Buffer) => {
-      const frame: FromSidecar = JSON.parse(data.toString());
+      const frame = fromWireNames(JSON.parse(data.toString())) as FromSidecar;
       frames.push(frame);
       if (frame.type === 'want' && double.answer === 'files') serve(frame, socket);
       for (const wake of waiting.splice(0)) wake();

@@ -93,12 +93,12 @@ export function put(
   reuse: readonly DiskRevision[] = [],
 ): DiskRevision {
   const wanted = wantedOf(revision, texts);
-  const { placed, missingFiles } = stage(folders, wanted, reuse, new Date('2026-11-24T22:48:33Z'));
-  const receiver = receive(folders, placed, missingFiles);
+  const { onDisk, missingFiles } = stage(folders, wanted, reuse, new Date('2026-11-24T22:48:33Z'));
+  const receiver = receive(folders, onDisk, missingFiles);
   try {
     for (const { source, key } of missingFiles)
       receiver.write(Buffer.from(texts[source]?.[key] ?? ''));
-    return placed;
+    return onDisk;
   } finally {
     receiver.close();
   }

@@ -103,7 +103,7 @@ export function aLog(revision: string, attempt: string, refusal?: string): strin
   const end =
     refusal === undefined
       ? { event: 'Applied', proof: 'Confirmed' }
-      : { event: 'Refused', because: refusal };
+      : { event: 'Refused', message: refusal };
   return [{ event: 'Assigned' }, end]
     .map((line) => `${JSON.stringify({ ts, revision, attempt, ...line })}\n`)
     .join('');

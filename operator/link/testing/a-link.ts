@@ -13,6 +13,7 @@ import {
   LINK_PATH,
   SUBPROTOCOL,
 } from '../../../lib/protocol/protocol.ts';
+import { encodeSidecarFrame } from '../../../lib/protocol/wire-names.ts';
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
 import { claimsOf, type LinkPod } from '../authenticate.ts';
 import { NO_COUNTERS } from '../counters.ts';
@@ -145,7 +146,7 @@ export function aSidecar(stream: WebSocket) {
     stream,
     opened: once(stream, 'open'),
     closed,
-    say: (frame: FromSidecar) => stream.send(JSON.stringify(frame)),
+    say: (frame: FromSidecar) => stream.send(encodeSidecarFrame(frame)),
     next,
     assigned: async () => (await next()) as Assign,
     /** Frames that came and were not looked at. */

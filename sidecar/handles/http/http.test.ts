@@ -19,10 +19,10 @@ function aHandle(port: number) {
 
 /** Each of these sources has the key kong.json. */
 function aContext(...sources: readonly string[]): HandleContext {
-  const placed = { files: sources.map((source) => ({ source, key: 'kong.json' })) };
-  const read = (_placed: object, source: string, key: string) => `größer: ${source}/${key}`;
+  const onDisk = { files: sources.map((source) => ({ source, key: 'kong.json' })) };
+  const read = (_onDisk: object, source: string, key: string) => `größer: ${source}/${key}`;
   return {
-    placed,
+    onDisk,
     read,
     wallClock: () => 7,
     quote: () => null,
@@ -47,12 +47,12 @@ test('an admin API that takes the config itself gets the file as the body', asyn
   assert.deepEqual(bodies, ['größer: configmaps/kong/kong.json']);
 });
 
-for (const [sources, because] of [
+for (const [sources, message] of [
   [[], 'no source has the key kong.json, which handle.http.body names'],
   [['configmaps/a', 'secrets/b'], 'configmaps/a and secrets/b both have the key kong.json'],
 ] as const)
-  test(`an edit is refused before any file is touched: ${because}`, async () => {
+  test(`an edit is refused before any file is touched: ${message}`, async () => {
     const handle = aHandle(1);
     const found = await runnerFor(handle).precheck(handle, null, aContext(...sources));
-    assert.deepEqual(found, { kind: 'failed', because, appReached: false });
+    assert.deepEqual(found, { kind: 'failed', message, appReached: false });
   });

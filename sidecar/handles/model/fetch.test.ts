@@ -282,7 +282,7 @@ test("a version's files are downloaded before it is loaded, and it is refused wi
   assert.ok(host.read('fraud-1/1/model.onnx').equals(WEIGHTS));
   const without = await appAt(server.port, {}, { pointer }).precheck('2');
   assert.match(
-    without.kind === 'failed' ? without.because : '',
+    without.kind === 'failed' ? without.message : '',
     /fetch fraud-2: model\.json has files, and the policy has no handle\.model\.fetch$/,
   );
 });

@@ -159,7 +159,7 @@ async function download(
     context.throwIfStopped();
     failures = partial.hasProgressed ? 0 : failures + 1;
     if (failures >= MAX_FAILURES)
-      throw new Error(`${file.path} could not be fetched: ${partial.because}`);
+      throw new Error(`${file.path} could not be fetched: ${partial.message}`);
   }
   const actual = partial.hash.digest('hex');
   if (actual !== file.sha256) {
@@ -175,13 +175,13 @@ async function download(
   return partial.bytes;
 }
 
-/** A partial file and its digest so far. `hasProgressed`: the last try received bytes. `because`: the error of the last try. */
+/** A partial file and its digest so far. `hasProgressed`: the last try received bytes. `message`: the error of the last try. */
 type Download = {
   readonly fd: number;
   hash: Hash;
   bytes: number;
   hasProgressed: boolean;
-  because: string;
+  message: string;
 };
 
 async function resumeDownload(fd: number): Promise<Download> {
@@ -190,7 +190,7 @@ async function resumeDownload(fd: number): Promise<Download> {
     hash: createHash('sha256'),
     bytes: 0,
     hasProgressed: false,
-    because: '',
+    message: '',
   };
   const piece = Buffer.allocUnsafe(64 * 1024);
   const read = () => fs.readSync(fd, piece, 0, piece.length, partial.bytes);
@@ -250,7 +250,7 @@ async function receive(
   } catch (error) {
     if (error instanceof PermanentError) throw error;
     context.throwIfStopped();
-    partial.because = errorSummary(error);
+    partial.message = errorSummary(error);
     return false;
   } finally {
     response?.destroy();

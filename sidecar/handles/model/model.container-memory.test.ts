@@ -63,11 +63,11 @@ test('a version that does not fit in memory is refused before loading, unless un
   const proc = procWith(t, server.port, V2);
   const appWith = (memory: string, more: object = {}) =>
     appAt(server.port, more, { proc, pointer: { memory } });
-  const because =
+  const message =
     'fraud-1 is still serving: measure fraud-2: it takes 500 MiB, and of the 1000 MiB of its container 400 MiB are free: raise the limit, or set handle.model.unloadFirst';
   assert.deepEqual(await appWith('500Mi').precheck('2'), {
     kind: 'failed',
-    because,
+    message,
     appReached: false,
   });
   assert.ok(!server.asked().includes('load fraud-2'));

@@ -36,8 +36,8 @@ test('a version that fails to load is refused, and the old one keeps serving', a
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': null }, ['fraud-1']);
   const app = appAt(server.port);
   await app.fire('1');
-  const because = `fraud-1 is still serving: load fraud-2: POST 127.0.0.1:${server.port}/v2/repository/models/fraud-2/load answered 400: {"error":"no such model"}`;
-  assert.deepEqual(await app.precheck('2'), { kind: 'failed', because, appReached: false });
+  const message = `fraud-1 is still serving: load fraud-2: POST 127.0.0.1:${server.port}/v2/repository/models/fraud-2/load answered 400: {"error":"no such model"}`;
+  assert.deepEqual(await app.precheck('2'), { kind: 'failed', message, appReached: false });
   assert.equal(server.answerOf('fraud'), 1);
 });
 
@@ -55,9 +55,9 @@ test('a version whose answers differ from the serving version is refused, naming
   const server = await modelServer(t, { 'fraud-1': 1, 'fraud-2': 5, 'fraud-3': 1.05 }, ['fraud-1']);
   const app = appAt(server.port, { tolerance: '0.1' });
   await app.fire('1');
-  const because =
+  const message =
     'fraud-1 is still serving: compare fraud-2: sample 1: the answer[0].data[0] is 5 in place of 1, which fraud-1 answers';
-  assert.deepEqual(await app.precheck('2'), { kind: 'failed', because, appReached: false });
+  assert.deepEqual(await app.precheck('2'), { kind: 'failed', message, appReached: false });
   assert.equal(server.answerOf('fraud-2'), null, 'it is unloaded again');
   assert.deepEqual(await app.precheck('3'), { kind: 'seen', before: null });
 });
@@ -105,7 +105,7 @@ test('other models of the server are left alone', async (t) => {
   assert.equal(await app.keep('1', 60_000), null);
 });
 
-const wrong: readonly (readonly [text: string, because: string])[] = [
+const wrong: readonly (readonly [text: string, message: string])[] = [
   [
     '{"name":"fraud","version":"2","memory":"much"}',
     'model.json: memory must be a quantity such as "4Gi"',
@@ -129,11 +129,11 @@ const wrong: readonly (readonly [text: string, because: string])[] = [
     'model.json: version must begin with a digit, and have only letters, digits, . and _, such as "2" or "v1.4"',
   ],
 ];
-for (const [text, because] of wrong)
+for (const [text, message] of wrong)
   test(`a model.json that says ${text} is refused before the server is asked`, async () => {
     assert.deepEqual(await appAt(1).precheck('2', text), {
       kind: 'failed',
-      because,
+      message,
       appReached: false,
     });
   });

@@ -218,7 +218,7 @@ function createConnection(
     if (answer.kind === 'answer') return parseJson(answer.body.toString('utf8')) ?? null;
     const answeredNo = call.isQuestion && answer.appReached && !answer.late;
     if (answeredNo) return undefined;
-    throw answer.absent ? new ServerAbsent(answer.because) : new Error(answer.because);
+    throw answer.absent ? new ServerAbsent(answer.message) : new Error(answer.message);
   };
   return {
     send,
@@ -322,14 +322,14 @@ async function fetchFiles(run: Run): Promise<void> {
   run.fetchedBytes = await fetchModel(model, handle.fetch, { ...context, throwIfStopped });
 }
 
-function readModel(key: string, context: Pick<HandleContext, 'placed' | 'read'>): Model {
+function readModel(key: string, context: Pick<HandleContext, 'onDisk' | 'read'>): Model {
   return parseModel(readKeyText(key, context, 'handle.model.key'), key);
 }
 
 /** Returns the models of the revisions on the disk, newest first. An unreadable file is skipped. */
 function readKnownModels(key: string, context: HandleContext): readonly Model[] {
-  return [context.placed, ...context.known()].flatMap(
-    (placed) => nullIfFails(() => readModel(key, { placed, read: context.read })) ?? [],
+  return [context.onDisk, ...context.known()].flatMap(
+    (onDisk) => nullIfFails(() => readModel(key, { onDisk, read: context.read })) ?? [],
   );
 }
 

@@ -26,7 +26,7 @@ test('a process is absent until it starts, and can then be signalled', async (t)
   const name = aName();
   assert.deepEqual(look(name), {
     kind: 'failed',
-    because: `no process named ${name} runs`,
+    message: `no process named ${name} runs`,
     appReached: false,
     absent: true,
   });
@@ -51,7 +51,7 @@ test('a zombie is ignored', async (t) => {
   });
   t.after(() => parent.kill('SIGKILL'));
   await until('there is a zombie', () => zombies(name) === 1);
-  assert.equal(because(look(name)), `no process named ${name} runs`);
+  assert.equal(message(look(name)), `no process named ${name} runs`);
 });
 
 test('a process that exits after it was found is not signalled', async (t) => {
@@ -89,7 +89,7 @@ test('process 1 of a PID namespace is never signalled', {
   await until('it runs', () => listProcesses('/proc').some((each) => each.name === name));
   const inside = `/proc/${listProcesses('/proc').find((each) => each.name === name)?.pid}/root/proc`;
   const says = `${name} is process 1, which is never signalled: set shareProcessNamespace: true in the pod`;
-  assert.equal(because(findTarget(hup(name), null, { proc: inside, self: 30 })), says);
+  assert.equal(message(findTarget(hup(name), null, { proc: inside, self: 30 })), says);
 });
 
 test("signalling another user's process fails with advice about runAsUser", {
@@ -111,7 +111,7 @@ test("signalling another user's process fails with advice about runAsUser", {
   const { pid } = seen(name);
   const says = `may not send SIGHUP to ${name} ${pid}: the sidecar runs as uid 0; give it its runAsUser`;
   assert.equal(
-    because(
+    message(
       sendSignal(hup(name), seen(name), { proc: '/proc', kill: refuse, wallClock: Date.now }),
     ),
     says,
@@ -139,11 +139,11 @@ function send(name: string, to: AppProcesses): string {
     kill: (pid, signal) => void process.kill(pid, signal),
     wallClock: Date.now,
   });
-  return fired.kind === 'fired' ? 'fired' : fired.because;
+  return fired.kind === 'fired' ? 'fired' : fired.message;
 }
 
-function because(result: { readonly kind: string; readonly because?: string }): string | undefined {
-  return result.because;
+function message(result: { readonly kind: string; readonly message?: string }): string | undefined {
+  return result.message;
 }
 
 /** Copies `sleep` to a unique name. The kernel keeps only 15 characters of a name. */

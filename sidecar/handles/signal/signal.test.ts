@@ -104,11 +104,11 @@ describe('the process that a signal is for', () => {
         proc: aProc(t, [pause, ...processes]),
         self: SELF,
       });
-      assert.equal(result.kind === 'seen' ? result.before?.pid : result.because, found);
+      assert.equal(result.kind === 'seen' ? result.before?.pid : result.message, found);
     });
   }
 
-  for (const [title, processes, self, container, because] of [
+  for (const [title, processes, self, container, message] of [
     [
       'is not there',
       [{ pid: 7, comm: 'httpd' }],
@@ -147,7 +147,7 @@ describe('the process that a signal is for', () => {
         self,
       });
       const absent = title === 'is not there' && { absent: true };
-      assert.deepEqual(result, { kind: 'failed', because, appReached: false, ...absent });
+      assert.deepEqual(result, { kind: 'failed', message, appReached: false, ...absent });
     });
   }
 
@@ -158,7 +158,7 @@ describe('the process that a signal is for', () => {
     });
     assert.deepEqual(result, {
       kind: 'failed',
-      because: 'container web does not run',
+      message: 'container web does not run',
       appReached: false,
       absent: true,
     });
@@ -219,7 +219,7 @@ describe('a signal', () => {
       });
     assert.deepEqual(send(seen), {
       kind: 'failed',
-      because: 'nginx 7 was gone before SIGHUP was sent',
+      message: 'nginx 7 was gone before SIGHUP was sent',
       appReached: false,
     });
     assert.equal(send({ ...seen, pid: 1, startTime: '1' }).kind, 'failed');
@@ -237,12 +237,12 @@ describe('a signal', () => {
     const uid = process.getuid?.();
     assert.deepEqual(send('EPERM'), {
       kind: 'failed',
-      because: `may not send SIGHUP to nginx 7: the sidecar runs as uid ${uid}; give it container web's runAsUser`,
+      message: `may not send SIGHUP to nginx 7: the sidecar runs as uid ${uid}; give it container web's runAsUser`,
       appReached: false,
     });
     assert.deepEqual(send('ESRCH'), {
       kind: 'failed',
-      because: 'nginx 7 was gone when SIGHUP was sent',
+      message: 'nginx 7 was gone when SIGHUP was sent',
       appReached: false,
     });
     assert.throws(() => send('EINVAL'));

@@ -30,7 +30,7 @@ const tried = {
   revision: fc.constantFrom('r1', 'r2'),
   attempt: fc.constantFrom('1.1', '2.r1'),
 };
-const because = fc.constantFrom(
+const message = fc.constantFrom(
   'no',
   'it said: \u001b[31mno\n',
   'x'.repeat(3_000),
@@ -47,11 +47,11 @@ const aGoodHello = fc
         agoMs,
       }),
     ),
-    refused: fc.option(fc.record({ ...tried, because, agoMs })),
+    refused: fc.option(fc.record({ ...tried, because: message, agoMs })),
     trying: fc.option(fc.record(tried)),
     booted: fc.boolean(),
   })
-  .map((said) => aHello(said as Partial<Hello>));
+  .map((said) => aHello(said as unknown as Partial<Hello>));
 const aWant = fc.record({
   type: fc.constant('want'),
   epoch,
@@ -77,7 +77,7 @@ const anAck = fc.record({
       proof: fc.constantFrom('Delivered', 'Confirmed'),
       agoMs,
     }),
-    fc.record({ kind: fc.constant('refused'), because, agoMs }),
+    fc.record({ kind: fc.constant('refused'), because: message, agoMs }),
   ),
   running: fc.option(fc.constant(content)),
   firedAt: fc.option(fc.constant(17)),
@@ -86,7 +86,7 @@ const anAck = fc.record({
 const anAnswer = fc.record({
   type: fc.constant('answer'),
   id: fc.constantFrom(1, 2),
-  wrong: fc.option(because),
+  wrong: fc.option(message),
 });
 const aFrame = fc.record({
   bytes: nearly(
@@ -129,8 +129,8 @@ test(`the operator survives ${FRAMES} fuzzed frames without leaking memory, and 
       if (greets) assert.ok(ack.epoch[0] === 5 && ack.epoch[1] >= 1 && ack.epoch[1] <= 2);
     }
     for (const words of [
-      ...acks.map((ack) => (ack.outcome.kind === 'refused' ? ack.outcome.because : '')),
-      ...hellos.map((it) => it.refused?.because ?? ''),
+      ...acks.map((ack) => (ack.outcome.kind === 'refused' ? ack.outcome.message : '')),
+      ...hellos.map((it) => it.refused?.message ?? ''),
     ]) {
       assert.doesNotMatch(words, /[\p{Cc}\p{Cf}\p{Cs}]/u);
       assert.ok(words.length <= 8 * 1024);

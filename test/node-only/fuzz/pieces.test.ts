@@ -66,7 +66,7 @@ test(`only files that match their announcement are accepted, and ${PIECE_COUNT} 
       await yieldToEventLoop();
       const staged = results.pop();
       assert.ok(staged?.kind === 'staged');
-      const { placed, missingFiles } = staged;
+      const { onDisk, missingFiles } = staged;
       if (missingFiles.length > 0)
         runner.run({
           do: 'work',
@@ -84,9 +84,9 @@ test(`only files that match their announcement are accepted, and ${PIECE_COUNT} 
         const [result] = results;
         if (fault.how === 'nothing' && missingFiles.length > 0)
           assert.deepEqual(result, { kind: 'received' });
-        if (result?.kind === 'failed') assert.match(result.because, /^[\x20-\x7e]{1,400}$/);
+        if (result?.kind === 'failed') assert.match(result.message, /^[\x20-\x7e]{1,400}$/);
         if (result?.kind === 'received') {
-          const folder = placed.folders[0]?.name ?? '';
+          const folder = onDisk.folders[0]?.name ?? '';
           for (const [key, text] of Object.entries(texts))
             assert.deepEqual(
               fs.readFileSync(volume.volume('configmaps/web', `${folder}/${key}`)),

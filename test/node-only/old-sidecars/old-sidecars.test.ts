@@ -12,6 +12,7 @@ import { aLink, anAssignment } from '../../../operator/link/testing/a-link.ts';
 import { parseFrame } from '../../../operator/link/sidecar-frames.ts';
 import { handleOf } from '../../../operator/act/publish.ts';
 import type { GateAnswer, Assign, Hello, GateQuestion } from '../../../lib/protocol/protocol.ts';
+import { encodeSidecarFrame } from '../../../lib/protocol/wire-names.ts';
 
 type Recorded = {
   /** Frames that the sidecar sent, and that the operator accepted. */
@@ -29,8 +30,19 @@ for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
   ) as Recorded;
 
   test(`the operator accepts every frame of sidecar ${version}`, () => {
-    for (const frame of says)
-      assert.deepEqual(parseFrame(Buffer.from(JSON.stringify(frame))), { kind: 'frame', frame });
+    for (const frame of says) {
+      const text = JSON.stringify(frame);
+      const expected: unknown = JSON.parse(text.replace('"because":', '"message":'));
+      assert.deepEqual(parseFrame(Buffer.from(text)), { kind: 'frame', frame: expected });
+    }
+  });
+
+  test(`today's sidecar encodes its frames as sidecar ${version} did`, () => {
+    for (const frame of says) {
+      const parsed = parseFrame(Buffer.from(JSON.stringify(frame)));
+      assert.ok(parsed.kind === 'frame');
+      assert.deepEqual(JSON.parse(encodeSidecarFrame(parsed.frame)), frame);
+    }
   });
 
   test(`sidecar ${version} receives every field that it needs`, async (t) => {
@@ -46,8 +58,8 @@ for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
     );
     link.assign('1', assignment, () => conf);
     const sidecar = await join('1', says[0] as Partial<Hello>);
-    const ended = sidecar.closed.then(({ says: because }) =>
-      assert.fail(`the operator ended the stream: ${because}`),
+    const ended = sidecar.closed.then(({ says: message }) =>
+      assert.fail(`the operator ended the stream: ${message}`),
     );
     const next = async () => (await Promise.race([sidecar.next(), ended])) as object;
     const heard = [await next(), await next()];

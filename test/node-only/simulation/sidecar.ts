@@ -160,7 +160,7 @@ export function bootstrap(context: Context, pod: Pod): void {
   pod.disk.folder = '..boot';
   pod.sidecar.driver.post({
     kind: 'bootstrapped',
-    placed: {
+    onDisk: {
       content,
       revision: null,
       files,

@@ -38,17 +38,17 @@ export function resultOf(context: Context, pod: Pod): WorkResult | null {
   switch (each.kind) {
     case 'stage': {
       const { content, revision, files } = each.assign;
-      const isHere = each.reuse.some((placed) => placed.content === content);
-      const placed: DiskRevision = {
+      const isHere = each.reuse.some((onDisk) => onDisk.content === content);
+      const onDisk: DiskRevision = {
         content,
         revision,
         files,
         folders: [{ volume: 'configmaps/web', name: `..${disk.staged++}` }],
       };
-      return { kind: 'staged', placed, missingFiles: isHere ? [] : files };
+      return { kind: 'staged', onDisk, missingFiles: isHere ? [] : files };
     }
     case 'receive':
-      return { kind: 'failed', because: 'its files did not arrive within 30s', appReached: false };
+      return { kind: 'failed', message: 'its files did not arrive within 30s', appReached: false };
     case 'precheck':
       if (!app.alive && !isWatching(pod)) return NOBODY;
       return { kind: 'seen', before: null };
@@ -59,12 +59,12 @@ export function resultOf(context: Context, pod: Pod): WorkResult | null {
       if (isWatching(pod)) return { kind: 'fired', at: context.time.now() };
       return fire(context, pod, flight);
     case 'verify': {
-      if (each.resumed && disk.inPlace !== each.placed.content)
-        return { kind: 'failed', because: 'its files are not in place', appReached: false };
+      if (each.resumed && disk.inPlace !== each.onDisk.content)
+        return { kind: 'failed', message: 'its files are not in place', appReached: false };
       if (isProved(context, app, each)) return { kind: 'proved' };
       if (!app.alive && isWatching(pod))
-        return { kind: 'failed', because: 'nobody listens', appReached: true, absent: true };
-      return { kind: 'failed', because: 'nginx kept its workers', appReached: true };
+        return { kind: 'failed', message: 'nobody listens', appReached: true, absent: true };
+      return { kind: 'failed', message: 'nginx kept its workers', appReached: true };
     }
   }
 }
@@ -89,7 +89,7 @@ function fire(
     context.time.now() < flight.since + flight.work.timeoutMs
   )
     return null;
-  return { kind: 'failed', because: 'HTTP 500', appReached: true };
+  return { kind: 'failed', message: 'HTTP 500', appReached: true };
 }
 
 /** The app gets to know what is in place. */
@@ -123,14 +123,14 @@ function isWatching({ disk }: Pod): boolean {
 function isProved(
   context: Context,
   app: Pod['app'],
-  { placed }: Extract<Work, { kind: 'verify' }>,
+  { onDisk }: Extract<Work, { kind: 'verify' }>,
 ): boolean {
-  return app.alive && app.runs === context.textOf(placed.content);
+  return app.alive && app.runs === context.textOf(onDisk.content);
 }
 
 const NOBODY: WorkResult = {
   kind: 'failed',
-  because: 'no process nginx',
+  message: 'no process nginx',
   appReached: false,
   absent: true,
 };

@@ -49,7 +49,7 @@ test('only the nginx in the named container is signalled, and it keeps serving a
   const containerId = await containerIdOf('two', 'nginx');
 
   const away = await assign(page('v2'), { attempt: '2.0', epoch: [1, 2] });
-  assert.equal(because(away), 'container nginx does not run');
+  assert.equal(refusalIn(away), 'container nginx does not run');
   const handle = {
     kind: 'signal',
     signal: 'SIGHUP',
@@ -59,12 +59,12 @@ test('only the nginx in the named container is signalled, and it keeps serving a
   } as const;
   const unnamed = await assign(page('v2'), { attempt: '2.1', epoch: [1, 2], handle });
   assert.match(
-    because(unnamed),
+    refusalIn(unnamed),
     /^several processes named nginx run in different containers \(\d+, \d+\): name the container in handle\.signal\.container$/,
   );
 
   const good = await assign(page('v2'), { attempt: '2.2', epoch: [1, 3], containerId });
-  assert.equal(good.outcome.kind === 'applied' && good.outcome.proof, 'Confirmed', because(good));
+  assert.equal(good.outcome.kind === 'applied' && good.outcome.proof, 'Confirmed', refusalIn(good));
   assert.equal(await serves(pod), 'v2');
 
   const bad = await assign(page('v3', 'keepalive_timeot 65;'), {
@@ -73,7 +73,7 @@ test('only the nginx in the named container is signalled, and it keeps serving a
     containerId,
   });
   assert.match(
-    because(bad),
+    refusalIn(bad),
     /^nginx master \d+ kept its workers [\d, ]+ for \d(\.\d)?s after SIGHUP; back on [0-9a-f]{16}$/,
   );
   assert.equal(await serves(pod), 'v2');
@@ -82,7 +82,11 @@ test('only the nginx in the named container is signalled, and it keeps serving a
 
   for (let i = 4; i < 14; i++) {
     const next = await assign(page(`v${i}`), { attempt: `${i}.1`, epoch: [1, i + 1], containerId });
-    assert.equal(next.outcome.kind === 'applied' && next.outcome.proof, 'Confirmed', because(next));
+    assert.equal(
+      next.outcome.kind === 'applied' && next.outcome.proof,
+      'Confirmed',
+      refusalIn(next),
+    );
     assert.equal(
       await serves(pod),
       `v${i}`,
@@ -99,7 +103,7 @@ test('a sidecar with the wrong uid reports which runAsUser it needs', async () =
     containerId: await containerIdOf('uid', 'nginx'),
   });
   assert.match(
-    because(refused),
+    refusalIn(refused),
     /^may not send SIGHUP to nginx \d+: the sidecar runs as uid 65532; give it container nginx's runAsUser; the files are those of [0-9a-f]{16} again$/,
   );
   assert.equal(await signals('uid', 'nginx'), 0);
@@ -113,7 +117,7 @@ test('a pod that does not share its process namespace says so', async () => {
     containerId: await containerIdOf('alone', 'nginx'),
   });
   assert.equal(
-    because(refused),
+    refusalIn(refused),
     'no process named nginx runs in container nginx: set shareProcessNamespace: true in the pod',
   );
 });
@@ -228,8 +232,8 @@ async function assign(bytes: Bytes, more: Partial<Assign>): Promise<Ack> {
   return operator.next('ack');
 }
 
-function because({ outcome }: Ack): string {
-  return outcome.kind === 'refused' ? outcome.because : '';
+function refusalIn({ outcome }: Ack): string {
+  return outcome.kind === 'refused' ? outcome.message : '';
 }
 
 async function containerIdOf(pod: string, container: string): Promise<string> {

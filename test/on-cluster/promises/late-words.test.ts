@@ -47,7 +47,7 @@ test('the sidecar refuses an assignment with a stale epoch, reports the newer on
     assert.ok(outcome.kind === 'refused');
     assert.deepEqual(outcome.seen, [7, 1]);
     assert.equal(
-      outcome.because,
+      outcome.message,
       `epoch ${epoch.join('.')} is lower than 7.1, which this pod has seen: the assignment is from a former leader`,
     );
     assert.equal(running, aFrame({ 'configmaps/web': { 'app.conf': 'one\n' } }).content);

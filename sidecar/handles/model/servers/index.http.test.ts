@@ -67,12 +67,12 @@ test('each step sends the request that the policy defines', async (t) => {
 
   const refused = await app.precheck('3');
   assert.match(
-    refused.kind === 'failed' ? refused.because : '',
+    refused.kind === 'failed' ? refused.message : '',
     /^fraud-2 is still serving: compare fraud-3: .*score is 3 in place of 1/,
   );
   const unknown = await app.precheck('9');
   assert.match(
-    unknown.kind === 'failed' ? unknown.because : '',
+    unknown.kind === 'failed' ? unknown.message : '',
     /^fraud-2 is still serving: load fraud-9: .*\/load answered 500: .*no such version/,
   );
 

@@ -105,7 +105,7 @@ test('a version on which the replicas fail is refused, and the previous one can 
   const fired = await app.fire('9');
   assert.deepEqual(fired, {
     kind: 'failed',
-    because: 'swap fraud-9: Ray Serve says DEPLOY_FAILED of fraud-9: no such file',
+    message: 'swap fraud-9: Ray Serve says DEPLOY_FAILED of fraud-9: no such file',
     appReached: true,
   });
   await app.fire('1');
@@ -132,7 +132,7 @@ test('an application that was deployed without a config is not taken away', asyn
   );
   const fired = await app.fire('2');
   assert.match(
-    fired.kind === 'failed' ? fired.because : '',
+    fired.kind === 'failed' ? fired.message : '',
     /application scoring was not deployed from a config, and would be removed$/,
   );
 });

@@ -110,9 +110,9 @@ test('a version is loaded beside the old one, and gets the label when it is avai
   ]);
 
   const refused = await app.precheck('9');
-  const because =
+  const message =
     'fraud-2 is still serving: load fraud-9: TensorFlow Serving says NOT_FOUND: no saved_model.pb';
-  assert.deepEqual(refused, { kind: 'failed', because, appReached: false });
+  assert.deepEqual(refused, { kind: 'failed', message, appReached: false });
   assert.deepEqual(configs.at(-1), { versions: [2], stable: 2 }, 'it is wanted no more');
 });
 
@@ -125,7 +125,7 @@ test('an unreachable gRPC port is named in the error', async (t) => {
   );
   const refused = await app.precheck('1');
   assert.match(
-    refused.kind === 'failed' ? refused.because : '',
+    refused.kind === 'failed' ? refused.message : '',
     /^load fraud-1: HandleReloadConfigRequest at port 1 could not be called: /,
   );
 });

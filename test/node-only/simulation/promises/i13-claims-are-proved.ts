@@ -22,7 +22,7 @@ export function claimsAreProved({
     },
     acked: (pod, { outcome, content, revision }) => {
       note(
-        `${pod.name} says of ${textOf(content)}: ${outcome.kind} ${outcome.kind === 'applied' ? outcome.proof : outcome.because}`,
+        `${pod.name} says of ${textOf(content)}: ${outcome.kind} ${outcome.kind === 'applied' ? outcome.proof : outcome.message}`,
       );
       if (outcome.kind !== 'applied') return;
       said.add(`${pod.uid} ${content}`).add(`${pod.uid} ${content} ${outcome.proof}`);
