@@ -16,13 +16,13 @@ import {
 } from '../state/journal.ts';
 import { type Assign, compareEpochs } from '../../lib/protocol/protocol.ts';
 import {
-  enter,
   type Decision,
   type WorkResult,
   stay,
   type SidecarState,
   withEffects,
 } from '../state/work.ts';
+import { enterStep } from '../state/enter-step.ts';
 
 /** An input of `step`. */
 export type SidecarEvent =
@@ -97,7 +97,7 @@ function onAssign(state: SidecarState, assign: Assign, now: number): Decision {
   }
   // The step `verify` changes nothing, so it can stop at any time. Other steps must end first.
   if (currentTry.step === 'verify')
-    return leaveTry({ ...withNewEpoch, next: assign }, currentTry, true, now);
+    return leaveTry({ ...withNewEpoch, next: assign }, currentTry, { fired: true }, now);
   return stay({ ...withNewEpoch, next: assign });
 }
 
@@ -178,8 +178,8 @@ export function resume(journal: Journal, now: number): Decision {
       return idle;
     case 'swap':
       // The app may have restarted with the old or the new files. Check it again, and complete the swap.
-      if (!journal.booted) return enter(state, currentTry, now);
-      return enter(
+      if (!journal.booted) return enterStep(state, currentTry, now);
+      return enterStep(
         unsureState,
         {
           step: 'precheck',
@@ -197,7 +197,7 @@ export function resume(journal: Journal, now: number): Decision {
     case 'precheckBack':
       if (lastGood === null)
         return endAsRefused(state, currentTry, 'there was nothing to go back to', true, now);
-      return enter(
+      return enterStep(
         unsureState,
         {
           ...currentTry,
@@ -209,13 +209,13 @@ export function resume(journal: Journal, now: number): Decision {
     case 'fireBack':
     case 'verifyBack': {
       if (currentTry.assign.handle.verify !== null)
-        return enter(unsureState, { ...currentTry, step: 'verifyBack', since: now }, now);
+        return enterStep(unsureState, { ...currentTry, step: 'verifyBack', since: now }, now);
       const after = `the sidecar was restarted on the way back to ${describeLastGood(journal)}, so whether the app is back is unknown`;
       return endAsRefused(state, currentTry, after, true, now);
     }
     case 'leave':
       if (lastGood === null) return idle;
-      return enter(unsureState, currentTry, now);
+      return enterStep(unsureState, currentTry, now);
   }
 }
 
@@ -229,5 +229,5 @@ function resumeReload(
   // The swap was done, and this policy has nothing to verify.
   const isComplete = assign.handle.verify === null && isReloadedBySwap(state.journal, assign);
   if (isComplete) return endAsApplied(state, currentTry, 'Delivered', now);
-  return enter(state, { ...currentTry, step: 'verify', firedAt: null, resumed: true }, now);
+  return enterStep(state, { ...currentTry, step: 'verify', firedAt: null, resumed: true }, now);
 }

@@ -7,7 +7,8 @@ import {
   type TryAt,
   type StagedTry,
 } from '../state/journal.ts';
-import { enter, type Decision, type SidecarState, withEffects } from '../state/work.ts';
+import { type Decision, type SidecarState, withEffects } from '../state/work.ts';
+import { enterStep } from '../state/enter-step.ts';
 import { markDraining } from './draining.ts';
 import { endAsRefused, isReloadedBySwap, startNext } from './tries.ts';
 
@@ -87,10 +88,10 @@ function goBack(
   if (lastGood === null)
     return endAsRefused(state, refusedTry, 'there was nothing to go back to', refusal.fired, now);
   if (lastGood.content !== assign.content)
-    return enter(state, { ...refusedTry, step: 'back' }, now);
+    return enterStep(state, { ...refusedTry, step: 'back' }, now);
   // The app refused the last good config itself. Another reload would only repeat the failure.
   if (!isReloadedBySwap(state.journal, assign))
-    return enter(state, { ...refusedTry, step: 'back', fired: false }, now);
+    return enterStep(state, { ...refusedTry, step: 'back', fired: false }, now);
   const journal = { ...state.journal, good: { ...lastGood, ...onDisk } };
   return endAsRefused({ ...state, journal }, refusedTry, 'its files stay in place', true, now);
 }
@@ -109,7 +110,7 @@ export function advanceBack(
     case 'back':
       // If a newer assignment waits, the app is not reloaded here: that assignment reloads it anyway.
       if (currentTry.fired && state.next === null)
-        return enter(state, { ...currentTry, step: 'precheckBack' }, now);
+        return enterStep(state, { ...currentTry, step: 'precheckBack' }, now);
       return endAsRefused(
         state,
         currentTry,
@@ -118,10 +119,14 @@ export function advanceBack(
         now,
       );
     case 'precheckBack':
-      return enter(state, { ...currentTry, step: 'fireBack', before: processes, since: now }, now);
+      return enterStep(
+        state,
+        { ...currentTry, step: 'fireBack', before: processes, since: now },
+        now,
+      );
     case 'fireBack':
       if (assign.handle.verify !== null)
-        return enter(state, { ...currentTry, step: 'verifyBack' }, now);
+        return enterStep(state, { ...currentTry, step: 'verifyBack' }, now);
       return endAsRefused(state, currentTry, `told the app to go back to ${lastGood}`, false, now);
     case 'verifyBack':
       return endAsRefused(
@@ -141,11 +146,11 @@ export function advanceBack(
 export function leaveTry(
   state: SidecarState,
   { assign }: Try,
-  fired: boolean,
+  { fired }: { readonly fired: boolean },
   now: number,
 ): Decision {
   if (state.journal.good === null) return endLeaving(state, fired, now);
-  return withEffects([{ do: 'abandon' }], enter(state, { step: 'leave', assign, fired }, now));
+  return withEffects([{ do: 'abandon' }], enterStep(state, { step: 'leave', assign, fired }, now));
 }
 
 export function endLeaving(state: SidecarState, fired: boolean, now: number): Decision {

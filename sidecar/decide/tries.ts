@@ -8,14 +8,8 @@ import {
   storedRevisions,
 } from '../state/journal.ts';
 import type { Assign, Handle, Outcome, Proof } from '../../lib/protocol/protocol.ts';
-import {
-  enter,
-  type Decision,
-  stay,
-  type SidecarState,
-  withEffects,
-  type Effect,
-} from '../state/work.ts';
+import { type Decision, stay, type SidecarState, withEffects, type Effect } from '../state/work.ts';
+import { enterStep } from '../state/enter-step.ts';
 import { runnerFor } from '../handles/index.ts';
 import { pickFields } from '../../lib/text/json.ts';
 
@@ -34,7 +28,7 @@ export function beginTry(state: SidecarState, assign: Assign, now: number): Deci
     const message = `attempt ${assign.attempt} of revision ${assign.revision} was already made, and is not what is running: send a new attempt`;
     return { state, effects: [ack(journal, assign, { kind: 'refused', message, agoMs: 0 })] };
   }
-  return enter(state, { step: 'stage', assign }, now);
+  return enterStep(state, { step: 'stage', assign }, now);
 }
 
 /** The assigned files are already in place, so the app is not reloaded. Files from the bootstrap volume get their revision name. */

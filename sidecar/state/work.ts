@@ -1,20 +1,17 @@
 /**
- * The types that connect the sidecar's pure state machine (decide/) with the code that runs its effects (runtime/).
- * A "try" is one attempt to apply an assignment, which is the revision that the operator wants this pod to run.
- * Each step of a try is one piece of `Work`. To "fire" is to tell the app to reload, for example with a signal.
+ * What the sidecar's pure state machine (decide/) and its runtime (runtime/) say to each other:
+ * 1. The state machine returns a `Decision`: its new state, and a list of `Effect`s.
+ * 2. The runtime saves the state, and runs the effects. An effect can start one piece of `Work`.
+ * 3. The work ends with a `WorkResult`, from which the state machine makes its next decision.
+ *
+ * An assignment (`Assign`) names the revision that the operator wants this pod to run. An `Ack` is the answer.
  */
 
-import {
-  type Journal,
-  type DiskRevision,
-  type AppProcesses,
-  type Try,
-  storedRevisions,
-  type StagedTry,
-} from './journal.ts';
+import type { AppProcesses, DiskRevision, Journal } from './journal.ts';
 import type { Ack, Assign, FileEntry } from '../../lib/protocol/protocol.ts';
 
 export type SidecarState = {
+  /** The part of the state that survives a restart of the sidecar. */
   readonly journal: Journal;
   /** The newest assignment that waits for the current step to end. */
   readonly next: Assign | null;
@@ -30,27 +27,65 @@ export type Effect =
   /** Stops the running work, and removes the staged files. */
   | { readonly do: 'abandon' }
   | { readonly do: 'ack'; readonly ack: Ack }
-  /** Removes the timestamped folders that are neither in `keep` nor the target of `..data`. */
+  /** Removes all revisions from the disk, except those in `keep` and the one that the app sees. */
   | { readonly do: 'collect'; readonly keep: readonly DiskRevision[] };
 
 /** Each piece of work ends with exactly one WorkResult, within its timeout. */
-export type Work =
-  | { readonly kind: 'stage'; readonly assign: Assign; readonly reuse: readonly DiskRevision[] }
-  | {
-      readonly kind: 'receive';
-      readonly assign: Assign;
-      readonly missingFiles: readonly FileEntry[];
-    }
-  | (StagedTry & {
-      readonly kind: 'precheck';
-      readonly isRollback: boolean;
-      readonly timeoutMs: number;
-    })
-  /** `checked`: the digests of the files were just checked, during staging. */
-  | { readonly kind: 'swap'; readonly to: DiskRevision; readonly checked: boolean }
-  | (AppWork & { readonly kind: 'fire' })
-  /** `resumed` is true after a restart of the sidecar. Then the sidecar first checks that these files are in place. */
-  | (AppWork & { readonly kind: 'verify'; readonly resumed: boolean });
+export type Work = Stage | Receive | Precheck | Swap | Fire | Verify;
+
+/** Creates folders for the assigned revision, which the app does not see yet. Result: `staged`. */
+type Stage = {
+  readonly kind: 'stage';
+  readonly assign: Assign;
+  /** Files that these revisions already have need no download. */
+  readonly reuse: readonly DiskRevision[];
+};
+
+/** Gets the remaining files from the operator. Result: `received`. */
+type Receive = {
+  readonly kind: 'receive';
+  readonly assign: Assign;
+  readonly missingFiles: readonly FileEntry[];
+};
+
+/** Checks that the app can be reloaded, for example that its process exists. Result: `seen`. */
+type Precheck = AppWork & {
+  readonly kind: 'precheck';
+  /** The app goes back to files that it has run before. */
+  readonly isRollback: boolean;
+};
+
+/** Switches the files that the app sees. Result: `swapped`. */
+type Swap = {
+  readonly kind: 'swap';
+  readonly to: DiskRevision;
+  /** The files were just staged, so their digests need no second check. */
+  readonly checked: boolean;
+};
+
+/** Tells the app to reload, for example with a signal. Result: `fired`. */
+type Fire = AppWork & ProcessesBefore & { readonly kind: 'fire' };
+
+/** Waits until the app shows that it has reloaded. Result: `proved`. */
+type Verify = AppWork &
+  ProcessesBefore & {
+    readonly kind: 'verify';
+    /** The sidecar has restarted, so it first checks that the files are in place. */
+    readonly resumed: boolean;
+  };
+
+/** The fields of all work that involves the app. */
+type AppWork = {
+  readonly assign: Assign;
+  /** The files that the app should load. After a failure, these are the last good files, not the assigned ones. */
+  readonly onDisk: DiskRevision;
+  readonly timeoutMs: number;
+};
+
+type ProcessesBefore = {
+  /** The app's processes before the reload. Null unless the reload uses a signal. */
+  readonly before: AppProcesses | null;
+};
 
 export type WorkResult =
   | {
@@ -59,28 +94,31 @@ export type WorkResult =
       readonly missingFiles: readonly FileEntry[];
     }
   | { readonly kind: 'received' }
-  /** The precheck has passed. `before` has the processes of the app, if the reload uses a signal. */
-  | { readonly kind: 'seen'; readonly before: AppProcesses | null }
+  | (ProcessesBefore & { readonly kind: 'seen' })
   | { readonly kind: 'swapped' }
-  /** `at` is wall-clock time, for reports only. `proved`: the handle has confirmed the reload, so no `verify` is needed. */
-  | { readonly kind: 'fired'; readonly at: number; readonly proved?: true }
+  | {
+      readonly kind: 'fired';
+      /** Wall-clock time, for reports only. */
+      readonly at: number;
+      /** The app has already confirmed the reload. */
+      readonly proved?: true;
+    }
   | { readonly kind: 'proved' }
   | Failure;
 
-/** `appReached`: the app may have got the signal or the request. `absent`: the app's process or port was not found. */
+/** Any kind of work can end with this result. */
 export type Failure = {
   readonly kind: 'failed';
   readonly message: string;
+  /** The app may have received the signal or the request. */
   readonly appReached: boolean;
+  /** The app's process or port was not found. */
   readonly absent?: boolean;
 };
 
 export function failed(message: string, { appReached = false, absent = false } = {}): Failure {
   return { kind: 'failed', message, appReached, ...(absent && { absent }) };
 }
-
-/** The timeout to reload and verify after a refusal. The operator waits two seconds longer than the policy's timeout. */
-const ROLLBACK_TIMEOUT_MS = 1500;
 
 /** A decision without effects. */
 export function stay(state: SidecarState): Decision {
@@ -91,93 +129,3 @@ export function stay(state: SidecarState): Decision {
 export function withEffects(first: readonly Effect[], decision: Decision): Decision {
   return { ...decision, effects: [...first, ...decision.effects] };
 }
-
-/** What a handle needs to reload the app, or to check it. `before` has the app's processes, if the reload uses a signal. */
-type AppWork = StagedTry & { readonly before: AppProcesses | null; readonly timeoutMs: number };
-
-/** Enters a step of a try. The work depends only on the step, so it can resume from the journal. */
-export function enter(state: SidecarState, currentTry: Try, now: number): Decision {
-  const ticket = state.ticket + 1;
-  const journal = { ...state.journal, try: currentTry };
-  return {
-    state: { ...state, ticket, journal },
-    effects: [{ do: 'work', ticket, work: workForStep(currentTry, journal, now) }],
-  };
-}
-
-function workForStep(currentTry: Try, journal: Journal, now: number): Work {
-  const lastGood = journal.good ?? NO_FILES;
-  const { assign } = currentTry;
-  switch (currentTry.step) {
-    case 'stage':
-      return { kind: 'stage', assign, reuse: storedRevisions(journal) };
-    case 'receive':
-      return { kind: 'receive', assign, missingFiles: currentTry.missingFiles };
-    case 'precheck': {
-      const { onDisk } = currentTry;
-      return {
-        kind: 'precheck',
-        assign,
-        onDisk,
-        isRollback: onDisk.content === journal.previous?.content,
-        timeoutMs: assign.timeoutMs,
-      };
-    }
-    case 'precheckBack':
-      return {
-        kind: 'precheck',
-        assign,
-        onDisk: lastGood,
-        isRollback: true,
-        timeoutMs: assign.timeoutMs,
-      };
-    case 'swap':
-      return { kind: 'swap', to: currentTry.onDisk, checked: true };
-    case 'fire':
-      return {
-        kind: 'fire',
-        assign,
-        onDisk: currentTry.onDisk,
-        before: currentTry.before,
-        timeoutMs: assign.timeoutMs,
-      };
-    case 'verify': {
-      const timeoutMs = currentTry.resumed
-        ? assign.timeoutMs
-        : assign.timeoutMs - (now - currentTry.since);
-      return {
-        kind: 'verify',
-        assign,
-        onDisk: currentTry.onDisk,
-        before: currentTry.before,
-        timeoutMs,
-        resumed: currentTry.resumed,
-      };
-    }
-    case 'back':
-    case 'leave':
-      return { kind: 'swap', to: lastGood, checked: false };
-    case 'fireBack':
-      return {
-        kind: 'fire',
-        assign,
-        onDisk: lastGood,
-        before: currentTry.before,
-        timeoutMs: ROLLBACK_TIMEOUT_MS,
-      };
-    case 'verifyBack': {
-      const timeoutMs = ROLLBACK_TIMEOUT_MS - (now - currentTry.since);
-      return {
-        kind: 'verify',
-        assign,
-        onDisk: lastGood,
-        before: currentTry.before,
-        timeoutMs,
-        resumed: false,
-      };
-    }
-  }
-}
-
-/** A placeholder: the steps that go back run only if there are last good files. */
-const NO_FILES: DiskRevision = { content: '', revision: null, files: [], folders: [] };
