@@ -1,6 +1,11 @@
 /**
- * Turns ReloadRequests into the planner's input. Retry and Undo ask for a revision. All other
- * requests set or withdraw one of the current rollout's actions: abort, pause, promote or approve.
+ * Turns ReloadRequests into the planner's input. A ReloadRequest is an object by which a user asks
+ * for one thing, as with `kubectl reload pause`. It is *open* until the operator has answered it in its status.
+ *
+ * A reconcile picks some open requests with `nextRequests`, and reads them in two groups:
+ * - `readActions`: requests that steer the rollout in progress. Each sets or withdraws an *action*:
+ *   abort, pause, promote or approve.
+ * - `readRevisionRequests`: Retry and Undo, which ask for a certain revision.
  */
 
 import type { Reload } from '../../crds/reload.ts';
@@ -28,8 +33,14 @@ const UID_MAX = 8;
 /** A request normally has one or two field managers, but its writer can list thousands. */
 const MAX_MANAGERS = 32;
 
-type Effect = { readonly on: keyof Actions | 'revision'; readonly withdraws?: true };
+type Effect = {
+  /** The action that the request changes, or `revision` for a Retry or an Undo. */
+  readonly on: keyof Actions | 'revision';
+  /** The request takes the action back. Otherwise it sets the action. */
+  readonly withdraws?: true;
+};
 
+/** What each value of a request's `spec.action` does. */
 export const EFFECTS: Readonly<Record<RequestAction, Effect>> = {
   Abort: { on: 'abort' },
   Pause: { on: 'pause' },
@@ -42,24 +53,29 @@ export const EFFECTS: Readonly<Record<RequestAction, Effect>> = {
   Undo: { on: 'revision' },
 };
 
-/**
- * Returns the requests that one reconcile handles: the oldest open one of each queue.
- * Requests that affect the same thing share a queue, so a Resume never overtakes its Pause.
- * An Abort never waits behind other actions, or behind requests for other rollouts.
- */
+/** Returns the requests that one reconcile handles: the oldest open one of each queue. */
 export function nextRequests(
   policy: ReloadPolicy,
   requests: readonly ReloadRequest[],
 ): readonly ReloadRequest[] {
-  const oldestByQueue = new Map<string, ReloadRequest>();
-  for (const request of requestsOf(policy, requests).filter(isOpen)) {
-    const { on } = EFFECTS[request.spec.action];
-    const isMisdirected = on !== 'revision' && request.spec.rollout !== policy.status?.rollout;
-    const queue = isMisdirected ? 'misdirected' : on;
-    const oldest = oldestByQueue.get(queue);
-    if (oldest === undefined || byCreation(request, oldest) < 0) oldestByQueue.set(queue, request);
-  }
-  return [...oldestByQueue.values()];
+  const open = requestsOf(policy, requests).filter(isOpen);
+  const queues = Map.groupBy(open, (request) => chooseQueue(request, policy));
+  return [...queues.values()].map((queue) => queue.reduce(olderRequest));
+}
+
+/**
+ * Requests that affect the same thing share a queue, so a Resume never overtakes its Pause.
+ * An Abort never waits behind other actions, or behind requests for other rollouts.
+ */
+function chooseQueue({ spec }: ReloadRequest, policy: ReloadPolicy): Effect['on'] | 'otherRollout' {
+  const affected = EFFECTS[spec.action].on;
+  if (affected === 'revision') return 'revision';
+  const isForLatestRollout = spec.rollout === policy.status?.rollout;
+  return isForLatestRollout ? affected : 'otherRollout';
+}
+
+function olderRequest(a: ReloadRequest, b: ReloadRequest): ReloadRequest {
+  return byCreation(b, a) < 0 ? b : a;
 }
 
 /** Returns the policy's requests, except those that are being deleted. */
@@ -96,7 +112,7 @@ export function requestName(request: ReloadRequest): string {
   return `${request.metadata.name.slice(0, NAME_MAX)} (${requestId(request)})`;
 }
 
-/** Renders such a name for people: `ReloadRequest web-undo-x7k2p`. */
+/** Renders a `requestName` for people: `ReloadRequest web-undo-x7k2p`. */
 export function sayRequest(name: string): string {
   return `ReloadRequest ${name.split(' ')[0]}`;
 }
@@ -116,12 +132,7 @@ export function readActions(
 ): Actions | null {
   const current = requests.filter((request) => isForOpenRollout(request, progress));
   if (current.length === 0) return null;
-  const read = (action: keyof Actions) => {
-    const request = current.find(({ spec }) => EFFECTS[spec.action].on === action);
-    if (request === undefined) return progress?.actions.find(({ verb }) => verb === action) ?? null;
-    if (EFFECTS[request.spec.action].withdraws) return null;
-    return { ...readAttribution(request), wave: request.spec.wave ?? null, id: requestId(request) };
-  };
+  const read = (action: keyof Actions) => readAction(action, current, progress);
   const approve = read('approve');
   return {
     abort: read('abort'),
@@ -131,7 +142,20 @@ export function readActions(
   };
 }
 
-/** Returns the retries and undos among `requests`. */
+/** Who wants this action, and for which wave. Null if nobody does. A new request overrides the record in `progress`. */
+function readAction(
+  action: keyof Actions,
+  requests: readonly ReloadRequest[],
+  progress: Progress | null,
+) {
+  const recorded = progress?.actions.find(({ verb }) => verb === action) ?? null;
+  const request = requests.find(({ spec }) => EFFECTS[spec.action].on === action);
+  if (request === undefined) return recorded;
+  if (EFFECTS[request.spec.action].withdraws) return null;
+  return { ...readAttribution(request), wave: request.spec.wave ?? null, id: requestId(request) };
+}
+
+/** Returns the retries and undos among `requests`. `reloads` is the history of rollouts. */
 export function readRevisionRequests(
   requests: readonly ReloadRequest[],
   policy: ReloadPolicy,
@@ -139,21 +163,33 @@ export function readRevisionRequests(
 ): readonly RevisionRequest[] {
   return requests
     .filter(({ spec }) => EFFECTS[spec.action].on === 'revision')
-    .map((request) => {
-      const { action, revision = '', rollout = null } = request.spec;
-      const { by, reason } = readAttribution(request);
-      const common = { reload: requestName(request), revision, rollout, by, reason: reason ?? '' };
-      if (action === 'Retry') return { ...common, kind: 'retry', missing: null };
-      const kept = [...keptRevisions(policy, reloads).keys()];
-      const missing = kept.includes(revision) ? null : notKept(revision, kept);
-      return { ...common, kind: 'goTo', missing };
-    });
+    .map((request) => readRetryOrUndo(request, policy, reloads));
 }
 
-function notKept(revision: Revision, kept: readonly Revision[]): string {
-  const more =
-    kept.length > MAX_NAMED_REVISIONS ? `, and ${kept.length - MAX_NAMED_REVISIONS} more` : '';
-  return `revision ${revision} is not kept: ${kept.length === 0 ? 'none is' : `the available revisions are ${kept.slice(0, MAX_NAMED_REVISIONS).join(', ')}${more}`}`;
+function readRetryOrUndo(
+  request: ReloadRequest,
+  policy: ReloadPolicy,
+  reloads: readonly Reload[],
+): RevisionRequest {
+  const { action, revision = '', rollout = null } = request.spec;
+  const { by, reason } = readAttribution(request);
+  const common = { reload: requestName(request), revision, rollout, by, reason: reason ?? '' };
+  if (action === 'Retry') return { ...common, kind: 'retry', missing: null };
+
+  // An Undo can only go to a revision whose content the operator has kept.
+  const kept = [...keptRevisions(policy, reloads).keys()];
+  const missing = kept.includes(revision)
+    ? null
+    : `revision ${revision} is not kept: ${describeKept(kept)}`;
+  return { ...common, kind: 'goTo', missing };
+}
+
+function describeKept(kept: readonly Revision[]): string {
+  if (kept.length === 0) return 'none is';
+  const named = kept.slice(0, MAX_NAMED_REVISIONS);
+  const omitted = kept.length - named.length;
+  const more = omitted > 0 ? `, and ${omitted} more` : '';
+  return `the available revisions are ${named.join(', ')}${more}`;
 }
 
 /** The author is `spec.by`, which admission has verified. Without it, the author is the field manager. */
@@ -164,6 +200,7 @@ function readAttribution(request: ReloadRequest): Attribution {
   return { by: oneLine(by) || tool, reason: oneLine(reason) || null };
 }
 
+/** The tool that last wrote the request's spec, such as `kubectl-create`. */
 function findSpecManager({ metadata: { managedFields = [] } }: ReloadRequest): string | undefined {
   const writes = managedFields
     .slice(-MAX_MANAGERS)
