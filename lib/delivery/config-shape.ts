@@ -19,8 +19,8 @@ import {
   referencesIn,
   usesNodeDns,
   type Volume,
+  type PodTemplate,
 } from '../kube/pod-spec.ts';
-import type { PodTemplate } from '../kube/workloads.ts';
 import type { DeliveryReason } from '../model/delivery.ts';
 import { cut } from '../text/cut.ts';
 

@@ -27,7 +27,7 @@ import {
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { appsOf } from './identity.ts';
 import type { Source } from '../../crds/source.ts';
-import { templateOf } from '../kube/workloads.ts';
+import { templateOf } from '../kube/templates.ts';
 
 /** The first reason why the sidecar cannot own this pod's files, with what to do about it. Null where it can. */
 export function checkEligibility(input: InjectionInput): string | null {

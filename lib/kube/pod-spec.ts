@@ -53,6 +53,8 @@ export function allContainers({ spec }: PodManifest): readonly Container[] {
 /** The part of a pod's spec that can refer to ConfigMaps and Secrets. */
 export type Referring = Partial<Pick<PodSpec, 'volumes' | 'initContainers' | 'containers'>>;
 
+export type PodTemplate = { readonly metadata?: Metadata; readonly spec?: Referring };
+
 /** Whether a container can write to a PersistentVolumeClaim. */
 export function hasWritableClaim({
   volumes = [],

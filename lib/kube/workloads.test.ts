@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type RawTemplate, stripTemplate, templateName, templateOf } from './workloads.ts';
+import { type RawTemplate, stripTemplate, templateName, templateOf } from './templates.ts';
 import { workloadId } from './workload-id.ts';
 
 const DIGEST = 'b1946ac92492d2347c6235b4d2611184';

@@ -1,8 +1,4 @@
-/**
- * Reduces workloads and their pod templates to the fields that the operator keeps in its cache.
- * - `stripWorkload` reduces a Deployment, StatefulSet or DaemonSet.
- * - `stripTemplate` reduces a ReplicaSet or ControllerRevision, and digests its pod spec.
- */
+/** Reduces a Deployment, StatefulSet or DaemonSet to the fields that the operator caches. */
 
 import type {
   V1DaemonSetStatus,
@@ -14,23 +10,20 @@ import type {
   V1StatefulSetUpdateStrategy,
 } from '@kubernetes/client-node';
 import type { ApiFields, ApiJson } from './api-types.ts';
-import type { Bound, Owner, Template as PlannedTemplate } from '../model/situation.ts';
-import { withoutHash } from '../../crds/source.ts';
+import type { Owner } from '../model/situation.ts';
 import { cut } from '../text/cut.ts';
 import {
   boundLabels,
-  controllerIn,
   controllerUid,
   SIDECAR_CONTAINER,
-  TEMPLATE_HASH,
-  shortHash,
   RUN_TWICE_ANNOTATION,
 } from './pod-marks.ts';
-import { placesIn, type Referring, hasWritableClaim, type Container } from './pod-spec.ts';
+import { type PodTemplate, hasWritableClaim } from './pod-spec.ts';
 import type { Selector } from './selector.ts';
-import { BOUND_LABEL, parseBound, SET_ANNOTATIONS } from './replica-sets.ts';
 import { type KubeObject, findTrueCondition, type Metadata, type Labels } from './client.ts';
-import { ownsPodsDirectly, type WorkloadId, workloadId } from './workload-id.ts';
+import { type WorkloadId, workloadId } from './workload-id.ts';
+import { digestTemplate } from './template-digests.ts';
+import { readCreation } from './templates.ts';
 
 /** What the operator keeps of a Deployment, StatefulSet or DaemonSet. */
 export type Workload = Pick<
@@ -168,26 +161,26 @@ function readPace(
   metadata: RawWorkload['metadata'],
   spec: RawWorkload['spec'],
 ): Pick<Workload, 'isOnDelete' | 'deadlineSeconds' | 'isPaused' | 'ownPace' | 'digest'> {
-  const { ownerReferences, annotations } = metadata;
-  const isDrivenByFlagger = ownerReferences?.some(({ apiVersion }) =>
+  const isOnDelete = spec?.updateStrategy?.type === 'OnDelete';
+  const isRecreate = spec?.strategy?.type === 'Recreate';
+  const deadlineSeconds = spec?.progressDeadlineSeconds;
+  return {
+    ...(isOnDelete && { isOnDelete }),
+    ...(deadlineSeconds !== undefined && { deadlineSeconds }),
+    ...(spec?.paused === true && { isPaused: true }),
+    ...(isRecreate && { ownPace: 'Recreate', digest: digestTemplate(spec.template) }),
+    ...(isDrivenByOtherTool(metadata) && { ownPace: 'Driven' }),
+  };
+}
+
+function isDrivenByOtherTool({ ownerReferences, annotations }: RawWorkload['metadata']): boolean {
+  const isFlagger = ownerReferences?.some(({ apiVersion }) =>
     apiVersion?.startsWith('flagger.app/'),
   );
-  const isDrivenByKruise = Object.keys(annotations ?? {}).some((key) =>
+  const isKruise = Object.keys(annotations ?? {}).some((key) =>
     key.includes('rollouts.kruise.io/'),
   );
-  const isDriven = isDrivenByFlagger || isDrivenByKruise;
-  return {
-    ...(spec?.updateStrategy?.type === 'OnDelete' && { isOnDelete: true }),
-    ...(spec?.progressDeadlineSeconds !== undefined && {
-      deadlineSeconds: spec.progressDeadlineSeconds,
-    }),
-    ...(spec?.paused === true && { isPaused: true }),
-    ...(spec?.strategy?.type === 'Recreate' && {
-      ownPace: 'Recreate',
-      digest: digestTemplate(spec.template),
-    }),
-    ...(isDriven && { ownPace: 'Driven' }),
-  };
+  return isFlagger || isKruise;
 }
 
 /** Whether the workload's controller is stuck, or is behind the spec. */
@@ -296,183 +289,9 @@ function readKeepsPods(
   };
 }
 
-/** What the operator keeps of a ReplicaSet or ControllerRevision: the template that pods are made from. */
-export type Template = Pick<
-  PlannedTemplate,
-  'name' | 'spec' | 'since' | 'isBack' | 'restartedAt' | 'images' | 'inlineConfig' | 'size'
-> & {
-  readonly namespace: string;
-  /** Null if no workload controls it. */
-  readonly owner: WorkloadId | null;
-  readonly ownerUid?: string;
-  /** The uid that its pods name as their controller: a ReplicaSet's own, or else `ownerUid`. */
-  readonly podControllerUid?: string;
-  readonly createdAt?: number;
-  /** The labels of the template's pods. */
-  readonly labels: Readonly<Record<string, string>>;
-  /** The owner's newest template has the highest number. One that it goes back to gets a new number. */
-  readonly number: number;
-  /** By ConfigMap or Secret, such as `ConfigMap/web`: the first place in which its pods use it. */
-  readonly places?: Readonly<Record<string, string>>;
-  /** Of a ReplicaSet: the replicas that its Deployment wanted at the last write of `size`. */
-  readonly desired?: number;
-  /** Of a ReplicaSet: a digest of its whole pod template. */
-  readonly digest?: string;
-  /** Of a ReplicaSet: the limit on its size, by which a rollout holds it to the open wave. */
-  readonly bound?: Bound;
-};
-
-export const TEMPLATES = [
-  { kind: 'ReplicaSet', plural: 'replicasets' },
-  { kind: 'ControllerRevision', plural: 'controllerrevisions' },
-] as const;
-
-export type PodTemplate = { readonly metadata?: Metadata; readonly spec?: Referring };
-export type RawTemplate = KubeObject & {
-  /** A ReplicaSet has its template here. */
-  readonly spec?: { readonly template?: PodTemplate; readonly replicas?: number };
-  /** A ControllerRevision has its template here. */
-  readonly data?: { readonly spec?: { readonly template?: PodTemplate } };
-  readonly revision?: number;
-};
-
-/** `before` is the cached result for the same object, whose digests are reused. */
-export function stripTemplate(
-  { metadata, spec, data, revision }: RawTemplate,
-  before?: Template,
-  now: () => number = Date.now,
-): Template {
-  const { annotations = {}, ownerReferences = [] } = metadata;
-  const controller = controllerIn(ownerReferences);
-  const template = spec?.template ?? data?.spec?.template;
-  const number = revision ?? (Number(annotations[SET_ANNOTATIONS.revision]) || 0);
-  const bound = parseBound(metadata.labels?.[BOUND_LABEL]);
-  return {
-    namespace: metadata.namespace ?? '',
-    name: metadata.name,
-    owner: controller === undefined ? null : workloadId(controller.kind, controller.name),
-    number,
-    ...readUids(metadata, spec !== undefined),
-    ...readCreation(metadata),
-    ...describePods(template, before),
-    ...readHistory(metadata, number, before, now),
-    ...(spec !== undefined && {
-      size: spec.replicas ?? 1,
-      desired: Number(annotations[SET_ANNOTATIONS.desired]) || 0,
-      digest: before?.digest ?? digestTemplate(template),
-    }),
-    ...(bound !== null && { bound }),
-  };
-}
-
-function readUids(
-  { uid, ownerReferences }: KubeObject['metadata'],
-  isReplicaSet: boolean,
-): Pick<Template, 'ownerUid' | 'podControllerUid'> {
-  const ownerUid = controllerUid(ownerReferences);
-  const podControllerUid = isReplicaSet ? uid : ownerUid;
-  return { ...(ownerUid && { ownerUid }), ...(podControllerUid && { podControllerUid }) };
-}
-
 function readGeneration(
   kind: WorkloadKind,
   { generation }: Metadata,
 ): Pick<Workload, 'generation'> {
   return kind === 'Deployment' || generation === undefined ? {} : { generation };
-}
-
-function readCreation({ creationTimestamp }: KubeObject['metadata']): Pick<Template, 'createdAt'> {
-  return creationTimestamp ? { createdAt: Date.parse(creationTimestamp) } : {};
-}
-
-/** What a template says about its pods. A template never changes, so `before` is reused. */
-function describePods(
-  template: PodTemplate | undefined,
-  before: Template | undefined,
-): Pick<Template, 'labels' | 'spec' | 'places' | 'restartedAt' | 'images' | 'inlineConfig'> {
-  const restartedAt = template?.metadata?.annotations?.['kubectl.kubernetes.io/restartedAt'];
-  return {
-    labels: before?.labels ?? boundLabels(template?.metadata?.labels),
-    spec: before?.spec ?? digestSpec(template?.spec ?? {}),
-    ...digestContainers(before, template?.spec),
-    places: before?.places ?? placesIn(template?.spec ?? {}),
-    ...(restartedAt !== undefined && { restartedAt: cut(restartedAt, 40) }),
-  };
-}
-
-/** Since when the template has its number, and whether its workload has gone back to it. */
-function readHistory(
-  metadata: RawTemplate['metadata'],
-  number: number,
-  before: Template | undefined,
-  now: () => number,
-): Pick<Template, 'isBack' | 'since'> {
-  const isRenumbered = before !== undefined && before.number !== number;
-  if (isRenumbered) return { isBack: true, since: now() };
-  const hadOtherNumbers = metadata.annotations?.[SET_ANNOTATIONS.history] !== undefined;
-  return {
-    isBack: hadOtherNumbers || before?.isBack === true,
-    since: before?.since ?? (Date.parse(metadata.creationTimestamp ?? '') || 0),
-  };
-}
-
-/** `web-5d9c7b`: the ReplicaSet or ControllerRevision from which a pod of that owner was made. */
-export function templateName(
-  { kind, name }: Pick<WorkloadId, 'kind' | 'name'>,
-  hash: string,
-): string {
-  // A StatefulSet labels its pods with the whole name.
-  return kind === 'StatefulSet' ? hash : `${name}-${hash}`;
-}
-
-/** Like `templateName`, for a pod that is being created. Returns null if no workload creates it. */
-export function templateOf({ labels = {}, ownerReferences = [] }: Metadata): string | null {
-  const controller = ownerReferences.find((it) => it.controller === true);
-  if (controller?.kind === 'ReplicaSet') return controller.name;
-  const { 'controller-revision-hash': hash } = labels;
-  if (controller === undefined || hash === undefined) return null;
-  return ownsPodsDirectly(controller) ? templateName(controller, hash) : null;
-}
-
-const DIGEST = /^(sha256:)?([0-9a-f]{32}|[0-9a-f]{40}|[0-9a-f]{64})$/;
-
-/** Digests a pod's spec without the hashes of its config: kustomize's name suffixes, and variables whose value is a digest. */
-export function digestSpec(spec: object): string {
-  const text = JSON.stringify(spec, (key, value: unknown) => {
-    if (typeof value !== 'string') return withSortedKeys(value);
-    if (key === 'name' || key === 'secretName') return withoutHash(value);
-    return key === 'value' && DIGEST.test(value) ? '' : value;
-  });
-  return shortHash(text, 16);
-}
-
-/** Equal for a Deployment's template and for the ReplicaSet that was made from it, which has one label more. */
-function digestTemplate({ metadata, spec }: PodTemplate = {}): string {
-  const text = JSON.stringify([
-    { ...metadata, labels: { ...metadata?.labels, [TEMPLATE_HASH]: undefined } },
-    spec,
-  ]);
-  return shortHash(text, 16);
-}
-
-/** A ControllerRevision has the fields of its workload's template in another order. */
-function withSortedKeys(value: unknown): unknown {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
-  return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
-}
-
-function digestContainers(
-  before: Template | undefined,
-  { initContainers = [], containers = [] }: Referring = {},
-) {
-  const all = [...initContainers, ...containers];
-  return {
-    images: before?.images ?? digestSpec(all.map(({ image }) => image)),
-    inlineConfig: before?.inlineConfig ?? digestSpec(all.map(inlineConfigOf)),
-  };
-}
-
-/** A variable whose value is a digest only asks for a restart, as Reloader's variables do. */
-function inlineConfigOf({ env = [], args = [] }: Container): object {
-  return [env.filter(({ value = '' }) => !DIGEST.test(value)), args];
 }

@@ -18,11 +18,10 @@ import {
   PROTECT_LABEL,
   shortHash,
 } from '../kube/pod-marks.ts';
-import { configIn, hasInlineConfig } from '../kube/pod-spec.ts';
+import { configIn, hasInlineConfig, type PodTemplate } from '../kube/pod-spec.ts';
 import { type Selectable, selects } from '../kube/selector.ts';
 import type { KubeObject, Metadata } from '../kube/client.ts';
 import { cut } from '../text/cut.ts';
-import type { PodTemplate } from '../kube/workloads.ts';
 import { type WorkloadId, workloadId } from '../kube/workload-id.ts';
 import { isObject } from '../text/json.ts';
 

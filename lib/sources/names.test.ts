@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { stripTemplate, type Template } from '../kube/workloads.ts';
+import { stripTemplate, type Template } from '../kube/templates.ts';
 import { followNames, type Names } from './names.ts';
 import { workloadId } from '../kube/workload-id.ts';
 

@@ -5,7 +5,7 @@
 
 import type { Memory } from '../../crds/memory.ts';
 import { type Source, type Sourced, sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
-import type { Template } from '../kube/workloads.ts';
+import type { Template } from '../kube/templates.ts';
 
 /** By source, such as `ConfigMap/web`: its objects, such as `ConfigMap/web-7c8d9bk4t2`. The first one is read. A source with only its own name has no entry. */
 export type Names = NonNullable<Memory['names']>;

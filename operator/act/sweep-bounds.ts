@@ -4,7 +4,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy } from '../../lib/inject/claim.ts';
 import { createQueue, type Queue } from '../../lib/kube/queue.ts';
 import { removeBound, staysHeld, UNATTENDED_MS } from '../../lib/kube/replica-sets.ts';
-import type { Template } from '../../lib/kube/workloads.ts';
+import type { Template } from '../../lib/kube/templates.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import type { ActContext } from './act-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';

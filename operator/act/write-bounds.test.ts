@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { parseBound } from '../../lib/kube/replica-sets.ts';
-import type { Template } from '../../lib/kube/workloads.ts';
+import type { Template } from '../../lib/kube/templates.ts';
 import type { ActContext } from './act-context.ts';
 import { writeSets } from './write-bounds.ts';
 import { sweepBounds } from './sweep-bounds.ts';

@@ -12,7 +12,8 @@ import {
   REPLICA_SETS,
   SET_ANNOTATIONS,
 } from '../../lib/kube/replica-sets.ts';
-import type { Template, Workload } from '../../lib/kube/workloads.ts';
+import type { Workload } from '../../lib/kube/workloads.ts';
+import type { Template } from '../../lib/kube/templates.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Millis, Plan, SetChange } from '../../lib/model/situation.ts';
 import type { ActContext } from './act-context.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import type { Template } from '../../lib/kube/workloads.ts';
+import type { Template } from '../../lib/kube/templates.ts';
 import { createDiscovery } from './discover.ts';
 import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
 import { placesIn, type Referring } from '../../lib/kube/pod-spec.ts';

@@ -25,7 +25,8 @@ import {
   withoutDigest,
 } from '../../lib/sources/revisions.ts';
 import { type SourceKind, findSource } from '../../lib/sources/content.ts';
-import type { Template, Workload } from '../../lib/kube/workloads.ts';
+import type { Workload } from '../../lib/kube/workloads.ts';
+import type { Template } from '../../lib/kube/templates.ts';
 import { isGenerated } from '../../lib/inject/claim.ts';
 
 /** Finds the sources of a policy that names none: the ConfigMaps and Secrets that its pods refer to. */

@@ -5,7 +5,8 @@ import { boundingPolicy, isReplacing, replacesPods } from '../../lib/inject/clai
 import { lacksPods } from '../../lib/kube/kube-events.ts';
 import { asLost, type Pod } from '../../lib/kube/pods.ts';
 import { selects } from '../../lib/kube/selector.ts';
-import { type Template, templateName, type Workload } from '../../lib/kube/workloads.ts';
+import type { Workload } from '../../lib/kube/workloads.ts';
+import { type Template, templateName } from '../../lib/kube/templates.ts';
 import {
   deliveriesOfPolicy,
   type ObservedDeliveries,

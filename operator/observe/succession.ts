@@ -5,7 +5,8 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isGenerated } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { distinctOwners, type WorkloadId } from '../../lib/kube/workload-id.ts';
-import { type Template, type Workload, WORKLOADS } from '../../lib/kube/workloads.ts';
+import { type Workload, WORKLOADS } from '../../lib/kube/workloads.ts';
+import type { Template } from '../../lib/kube/templates.ts';
 import type { Situation } from '../../lib/model/situation.ts';
 import { isAlive } from './selected-pods.ts';
 

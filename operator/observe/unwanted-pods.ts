@@ -6,7 +6,7 @@ import type { UnwantedPod } from '../../lib/model/situation.ts';
 import { newestTemplates, type Workloads } from './observe-workloads.ts';
 import { isAlive } from './selected-pods.ts';
 import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';
-import { templateName } from '../../lib/kube/workloads.ts';
+import { templateName } from '../../lib/kube/templates.ts';
 
 export function findUnwantedPods(
   { selected, templates, workloadOf }: Pick<Workloads, 'selected' | 'templates' | 'workloadOf'>,

@@ -22,7 +22,7 @@ import {
   staysHeld,
   UNATTENDED_MS,
 } from '../../lib/kube/replica-sets.ts';
-import { type RawTemplate, stripTemplate, type Template } from '../../lib/kube/workloads.ts';
+import { type RawTemplate, stripTemplate, type Template } from '../../lib/kube/templates.ts';
 import { createExpiring } from '../../lib/limits/limiters.ts';
 import type { Log } from '../../lib/process/process.ts';
 import type { Bound } from '../../lib/model/situation.ts';

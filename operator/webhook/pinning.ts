@@ -19,7 +19,7 @@ import { exemptedBy } from '../../lib/inject/eligibility.ts';
 import { hasReason, hasRefusedEdit } from '../../lib/inject/claim.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import { startWithoutLeader } from '../plan/without-leader.ts';
-import { templateOf } from '../../lib/kube/workloads.ts';
+import { templateOf } from '../../lib/kube/templates.ts';
 
 export type PinningOptions = {
   readonly askSlot: AskSlot;

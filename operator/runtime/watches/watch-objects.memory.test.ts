@@ -5,7 +5,8 @@ import { test } from 'node:test';
 import { heldBytes } from '../../../test/support/held-bytes.ts';
 import { stripBudget } from '../../../lib/kube/namespace-limits.ts';
 import { type Pod, stripPod } from '../../../lib/kube/pods.ts';
-import { stripTemplate, stripWorkload } from '../../../lib/kube/workloads.ts';
+import { stripWorkload } from '../../../lib/kube/workloads.ts';
+import { stripTemplate } from '../../../lib/kube/templates.ts';
 import { stripReload } from '../../../lib/policy/policy-reloads.ts';
 import { stripRequest } from '../../observe/actions-and-requests.ts';
 

@@ -28,15 +28,17 @@ import { hasOptInLabel, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../../lib/kube/pods.ts';
 import { selects } from '../../../lib/kube/selector.ts';
 import {
-  type RawTemplate,
   type RawWorkload,
-  stripTemplate,
   stripWorkload,
-  type Template,
-  TEMPLATES,
   type Workload,
   WORKLOADS,
 } from '../../../lib/kube/workloads.ts';
+import {
+  type RawTemplate,
+  stripTemplate,
+  type Template,
+  TEMPLATES,
+} from '../../../lib/kube/templates.ts';
 import type { Log } from '../../../lib/process/process.ts';
 import {
   bindingClassOf,

@@ -1,5 +1,6 @@
 import type { Pod } from '../../../lib/kube/pods.ts';
-import type { Template, Workload } from '../../../lib/kube/workloads.ts';
+import type { Workload } from '../../../lib/kube/workloads.ts';
+import type { Template } from '../../../lib/kube/templates.ts';
 import { type Burst, burstOf } from '../../../operator/observe/edit-times.ts';
 import { plan } from '../../../operator/plan/plan.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';

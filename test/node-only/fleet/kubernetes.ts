@@ -1,7 +1,7 @@
 /** The workload's controller, our webhook and the kubelet, as far as the planner can notice them. */
 
 import type { Pod } from '../../../lib/kube/pods.ts';
-import { type Template, templateName } from '../../../lib/kube/workloads.ts';
+import { type Template, templateName } from '../../../lib/kube/templates.ts';
 import { pinnedName } from '../../../lib/sources/revisions.ts';
 import type { Fleet } from './fleet.ts';
 

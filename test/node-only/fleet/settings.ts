@@ -1,4 +1,5 @@
-import { type Template, templateName, type Workload } from '../../../lib/kube/workloads.ts';
+import type { Workload } from '../../../lib/kube/workloads.ts';
+import { type Template, templateName } from '../../../lib/kube/templates.ts';
 import type { Policy } from '../../../lib/model/situation.ts';
 import { type WorkloadId, workloadId } from '../../../lib/kube/workload-id.ts';
 

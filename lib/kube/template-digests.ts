@@ -1,0 +1,51 @@
+/** Digests of pod templates. The cache keeps these in place of the templates, to tell what a release has changed. */
+
+import type { Template as PlannedTemplate } from '../model/situation.ts';
+import { withoutHash } from '../../crds/source.ts';
+import { TEMPLATE_HASH, shortHash } from './pod-marks.ts';
+import type { PodTemplate, Referring, Container } from './pod-spec.ts';
+
+/** An MD5, SHA-1 or SHA-256 in hex. */
+const DIGEST = /^(sha256:)?([0-9a-f]{32}|[0-9a-f]{40}|[0-9a-f]{64})$/;
+
+/** Digests a pod's spec without the hashes of its config: kustomize's name suffixes, and variables whose value is a digest. */
+export function digestSpec(spec: object): string {
+  const text = JSON.stringify(spec, (key, value: unknown) => {
+    if (typeof value !== 'string') return withSortedKeys(value);
+    if (key === 'name' || key === 'secretName') return withoutHash(value);
+    return key === 'value' && DIGEST.test(value) ? '' : value;
+  });
+  return shortHash(text, 16);
+}
+
+/** Equal for a Deployment's template and for the ReplicaSet that was made from it, which has one label more. */
+export function digestTemplate({ metadata, spec }: PodTemplate = {}): string {
+  const text = JSON.stringify([
+    { ...metadata, labels: { ...metadata?.labels, [TEMPLATE_HASH]: undefined } },
+    spec,
+  ]);
+  return shortHash(text, 16);
+}
+
+/** A ControllerRevision has the fields of its workload's template in another order. */
+function withSortedKeys(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+/** Digests the images, and separately the variables and arguments. The digests in `before` are reused. */
+export function digestContainers(
+  before: Pick<PlannedTemplate, 'images' | 'inlineConfig'> | undefined,
+  { initContainers = [], containers = [] }: Referring = {},
+) {
+  const all = [...initContainers, ...containers];
+  return {
+    images: before?.images ?? digestSpec(all.map(({ image }) => image)),
+    inlineConfig: before?.inlineConfig ?? digestSpec(all.map(inlineConfigOf)),
+  };
+}
+
+/** A variable whose value is a digest only asks for a restart, as Reloader's variables do. */
+function inlineConfigOf({ env = [], args = [] }: Container): object {
+  return [env.filter(({ value = '' }) => !DIGEST.test(value)), args];
+}

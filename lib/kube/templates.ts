@@ -1,0 +1,146 @@
+/**
+ * Reduces a ReplicaSet or ControllerRevision to the fields that the operator caches. Each holds one version of a
+ * workload's pod template: a ReplicaSet for a Deployment, and a ControllerRevision for a StatefulSet or DaemonSet.
+ */
+
+import type { Bound, Template as PlannedTemplate } from '../model/situation.ts';
+import { cut } from '../text/cut.ts';
+import { boundLabels, controllerIn, controllerUid } from './pod-marks.ts';
+import { placesIn, type PodTemplate } from './pod-spec.ts';
+import { BOUND_LABEL, parseBound, SET_ANNOTATIONS } from './replica-sets.ts';
+import type { KubeObject, Metadata } from './client.ts';
+import { ownsPodsDirectly, type WorkloadId, workloadId } from './workload-id.ts';
+import { digestContainers, digestSpec, digestTemplate } from './template-digests.ts';
+
+/** What the operator keeps of a ReplicaSet or ControllerRevision: the template that pods are made from. */
+export type Template = Pick<
+  PlannedTemplate,
+  'name' | 'spec' | 'since' | 'isBack' | 'restartedAt' | 'images' | 'inlineConfig' | 'size'
+> & {
+  readonly namespace: string;
+  /** Null if no workload controls it. */
+  readonly owner: WorkloadId | null;
+  readonly ownerUid?: string;
+  /** The uid that its pods name as their controller: a ReplicaSet's own, or else `ownerUid`. */
+  readonly podControllerUid?: string;
+  readonly createdAt?: number;
+  /** The labels of the template's pods. */
+  readonly labels: Readonly<Record<string, string>>;
+  /** The owner's newest template has the highest number. One that it goes back to gets a new number. */
+  readonly number: number;
+  /** By ConfigMap or Secret, such as `ConfigMap/web`: the first place in which its pods use it. */
+  readonly places?: Readonly<Record<string, string>>;
+  /** Of a ReplicaSet: the replicas that its Deployment wanted at the last write of `size`. */
+  readonly desired?: number;
+  /** Of a ReplicaSet: a digest of its whole pod template. */
+  readonly digest?: string;
+  /** Of a ReplicaSet: the limit on its size, by which a rollout holds it to the open wave. */
+  readonly bound?: Bound;
+};
+
+export const TEMPLATES = [
+  { kind: 'ReplicaSet', plural: 'replicasets' },
+  { kind: 'ControllerRevision', plural: 'controllerrevisions' },
+] as const;
+
+export type RawTemplate = KubeObject & {
+  /** A ReplicaSet has its template here. */
+  readonly spec?: { readonly template?: PodTemplate; readonly replicas?: number };
+  /** A ControllerRevision has its template here. */
+  readonly data?: { readonly spec?: { readonly template?: PodTemplate } };
+  readonly revision?: number;
+};
+
+/** `before` is the cached result for the same object, whose digests are reused. */
+export function stripTemplate(
+  { metadata, spec, data, revision }: RawTemplate,
+  before?: Template,
+  now: () => number = Date.now,
+): Template {
+  const { annotations = {}, ownerReferences = [] } = metadata;
+  const controller = controllerIn(ownerReferences);
+  const isReplicaSet = spec !== undefined;
+  const template = spec?.template ?? data?.spec?.template;
+  const number = revision ?? (Number(annotations[SET_ANNOTATIONS.revision]) || 0);
+  const bound = parseBound(metadata.labels?.[BOUND_LABEL]);
+  return {
+    namespace: metadata.namespace ?? '',
+    name: metadata.name,
+    owner: controller === undefined ? null : workloadId(controller.kind, controller.name),
+    number,
+    ...readUids(metadata, isReplicaSet),
+    ...readCreation(metadata),
+    ...describePods(template, before),
+    ...readHistory(metadata, number, before, now),
+    ...(isReplicaSet && {
+      size: spec.replicas ?? 1,
+      desired: Number(annotations[SET_ANNOTATIONS.desired]) || 0,
+      digest: before?.digest ?? digestTemplate(template),
+    }),
+    ...(bound !== null && { bound }),
+  };
+}
+
+function readUids(
+  { uid, ownerReferences }: KubeObject['metadata'],
+  isReplicaSet: boolean,
+): Pick<Template, 'ownerUid' | 'podControllerUid'> {
+  const ownerUid = controllerUid(ownerReferences);
+  const podControllerUid = isReplicaSet ? uid : ownerUid;
+  return { ...(ownerUid && { ownerUid }), ...(podControllerUid && { podControllerUid }) };
+}
+
+export function readCreation({
+  creationTimestamp,
+}: KubeObject['metadata']): Pick<Template, 'createdAt'> {
+  return creationTimestamp ? { createdAt: Date.parse(creationTimestamp) } : {};
+}
+
+/** What a template says about its pods. A template never changes, so `before` is reused. */
+function describePods(
+  template: PodTemplate | undefined,
+  before: Template | undefined,
+): Pick<Template, 'labels' | 'spec' | 'places' | 'restartedAt' | 'images' | 'inlineConfig'> {
+  const restartedAt = template?.metadata?.annotations?.['kubectl.kubernetes.io/restartedAt'];
+  return {
+    labels: before?.labels ?? boundLabels(template?.metadata?.labels),
+    spec: before?.spec ?? digestSpec(template?.spec ?? {}),
+    ...digestContainers(before, template?.spec),
+    places: before?.places ?? placesIn(template?.spec ?? {}),
+    ...(restartedAt !== undefined && { restartedAt: cut(restartedAt, 40) }),
+  };
+}
+
+/** Since when the template has its number, and whether its workload has gone back to it. */
+function readHistory(
+  metadata: RawTemplate['metadata'],
+  number: number,
+  before: Template | undefined,
+  now: () => number,
+): Pick<Template, 'isBack' | 'since'> {
+  const isRenumbered = before !== undefined && before.number !== number;
+  if (isRenumbered) return { isBack: true, since: now() };
+  const hadOtherNumbers = metadata.annotations?.[SET_ANNOTATIONS.history] !== undefined;
+  return {
+    isBack: hadOtherNumbers || before?.isBack === true,
+    since: before?.since ?? (Date.parse(metadata.creationTimestamp ?? '') || 0),
+  };
+}
+
+/** `web-5d9c7b`: the ReplicaSet or ControllerRevision from which a pod of that owner was made. */
+export function templateName(
+  { kind, name }: Pick<WorkloadId, 'kind' | 'name'>,
+  hash: string,
+): string {
+  // A StatefulSet labels its pods with the whole name.
+  return kind === 'StatefulSet' ? hash : `${name}-${hash}`;
+}
+
+/** Like `templateName`, for a pod that is being created. Returns null if no workload creates it. */
+export function templateOf({ labels = {}, ownerReferences = [] }: Metadata): string | null {
+  const controller = ownerReferences.find((it) => it.controller === true);
+  if (controller?.kind === 'ReplicaSet') return controller.name;
+  const { 'controller-revision-hash': hash } = labels;
+  if (controller === undefined || hash === undefined) return null;
+  return ownsPodsDirectly(controller) ? templateName(controller, hash) : null;
+}
