@@ -5,7 +5,8 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
-import { ownerOf, type Pod } from '../kube/pods.ts';
+import type { Pod } from '../kube/pods.ts';
+import { ownerOf } from '../kube/pod-owner.ts';
 import { type Selectable, selects } from '../kube/selector.ts';
 import {
   GENERATED_LABEL,

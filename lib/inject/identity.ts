@@ -5,7 +5,8 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Memory } from '../../crds/memory.ts';
 import { isSidecar } from '../kube/pod-marks.ts';
 import { type Container, type PodManifest, type User, referencesIn } from '../kube/pod-spec.ts';
-import { ownerOf, type Pod as RunningPod } from '../kube/pods.ts';
+import type { Pod as RunningPod } from '../kube/pods.ts';
+import { ownerOf } from '../kube/pod-owner.ts';
 import { Problem } from '../text/problem.ts';
 
 /** An annotation with the app's user, for pods whose spec does not have it: `101`, or `101:101` with the group. */

@@ -4,7 +4,7 @@ import { handleKeys, signalTarget, writtenVolume } from '../../crds/handles/hand
 import type { ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
-import { isJob } from '../kube/pods.ts';
+import { isJob } from '../kube/pod-config.ts';
 import {
   referencesIn,
   allContainers,

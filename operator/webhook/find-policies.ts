@@ -2,7 +2,7 @@
 
 import { copyOf } from '../../lib/text/cut.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isJob } from '../../lib/kube/pods.ts';
+import { isJob } from '../../lib/kube/pod-config.ts';
 import { configIn, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { createBucket, createExpiring, createLimiter } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';

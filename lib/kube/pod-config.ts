@@ -1,0 +1,135 @@
+/** Reads from a pod's spec and annotations which config it uses, and what our webhook did with it. */
+
+import { cut } from '../text/cut.ts';
+import {
+  boundReferences,
+  boundVariables,
+  isSidecar,
+  LEFT_OUT_ANNOTATION,
+  MAX_NAME_LENGTH,
+  MAX_REASON_LENGTH,
+  SAFE_TO_EVICT,
+  SLOT_ANNOTATION,
+  UNPINNABLE_ANNOTATION,
+  REFUSED_ANNOTATION,
+} from './pod-marks.ts';
+import {
+  isLiveVolume,
+  optionalIn,
+  type PodSpec,
+  readOnceIn,
+  referencesIn,
+  variablesIn,
+} from './pod-spec.ts';
+import type { Metadata } from './client.ts';
+
+export type PodConfig = FromAnnotations & {
+  /** The ConfigMaps and Secrets that it refers to: `ConfigMap/web`. Absent where there are none. */
+  readonly refersTo?: readonly string[];
+  /** The part of `refersTo` that the pod reads only as it starts. */
+  readonly startsOn?: readonly string[];
+  /** The part of `refersTo` that is optional. */
+  readonly optional?: readonly string[];
+  /** The keys that a pod with a sidecar takes variables from, such as `ConfigMap/web/LEVEL`. */
+  readonly variables?: readonly string[];
+  /** The pod runs to completion, as a Job's pod does. */
+  readonly isJob?: true;
+  /** Its sidecar follows the live sources while it has no connection. */
+  readonly hasLiveVolumes?: true;
+  /** How long its startup probes let an app take to start. Absent where it has none. */
+  readonly startupMs?: number;
+};
+
+type FromAnnotations = {
+  /** Set if the webhook pinned the pod to immutable copies of its config. The slot is the leader's permission for that. */
+  readonly slot?: string;
+  /** While its workload has this generation, the workload's controller may not delete it. */
+  readonly refusedGeneration?: number;
+  /** Why the webhook could not pin its config. */
+  readonly unpinnable?: string;
+  /** Why the webhook gave the pod no sidecar: a line `<policy>: <message>` for each policy. */
+  readonly leftOut?: string;
+  /** The pod had the annotation SAFE_TO_EVICT when we first saw it. So its user set that, and we leave it alone. */
+  readonly hadSafeToEvict?: true;
+};
+
+/** `before` is the cached state of the same pod. A pod's references never change, so they are reused. */
+export function readPodConfig(
+  { annotations = {} }: Metadata,
+  spec: Partial<PodSpec> = {},
+  hasSidecar: boolean,
+  before?: PodConfig,
+): PodConfig {
+  const refersTo = before?.refersTo ?? boundReferences(referencesIn(spec));
+  const startsOn = before?.startsOn ?? intersect(refersTo, readOnceIn(spec));
+  const optional = before?.optional ?? intersect(refersTo, optionalIn(spec));
+  const startupMs = startupMsIn(spec);
+  const variables = before?.variables ?? (hasSidecar ? boundVariables(variablesIn(spec)) : []);
+  return {
+    ...(refersTo.length > 0 && { refersTo }),
+    ...(startsOn.length > 0 && { startsOn }),
+    ...(optional.length > 0 && { optional }),
+    ...(startupMs > 0 && { startupMs }),
+    ...(variables.length > 0 && { variables }),
+    ...readAnnotations(annotations, before),
+    ...(isJob(spec) && { isJob: true }),
+    ...(hasLiveVolumes(spec) && { hasLiveVolumes: true }),
+  };
+}
+
+function readAnnotations(
+  annotations: NonNullable<Metadata['annotations']>,
+  before?: FromAnnotations,
+): FromAnnotations {
+  const slot = annotations[SLOT_ANNOTATION];
+  const unpinnable = annotations[UNPINNABLE_ANNOTATION];
+  const leftOut = annotations[LEFT_OUT_ANNOTATION];
+  const refusedGeneration = Number(annotations[REFUSED_ANNOTATION]);
+  // The leader's slots are short, so a long value is forged.
+  const isPinned = slot !== undefined && slot.length <= MAX_NAME_LENGTH;
+  const isUnpinnable = unpinnable !== undefined && !isPinned;
+  // Only the first state counts: the operator sets this annotation itself when it detaches a pod.
+  const hadSafeToEvict =
+    before === undefined ? annotations[SAFE_TO_EVICT] !== undefined : before.hadSafeToEvict;
+  return {
+    ...(isPinned && { slot }),
+    ...(refusedGeneration > 0 && { refusedGeneration }),
+    ...(isUnpinnable && { unpinnable: cut(unpinnable, MAX_REASON_LENGTH) }),
+    ...(leftOut !== undefined && { leftOut: cut(leftOut, MAX_REASON_LENGTH) }),
+    ...(hadSafeToEvict && { hadSafeToEvict }),
+  };
+}
+
+/** The references that are in both lists. The result reuses the strings of `kept`, to save memory. */
+function intersect(kept: readonly string[], others: readonly string[]): readonly string[] {
+  const wanted = new Set(others);
+  return kept.filter((reference) => wanted.has(reference));
+}
+
+/** How long the startup probes let the pod take. Native sidecars start one after another, and then the app's containers start together. */
+function startupMsIn({ initContainers = [], containers = [] }: Partial<PodSpec> = {}): number {
+  const initMs = initContainers.reduce((sum, container) => sum + allowedStartupMs(container), 0);
+  const appMs = Math.max(0, ...containers.map(allowedStartupMs));
+  return initMs + appMs;
+}
+
+/** The defaults are those of Kubernetes. */
+function allowedStartupMs({ name, startupProbe }: PodSpec['containers'][number]): number {
+  if (startupProbe === undefined || isSidecar(name)) return 0;
+  const {
+    initialDelaySeconds = 0,
+    periodSeconds = 10,
+    failureThreshold = 3,
+    timeoutSeconds = 1,
+  } = startupProbe;
+  return (initialDelaySeconds + periodSeconds * failureThreshold + timeoutSeconds) * 1000;
+}
+
+/** Whether the pod runs to completion, and so needs no reload. Deployments, StatefulSets and DaemonSets create no such pods. */
+export function isJob(spec: { readonly restartPolicy?: string | undefined } = {}): boolean {
+  return spec.restartPolicy === 'Never' || spec.restartPolicy === 'OnFailure';
+}
+
+function hasLiveVolumes({ volumes = [] }: Partial<PodSpec> = {}): boolean {
+  return volumes.some(isLiveVolume);
+}

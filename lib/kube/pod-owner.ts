@@ -1,0 +1,71 @@
+/** Finds a pod's workload from the pod's own metadata, without reading its ReplicaSet. */
+
+import { controllerIn, DETACHED_PREFIX, TEMPLATE_HASH } from './pod-marks.ts';
+import { ownsPodsDirectly, type WorkloadId, workloadId } from './workload-id.ts';
+import type { Metadata } from './client.ts';
+
+export type PodOwner = {
+  /** The Deployment, StatefulSet or DaemonSet of the pod. Null for any other pod. */
+  readonly owner: WorkloadId | null;
+  /** The hash of the owner's pod template that the pod was created from. */
+  readonly templateHash: string | null;
+  /** The controller of a pod without such an owner. Absent where the pod has an owner, or no controller at all. */
+  readonly controller?: Controller;
+  /** The pod was detached from its ReplicaSet, so that its successor starts while it still serves. */
+  readonly isDetached?: true;
+  /** The pod is detached and has no controller: its ReplicaSet has let go, and its Deployment does not own it yet. */
+  readonly isOrphan?: true;
+};
+
+/** As a pod refers to it: `{ apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout', name: 'web' }`. */
+export type Controller = {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly name: string;
+};
+
+const NO_OWNER: PodOwner = { owner: null, templateHash: null };
+
+/** Returns the pod's workload, and the hash of the template that the pod was created from. */
+export function ownerOf(metadata: Metadata = {}): PodOwner {
+  return ownerOfDetachedPod(metadata) ?? ownerByController(metadata);
+}
+
+/** A detached pod has left its ReplicaSet, but its generateName is still `<deployment>-<hash>-`. Null for other pods. */
+function ownerOfDetachedPod({
+  labels = {},
+  ownerReferences = [],
+  generateName = '',
+}: Metadata): PodOwner | null {
+  const label = labels[TEMPLATE_HASH];
+  if (!label?.startsWith(DETACHED_PREFIX)) return null;
+  const templateHash = label.slice(DETACHED_PREFIX.length);
+  const owner = deploymentBefore(`-${templateHash}-`, generateName);
+  if (owner === null) return null;
+  const isOrphan = controllerIn(ownerReferences) === undefined;
+  return { owner, templateHash, isDetached: true, ...(isOrphan && { isOrphan }) };
+}
+
+function ownerByController({ labels = {}, ownerReferences = [] }: Metadata): PodOwner {
+  const controller = controllerIn(ownerReferences);
+  if (controller === undefined) return NO_OWNER;
+  const { apiVersion, kind, name } = controller;
+
+  const replicaSetHash = labels[TEMPLATE_HASH];
+  if (kind === 'ReplicaSet' && replicaSetHash !== undefined) {
+    const owner = deploymentBefore(`-${replicaSetHash}`, name);
+    if (owner !== null) return { owner, templateHash: replicaSetHash };
+  }
+
+  const revisionHash = labels['controller-revision-hash'];
+  if (ownsPodsDirectly(controller) && revisionHash !== undefined)
+    return { owner: workloadId(kind, name), templateHash: revisionHash };
+
+  if (apiVersion === undefined) return NO_OWNER;
+  return { ...NO_OWNER, controller: { apiVersion, kind, name } };
+}
+
+/** With the suffix `-5d9c7b`, the name `web-5d9c7b` belongs to the Deployment `web`. Null if the name ends differently. */
+function deploymentBefore(suffix: string, name: string): WorkloadId | null {
+  return name.endsWith(suffix) ? workloadId('Deployment', name.slice(0, -suffix.length)) : null;
+}
