@@ -5,18 +5,17 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
-import { mapGates } from '../../lib/gates/table.ts';
-import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
-import type { Comparison } from '../../lib/model/situation.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { sayStart, sayVerdict } from '../../lib/model/words.ts';
+import { sayStart } from '../../lib/model/words.ts';
 import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
 import { describeWarnings, rolloutsOf } from '../cluster/objects.ts';
 import { withEditor } from '../show/history.ts';
 import { describePod } from '../show/policy-tree.ts';
 import type { GateLine } from './gate-lines.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import { type GateView, gateViews } from './gate-views.ts';
+import { type WaveView, waveViews } from './wave-views.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;
 
@@ -27,34 +26,6 @@ export type PodView = {
   readonly mark: string;
   readonly state: string;
   readonly message?: string | undefined;
-};
-
-/** One step of a rollout. The bake is the time for which the gates must pass. `bake.startTime` is null unless the wave is baking now. */
-export type WaveView = {
-  /** How many pods the wave reaches, such as `1` or `50%`. */
-  readonly upTo: string;
-  /**
-   * passed: its bake ended without a failure. open: it is running. promoted: the rollout went on, or succeeded, before this wave passed. ended: the
-   * rollout failed or was ended before this wave passed. next: it has not opened yet.
-   */
-  readonly state: 'passed' | 'open' | 'promoted' | 'ended' | 'next';
-  readonly pods: number | null;
-  readonly needsApproval: boolean;
-  readonly approvedBy: string | null;
-  readonly openTime: string | null;
-  readonly passTime: string | null;
-  /** What the gates saw in its bake. */
-  readonly gates?: string;
-  readonly bake: { readonly startTime: string | null; readonly ms: number };
-};
-
-/** `verdict` is null if the status has no result of the gate. `line` is the chart of a metrics gate, or null if the CLI cannot query it. */
-export type GateView = {
-  readonly name: string;
-  readonly verdict: string | null;
-  readonly message: string;
-  readonly line: GateLine | null;
-  readonly rates?: Comparison['rates'];
 };
 
 export type RolloutView = {
@@ -133,22 +104,36 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     message: oneLine(message),
     stable: stableRevision,
     candidate: candidateRevision,
-    failed:
-      status.quarantined?.findLast(
-        (it) => it.rollout === rollout && it.revision === lastReload?.spec.revision,
-      )?.revision ?? null,
+    failed: findFailedRevision(status, lastReload),
     unproved: describeWarnings(policy).join('; ') || null,
     rollout,
-    begun: candidateRevision
-      ? oneLine(withEditor(sayStart(rememberedIn(status).startedBy), lastReload?.spec.changedBy))
-      : null,
-    awaitsApproval:
-      status.reasons?.find(({ reason }) => reason === 'AwaitingApproval')?.wave ?? null,
+    begun: candidateRevision ? describeCause(status, lastReload) : null,
+    awaitsApproval: findWaveToApprove(status),
     pods: pods instanceof Problem ? pods.message : pods.map((pod) => podView(pod, status)),
     waves: waveViews(policy),
-    gates: [readinessView(status), ...gateViews(policy, lines)],
+    gates: gateViews(policy, lines),
     history: history.slice(0, MAX_ROLLOUTS).map(rolloutView),
   };
+}
+
+/** The revision of this rollout, if the rollout put it in quarantine: the list of revisions that have failed. */
+function findFailedRevision(
+  { quarantined = [] }: Status,
+  reload: Reload | undefined,
+): string | null {
+  if (reload === undefined) return null;
+  const { rollout, revision } = reload.spec;
+  const hasFailed = quarantined.some((it) => it.rollout === rollout && it.revision === revision);
+  return hasFailed ? revision : null;
+}
+
+function describeCause(status: Status, reload: Reload | undefined): string {
+  const cause = sayStart(rememberedIn(status).startedBy);
+  return oneLine(withEditor(cause, reload?.spec.changedBy));
+}
+
+function findWaveToApprove({ reasons = [] }: Status): number | null {
+  return reasons.find(({ reason }) => reason === 'AwaitingApproval')?.wave ?? null;
 }
 
 function hasFailingPods({ status = {} }: ReloadPolicy): boolean {
@@ -157,9 +142,8 @@ function hasFailingPods({ status = {} }: ReloadPolicy): boolean {
 }
 
 function podView(pod: ObservedPod, status: Status): PodView {
-  // A null report means that the sidecar's log was not read.
-  const podWithReport =
-    pod.managed && pod.report === null ? { ...pod, report: reportFromCounts(status) } : pod;
+  const isSidecarLogUnread = pod.managed && pod.report === null;
+  const podWithReport = isSidecarLogUnread ? { ...pod, report: reportFromCounts(status) } : pod;
   const { mark, state, message } = describePod(podWithReport, status);
   return {
     name: pod.name,
@@ -192,94 +176,8 @@ export function stableIfAllPodsRunIt({
   pods,
 }: Status): string | null {
   const areAllApplied = pods !== undefined && pods.applied === pods.managed && !pods.unknown;
-  return phase === 'Healthy' && candidateRevision === undefined && areAllApplied
-    ? (stableRevision ?? null)
-    : null;
-}
-
-/** The waves that the current or last rollout opened, followed by the policy's remaining waves. */
-function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveView[] {
-  const { waves = [], candidateRevision, bakeStartTime = null } = status;
-  const plannedWaves = toPlannerPolicy(spec).waves;
-  const remainingWaves =
-    rememberedIn(status).noWaves === null ? plannedWaves.slice(waves.length) : [];
-  return [...waves, ...remainingWaves].map(({ upTo }, i): WaveView => {
-    const { pods = null, openTime = null, passTime = null, approvedBy, gates } = waves[i] ?? {};
-    const isNewest = i === waves.length - 1;
-    const isPromoted = !isNewest || status.outcome === 'Succeeded';
-    const stateOfWave = (): WaveView['state'] => {
-      if (openTime === null) return 'next';
-      if (passTime) return 'passed';
-      if (isPromoted) return 'promoted';
-      return candidateRevision ? 'open' : 'ended';
-    };
-    return {
-      upTo: String(upTo),
-      state: stateOfWave(),
-      pods,
-      needsApproval: plannedWaves[i]?.approval ?? false,
-      approvedBy: approvedBy === undefined ? null : oneLine(approvedBy),
-      openTime,
-      passTime,
-      ...(gates !== undefined && { gates: oneLine(gates) }),
-      bake: {
-        startTime: isNewest && candidateRevision ? bakeStartTime : null,
-        ms: plannedWaves[i]?.bakeMs ?? 0,
-      },
-    };
-  });
-}
-
-/** With these reasons, pods crashed or were not Ready. Undecided says that pods on stable may have the same problem. */
-const READINESS_FAILURES = ['PodRestarted', 'PodNotReady', 'Undecided'];
-
-/** Every policy has the gate `readiness`. The status has no verdict for it: a bake runs only while the gate passes. */
-function readinessView(status: Status): GateView {
-  const failure = lastFailure(status);
-  if (failure && READINESS_FAILURES.includes(failure.reason))
-    return { name: 'readiness', verdict: 'Fail', message: oneLine(failure.message), line: null };
-  const verdict = status.candidateRevision && status.bakeStartTime ? 'Pass' : null;
-  return {
-    name: 'readiness',
-    verdict,
-    message: 'always on: every pod stays Ready through the bake',
-    line: null,
-  };
-}
-
-/** Why the current or last rollout failed: it waits for a person, or its revision is in quarantine. */
-function lastFailure(status: Status) {
-  return (
-    rememberedIn(status).failed ??
-    status.quarantined?.findLast(({ rollout }) => rollout === status.rollout)
-  );
-}
-
-function gateViews(
-  { spec, status = {} }: ReloadPolicy,
-  lines: ViewInput['lines'],
-): readonly GateView[] {
-  // The status has the verdicts only during a bake. After a rollback, the quarantine names the gate that failed.
-  const failure = lastFailure(status)?.message;
-  return mapGates(spec.gates, (kind, entry): GateView => {
-    const { name } = kind.plan(entry);
-    const failed = failure?.split(sayVerdict({ gate: name, kind: 'fail', message: '' }))[1];
-    const lastResult =
-      status.gates?.find((it) => it.name === name) ??
-      (failed ? { verdict: 'Fail', message: failed, rates: undefined } : undefined);
-    const message = oneLine(lastResult?.message ?? 'measured while a wave is baking');
-    return {
-      name,
-      verdict: lastResult?.verdict ?? null,
-      message,
-      line: lines?.get(name) ?? null,
-      rates: lastResult?.rates && {
-        unit: lastResult.rates.unit,
-        canary: lastResult.rates.canary.map(Number),
-        stable: lastResult.rates.stable.map(Number),
-      },
-    };
-  });
+  const isAtRest = phase === 'Healthy' && candidateRevision === undefined;
+  return isAtRest && areAllApplied ? (stableRevision ?? null) : null;
 }
 
 function rolloutView({ metadata, spec, status = {} }: Reload): RolloutView {
