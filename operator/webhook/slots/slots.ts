@@ -1,6 +1,11 @@
 /**
  * Decides which revision a new pod starts with: stable, or the candidate that is rolling out. A slot is the permission for one new pod to
  * start on the candidate. Each reconcile says how many slots are free (the offer), and the webhook takes one for each pod.
+ *
+ * This is the leader's memory between reconciles. Two sides use it:
+ * - A reconcile writes its decisions with `offer` and `hold`.
+ * - The webhook asks with `take` (which revision does this new pod get?) and `keeps` (must this delete be refused?).
+ * If the last reconcile did not know the pod, the question waits briefly for the next one.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -14,6 +19,7 @@ import type { Deletion } from '../../../lib/model/situation.ts';
 export type Offer = {
   readonly stable: OfferedRevision | null;
   readonly candidate: OfferedRevision | null;
+  /** The objects that stand for each source, if a tool such as kustomize renames them. */
   readonly names?: Names;
   /** The number of further pods that may start on the candidate. */
   readonly freeSlots: number;
@@ -41,6 +47,11 @@ type SlotRequest = Partial<Omit<SlotQuestion, 'policy'>> & {
   readonly isGivenUp?: () => boolean;
 };
 
+/** The revision that a new pod gets, and the id by which a reconcile will recognize that pod. */
+type Grant = { readonly content: OfferedRevision; readonly slot: string };
+
+type TakenSlot = { readonly content: OfferedRevision; readonly at: number; wasAskedAgain: boolean };
+
 /** The state of one policy. */
 class PolicySlots {
   offer: Offer | null = null;
@@ -49,10 +60,8 @@ class PolicySlots {
   /** Since when a question about a delete waits for a reconcile. */
   askedAt: number | null = null;
   /** Slots of the open wave whose pods no reconcile has seen yet. */
-  readonly taken = new Map<
-    string,
-    { readonly content: OfferedRevision; readonly at: number; wasAskedAgain: boolean }
-  >();
+  readonly taken = new Map<string, TakenSlot>();
+  /** The ConfigMaps and Secrets of pods that are being created, until a reconcile has examined them. */
   readonly expected = new Set<string>();
   /** Callbacks of requests that wait for the next reconcile. */
   readonly offered = new Set<() => void>();
@@ -98,13 +107,9 @@ export function createSlots({
     offer: (uid: string, offer: Offer): void => {
       const state = stateOf(uid);
       state.offer = offer;
-      const expiredUpTo =
-        offer.refusingAt === undefined
-          ? now() - SLOT_EXPIRY_MS
-          : offer.refusingAt - REFUSED_SLOT_EXPIRY_MS;
-      for (const [slot, { at }] of state.taken)
-        if (offer.seen.has(slot) || at <= expiredUpTo) state.taken.delete(slot);
-      for (const ref of offer.known ?? state.expected) state.expected.delete(ref);
+      dropSettledSlots(state, offer, now());
+      const examined = offer.known ?? state.expected;
+      for (const ref of examined) state.expected.delete(ref);
       for (const onOffer of state.offered) onOffer();
     },
     /** Gives a new pod its revision. It may wait up to 3 s for a reconcile. Null if the policy is unknown or has no stable revision yet. */
@@ -160,21 +165,11 @@ export function createSlots({
   async function awaitReconcile(uid: string, request: SlotRequest): Promise<void> {
     const { isTrial: isDryRun, isHurried, refersTo = [], waitMs = Infinity } = request;
     const state = stateOf(uid);
-    if (!isDryRun)
-      for (const ref of refersTo) if (state.expected.size < MAX_EXPECTED) state.expected.add(ref);
+    if (!isDryRun) expectReferences(state, refersTo);
     requestReconcile(uid);
     if (isHurried) return;
-    // A reconcile will surely answer these questions, but ten new workloads have to take turns.
-    const { offer, expected, offered } = state;
-    const isSurelyAnswered =
-      offer === null ||
-      !knowsTemplate(offer, request) ||
-      refersTo.some((ref) => expected.has(ref) && !offer.known?.has(ref));
-    await waitUntil(
-      () => state.isDeleted || knowsPod(state.offer, request),
-      offered,
-      Math.min(waitMs, isSurelyAnswered ? NEW_TEMPLATE_MS : FIRST_STABLE_MS),
-    );
+    const canAnswer = () => state.isDeleted || knowsPod(state.offer, request);
+    await waitUntil(canAnswer, state.offered, Math.min(waitMs, reconcileWaitMs(state, request)));
     // The webhook looks for the policy's successor next, so its watch must have the deletion.
     if (state.isDeleted) await new Promise((resolve) => setTimeout(resolve, WATCH_LAG_MS));
   }
@@ -189,38 +184,75 @@ export function createSlots({
     await waitUntil(() => taken.size === 0, offered, stepMs);
   }
 
-  function grant({ offer, taken }: PolicySlots, request: SlotRequest): SlotAnswer {
+  function grant(state: PolicySlots, request: SlotRequest): SlotAnswer {
+    const { offer } = state;
     if (offer?.stable == null) return null;
-    const { stable, candidate, freeSlots, templates, names } = offer;
-    const answer = (content: OfferedRevision, slot: string) => ({
-      ...content,
-      slot,
-      ...(names && { names }),
-    });
-    // The API server may ask twice about one pod, and gets the same answer.
-    // A third question with the same slot comes from a copied annotation: that is a new pod.
-    const askedSlot = request.slot ?? '';
-    const earlierGrant = taken.get(askedSlot);
-    // A repeated review asks by a dry run, and may do so more than once.
-    if (earlierGrant && request.isTrial) return answer(earlierGrant.content, askedSlot);
-    if (earlierGrant?.wasAskedAgain === false) {
-      earlierGrant.wasAskedAgain = true;
-      return answer(earlierGrant.content, askedSlot);
-    }
-    const slotsInUse = [...taken.values()].filter(
-      ({ content }) => content.revision === candidate?.revision,
-    );
+    const { stable, names } = offer;
+    const { content, slot } = repeatGrant(state, request) ??
+      grantCandidate(state, offer, request) ?? { content: stable, slot: newSlot() };
+    return { ...content, slot, ...(names && { names }) };
+  }
+
+  /** Null if the pod must start on stable. */
+  function grantCandidate(state: PolicySlots, offer: Offer, request: SlotRequest): Grant | null {
+    const { candidate, templates } = offer;
     const takesNoSlot = request.isTrial || request.isGivenUp?.();
-    const slotsLeft = takesNoSlot ? 0 : freeSlots - slotsInUse.length;
-    const choice = revisionOfNewPod(templates.get(request.template ?? '') ?? 'waves', slotsLeft);
+    const slotsLeft = takesNoSlot ? 0 : countSlotsLeft(state, offer);
+    const templateRule = templates.get(request.template ?? '') ?? 'waves';
+    const choice = revisionOfNewPod(templateRule, slotsLeft);
+    if (choice === 'stable' || candidate === null) return null;
+
     const slot = newSlot();
-    if (choice === 'stable' || candidate === null) return answer(stable, slot);
-    // Only slots in the wave are stored. Other answers do not depend on earlier ones.
-    if (choice === 'slot') taken.set(slot, { content: candidate, at: now(), wasAskedAgain: false });
-    return answer(candidate, slot);
+    const countsInWave = choice === 'slot';
+    if (countsInWave)
+      state.taken.set(slot, { content: candidate, at: now(), wasAskedAgain: false });
+    return { content: candidate, slot };
   }
 }
 
+/** The API server may ask twice about one pod, and gets the same answer. Null if the pod is a new one. */
+function repeatGrant({ taken }: PolicySlots, request: SlotRequest): Grant | null {
+  const slot = request.slot ?? '';
+  const earlier = taken.get(slot);
+  if (earlier === undefined) return null;
+  // A repeated review asks by a dry run, and may do so more than once.
+  if (request.isTrial) return { content: earlier.content, slot };
+  // A third question with the same slot comes from a copied annotation.
+  if (earlier.wasAskedAgain) return null;
+  earlier.wasAskedAgain = true;
+  return { content: earlier.content, slot };
+}
+
+function countSlotsLeft({ taken }: PolicySlots, { candidate, freeSlots }: Offer): number {
+  const inUse = [...taken.values()].filter(
+    ({ content }) => content.revision === candidate?.revision,
+  );
+  return freeSlots - inUse.length;
+}
+
+/** Forgets each slot whose pod the offer already counts, or whose pod has not appeared in time. */
+function dropSettledSlots({ taken }: PolicySlots, { seen, refusingAt }: Offer, now: number): void {
+  const arePodsRefused = refusingAt !== undefined;
+  const expiredUpTo = arePodsRefused ? refusingAt - REFUSED_SLOT_EXPIRY_MS : now - SLOT_EXPIRY_MS;
+  for (const [slot, { at }] of taken) {
+    if (seen.has(slot) || at <= expiredUpTo) taken.delete(slot);
+  }
+}
+
+function expectReferences({ expected }: PolicySlots, references: readonly string[]): void {
+  for (const reference of references) {
+    if (expected.size < MAX_EXPECTED) expected.add(reference);
+  }
+}
+
+/** A pod waits longer for what the next reconcile is sure to bring, since ten new workloads have to take turns. */
+function reconcileWaitMs({ offer, expected }: PolicySlots, request: SlotRequest): number {
+  if (offer === null || !knowsTemplate(offer, request)) return NEW_TEMPLATE_MS;
+  const hasNewSource = request.refersTo?.some((ref) => expected.has(ref) && !offer.known?.has(ref));
+  return hasNewSource ? NEW_TEMPLATE_MS : FIRST_STABLE_MS;
+}
+
+/** Whether the offer is recent enough to decide about this pod. */
 function knowsPod(offer: Offer | null, request: SlotRequest): boolean {
   if (offer?.stable == null || offer.isEarly) return false;
   const knowsSources = (request.refersTo ?? []).every((ref) => offer.known?.has(ref) ?? true);
@@ -232,7 +264,8 @@ function knowsTemplate(
   { template, controller }: SlotRequest,
 ): boolean {
   if (template == null) return true;
-  if (controller !== undefined && controllers?.has(controller) === false) return false;
+  const isNewController = controller !== undefined && controllers?.has(controller) === false;
+  if (isNewController) return false;
   return templates.size === 0 || templates.has(template);
 }
 
@@ -241,8 +274,9 @@ function mayHaveRefusedSlots(
   { offer, taken }: PolicySlots,
   { slot, isTrial, isHurried }: SlotRequest,
 ): boolean {
-  if (offer?.refusingAt === undefined || isTrial || isHurried || taken.has(slot ?? ''))
-    return false;
+  if (offer?.refusingAt === undefined) return false;
+  const hasSlot = taken.has(slot ?? '');
+  if (isTrial || isHurried || hasSlot) return false;
   return taken.size > 0 && taken.size >= offer.freeSlots;
 }
 
