@@ -1,52 +1,47 @@
 /**
- * The first phase of a reconcile. It collects all that the planner needs for one policy, in this order: the workloads, the sources, the stored
- * revisions, the problems that hold a rollout, and the pods.
+ * The first phase of a reconcile. It collects the planner's input for one policy, the `Situation`:
+ * 1. It finds the policy's workloads, and its sources: the ConfigMaps and Secrets that it watches.
+ * 2. It reads the sources.
+ * 3. It loads the stored revisions. A revision is the content of all sources at one moment.
+ * 4. It looks for a hold: a problem that keeps the sources from rolling out.
+ * 5. It converts the pods and all of the above into the planner's types.
  */
 
-import { isDeepStrictEqual } from 'node:util';
 import { millis } from '../../crds/duration.ts';
-import type { Checker } from '../../crds/preflight.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { sourcesOf } from '../../crds/source.ts';
-import { findCheckCommand } from '../../lib/delivery/delivery-fields.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { hasOtherDigestKey, progressOf } from '../../lib/policy/policy-status.ts';
+import { hasOtherDigestKey } from '../../lib/policy/policy-status.ts';
 import type { ObserveContext } from './observe-context.ts';
 import type { Millis, Situation } from '../../lib/model/situation.ts';
-import { keptRevisions, lastReloadOf } from '../../lib/policy/policy-reloads.ts';
+import { lastReloadOf } from '../../lib/policy/policy-reloads.ts';
 import { readActions } from './actions-and-requests.ts';
 import { maxFilesIn, type RevisionContent } from '../../lib/sources/content.ts';
 import type { ObservedSource, Reading } from '../../lib/sources/read.ts';
-import { followNames, type Names, namesOfSources, objectFor } from '../../lib/sources/names.ts';
-import { missingOptIn, missingRight } from './rights.ts';
+import type { Names } from '../../lib/sources/names.ts';
 import { findBindingFault } from '../../lib/policy/read-policy.ts';
 import { findConflict, waitForTurn } from './other-policies.ts';
-import { loadContents, wantedByWorkloads, observeRequests, OVER_BUDGET } from './contents.ts';
-import { withEarlierRefusal } from './earlier-stable.ts';
-import { withOwnDigests, regroup } from './derived-revisions.ts';
 import {
   changesTogether,
   findBroughtBack,
   findUrgentMarks,
-  heldBy,
-  heldByPreflight,
-  isNewChange,
   type Judged,
   judgedSpec,
 } from './edits.ts';
 import { editedSince, restlessSources } from './edit-times.ts';
 import { observePods } from './observe-pods.ts';
-import { isChangingTemplate, observeWorkloads, type Workloads } from './observe-workloads.ts';
+import type { Workloads } from './observe-workloads.ts';
 import { toPlannerPolicy, freezeOf, windowNow } from '../../lib/policy/planned-policy.ts';
 import { isTargetPod, selectedPods } from './selected-pods.ts';
-import { withSourceNames, withSources } from './list-sources.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
-import { renewalFirst, type RenewalTraits } from './renewal-first.ts';
+import type { RenewalTraits } from './renewal-first.ts';
 import { findUnwantedPods } from './unwanted-pods.ts';
 import { observeStarts } from './observe-starts.ts';
 import { findExpiries } from './expiries.ts';
 import { observeRepin } from './observe-repin.ts';
 import type { ReloadRequest } from '../../crds/reload-request.ts';
+import { type Listed, listWorkloadsAndSources, readLiveContent } from './observe-sources.ts';
+import { observeRevisions, type StoredRevisions } from './observe-revisions.ts';
+import { findHold, type Readings } from './find-hold.ts';
 
 /** The whole input of a reconcile, collected before any decision. */
 export type Observed = Pick<
@@ -59,6 +54,7 @@ export type Observed = Pick<
   /** The spec that the status will describe. */
   readonly judged: Judged;
   readonly situation: Situation;
+  /** The revision that would roll out next, or why there is none. */
   readonly reading: Reading;
   readonly observedSources: readonly ObservedSource[];
   /** Sources that change too often to be config. */
@@ -74,9 +70,6 @@ export type Observed = Pick<
   /** The content of stable, the candidate, the sources' revision, the bootable revision, and requested revisions. */
   readonly contents: readonly RevisionContent[];
 };
-
-/** A template counts as just applied for this long. */
-const FRESH_MS = 3_000;
 
 /** `key` is `namespace/name`. Null if the policy does not exist or is being deleted. Its pods then keep their revisions. */
 export async function observe(key: string, context: ObserveContext): Promise<Observed | null> {
@@ -96,21 +89,14 @@ export async function observe(key: string, context: ObserveContext): Promise<Obs
   // The search for conflicts yields to the event loop.
   // The code after it is synchronous, so it sees one consistent state.
   const isObserving = policy.spec.mode === 'Observe';
-  const conflict = isObserving
-    ? null
-    : await findConflict(
-        policy,
-        selectedPods(policy, context.pods.list(namespace)).filter(isTargetPod),
-        context,
-      );
+  const conflict = isObserving ? null : await findConflictOverPods(policy, context);
 
   const now = context.now();
   const pods = workloads.selected.filter(isTargetPod);
-  const facts = { listed, live, stored, now };
+  const readings = { listed, live, stored, now };
   const classFault = entry.classFault ?? findBindingFault(entry, context.bindingClassIn(namespace));
-  const { held, isHeldByPreflight } = findHold(facts, pods, { conflict, classFault }, context);
+  const { held, isHeldByPreflight } = findHold(readings, pods, { conflict, classFault }, context);
   const restless = restlessSources(context.cache.changes, policy, reading, now);
-  const { newWorkload } = workloads.succession;
   const hasConflict = conflict !== null;
   const podInput = {
     policy,
@@ -126,19 +112,14 @@ export async function observe(key: string, context: ObserveContext): Promise<Obs
   const situation: Situation = {
     ...ofPods,
     ...describePolicy(policy, contents, isReplacing),
-    ...describeSources(facts, held, context),
+    ...describeSources(readings, held, context),
     ...describeOperator(policy, now, context),
-    ...describeSteering(facts, context),
+    ...describeSteering(readings, context),
+    ...describeWorkloads(listed, context),
+    ...describeRevisions(stored),
+    measured: context.gates.measured(policy),
     progress,
     now,
-    kept: contents.map((it) => it.name),
-    ...(reading.kind === 'present' && { expiries: findExpiries(contents, reading.revision) }),
-    ...(workloads.isChanging && { isChanging: true }),
-    ...(newWorkload && { newWorkload }),
-    measured: context.gates.measured(policy),
-    starts: observeStarts(policy, workloads, context),
-    unwanted: findUnwantedPods(workloads, context.nodes.get),
-    bootable: stored.loaded.bootable,
   };
   return {
     ...workloads,
@@ -161,162 +142,35 @@ export async function observe(key: string, context: ObserveContext): Promise<Obs
   };
 }
 
-/** The results of steps 1 to 3, and the time after them. */
-type Facts = {
-  readonly listed: Awaited<ReturnType<typeof listWorkloadsAndSources>>;
-  readonly live: Awaited<ReturnType<typeof readLiveContent>>;
-  readonly stored: Awaited<ReturnType<typeof observeRevisions>>;
-  readonly now: Millis;
-};
-
-/** Step 1. The returned `policy` names its sources, also if they were discovered. */
-async function listWorkloadsAndSources(ownPolicy: ReloadPolicy, context: ObserveContext) {
-  const seen = await observeWorkloads(ownPolicy, context);
-  const allNames = followNames(ownPolicy, seen.templates);
-  const workloads = {
-    ...seen,
-    selected: withSourceNames(
-      await withOwnDigests(ownPolicy.metadata.namespace, seen.selected, context),
-      allNames,
-    ),
-  };
-  const { policy, found, tooManyMessage } = await withSources(ownPolicy, seen, allNames, context);
-  const sources = sourcesOf(policy.spec.sources).map((source) => ({
-    ...source,
-    object: objectFor(allNames, source),
-  }));
-  const names = namesOfSources(allNames, sources);
-  return { policy, workloads, sources, names, found, tooManyMessage };
+/** Returns a message if another policy already manages these pods. */
+function findConflictOverPods(policy: ReloadPolicy, context: ObserveContext) {
+  const selected = selectedPods(policy, context.pods.list(policy.metadata.namespace));
+  return findConflict(policy, selected.filter(isTargetPod), context);
 }
 
-/** Step 2. Reads the sources, unless a problem prevents it. `refusal`: why the spec is not served. */
-async function readLiveContent(
-  key: string,
-  { policy, workloads, sources, names, tooManyMessage }: Facts['listed'],
-  refusal: string | null,
+function describeWorkloads(
+  { policy, workloads }: Listed,
   context: ObserveContext,
-) {
-  const holdBeforeRead =
-    heldBy('PolicyTooLarge', refusal) ??
-    heldBy('SourceTooLarge', tooManyMessage) ??
-    heldBy('RightMissing', missingRight(policy, context.sees));
-  const changing = workloads.owners.filter(isChangingTemplate);
-  // Config is applied before a new template or a new spec.change, but the watch of the sources may lag. So the sources are read fresh.
-  const needsFreshRead =
-    isNewChange(policy) ||
-    workloads.succession.newWorkload !== undefined ||
-    !isDeepStrictEqual(names, policy.status?.memory?.names ?? {}) ||
-    changing.some(({ templates }) => context.now() < (templates[0]?.since ?? 0) + FRESH_MS);
-  // Sources that are not read keep the versions that the status has.
-  const lastObserved = policy.status?.observedSources ?? [];
-  const read =
-    holdBeforeRead === null
-      ? await context.sources.read(key, sources, { isFresh: needsFreshRead })
-      : { ...holdBeforeRead, observed: lastObserved };
-  return { read, holdBeforeRead, lastObserved, hasNewTemplate: changing.length > 0 };
-}
-
-/** Step 3. Loads the stored revisions. `reading` is the revision that would roll out next. */
-async function observeRevisions(
-  { policy, workloads }: Facts['listed'],
-  read: Reading,
-  context: ObserveContext,
-) {
-  const reloads = context.reloads.list(policy.metadata.namespace);
-  const { openRequests, requests, wanted } = observeRequests(policy, reloads, context);
-  const neededByWorkloads = wantedByWorkloads(policy, workloads, reloads, read, context);
-  const loaded = await loadContents(
-    policy,
-    read,
-    new Map([...wanted, ...neededByWorkloads]),
-    context,
-  );
-  const regrouped =
-    loaded.gone === null
-      ? regroup(policy, read, loaded.contents, loaded.earlier?.content.sources)
-      : null;
-  const regroupedPolicy = regrouped?.policy ?? policy;
-  const { reading, contents } = regrouped ?? loaded;
-  const now = context.now();
-  const progress = withEarlierRefusal(
-    progressOf(regroupedPolicy.status),
-    loaded.earlier,
-    reading,
-    now,
-  );
-  const stored = {
-    reloads,
-    openRequests,
-    requests,
-    loaded,
-    reading,
-    contents,
-    regroupedPolicy,
-    progress,
-  };
-  const noTraits: RenewalTraits = {};
-  // With NextStart there is only one next pod, and it has to get the renewal and the edit together.
-  const isNextStart =
-    workloads.deliveries?.harm != null && policy.spec.handle.restart !== undefined;
-  if (reading.kind !== 'present' || read.kind !== 'present' || isNextStart)
-    return { ...stored, traits: noTraits };
-
-  let kept: ReturnType<typeof keptRevisions> | undefined;
-  const { revision, ...traits } = renewalFirst({
-    live: reading.revision,
-    editedAt: reading.editedAt,
-    renewed: read.revision.sources.filter(({ isRenewed }) => isRenewed),
-    sourcesOf: (name) => (kept ??= keptRevisions(policy, reloads)).get(name),
-    contents,
-    progress,
-    workloads: workloads.owners,
-    now,
-  });
-  const isNewContent = traits.isRenewal && !contents.some(({ name }) => name === revision.name);
+): Pick<Situation, 'isChanging' | 'newWorkload' | 'starts' | 'unwanted'> {
+  const { newWorkload } = workloads.succession;
   return {
-    ...stored,
-    reading: { ...reading, revision },
-    contents: isNewContent ? [...contents, revision] : contents,
-    traits,
+    ...(workloads.isChanging && { isChanging: true }),
+    ...(newWorkload && { newWorkload }),
+    starts: observeStarts(policy, workloads, context),
+    unwanted: findUnwantedPods(workloads, context.nodes.get),
   };
 }
 
-/** Step 4. Finds the first problem that holds a rollout. Preflight runs only if there is no other. */
-function findHold(
-  { listed, live, stored }: Facts,
-  pods: readonly Pod[],
-  { conflict, classFault }: Record<'conflict' | 'classFault', string | null>,
-  context: ObserveContext,
-) {
-  const { loaded, regroupedPolicy, reading, contents, traits } = stored;
-  const holdBeforePreflight =
-    heldBy('PolicyConflict', conflict) ??
-    live.holdBeforeRead ??
-    heldBy('RightMissing', missingOptIn(listed.policy, context.isLabelled)) ??
-    heldBy('ClassUnusable', classFault) ??
-    heldBy('RevisionGone', loaded.gone) ??
-    heldBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);
-  const runsPreflight = holdBeforePreflight === null && listed.policy.spec.mode !== 'Observe';
-  const edit = {
-    policy: regroupedPolicy,
-    reading,
-    contents,
-    pods,
-    guessedCheck: findGuessedCheck(listed.workloads),
-    isReleasing: live.hasNewTemplate || traits.isRenewal === true,
+function describeRevisions({
+  reading,
+  contents,
+  loaded,
+}: StoredRevisions): Pick<Situation, 'kept' | 'expiries' | 'bootable'> {
+  return {
+    kept: contents.map(({ name }) => name),
+    ...(reading.kind === 'present' && { expiries: findExpiries(contents, reading.revision) }),
+    bootable: loaded.bootable,
   };
-  // Preflight checks an edit before any pod gets it. A call without an edit makes it drop the edit that it was checking.
-  if (!runsPreflight) context.checks.verdictOn(regroupedPolicy, null, pods);
-  const held = runsPreflight ? heldByPreflight(edit, context.checks) : holdBeforePreflight;
-  return { held, isHeldByPreflight: runsPreflight && held !== null };
-}
-
-/** An only pod has no canary before it, so the check command of its profile runs first. */
-function findGuessedCheck({ deliveries, owners }: Workloads): Checker | undefined {
-  if (deliveries === null || owners[0]?.wanted !== 1) return undefined;
-  // NextStart touches no pod, and a pod that is deleted during the check would miss the edit.
-  const isNextStart = deliveries.sources.some(({ delivery }) => delivery === 'NextStart');
-  return isNextStart ? undefined : findCheckCommand(deliveries);
 }
 
 /** `isReplacing`: the policy has `restartOn`, and this rollout replaces its pods. */
@@ -338,18 +192,19 @@ function describePolicy(
 
 /** What the sources say, and whether it may roll out. */
 function describeSources(
-  { listed: { policy }, stored, now }: Facts,
+  { listed: { policy }, stored, now }: Readings,
   held: ReturnType<typeof findHold>['held'],
   context: ObserveContext,
 ): Pick<Situation, 'edited' | 'source' | 'turn' | 'broughtBack'> {
   const { regroupedPolicy, reading, contents, progress, traits } = stored;
   const { uid } = policy.metadata;
   const isObserving = policy.spec.mode === 'Observe';
+  const isHeld = held !== null && !isObserving;
+  // Policies that share a source take turns with an edit of it.
   const needsTurn = held === null && !traits.isRenewal && !policy.spec.paused;
   return {
     edited: editedSince(context.cache.bursts, uid, reading, progress, now),
-    source: (isObserving ? null : held) ?? sourceOf(regroupedPolicy, reading, traits),
-
+    source: isHeld ? held : sourceOf(regroupedPolicy, reading, traits),
     turn: needsTurn ? waitForTurn(regroupedPolicy, reading, context, now) : null,
     broughtBack: findBroughtBack(progress, reading, contents),
   };
@@ -367,16 +222,17 @@ function describeOperator(
     Date.parse(creationTimestamp ?? '') || 0,
     context.sees.policiesSince(namespace) ?? now,
   );
+  const isCaughtUp = leaderSince === context.lead.since && context.lead.hasCaughtUp();
   return {
     ...(context.webhookPods.areDown() && { isWebhookAway: true }),
     leaderSince,
-    ...(leaderSince === context.lead.since && context.lead.hasCaughtUp() && { isCaughtUp: true }),
+    ...(isCaughtUp && { isCaughtUp }),
   };
 }
 
 /** What people have asked for: by ReloadRequests, by a freeze, and by windows. */
 function describeSteering(
-  { listed: { policy }, stored, now }: Facts,
+  { listed: { policy }, stored, now }: Readings,
   context: ObserveContext,
 ): Pick<Situation, 'lastReload' | 'actions' | 'requests' | 'freeze' | 'window'> {
   const { namespace } = policy.metadata;

@@ -1,0 +1,63 @@
+/** Finds the problem that keeps a policy's sources from rolling out. Preflight, the check of an edit before any pod gets it, comes last. */
+
+import type { Checker } from '../../crds/preflight.ts';
+import { findCheckCommand } from '../../lib/delivery/delivery-fields.ts';
+import type { Pod } from '../../lib/kube/pods.ts';
+import type { ObserveContext } from './observe-context.ts';
+import type { Millis } from '../../lib/model/situation.ts';
+import { missingOptIn } from './rights.ts';
+import { OVER_BUDGET } from './contents.ts';
+import { heldBy, heldByPreflight } from './edits.ts';
+import type { Workloads } from './observe-workloads.ts';
+import type { Listed, LiveContent } from './observe-sources.ts';
+import type { StoredRevisions } from './observe-revisions.ts';
+
+/** What a reconcile has read, and the time after the last read. */
+export type Readings = {
+  readonly listed: Listed;
+  readonly live: LiveContent;
+  readonly stored: StoredRevisions;
+  readonly now: Millis;
+};
+
+/** Finds the first problem that holds a rollout. Preflight runs only if there is no other. */
+export function findHold(
+  { listed, live, stored }: Readings,
+  pods: readonly Pod[],
+  { conflict, classFault }: Record<'conflict' | 'classFault', string | null>,
+  context: ObserveContext,
+) {
+  const { loaded, regroupedPolicy, reading, contents, traits } = stored;
+  const holdBeforePreflight =
+    heldBy('PolicyConflict', conflict) ??
+    live.holdBeforeRead ??
+    heldBy('RightMissing', missingOptIn(listed.policy, context.isLabelled)) ??
+    heldBy('ClassUnusable', classFault) ??
+    heldBy('RevisionGone', loaded.gone) ??
+    heldBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);
+  const runsPreflight = holdBeforePreflight === null && listed.policy.spec.mode !== 'Observe';
+  if (!runsPreflight) {
+    // A call without an edit makes preflight drop the edit that it was checking.
+    context.checks.verdictOn(regroupedPolicy, null, pods);
+    return { held: holdBeforePreflight, isHeldByPreflight: false };
+  }
+
+  const edit = {
+    policy: regroupedPolicy,
+    reading,
+    contents,
+    pods,
+    guessedCheck: findGuessedCheck(listed.workloads),
+    isReleasing: live.hasNewTemplate || traits.isRenewal === true,
+  };
+  const held = heldByPreflight(edit, context.checks);
+  return { held, isHeldByPreflight: held !== null };
+}
+
+/** An only pod has no canary before it, so the check command of its profile runs first. */
+function findGuessedCheck({ deliveries, owners }: Workloads): Checker | undefined {
+  if (deliveries === null || owners[0]?.wanted !== 1) return undefined;
+  // NextStart touches no pod, and a pod that is deleted during the check would miss the edit.
+  const isNextStart = deliveries.sources.some(({ delivery }) => delivery === 'NextStart');
+  return isNextStart ? undefined : findCheckCommand(deliveries);
+}
