@@ -24,7 +24,7 @@ import {
   restartingPod,
   withOwner,
 } from '../../../operator/observe/restarting-pods.ts';
-import { isReplacedNow } from '../../../operator/observe/observe-pods.ts';
+import { isReplacedNow } from '../../../operator/observe/startup-keys.ts';
 import { type Driver, Fleet } from './fleet.ts';
 import { hasRoom, runControllers, runKubelet, writeSet } from './kubernetes.ts';
 import { isSameData } from './same-data.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { revisionOf } from '../../lib/sources/content.ts';
-import { startReader } from './observe-pods.ts';
+import { startReader } from './startup-keys.ts';
 import { replacesNow } from '../plan/drivers/choose-driver.ts';
 
 type Data = Readonly<Record<string, string>>;
