@@ -42,16 +42,14 @@ export async function loadContents(
 
   const stable = loaded.find(({ name }) => name === status?.stableRevision);
   const found = await findEarlierStable(policy, read, stable, context);
-  const [earlier, unreadable] = found instanceof Problem ? [null, [found.message]] : [found, []];
-  const bootable = status?.stableRevision === undefined ? (earlier?.content ?? null) : null;
-  const liveAndBootable = [
-    ...(liveRevision ? [liveRevision] : []),
-    ...(bootable ? [bootable] : []),
-  ];
-  const contents = liveAndBootable.reduce(
-    (all, it) => (findEqual(it, all) ? all : [...all, it]),
-    loaded,
-  );
+  const earlier = found instanceof Problem ? null : found;
+  const hasStable = status?.stableRevision !== undefined;
+  const bootable = hasStable ? null : (earlier?.content ?? null);
+  const contents = withDistinct(loaded, [liveRevision, bootable]);
+
+  const loadErrors = activeNames.flatMap((name) => missing.get(name) ?? []);
+  if (found instanceof Problem) loadErrors.push(found.message);
+
   const fitsAsEdit = (revision: RevisionContent) =>
     fitsBudget(policy, revision, loaded, MAX_BYTES.edit, context);
   // A revision over the budget is visible in this reconcile. It is not cached, and its rollout does not begin.
@@ -67,8 +65,7 @@ export async function loadContents(
     /** The content of every revision that this reconcile may use. */
     contents,
     /** Why stable or the candidate cannot be loaded, or null. */
-    gone:
-      [...activeNames.flatMap((name) => missing.get(name) ?? []), ...unreadable].join('; ') || null,
+    gone: loadErrors.join('; ') || null,
     /** What was stable before the policy lost its status, or null. */
     earlier,
     /** The revision that pods start on, for a policy without a stable revision. */
@@ -76,11 +73,25 @@ export async function loadContents(
     /** For each revision that cannot be loaded: the reason. */
     missing,
     /** Whether the namespace lacks memory for a revision that the policy needs. `next`: the content that would roll out next. */
-    isOverBudget: (next: Reading) =>
-      [...missing.values()].includes(OVER_BUDGET) ||
-      (bootable !== null && findEqual(bootable, toCache) === undefined) ||
-      (next.kind === 'present' && !fitsAsEdit(next.revision)),
+    isOverBudget: (next: Reading): boolean => {
+      const lacksWanted = [...missing.values()].includes(OVER_BUDGET);
+      const lacksBootable = bootable !== null && findEqual(bootable, toCache) === undefined;
+      if (lacksWanted || lacksBootable) return true;
+      return next.kind === 'present' && !fitsAsEdit(next.revision);
+    },
   };
+}
+
+/** Appends each of `others` whose bytes are not in the list yet. */
+function withDistinct(
+  contents: readonly RevisionContent[],
+  others: readonly (RevisionContent | null | undefined)[],
+): readonly RevisionContent[] {
+  const all = [...contents];
+  for (const other of others) {
+    if (other && !findEqual(other, all)) all.push(other);
+  }
+  return all;
 }
 
 type RevisionsToLoad = {
@@ -189,40 +200,49 @@ export function observeRequests(
 /** At most this many running revisions are loaded, because each sidecar may report another one. A pod on any other revision is replaced, not reloaded. */
 const MAX_RUNNING = 8;
 
-/**
- * The kept revisions that the workloads need: the revision of a template that a workload goes back to, and with `restartOn` the revisions that pods run. Whether
- * an edit replaces a pod depends on the pod's revision. An edit is also compared with the changes that people have undone.
- */
+/** The kept revisions that the workloads may go back to, or that their pods run. */
 export function wantedByWorkloads(
   policy: ReloadPolicy,
-  { selected, owners }: Workloads,
+  workloads: Workloads,
   reloads: readonly Reload[],
   read: Reading,
-  { link }: Pick<ObserveContext, 'link'>,
+  context: Pick<ObserveContext, 'link'>,
 ): Wanted {
-  const progress = progressOf(policy.status);
-  const earlier =
-    progress && owners.some(isChangingTemplate) ? earlierOfTemplates(progress, owners) : null;
-  const takenBack =
-    read.kind === 'present' && read.revision.name !== progress?.stable
-      ? (progress?.takenBack ?? [])
-      : [];
-  const rollbackRevisions = [
-    ...(earlier === null ? [] : [earlier.revision]),
-    ...takenBack.flatMap(({ base, revision }) => [base, revision]),
-  ];
-  const addresses =
-    policy.spec.handle.restartOn === undefined ? [] : [...addressesIn(selected, policy).values()];
-  const running = new Set(
-    addresses.flatMap((address) => link.report(address)?.running?.revision ?? []),
-  );
-  if (rollbackRevisions.length === 0 && running.size === 0) return new Map();
+  const forRollbacks = listRollbackRevisions(policy, workloads, read);
+  const running = listRunningRevisions(policy, workloads, context);
+  if (forRollbacks.length === 0 && running.length === 0) return new Map();
+
   const kept = keptRevisions(policy, reloads);
-  const names = new Set([
-    ...rollbackRevisions,
-    ...[...running].filter((name) => kept.has(name)).slice(0, MAX_RUNNING),
-  ]);
+  const runningAndKept = running.filter((name) => kept.has(name)).slice(0, MAX_RUNNING);
+  const names = new Set([...forRollbacks, ...runningAndKept]);
   return new Map([...kept].filter(([name]) => names.has(name)));
+}
+
+/** The revision of a template that a workload goes back to. An edit is also compared with the changes that people have undone. */
+function listRollbackRevisions(
+  policy: ReloadPolicy,
+  { owners }: Workloads,
+  read: Reading,
+): readonly Revision[] {
+  const progress = progressOf(policy.status);
+  if (progress === null) return [];
+  const earlier = owners.some(isChangingTemplate) ? earlierOfTemplates(progress, owners) : null;
+  const hasEdit = read.kind === 'present' && read.revision.name !== progress.stable;
+  const takenBack = hasEdit ? (progress.takenBack ?? []) : [];
+  const undone = takenBack.flatMap(({ base, revision }) => [base, revision]);
+  return earlier === null ? undone : [earlier.revision, ...undone];
+}
+
+/** Only `restartOn` needs these: whether an edit replaces a pod depends on the revision that the pod runs. */
+function listRunningRevisions(
+  policy: ReloadPolicy,
+  { selected }: Workloads,
+  { link }: Pick<ObserveContext, 'link'>,
+): readonly Revision[] {
+  if (policy.spec.handle.restartOn === undefined) return [];
+  const addresses = [...addressesIn(selected, policy).values()];
+  const running = addresses.flatMap((address) => link.report(address)?.running?.revision ?? []);
+  return [...new Set(running)];
 }
 
 /**
@@ -234,7 +254,7 @@ const MAX_BYTES = { edit: 3 * MAX_NAMESPACE_BYTES, earlier: 4 * MAX_NAMESPACE_BY
 export const OVER_BUDGET = `the revisions of this namespace need more than ${MAX_BYTES.edit >> 20} MiB of memory: make sources smaller, or remove policies`;
 
 /**
- * Whether the policy may keep the revision in memory. A revision that it already has always fits. Bytes that several revisions share count once.
+ * Whether the policy may keep the revision in memory. A revision that it already has always fits.
  * `beside`: the other revisions that the policy keeps. Stable and the candidate are exempt from the budget, so that pods can always go back.
  */
 function fitsBudget(
@@ -244,21 +264,20 @@ function fitsBudget(
   maxBytes: number,
   { policies, cache }: ObserveContext,
 ): boolean {
-  if (
-    [...beside, ...cache.contentsOf(metadata.uid)].some(
-      ({ content }) => content === revision.content,
-    )
-  )
-    return true;
+  const inMemory = [...beside, ...cache.contentsOf(metadata.uid)];
+  if (findEqual(revision, inMemory)) return true;
   const otherPolicies = policiesIn(policies.list(metadata.namespace)).filter(
     (it) => it.metadata.uid !== metadata.uid,
   );
   const otherPoliciesRevisions = otherPolicies.flatMap((it) => cache.contentsOf(it.metadata.uid));
+  return fitTogether([revision, ...beside, ...otherPoliciesRevisions], maxBytes);
+}
+
+/** Bytes that several revisions share count once. */
+function fitTogether(revisions: readonly RevisionContent[], maxBytes: number): boolean {
   const counted = new Set<Buffer>();
   let total = 0;
-  for (const sources of new Set(
-    [revision, ...beside, ...otherPoliciesRevisions].map((it) => it.sources),
-  )) {
+  for (const sources of new Set(revisions.map((it) => it.sources))) {
     for (const { bytes } of sources.flatMap(({ files }) => files)) {
       total += KEY_BYTES + (counted.has(bytes) ? 0 : bytes.length);
       counted.add(bytes);

@@ -35,48 +35,42 @@ export function regroup(
   if (spec.handle.restart === undefined || reading.kind !== 'present' || stable === undefined)
     return null;
   const { sources } = reading.revision;
-  if (
-    sources.length === stable.sources.length &&
-    sources.every((source) => findSource(stable.sources, source))
-  )
-    return null;
+  if (areSameSources(sources, stable.sources)) return null;
 
-  const regrouped = new Map(
-    active.map((it) => [
-      it.name,
-      revisionOf(withKnownContent(sources, [...it.sources, ...earlier])),
-    ]),
-  );
-  const revisions = [...new Map([...regrouped.values()].map((it) => [it.content, it])).values()];
-  const liveRevision =
-    revisions.find(({ content }) => content === reading.revision.content) ?? reading.revision;
-  const newNames = new Map<unknown, string>([
-    // The sources' revision is renamed too, because it may be rolling out or in quarantine.
-    [revisionName(withKnownContent(stable.sources, sources)), liveRevision.name],
-    ...[...regrouped].map(
-      ([name, rebuilt]) =>
-        [
-          name,
-          revisions.find(({ content }) => content === rebuilt.content)?.name ?? rebuilt.name,
-        ] as const,
-    ),
-  ]);
-  // Replaces the old revision names wherever they occur in the status.
-  const renamed = JSON.parse(
-    JSON.stringify(status),
-    (_, value: unknown) => newNames.get(value) ?? value,
-  ) as typeof status;
+  const rebuild = (old: RevisionContent) =>
+    revisionOf(withKnownContent(sources, [...old.sources, ...earlier]));
+  const byOldName = new Map(active.map((old) => [old.name, rebuild(old)]));
+  // Revisions that now have equal content become one.
+  const byContent = new Map([...byOldName.values()].map((it) => [it.content, it]));
+  const merged = (revision: RevisionContent) => byContent.get(revision.content) ?? revision;
+  const liveRevision = merged(reading.revision);
+
+  // The sources' revision is renamed too, because it may be rolling out or in quarantine.
+  const oldLiveName = revisionName(withKnownContent(stable.sources, sources));
+  const newNames = new Map([[oldLiveName, liveRevision.name]]);
+  for (const [oldName, revision] of byOldName) newNames.set(oldName, merged(revision).name);
+
+  const rebuilt = [...byContent.values()];
+  const others = contents.filter((it) => !active.includes(it) && !byContent.has(it.content));
+  const renamed = renameRevisions(status, newNames);
   return {
     /** The policy, with the new revision names in its status. */
-    policy: { ...policy, status: { ...renamed, revisions: revisions.map(revisionInStatus) } },
+    policy: { ...policy, status: { ...renamed, revisions: rebuilt.map(revisionInStatus) } },
     reading: { ...reading, revision: liveRevision },
-    contents: [
-      ...revisions,
-      ...contents.filter(
-        (it) => !active.includes(it) && !revisions.some(({ content }) => content === it.content),
-      ),
-    ],
+    contents: [...rebuilt, ...others],
   };
+}
+
+function areSameSources(a: readonly SourceContent[], b: readonly SourceContent[]): boolean {
+  return a.length === b.length && a.every((source) => findSource(b, source));
+}
+
+/** Replaces the old revision names wherever they occur in the status. */
+function renameRevisions(
+  status: ReloadPolicy['status'],
+  newNames: ReadonlyMap<unknown, string>,
+): ReloadPolicy['status'] {
+  return JSON.parse(JSON.stringify(status), (_, value: unknown) => newNames.get(value) ?? value);
 }
 
 /** Returns `sources`, each with its content from `known` if `known` has it. */
@@ -93,10 +87,11 @@ export async function withOwnDigests(
   pods: readonly Pod[],
   { revisions }: ObserveContext,
 ): Promise<readonly Pod[]> {
+  // Pods of one workload share one list.
+  const lists = new Set(pods.map(({ refersTo }) => refersTo));
+  const pins = new Set([...lists].flatMap((refs = []) => refs.filter(isPin)));
   const renamed = new Map<string, string>();
-  for (const ref of new Set(
-    [...new Set(pods.map(({ refersTo }) => refersTo))].flatMap((refs) => refs?.filter(isPin) ?? []),
-  )) {
+  for (const ref of pins) {
     const own = await revisions.withOwnDigest(namespace, ref);
     if (own !== ref) renamed.set(ref, own);
   }
