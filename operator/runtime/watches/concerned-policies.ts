@@ -62,10 +62,7 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
     },
     /** Policies that select at least one of these pods of the namespace. */
     selectingAny: (namespace: string, pods: readonly Pod[]): Iterable<string> => {
-      // Pods with the same owner and labels are selected by the same policies.
-      const distinctPods = [...Map.groupBy(pods, ({ owner }) => owner?.key).values()].flatMap(
-        (ofOwner) => [...new Map(ofOwner.map((pod) => [pod.labels, pod])).values()],
-      );
+      const distinctPods = onePerOwnerAndLabels(pods);
       if (distinctPods.length * policies().list(namespace).length > MAX_PAIRS)
         return matching(namespace, () => true);
       return new Set(distinctPods.flatMap(selecting));
@@ -76,33 +73,49 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
       // A namespace has one CA ConfigMap, so a reconcile of any one policy repairs it.
       if (kind === 'ConfigMap' && objectName === CA_CONFIG_MAP)
         return matching(namespace, () => true).slice(0, 1);
-      const stem = withoutHash(objectName);
-      const isObjectOrItsOriginal = (source: string | undefined) =>
-        source !== undefined &&
-        (withoutHash(source) === stem ||
-          isStableOf(withoutHash(source), objectName) ||
-          isPinOf(withoutHash(source), objectName));
-      // This runs for all policies of the namespace on each edit. So sources in the spec are compared in place, without a new list.
-      const matchesSpecSource = ({ configMap, secret }: ReloadPolicy['spec']['sources'][number]) =>
-        isObjectOrItsOriginal((kind === 'Secret' ? secret : configMap)?.name);
-      // A source that is Live gets another delivery if it is created.
-      const isAwaited = ({ status }: ReloadPolicy) =>
-        status?.deliveries?.some(
-          (it) => it.reason === 'Missing' && it.kind === kind && it.name === objectName,
-        ) ?? false;
-      const isFollowed = (policy: ReloadPolicy) =>
-        policy.spec.sources.length > 0
-          ? policy.spec.sources.some(matchesSpecSource)
-          : sourcesOfPolicy(policy).some(
-              (source) =>
-                source.kind === kind &&
-                [source.name, objectFor(policy.status?.memory?.names, source)].some(
-                  isObjectOrItsOriginal,
-                ),
-            );
-      return matching(namespace, (policy) => isFollowed(policy) || isAwaited(policy));
+      const usesObject = createUsageTest(kind, objectName);
+      return matching(namespace, (it) => usesObject(it) || awaitsObject(it, kind, objectName));
     },
   };
+}
+
+/** Pods with the same owner and labels are selected by the same policies, so one of them is enough. */
+function onePerOwnerAndLabels(pods: readonly Pod[]): readonly Pod[] {
+  const byOwner = Map.groupBy(pods, ({ owner }) => owner?.key);
+  return [...byOwner.values()].flatMap((siblings) => {
+    const byLabels = new Map(siblings.map((pod) => [pod.labels, pod]));
+    return [...byLabels.values()];
+  });
+}
+
+/** Returns a test of whether the object is one of a policy's sources, or our copy of one. */
+function createUsageTest(
+  kind: Source['kind'],
+  objectName: string,
+): (policy: ReloadPolicy) => boolean {
+  const objectStem = withoutHash(objectName);
+  const matches = (sourceName: string | undefined) => {
+    if (sourceName === undefined) return false;
+    const stem = withoutHash(sourceName);
+    return stem === objectStem || isStableOf(stem, objectName) || isPinOf(stem, objectName);
+  };
+  const field = kind === 'Secret' ? 'secret' : 'configMap';
+
+  return (policy) => {
+    // This runs for all policies of the namespace on each edit, so it builds no list for named sources.
+    const named = policy.spec.sources;
+    if (named.length > 0) return named.some((source) => matches(source[field]?.name));
+
+    const names = policy.status?.memory?.names;
+    const discovered = sourcesOfPolicy(policy).filter((source) => source.kind === kind);
+    return discovered.some((source) => matches(source.name) || matches(objectFor(names, source)));
+  };
+}
+
+/** A source that is missing gets another delivery when it is created. */
+function awaitsObject({ status }: ReloadPolicy, kind: Source['kind'], name: string): boolean {
+  const deliveries = status?.deliveries ?? [];
+  return deliveries.some((it) => it.reason === 'Missing' && it.kind === kind && it.name === name);
 }
 
 /** Whether the change may end the policy's turn: see plan/turns.ts. The start of a rollout does not. */
