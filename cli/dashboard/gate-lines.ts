@@ -45,17 +45,9 @@ export function createGateLines(kube: Kube) {
       const isDue = ({ policy: { metadata, status } }: Target) =>
         status?.candidateRevision !== undefined &&
         now - (chartsByPolicyUid.get(metadata.uid)?.at ?? 0) >= QUERY_INTERVAL_MS;
-      const fetchCharts = async (target: Target) => {
-        const { metadata, spec } = target.policy;
-        const lines = await Promise.all(
-          (spec.gates.metrics ?? []).map((gate) => queryLine(ask, gate, target, now)),
-        );
-        return [
-          metadata.uid,
-          { at: now, lines: new Map(lines.filter((line) => line !== null)) },
-        ] as const;
-      };
-      const fetched = await Promise.all(targets.filter(isDue).map(fetchCharts));
+      const fetchEntry = async (target: Target) =>
+        [target.policy.metadata.uid, await fetchCharts(ask, target, now)] as const;
+      const fetched = await Promise.all(targets.filter(isDue).map(fetchEntry));
       const existingUids = new Set(targets.map(({ policy }) => policy.metadata.uid));
       chartsByPolicyUid = new Map(
         [...chartsByPolicyUid, ...fetched].filter(([uid]) => existingUids.has(uid)),
@@ -65,41 +57,25 @@ export function createGateLines(kube: Kube) {
   };
 }
 
+async function fetchCharts(ask: Ask, target: Target, now: number): Promise<CachedCharts> {
+  const gates = target.policy.spec.gates.metrics ?? [];
+  const lines = await Promise.all(gates.map((gate) => queryLine(ask, gate, target, now)));
+  return { at: now, lines: new Map(lines.filter((line) => line !== null)) };
+}
+
 /** Returns the gate's name and its chart, or null if the CLI cannot query it. */
-async function queryLine(
-  ask: Ask,
-  spec: MetricsSpec,
-  { policy: { status }, pods }: Target,
-  now: number,
-) {
+async function queryLine(ask: Ask, spec: MetricsSpec, target: Target, now: number) {
   const { prometheus } = spec;
   const [min, max] = [readDecimal(spec.min), readDecimal(spec.max)];
   if (prometheus?.query === undefined) return null;
   const { origin, hostname, pathname } = new URL(prometheus.address);
   // The CLI reads no Secret, and the API server's proxy reaches only Services.
-  if (
-    sendsSecret(prometheus) ||
-    prometheus.headers !== undefined ||
-    parseServiceHost(hostname) === null
-  )
-    return null;
-  const isOnCandidate = (pod: ObservedPod) => runningRevision(pod) === status?.candidateRevision;
-  const podNames = (onCandidate: boolean) =>
-    pods.filter((pod) => isOnCandidate(pod) === onCandidate).map(({ name }) => name);
-  const podGroups = { canary: podNames(true), control: podNames(false) };
-  const start =
-    Date.parse(status?.startTime ?? status?.waves?.[0]?.openTime ?? '') - TIME_BEFORE_ROLLOUT_MS;
-  const body = new URLSearchParams({
-    // Fills the query's placeholders with the pods' names. The other values are dummies.
-    query: expandQuery(
-      prometheus.query,
-      { ...podGroups, rollout: 0, wave: 0, since: 0, candidate: '' },
-      (name) => ({ name, ip: null }),
-    ),
-    start: String(start / 1000),
-    end: String(now / 1000),
-    step: String(Math.max(1, Math.ceil((now - start) / POINTS_PER_CHART / 1000))),
-  }).toString();
+  const mayNeedSecret = sendsSecret(prometheus) || prometheus.headers !== undefined;
+  const isService = parseServiceHost(hostname) !== null;
+  if (mayNeedSecret || !isService) return null;
+
+  const query = fillInPodNames(prometheus.query, target);
+  const body = new URLSearchParams({ query, ...timeRange(target.policy, now) }).toString();
   const path = `${pathname.replace(/\/+$/, '')}/api/v1/query_range`;
   const request = {
     origin,
@@ -112,9 +88,25 @@ async function queryLine(
   } as const;
   // If the query fails, the page shows only the verdict.
   const answer = await ask(request, new AbortController().signal).catch(() => null);
-  return answer?.kind === 'answer'
-    ? ([spec.name, { min, max, points: parsePoints(answer.body, max !== null) }] as const)
-    : null;
+  if (answer?.kind !== 'answer') return null;
+  return [spec.name, { min, max, points: parsePoints(answer.body, max !== null) }] as const;
+}
+
+/** Fills the query's placeholders for pods. The other placeholders get dummy values. */
+function fillInPodNames(query: string, { policy, pods }: Target): string {
+  const isCanary = (pod: ObservedPod) => runningRevision(pod) === policy.status?.candidateRevision;
+  const canary = pods.filter(isCanary).map(({ name }) => name);
+  const control = pods.filter((pod) => !isCanary(pod)).map(({ name }) => name);
+  const values = { canary, control, rollout: 0, wave: 0, since: 0, candidate: '' };
+  return expandQuery(query, values, (name) => ({ name, ip: null }));
+}
+
+/** The parameters of a range query, in seconds. */
+function timeRange({ status }: ReloadPolicy, now: number) {
+  const rolloutStart = status?.startTime ?? status?.waves?.[0]?.openTime ?? '';
+  const start = Date.parse(rolloutStart) - TIME_BEFORE_ROLLOUT_MS;
+  const step = Math.max(1, Math.ceil((now - start) / POINTS_PER_CHART / 1000));
+  return { start: String(start / 1000), end: String(now / 1000), step: String(step) };
 }
 
 /** Each series has values such as `[[time in s, "0.5"], …]`. */
