@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import type { Kube } from '../../lib/kube/client.ts';
 import { aPolicy, healthy, NOW } from '../testing/objects.ts';
 import {
+  checkInstallation,
   crdSkew,
   leaderMissing,
   namespaceUnwatched,
@@ -146,3 +149,11 @@ for (const [pods, says, message] of [
 ] as const)
   test(`sidecars are what pods get now or not: ${message}`, () =>
     assert.equal(sidecarSkew(pods, [OPERATOR]), says));
+
+test("without an operator, doctor advises the README's install command", async () => {
+  const kube = { get: async () => null, list: async () => ({ items: [] }) } as unknown as Kube;
+  const findings = await checkInstallation({ kube, namespace: 'shop' });
+  const finding = findings.find(({ title }) => title === 'an operator is installed');
+  assert.match(finding?.problem ?? '', /run make install in a checkout/);
+  assert.match(readFileSync('README.md', 'utf8'), /^make install /m);
+});

@@ -19,7 +19,7 @@ import { type Finding, runCheck } from './checks.ts';
 const MAX_LEASE_DURATIONS = 3;
 
 const INSTALL_HINT =
-  'install the chart with helm install fleet-reload charts/fleet-reload -n fleet-reload-system --create-namespace';
+  'run make install in a checkout of Fleet Reload, as docs/operations/install.md describes';
 
 /** Checks everything that a rollout needs. `operatorNamespace` is the operator's namespace. Without it, the operator is searched. */
 export async function checkInstallation(
