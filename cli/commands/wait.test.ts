@@ -83,6 +83,37 @@ for (const [contexts, timeout, exitCode, says, why] of [
     assert.equal(outcomes.at(-1)?.exitCode, exitCode);
   });
 
+const PREFLIGHT_FAILED = aPolicy(
+  {
+    ...at('c2', 'Stalled').status,
+    phase: 'Degraded',
+    conditions: (['Stalled', 'Ready'] as const).map((type) => ({
+      type,
+      status: type === 'Stalled' ? 'True' : 'False',
+      reason: 'PreflightFailed',
+      message: '',
+      lastTransitionTime: '2026-11-02T10:42:00Z',
+    })),
+  },
+  'web',
+  { change: 'c2', handle: { restart: {} } },
+);
+const SEE_DETAILS = 'see the details with kubectl reload get web -n shop';
+
+for (const [policy, nextStep, when] of [
+  [
+    PREFLIGHT_FAILED,
+    'fix the change, or revert the edit that this command shows: kubectl reload diff web -n shop',
+    'after a bad edit',
+  ],
+  [at('c2', 'Stalled'), SEE_DETAILS, 'after any other failure'],
+  [at('c2', 'Reconciling'), SEE_DETAILS, 'after its timeout'],
+] as const)
+  test(`wait gives a next step ${when}`, async () => {
+    const [outcome] = await waitIn({ a: [policy] }, '0s');
+    assert.equal(outcome?.stderr.at(-1), `a: Next step: ${nextStep}`);
+  });
+
 async function waitIn(contexts: Contexts, timeout: string): Promise<readonly Outcome[]> {
   const outcomes: Outcome[] = [];
   const open = async ({ context = '' }) => {

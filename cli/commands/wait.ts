@@ -2,6 +2,7 @@
 
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { getPolicy, resolvePolicy } from '../cluster/objects.ts';
 import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import { type ClusterCall, multiClusterCommand, runInEach, timeoutOption } from './command.ts';
@@ -15,6 +16,7 @@ import {
 } from '../cluster/progress.ts';
 import { judgeRelease, type WorkloadProgress } from '../cluster/release.ts';
 import { renderFailure } from '../show/failure.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
 
 type Options = {
@@ -68,6 +70,8 @@ async function waitInCluster(
 }
 
 const RELEASE_POLL_MS = 1000;
+/** The exit code after --timeout. */
+const TIMED_OUT = 6;
 
 /** Ends at the first failure, or when no workload is left to wait for. */
 async function waitForRelease(
@@ -123,6 +127,7 @@ async function waitForPolicy(
 ): Promise<Outcome> {
   const { timeout, change } = options;
   let progress = { kind: 'unseen', message: '' } as Progress;
+  let lastPolicy = null as ReloadPolicy | null;
   // The edit to wait for: the sources as they are now, and their revision once the operator has seen them.
   let awaitedVersions: SourceVersions | undefined;
   let awaitedRevision: string | undefined;
@@ -131,6 +136,7 @@ async function waitForPolicy(
     if (failure.signal.aborted) return false;
     // With --change, the awaited commit may also create the policy.
     const policy = await (change === undefined ? getPolicy : resolvePolicy)(cluster, name);
+    lastPolicy = policy;
     if (policy === null || (change !== undefined && policy.spec.change !== change)) {
       const message =
         policy === null
@@ -159,8 +165,27 @@ async function waitForPolicy(
       `${name}: a later edit has replaced the one that was waited for: ${progress.message}`,
       4,
     );
-  if (progress.kind === 'failed') failure.abort();
-  return toOutcome(name, progress, timeout, failure);
+
+  const outcome = toOutcome(name, progress, timeout, failure);
+  const hasFailed = progress.kind === 'failed';
+  const needsAdvice = hasFailed || outcome.exitCode === TIMED_OUT;
+  if (!needsAdvice || lastPolicy === null) return outcome;
+
+  const nextStep = hasFailed
+    ? await adviseAfterFailure(cluster, lastPolicy)
+    : adviseGet(lastPolicy);
+  if (hasFailed) failure.abort();
+  return { ...outcome, stderr: [...outcome.stderr, `Next step: ${oneLine(nextStep)}`] };
+}
+
+/** An error in the search for advice must not hide the verdict. */
+async function adviseAfterFailure(cluster: Cluster, policy: ReloadPolicy): Promise<string> {
+  const failure = await readFailure(cluster, policy).catch(() => null);
+  return failure?.nextStep ?? adviseGet(policy);
+}
+
+function adviseGet({ metadata: { name, namespace } }: ReloadPolicy): string {
+  return `see the details with kubectl reload get ${name} -n ${namespace}`;
 }
 
 function toOutcome(
@@ -189,6 +214,9 @@ function toOutcome(
         return refused(
           `${name} is no longer being watched, because the edit failed in another context`,
         );
-      return refused(`${name} is still not up to date after ${timeout}: ${progress.message}`, 6);
+      return refused(
+        `${name} is still not up to date after ${timeout}: ${progress.message}`,
+        TIMED_OUT,
+      );
   }
 }

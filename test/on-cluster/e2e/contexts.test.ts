@@ -80,7 +80,10 @@ story(
     await apply(staging, { source: 'c3', policy: 'c3', exitCode: 7 });
     const failed = await wait('c3', 'staging,eu', '1h');
     assert.equal(failed.status, 1);
-    assert.match(failed.stderr, /^staging: web failed: .*\neu: web is no longer being watched/);
+    assert.match(
+      failed.stderr,
+      /^staging: web failed: .*\nstaging: Next step: .*\neu: web is no longer being watched/,
+    );
   },
 );
 
