@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createCircuitBreaker } from './copying.ts';
+import { createCircuitBreaker } from './circuit-breaker.ts';
 import { refused } from '../presets/preset.ts';
 
 const AWAY = {

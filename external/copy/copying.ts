@@ -21,9 +21,10 @@ import {
   statusAfter,
 } from './poll.ts';
 import { targetOf } from './write-target.ts';
-import { originOf, type Refused, refused, type Reason } from '../presets/preset.ts';
+import { originOf, type Refused, refused } from '../presets/preset.ts';
 import { openServer } from '../presets/table.ts';
 import { createMemoryBudget } from '../client/read-server.ts';
+import { createCircuitBreaker } from './circuit-breaker.ts';
 
 export type Poller = ReturnType<typeof createPoller>;
 
@@ -32,6 +33,17 @@ type Options = PollDependencies & {
   readonly configs: (key: string) => ExternalConfig | undefined;
   readonly log: Log;
 };
+
+type PollState = {
+  /** The last successful poll. */
+  readonly lastPoll: LastPoll | null;
+  /** The number of failed polls in a row. */
+  readonly failures: number;
+  /** The server has asked for no request before this time. */
+  readonly quietUntil: number;
+};
+
+const NEVER_POLLED: PollState = { lastPoll: null, failures: 0, quietUntil: 0 };
 
 /** The minimum time between two polls of one ExternalConfig. */
 const MIN_POLL_INTERVAL_MS = 1_000;
@@ -52,14 +64,7 @@ const MAX_WRITES_PER_NAMESPACE = 4;
 
 /** Polls the server of each ExternalConfig repeatedly, and writes the status. */
 export function createPoller({ configs, log, ...dependencies }: Options) {
-  /**
-   * `lastPoll`: the last successful poll. `failures`: failed polls in a row.
-   * `quietUntil`: the server asked for no request before this time.
-   */
-  const states = new Map<
-    string,
-    { readonly lastPoll: LastPoll | null; readonly failures: number; readonly quietUntil: number }
-  >();
+  const states = new Map<string, PollState>();
   const runningPolls = new Map<string, AbortController>();
   const breaker = createCircuitBreaker();
   const reserveMemory = createMemoryBudget();
@@ -102,11 +107,7 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
     const config = configs(key);
     // A poll during the deletion would create the ConfigMap again.
     if (config === undefined || config.metadata.deletionTimestamp !== undefined) return;
-    const { lastPoll, failures, quietUntil } = states.get(key) ?? {
-      lastPoll: null,
-      failures: 0,
-      quietUntil: 0,
-    };
+    const { lastPoll, failures, quietUntil } = states.get(key) ?? NEVER_POLLED;
     if (quietUntil > performance.now()) return queue.addAfter(key, quietUntil - performance.now());
     const abortController = new AbortController();
     // The poll reserves memory for the answer, and one of the slots for long polls.
@@ -114,11 +115,10 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
     const longPoll = longPolls.reserve(config.metadata.namespace);
     const { server, supportsLongPoll } = describeServer(config);
     const mayLongPoll = supportsLongPoll && longPoll.fits(1);
+    const mustAnswerAtOnce = supportsLongPoll && !mayLongPoll;
     // Without `since`, a server that can be watched answers at once.
     const pollFrom =
-      lastPoll !== null && supportsLongPoll && !mayLongPoll
-        ? { ...lastPoll, since: null }
-        : lastPoll;
+      lastPoll !== null && mustAnswerAtOnce ? { ...lastPoll, since: null } : lastPoll;
     runningPolls.set(key, abortController);
     lastStartedAt.set(key, performance.now());
     try {
@@ -129,9 +129,9 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
       const result =
         lastFailure ?? (await poll(config, pollFrom, pollDependencies, abortController.signal));
       if (abortController.signal.aborted) return;
-      if (server !== null && lastFailure === null)
-        for (const other of breaker.record(server, key, result))
-          queue.addAfter(other, Math.random() * RECOVERY_SPREAD_MS);
+      const hasPolled = server !== null && lastFailure === null;
+      const doneWaiting = hasPolled ? breaker.record(server, key, result) : [];
+      for (const other of doneWaiting) queue.addAfter(other, Math.random() * RECOVERY_SPREAD_MS);
       if (result.kind === 'again') {
         states.set(key, { lastPoll: result.lastPoll, failures, quietUntil: 0 });
         return queue.addAfter(key, 0);
@@ -212,66 +212,3 @@ function describeServer({ metadata: { namespace }, spec: { from } }: ExternalCon
 function refreshMs({ spec: { refresh } }: ExternalConfig): number {
   return millis(refresh) * (0.9 + Math.random() / 5);
 }
-
-/**
- * If several ExternalConfigs of a namespace use a dead server, only one keeps polling. The others wait for its result.
- * If the server accepts no connections, all others wait. A 503 or a timeout may concern only one path. Then only those that also failed
- * wait, and they take turns.
- */
-export function createCircuitBreaker() {
-  /** By server: the one ExternalConfig that still polls (`key`), the last failure, and the ExternalConfigs that wait. */
-  const deadServers = new Map<
-    string,
-    { readonly key: string; readonly result: Refused; readonly waiting: Set<string> }
-  >();
-  return {
-    /** Returns the failure to report in place of a poll. Null: this ExternalConfig should poll. */
-    lastFailure: (server: string, key: string): Refused | null => {
-      const outage = deadServers.get(server);
-      if (outage === undefined || outage.key === key) return null;
-      // `isServerDown`: the server accepts no connections. `isFailing`: it timed out, or answered 502, 503 or 504.
-      if (!outage.result.isServerDown && !outage.waiting.has(key)) return null;
-      outage.waiting.add(key);
-      return outage.result;
-    },
-    /** Records the result of a poll. If the server answers again, returns the keys that were waiting. */
-    record: (
-      server: string,
-      key: string,
-      result: Refused | { readonly kind: 'copied' | 'again' },
-    ): readonly string[] => {
-      const outage = deadServers.get(server);
-      if (result.kind === 'refused' && LOCAL_REASONS.includes(result.reason)) leave(key);
-      else if (result.kind === 'refused' && (result.isServerDown || result.isFailing)) {
-        const waiting = outage?.waiting ?? new Set<string>();
-        waiting.add(key);
-        if (outage !== undefined && outage.key !== key) return [];
-        // If only some paths may be failing, the ExternalConfig that has waited longest polls next.
-        const [nextToPoll = key] = result.isServerDown ? [key] : waiting;
-        waiting.delete(nextToPoll);
-        deadServers.set(server, { key: nextToPoll, result, waiting });
-      } else {
-        deadServers.delete(server);
-        return [...(outage?.waiting ?? [])];
-      }
-      return [];
-    },
-    leave,
-  };
-
-  /** Forgets an ExternalConfig that was deleted or changed. If it was the one that polled, another one takes over. */
-  function leave(key: string): void {
-    for (const [server, { key: pollingKey, waiting }] of deadServers) {
-      waiting.delete(key);
-      if (pollingKey === key) deadServers.delete(server);
-    }
-  }
-}
-
-/** These reasons say nothing about the server's health. */
-const LOCAL_REASONS: readonly Reason[] = [
-  'TargetTaken',
-  'LoginMissing',
-  'AddressRefused',
-  'NotWritten',
-];
