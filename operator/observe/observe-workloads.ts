@@ -62,39 +62,25 @@ export async function observeWorkloads(
     .filter((it) => it.owner === null || isSelected(it));
   const present = withoutLeftovers({ pods: found.pods, templates: related }, findWorkload);
   const templates = present.templates.filter(isSelected);
-  const podsByOwner = Map.groupBy(present.pods, ({ owner }) => owner?.key);
-  const stuck = new Map<string, Workload>();
   const withTemplates = distinctOwners(templates);
-  for (const [key, owner] of withTemplates) {
-    const workload = context.workloadOf(namespace, owner);
-    const pods = (podsByOwner.get(key) ?? []).filter(({ phase }) => phase !== 'ended');
-    if (workload !== undefined && lacksPods(workload, pods))
-      stuck.set(key, await context.refusals.withStuckReason(workload, pods));
-  }
+  const stuck = new Map<string, Workload>();
+  for (const { key, workload, pods } of findShortOfPods(withTemplates, present.pods, findWorkload))
+    stuck.set(key, await context.refusals.withStuckReason(workload, pods));
   const workloadOf = (key: string) => {
     const owner = withPods.get(key) ?? withTemplates.get(key);
     if (owner === undefined) return undefined;
-    return found.workloads.get(key) ?? stuck.get(key) ?? context.workloadOf(namespace, owner);
+    return found.workloads.get(key) ?? stuck.get(key) ?? findWorkload(owner);
   };
-  const policies = context.policies
-    .list(namespace)
-    .flatMap((entry) => (entry.kind === 'policy' ? context.cache.newest(entry.policy) : []));
-  const isBounded = (newest: Template) =>
-    boundingPolicy(newest, policies, context.isLabelled(namespace))?.metadata.uid ===
-    policy.metadata.uid;
   const owners = observeOwners(present.pods, templates, {
     workloadOf,
-    isBounded,
+    isBounded: createBoundTest(policy, context),
     now: context.now(),
   });
   const isChanging = owners.some(({ name }) => workloadOf(name)?.isChanging === true);
   const specs = digestSpecs(owners);
   const hasIdleSidecars = deliveries !== null && isReplacing(policy);
-  const templateOf = (pod: Pod) => templates.find(({ name }) => name === templateOfPod(pod));
   return {
-    selected: hasIdleSidecars
-      ? present.pods.map((pod) => (pod.managed ? withoutIdleSidecar(pod, templateOf(pod)) : pod))
-      : present.pods,
+    selected: hasIdleSidecars ? withoutIdleSidecars(present.pods, templates) : present.pods,
     otherWorkloads: [...found.workloads.keys()],
     workloadOf,
     templates,
@@ -103,6 +89,42 @@ export async function observeWorkloads(
     deliveries,
     succession: observeSuccession(policy, { pods: present.pods, templates, specs }, findWorkload),
   };
+}
+
+/** Yields each workload that lacks pods, with the pods that it has. The API server may be refusing the others. */
+function* findShortOfPods(
+  owners: ReadonlyMap<string, WorkloadId>,
+  allPods: readonly Pod[],
+  findWorkload: (owner: WorkloadId) => Workload | undefined,
+) {
+  const podsByOwner = Map.groupBy(allPods, ({ owner }) => owner?.key);
+  for (const [key, owner] of owners) {
+    const workload = findWorkload(owner);
+    const pods = (podsByOwner.get(key) ?? []).filter(({ phase }) => phase !== 'ended');
+    if (workload !== undefined && lacksPods(workload, pods)) yield { key, workload, pods };
+  }
+}
+
+/** Several policies may select a workload. Returns a test of whether this policy is the one that holds it to waves. */
+function createBoundTest(
+  { metadata: { namespace, uid } }: ReloadPolicy,
+  context: ObserveContext,
+): OwnerInput['isBounded'] {
+  const policies = context.policies
+    .list(namespace)
+    .flatMap((entry) => (entry.kind === 'policy' ? context.cache.newest(entry.policy) : []));
+  return (newest) => {
+    const bounding = boundingPolicy(newest, policies, context.isLabelled(namespace));
+    return bounding?.metadata.uid === uid;
+  };
+}
+
+function withoutIdleSidecars(pods: readonly Pod[], templates: readonly Template[]): readonly Pod[] {
+  return pods.map((pod) => {
+    if (!pod.managed) return pod;
+    const template = templates.find(({ name }) => name === templateOfPod(pod));
+    return withoutIdleSidecar(pod, template);
+  });
 }
 
 /** The name of the pod's ReplicaSet or ControllerRevision, if it has one. */

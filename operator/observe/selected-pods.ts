@@ -96,28 +96,13 @@ export function sidecarPod(
     ready: containers.length > 0 && containers.every(isReady),
     unreadySince: pod.unreadySince,
     readySince: pod.readySince,
-    startedAt:
-      containers.length === 1 && containers[0]
-        ? containers[0].starts
-        : containers.flatMap(({ starts }) => starts),
+    startedAt: startTimes(containers),
     endedAt: containers.some(hasEnded) ? containers.flatMap(({ endedAt }) => endedAt ?? []) : NONE,
     topology,
     link: report?.link ?? UNREPORTED,
     ...(isAwaySinceLoss(pod, report) && { isLost: true }),
-    running: report
-      ? {
-          revision: runningRevision(report, revisionNameOf),
-          at: report.running?.at ?? 0,
-          proof: report.running?.proof ?? 'Booted',
-        }
-      : null,
-    asked: report?.asked
-      ? {
-          revision: revisionNameOf(report.asked) ?? report.asked.revision,
-          attempt: report.asked.attempt,
-          at: report.asked.at,
-        }
-      : null,
+    running: report ? readRunning(report, revisionNameOf) : null,
+    asked: report?.asked ? readAsked(report.asked, revisionNameOf) : null,
     refused: report?.refused ? readRefusal(report.refused, revisionNameOf(report.refused)) : null,
   };
 }
@@ -151,8 +136,23 @@ function hasEnded({ endedAt }: Container): boolean {
   return endedAt !== null;
 }
 
-function runningRevision({ running }: Report, revisionNameOf: Naming): Revision | null {
-  return running === null ? null : (revisionNameOf(running) ?? 'other');
+/** Most pods have one container, whose list is shared and not copied. */
+function startTimes(containers: readonly Container[]): readonly number[] {
+  const only = containers.length === 1 ? containers[0] : undefined;
+  return only?.starts ?? containers.flatMap(({ starts }) => starts);
+}
+
+function readRunning({ running }: Report, revisionNameOf: Naming): TargetPod['running'] {
+  if (running === null) return { revision: null, at: 0, proof: 'Booted' };
+  return { revision: revisionNameOf(running) ?? 'other', at: running.at, proof: running.proof };
+}
+
+function readAsked(
+  asked: NonNullable<Report['asked']>,
+  revisionNameOf: Naming,
+): TargetPod['asked'] {
+  const revision = revisionNameOf(asked) ?? asked.revision;
+  return { revision, attempt: asked.attempt, at: asked.at };
 }
 
 export const HOSTNAME = 'kubernetes.io/hostname';
