@@ -80,17 +80,16 @@ function undoneFields(
   { outcome, undoneIn }: ReloadStatus,
   { after }: Transition,
 ): ReloadStatus {
-  if (
-    outcome !== 'Succeeded' ||
-    undoneIn !== undefined ||
-    rollout >= after.rollout ||
-    spec.revision === after.stable
-  )
-    return {};
-  const isUndone =
-    spec.from === after.stable ||
-    after.quarantined.some((it) => it.revision === spec.revision && it.reason === 'Undone');
-  return isUndone && after.outcome === 'Succeeded' ? { undoneIn: after.rollout } : {};
+  const canBeUndone = outcome === 'Succeeded' && undoneIn === undefined;
+  const hasLaterSuccess = after.rollout > rollout && after.outcome === 'Succeeded';
+  const isStillStable = spec.revision === after.stable;
+  if (!canBeUndone || !hasLaterSuccess || isStillStable) return {};
+
+  const isBackOnPredecessor = spec.from === after.stable;
+  const isUndoneByPerson = after.quarantined.some(
+    (it) => it.revision === spec.revision && it.reason === 'Undone',
+  );
+  return isBackOnPredecessor || isUndoneByPerson ? { undoneIn: after.rollout } : {};
 }
 
 /** The final fields of a record, with its digest. Empty while its rollout runs. */
@@ -202,12 +201,10 @@ export function findPodsOnCandidate(
   targetPods: readonly TargetPod[],
 ): PodsOnCandidate | null {
   const revision = before?.candidate ?? null;
-  if (
-    before === null ||
-    revision === null ||
-    (after.rollout === before.rollout && after.candidate === revision)
-  )
-    return null;
+  if (before === null || revision === null) return null;
+  const isStillRollingOut = after.rollout === before.rollout && after.candidate === revision;
+  if (isStillRollingOut) return null;
+
   const concerned = revision === before.stable ? replacedPods(targetPods, before) : targetPods;
   const names = (matches: (pod: TargetPod) => boolean) =>
     concerned.flatMap((pod) => (matches(pod) ? pod.name : [])).toSorted();
