@@ -111,8 +111,6 @@ const WORKER_START_MS = 1000;
 
 /**
  * Checks whether a master has replaced its workers, which proves that it accepted the config.
- * The master needs as many new workers as it had before, or no old ones. Fewer new workers count if the total has grown: replacing a
- * crashed worker does not raise the total.
  * Old workers may drain for a long time. But no old worker may still serve, because it could accept a connection with the old config.
  */
 export function checkWorkers(
@@ -128,24 +126,9 @@ export function checkWorkers(
       kind: 'never',
       message: `${name} ${pid} was gone ${seconds(tookMs)} after ${reloadName}`,
     };
-  const isDraining = (child: Process) =>
-    before.draining.some((worker) => isSameProcess(child, worker));
-  const children = listProcesses(proc).filter(
-    (child) =>
-      child.parent === pid && (!before.sameName || child.name === name) && !isDraining(child),
-  );
-  const isOld = (child: Process) => before.workers.some((worker) => isSameProcess(child, worker));
-  const oldWorkers = children.filter(
-    (child) => isOld(child) && !isQuitting(readTitle(proc, child.pid)),
-  );
-  const newWorkers = children.filter((child) => !isOld(child));
-  const newConfigHasFewerWorkers =
-    tookMs >= WORKER_START_MS && oldWorkers.length + newWorkers.length > before.workers.length;
-  const hasEnoughNewWorkers =
-    newWorkers.length >= 1 &&
-    (newWorkers.length >= before.workers.length ||
-      oldWorkers.length === 0 ||
-      newConfigHasFewerWorkers);
+  const workers = listWorkers(before, proc);
+  const { oldWorkers, newWorkers } = workers;
+  const hasEnoughNewWorkers = areEnoughStarted(workers, before.workers.length, tookMs);
   const isStillServing = (worker: Process) => isServing(readTitle(proc, worker.pid));
   if (hasEnoughNewWorkers && !oldWorkers.some(isStillServing)) return { kind: 'proved' };
   const state = describeWorkers(oldWorkers, newWorkers);
@@ -153,6 +136,35 @@ export function checkWorkers(
     kind: 'not yet',
     message: `${name} master ${pid} ${state} for ${seconds(tookMs)} after ${reloadName}`,
   };
+}
+
+type Workers = Record<'oldWorkers' | 'newWorkers', readonly Process[]>;
+
+/** The master's present workers, except those that are draining or quitting. */
+function listWorkers(before: AppProcesses, proc: string): Workers {
+  const isDraining = (child: Process) => before.draining.some((it) => isSameProcess(child, it));
+  const isOld = (child: Process) => before.workers.some((it) => isSameProcess(child, it));
+  const workers = listProcesses(proc)
+    .filter(({ parent }) => parent === before.pid)
+    .filter(({ name }) => !before.sameName || name === before.name)
+    .filter((child) => !isDraining(child));
+  return {
+    oldWorkers: workers.filter((it) => isOld(it) && !isQuitting(readTitle(proc, it.pid))),
+    newWorkers: workers.filter((it) => !isOld(it)),
+  };
+}
+
+/** Tells a reload from the replacement of a crashed worker. */
+function areEnoughStarted(
+  { oldWorkers, newWorkers }: Workers,
+  countBefore: number,
+  tookMs: number,
+): boolean {
+  if (newWorkers.length === 0) return false;
+  if (newWorkers.length >= countBefore || oldWorkers.length === 0) return true;
+  // The new config may ask for fewer workers. Replacing a crashed worker would not raise the total.
+  const hasTotalGrown = oldWorkers.length + newWorkers.length > countBefore;
+  return hasTotalGrown && tookMs >= WORKER_START_MS;
 }
 
 /** nginx renames a worker that is shutting down, so a worker with this title still serves. Other programs' titles never match. */
