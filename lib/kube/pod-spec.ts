@@ -171,33 +171,33 @@ function optionalByReference(spec: Referring): ReadonlyMap<string, boolean> {
  * By `ConfigMap/NAME`: an id of the first volume, envFrom entry or variable that refers to it, such as `C config/0`.
  * Another object at the same id in a later template is probably the same source under a new name. At most SOURCES_MAX are kept.
  */
-export function placesIn(spec: Referring): Readonly<Record<string, string>> {
-  const places = new Map<string, string>();
-  forEachReference(spec, (name, _, place) => {
-    const fits = name.length + place.length <= 2 * MAX_NAME_LENGTH && places.size < SOURCES_MAX;
-    if (fits && !places.has(name)) places.set(name, `${name[0]} ${place}`);
+export function usagesIn(spec: Referring): Readonly<Record<string, string>> {
+  const usages = new Map<string, string>();
+  forEachReference(spec, (name, _, usage) => {
+    const fits = name.length + usage.length <= 2 * MAX_NAME_LENGTH && usages.size < SOURCES_MAX;
+    if (fits && !usages.has(name)) usages.set(name, `${name[0]} ${usage}`);
   });
-  return Object.fromEntries(places);
+  return Object.fromEntries(usages);
 }
 
-/** The objects among the result of `placesIn` that no volume uses. Only a volume's place has a slash. */
-export function usedInVariables(places: Readonly<Record<string, string>>): readonly string[] {
-  return Object.keys(places).filter((object) => !places[object]?.includes('/'));
+/** The objects among the result of `usagesIn` that no volume uses. Only a volume's id has a slash. */
+export function usedInVariables(usages: Readonly<Record<string, string>>): readonly string[] {
+  return Object.keys(usages).filter((object) => !usages[object]?.includes('/'));
 }
 
 /** Plain loops: with flatMap, a pod of 8,000 variables held the leader for 200 ms. */
 function forEachReference(
   { volumes = [], initContainers = [], containers = [] }: Referring,
-  visit: (name: string, ref: Ref, place: string) => void,
+  visit: (name: string, ref: Ref, usage: string) => void,
 ): void {
   const add = (
-    place: string,
+    usage: string,
     configMap: Ref | undefined,
     secret: (Ref & { readonly secretName?: string | undefined }) | undefined,
   ) => {
     const secretName = secret?.secretName ?? secret?.name;
-    if (configMap?.name !== undefined) visit(`ConfigMap/${configMap.name}`, configMap, place);
-    if (secretName !== undefined) visit(`Secret/${secretName}`, secret ?? {}, place);
+    if (configMap?.name !== undefined) visit(`ConfigMap/${configMap.name}`, configMap, usage);
+    if (secretName !== undefined) visit(`Secret/${secretName}`, secret ?? {}, usage);
   };
   for (const volume of volumes.filter((it) => !isLiveVolume(it)))
     for (const [i, { configMap, secret }] of [

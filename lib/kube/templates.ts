@@ -6,7 +6,7 @@
 import type { Bound, Template as PlannedTemplate } from '../model/situation.ts';
 import { cut } from '../text/cut.ts';
 import { boundLabels, controllerIn, controllerUid } from './pod-marks.ts';
-import { placesIn, type PodTemplate } from './pod-spec.ts';
+import { usagesIn, type PodTemplate } from './pod-spec.ts';
 import { BOUND_LABEL, parseBound, SET_ANNOTATIONS } from './replica-sets.ts';
 import type { KubeObject, Metadata } from './client.ts';
 import { ownsPodsDirectly, type WorkloadId, workloadId } from './workload-id.ts';
@@ -28,8 +28,8 @@ export type Template = Pick<
   readonly labels: Readonly<Record<string, string>>;
   /** The owner's newest template has the highest number. One that it goes back to gets a new number. */
   readonly number: number;
-  /** By ConfigMap or Secret, such as `ConfigMap/web`: the first place in which its pods use it. */
-  readonly places?: Readonly<Record<string, string>>;
+  /** By ConfigMap or Secret, such as `ConfigMap/web`: an id of the first volume or variable that uses it. */
+  readonly usages?: Readonly<Record<string, string>>;
   /** Of a ReplicaSet: the replicas that its Deployment wanted at the last write of `size`. */
   readonly desired?: number;
   /** Of a ReplicaSet: a digest of its whole pod template. */
@@ -100,13 +100,13 @@ export function readCreation({
 function describePods(
   template: PodTemplate | undefined,
   before: Template | undefined,
-): Pick<Template, 'labels' | 'spec' | 'places' | 'restartedAt' | 'images' | 'inlineConfig'> {
+): Pick<Template, 'labels' | 'spec' | 'usages' | 'restartedAt' | 'images' | 'inlineConfig'> {
   const restartedAt = template?.metadata?.annotations?.['kubectl.kubernetes.io/restartedAt'];
   return {
     labels: before?.labels ?? boundLabels(template?.metadata?.labels),
     spec: before?.spec ?? digestSpec(template?.spec ?? {}),
     ...digestContainers(before, template?.spec),
-    places: before?.places ?? placesIn(template?.spec ?? {}),
+    usages: before?.usages ?? usagesIn(template?.spec ?? {}),
     ...(restartedAt !== undefined && { restartedAt: cut(restartedAt, 40) }),
   };
 }

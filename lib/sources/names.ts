@@ -69,19 +69,19 @@ function previousObjects(sources: readonly Source[], before: Names) {
   return names;
 }
 
-/** `byPlace`: an object with a wholly different name counts too, if it was in the same volume, envFrom entry or variable. */
-function findLineages(templates: readonly Template[], byPlace: boolean): readonly Lineage[] {
+/** `byUsage`: an object with a wholly different name counts too, if it was in the same volume, envFrom entry or variable. */
+function findLineages(templates: readonly Template[], byUsage: boolean): readonly Lineage[] {
   const [newest, ...older] = templates.toSorted((a, b) => b.number - a.number);
-  const places = Object.entries(newest?.places ?? {});
-  const stems = new Set(places.map(([object]) => withoutHash(object)));
-  return places.map(([object, place]) => {
+  const usages = Object.entries(newest?.usages ?? {});
+  const stems = new Set(usages.map(([object]) => withoutHash(object)));
+  return usages.map(([object, usage]) => {
     const predecessors = older.flatMap((template) => {
-      const olderPlaces = Object.entries(template.places ?? {});
+      const olderUsages = Object.entries(template.usages ?? {});
       const found =
-        olderPlaces.find(([other]) => withoutHash(other) === withoutHash(object)) ??
-        olderPlaces.find(
-          ([other, otherPlace]) =>
-            byPlace && otherPlace === place && !stems.has(withoutHash(other)),
+        olderUsages.find(([other]) => withoutHash(other) === withoutHash(object)) ??
+        olderUsages.find(
+          ([other, otherUsage]) =>
+            byUsage && otherUsage === usage && !stems.has(withoutHash(other)),
         );
       return found?.[0] ?? [];
     });

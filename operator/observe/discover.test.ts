@@ -6,7 +6,7 @@ import type { Pod } from '../../lib/kube/pods.ts';
 import type { Template } from '../../lib/kube/templates.ts';
 import { createDiscovery } from './discover.ts';
 import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
-import { placesIn, type Referring } from '../../lib/kube/pod-spec.ts';
+import { usagesIn, type Referring } from '../../lib/kube/pod-spec.ts';
 
 const ownedBy = (uid: string) => ({ metadata: { ownerReferences: [{ uid, controller: true }] } });
 const CERTIFICATE = {
@@ -56,7 +56,7 @@ for (const [ref, object, isSource, why] of [
 test('with the label alone, the kubelet keeps delivering a renewed Secret that is mounted as a directory', async () => {
   const { find } = aNamespace(CERTIFICATE);
   const countSources = async (spec: Referring) => {
-    const template = { places: placesIn(spec) } as Template;
+    const template = { usages: usagesIn(spec) } as Template;
     return (await find({ refersTo: ['Secret/tls'] }, { [GENERATED_LABEL]: 'web' }, [template]))
       .length;
   };

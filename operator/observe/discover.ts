@@ -69,7 +69,7 @@ export function createDiscovery(
         sourceFor(names, (isPin(ref) ? pinned.get(withoutDigest(ref)) : undefined) ?? ref);
       const { refs, required, readAtStartup } = await collectReferences(pods, expected, sourceIn);
       // The first pod must be pinned, too, and only its template is known yet.
-      for (const ref of templates.flatMap(({ places = {} }) => usedInVariables(places)))
+      for (const ref of templates.flatMap(({ usages = {} }) => usedInVariables(usages)))
         readAtStartup.add(sourceIn(ref));
       // A workload that is scaled to zero keeps its sources.
       if (pods.length === 0)

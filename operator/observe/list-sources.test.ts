@@ -58,7 +58,7 @@ test('a renamed source stays until the ReplicaSet with its new name is seen', as
   const { policy } = await withSources(
     { ...aPolicy({ sources: [], handle: { restart: {} } }), status } as never,
     {
-      templates: [{ number: 1, places: { [before]: 'envFrom' } }],
+      templates: [{ number: 1, usages: { [before]: 'envFrom' } }],
       selected: [],
       deliveries: { harm: 'OnlyPodStops', sources: [{ source: after, delivery: 'NextStart' }] },
     } as never,

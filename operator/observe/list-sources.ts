@@ -111,8 +111,8 @@ async function withDiscoveredSources(
   const reloadedByOthers = await reloadedIn(pods, namespace, context);
   // A release may delete a source that only the old template uses. If that source were required, it would hold the release for ever.
   const inNewest = new Set(
-    [...newestTemplates(templates).values()].flatMap(({ places = {} }) =>
-      Object.keys(places).map((it) => sourceFor(names, it)),
+    [...newestTemplates(templates).values()].flatMap(({ usages = {} }) =>
+      Object.keys(usages).map((it) => sourceFor(names, it)),
     ),
   );
   // Other webhooks add sources to pods. With NextStart these stay live, because the app may reread them.

@@ -110,9 +110,9 @@ export function isOnlyPinned(pod: Pod): boolean {
  * without a pin: they run stable, and the next edit replaces them.
  */
 export function withoutIdleSidecar(pod: Pod, template: Template | undefined): Pod {
-  if (template?.places === undefined) return pod;
+  if (template?.usages === undefined) return pod;
   const { slot: _, ...unpinned } = pod;
-  return { ...unpinned, refersTo: Object.keys(template.places) };
+  return { ...unpinned, refersTo: Object.keys(template.usages) };
 }
 
 /** The counters that a profile names for a program of the workload. */

@@ -278,7 +278,7 @@ export function watchObjects({
     reflectors.watch<RawTemplate, Template>({
       ...inScopes({ apiVersion: 'apps/v1', plural }),
       ifRefused: 'do without',
-      strip: (raw, before) => intern(stripTemplate(raw, before), 'owner', 'labels', 'places'),
+      strip: (raw, before) => intern(stripTemplate(raw, before), 'owner', 'labels', 'usages'),
       onChange: touching(({ object }) =>
         concerned.matching(object.namespace, ({ spec }) => selects(spec.targets, object)),
       ),
