@@ -68,7 +68,12 @@ const USUAL: Cause = {
   renews: false,
   restart: null,
 };
-const URGENT = { ...USUAL, waitsForWindow: false, waitsForApproval: false, waitsForFinish: false };
+const WITHOUT_WAITING = {
+  ...USUAL,
+  waitsForWindow: false,
+  waitsForApproval: false,
+  waitsForFinish: false,
+};
 
 export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   /** The sources changed. */
@@ -76,11 +81,11 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   /** A workload has a new pod template. Its own controller is held to the waves. */
   Release: USUAL,
   /** A machine renewed a source, such as a certificate: see renewals.ts. */
-  Renewal: { ...URGENT, renews: true },
+  Renewal: { ...WITHOUT_WAITING, renews: true },
   /** The first try proved nothing: pods on stable were unhealthy too, or the canary was cold. */
   SecondTry: { ...USUAL, waitsForWindow: false, isLastTry: true, comparesFreshPods: true },
   /** Stable has stopped working, and the refused content may be the password that is valid now. */
-  Rescue: { ...URGENT, waitsForApproval: true, isLastTry: true, wasRefused: true },
+  Rescue: { ...WITHOUT_WAITING, waitsForApproval: true, isLastTry: true, wasRefused: true },
   /** A person asked for a failed revision again. */
   Retry: { ...USUAL, waitsForWindow: false, getsSecondTry: true, isNamedByPerson: true },
   /** A person asked for another revision than the sources have. */
@@ -93,7 +98,7 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
     bypassesSources: true,
   },
   /** The sources or a workload went back to an earlier stable target. */
-  Rollback: { ...URGENT, skipsWaves: 'always', undoesAs: 'ReleaseUndone' },
+  Rollback: { ...WITHOUT_WAITING, skipsWaves: 'always', undoesAs: 'ReleaseUndone' },
   /** `mode: Leave`: pods with a sidecar or a pin are replaced by pods that read the live objects. */
   Leave: {
     ...USUAL,

@@ -22,6 +22,7 @@ export function capOtherSets(release: Release, pods: readonly TargetPod[], reach
   const { owner, template, from } = release;
   const capped: Sized[] = [];
   let shortfall = owner.wanted - owner.unavailable - countAvailable(pods, from);
+  // The newest set comes first, so older ones keep only the pods that it cannot provide.
   for (const set of owner.templates.filter((it) => it !== from)) {
     const available = countAvailable(pods, set);
     const cap =
@@ -46,10 +47,11 @@ function capOfOlderSet(
 ): number {
   const available = countAvailable(pods, set);
   const isAwaitingRollout = release.triedWith === null;
-  // Until then the newest set has no pods, so those that are starting are the quickest way to get
-  // more.
+  // Until its rollout begins, the newest set may have no pods. So if 2 pods are lacking and B has 2
+  // that are starting, B keeps them.
   const starting = isAwaitingRollout ? countStarting(pods, set) : 0;
   const neededNow = Math.min(available + starting, shortfall, sizeOf(set));
+  // Only a Ready pod can stand in for a stable pod that may go at any moment.
   const neededSoon = Math.min(available, shortfall + countStableAtRisk(release, pods));
   return Math.max(0, neededNow, neededSoon);
 }
@@ -61,8 +63,8 @@ function countStableAtRisk(release: Release, pods: readonly TargetPod[]): number
 }
 
 /**
- * Both roles are caps. `refused` marks a set whose template is on its way out. An older set
- * that goes to zero needs no bound, because the controller never grows it again.
+ * A cap has the role `candidate`, or `refused` if the set's template is on its way out. An
+ * older set that goes to zero needs no cap, because the controller never grows it again.
  */
 function boundOf(
   { template, stage, triedWith }: Release,

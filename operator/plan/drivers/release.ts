@@ -41,6 +41,7 @@ function nextInRelease(
 ): readonly TargetPod[] {
   const { driver, template } = release;
   const hasNewTemplate = (pod: TargetPod) => pod.template === template.name;
+  // A successor that missed the candidate waits a minute, or pods would be replaced in a loop.
   const wasJustReplaced = (pod: TargetPod) =>
     hasNewTemplate(pod) && wasJustCreatedInWave(view, pod);
   const behind = pods.filter((pod) => pod.isBehind && !wasJustReplaced(pod));
@@ -48,8 +49,8 @@ function nextInRelease(
 
   const isMovedByController = driver.keepsOldTemplate || isUnbounded(release, view.rollout);
   if (isMovedByController) {
-    // We replace only the pods that it made before the content came. Each successor gets the
-    // candidate, so the set has to shrink to the wave first.
+    // Only early pods are ours to replace. Each successor gets the candidate, so the ReplicaSet has
+    // to shrink to the wave first.
     const oldCanaries = isUnbounded(release, view.rollout) ? 0 : countOldCanaries(view, release);
     const fitsWave = (template.size ?? 0) + oldCanaries <= allowed;
     return fitsWave ? behind.filter(hasNewTemplate) : [];
@@ -75,11 +76,12 @@ function fillWave(
   const coming = isBlockedByOneOf(view, owner, behind) ? 0 : owner.missing;
   const free = allowed - released.length - coming;
   const next = pickNext(view, released, behind, free);
-  // If all old canaries are among the next pods,
-  // they only hand their slots to their successors. Otherwise we pick again, and to be safe count
-  // each as a used slot: with 2 free slots and 3 old canaries, no pod goes.
+  // The wave must never have more canaries than it allows. An old canary that is replaced hands its
+  // slot to its successor, so the pick is safe if it includes them all.
   const staying = [...new Set(view.pods).difference(new Set(next))];
   if (countOldCanaries(view, release, staying) === 0) return next;
+
+  // A smaller pick may include none of them, so each counts: 3 free slots and 2 old canaries leave 1.
   return pickNext(view, released, behind, free - countOldCanaries(view, release));
 }
 

@@ -81,6 +81,7 @@ export function cutOffAt(
 ): Millis | null {
   const { link, ready, bornAt } = pod;
   if (!clock.isGenerated || !ready || link.kind === 'connected') return null;
+  // Such a sidecar may have been silent for long, so it only gets the time to find this leader.
   if (link.kind === 'unreported') return Math.max(reportsDeadline(clock), bornAt + REPORT_MS);
   // A sidecar on a dead node is silent too, but it copies nothing.
   return isFullyReady(pod) ? link.since + CUT_OFF_MS : null;

@@ -96,6 +96,7 @@ function applyAction(
           actions,
           forgiven,
           failed: null,
+          // Canaries that were lost so far no longer count against the wave.
           canaries: [],
           progressedAt: now,
         },
@@ -132,6 +133,7 @@ function whyWaveCannotOpen(
     return `there is no wave ${wave}: the policy has ${waves.length}`;
   if (action === 'promote') return null;
   if (wave !== opened + 1) return `wave ${opened + 1} comes before wave ${wave}`;
+  // An edit that brings an undone change back needs an approval in any policy.
   return nextWave(view).approval || undoneInCandidate(view) !== undefined
     ? null
     : `wave ${wave} needs no approval`;

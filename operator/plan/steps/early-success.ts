@@ -2,6 +2,16 @@
  * The cases in which the next change arrives while the candidate already serves on all pods.
  * The candidate then becomes stable before its bake ends. Going back first would replace
  * every pod, and start old code, for nothing.
+ *
+ * | Case                      | The pods of the old target are gone, because     | Gates          |
+ * | ------------------------- | ------------------------------------------------ | -------------- |
+ * | `isNearlyDone`            | the last wave has replaced them                  | have passed    |
+ * | `isCompleteAndOvertaken`  | the same, and the next template is there already | may be waiting |
+ * | `hasOutlivedOldTemplate`  | Kubernetes has deleted their ReplicaSet          | may be waiting |
+ * | `isRolledOutByKubernetes` | the controller did not wait for waves            | have passed    |
+ *
+ * A gate may be waiting only if it has passed an earlier wave, and only in the two cases where
+ * superseding would start old code or give new code the old config. A failing gate always counts.
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
@@ -13,7 +23,7 @@ import { waitingReleases } from '../releases/find-releases.ts';
 import { countUnreleased } from '../releases/reach.ts';
 import { recordsOfRollout } from '../releases/release-records.ts';
 import { isInProvedLastWave } from '../rollout.ts';
-import type { ActiveView } from '../snapshot.ts';
+import type { ActiveView, Release } from '../snapshot.ts';
 import { judgeGates } from './measured-gates.ts';
 import { isOnAllPods } from './measurements.ts';
 
@@ -55,14 +65,7 @@ function acceptedVerdicts({ rollout }: ActiveView): readonly string[] {
  */
 export function isCompleteAndOvertaken(view: ActiveView): boolean {
   const { situation, candidate, rollout } = view;
-  // A bake keeps no pod of A after a passed wave, for an only pod, or if A was not serving.
-  const isProved = isInProvedLastWave(rollout);
-  const wasStableDown = recordsOfRollout(view).every(
-    ({ noWaves }) => noWaves === 'Unhealthy' || noWaves === 'NoPods' || noWaves === 'NeverReady',
-  );
-  const hasMovedOn = waitingReleases(view).some(
-    ({ owner, from }) => (isProved || wasStableDown || mustRunAlone(owner)) && from.size === 0,
-  );
+  const hasMovedOn = waitingReleases(view).some((release) => hasEmptiedOldSet(view, release));
   if (!hasMovedOn || currentRestart(rollout) !== null) return false;
 
   const templates = recordsOfRollout(view).map(({ template }) => template);
@@ -70,6 +73,15 @@ export function isCompleteAndOvertaken(view: ActiveView): boolean {
     pod.ready && templates.includes(pod.template ?? '') && isPinnedTo(pod, candidate);
 
   return situation.pods.every(servesCandidate) && isBakingWell(view, acceptedVerdicts(view));
+}
+
+/** We let the old ReplicaSet go to zero after a passed wave, for an only pod, or if it was down. */
+function hasEmptiedOldSet(view: ActiveView, { owner, from }: Release): boolean {
+  if (from.size !== 0) return false;
+  const wasStableDown = recordsOfRollout(view).every(
+    ({ noWaves }) => noWaves === 'Unhealthy' || noWaves === 'NoPods' || noWaves === 'NeverReady',
+  );
+  return isInProvedLastWave(view.rollout) || mustRunAlone(owner) || wasStableDown;
 }
 
 /** With `releases: None`, the controller has not waited for the waves. */

@@ -22,6 +22,7 @@ import { isReportOnly } from '../way-back.ts';
 export function planMeasurement(view: View, assignments: readonly Assignment[]): Measure | null {
   const { rollout, stable, policy } = view;
   if (policy.gates.length === 0) return null;
+  // After a rollback, the pods may be measured once more: see before-and-after.ts.
   if (rollout.kind !== 'Baking') return planRecheck(view);
   const candidate = rollout.candidate.revision;
   // Pods that this reconcile asks for the candidate run stable only for a moment longer.
