@@ -1,6 +1,6 @@
 /**
- * Every change is a rollout: it moves the pods from the stable target to the candidate. Waves, gates,
- * limits and holds are the same for each cause. The table here has all that differs.
+ * Every change is a rollout: it moves the pods from the stable target to the candidate. Waves,
+ * gates, limits and holds are the same for each cause. The table here has all that differs.
  */
 
 import type { Reason, StartCause, TargetPod } from '../../lib/model/situation.ts';
@@ -17,11 +17,11 @@ export type Cause = {
   /** Pod templates that wait for a rollout join this one. */
   readonly takesTemplates: boolean;
   readonly skipsWaves: 'never' | 'ifStableBefore' | 'always';
-  /** A first suspicion of the gate `errors` is tried once more. */
+  /** A candidate that only the gate `errors` has refused is tried once more. */
   readonly getsSecondTry: boolean;
   /** The candidate has failed before. It must prove itself on a pod, and a failure is final. */
   readonly isLastTry: boolean;
-  /** The candidate was proved bad once, so it bakes in its first wave even if it is the cure. */
+  /** The candidate was proved bad once, so its first wave bakes even if it ends an outage. */
   readonly wasRefused: boolean;
   /** The gate `errors` compares the canary with a stable pod that has just started, too. */
   readonly comparesFreshPods: boolean;
@@ -99,7 +99,9 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   },
   /** The sources or a workload went back to an earlier stable target. */
   Rollback: { ...WITHOUT_WAITING, skipsWaves: 'always', undoesAs: 'ReleaseUndone' },
-  /** `mode: Leave`: pods with a sidecar or a pin are replaced by pods that read the live objects. */
+  /**
+   * `mode: Leave`: pods with a sidecar or a pin are replaced by pods that read the live objects.
+   */
   Leave: {
     ...USUAL,
     takesTemplates: false,

@@ -74,7 +74,10 @@ function findObjection(
   );
 }
 
-/** Degraded would make Flux and Helm fail the revert or the fix. */
+/**
+ * Row 1: the reasons still report a failed edit, but a person has reverted or fixed that edit. The
+ * phase is Progressing, because Degraded would make Flux and Helm fail the revert or the fix.
+ */
 function summarizeRevert({ source }: Situation, progress: Progress): Summary | null {
   const { candidate, outcome, stable, reasons } = progress;
   if (candidate !== null || outcome === 'RollbackFailed') return null;

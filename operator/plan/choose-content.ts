@@ -21,14 +21,19 @@ const MAX_TRIES = 2;
 export type ContentParts = { readonly written: string; readonly renewed: string };
 
 export type ContentChoice = {
-  /** Its written part differs from stable. */
+  /** What the sources have now. The written part differs from that of stable. */
   readonly live: ContentParts;
   readonly stable: ContentParts & Pick<Target, 'specs'>;
   /** The content in quarantine. */
   readonly failed: readonly (ContentParts & Pick<Failure, 'reason'>)[];
-  /** The live content is the candidate of a rollout that is moving, or that may fix failing pods. */
+  /**
+   * The live content is the candidate of a rollout that is moving, or that may fix failing pods.
+   */
   readonly isLiveRollingOut: boolean;
-  /** A renewal stands still. The edit came since then, or pods fail with both Secrets. */
+  /**
+   * The rollout of a renewal is not moving, and the edit may be the fix: the edit came after that
+   * rollout began, or some pods fail with both the old and the new Secret.
+   */
   readonly mayEditUnblock: boolean;
   readonly workloads: readonly Owner[];
   readonly now: Millis;
@@ -75,7 +80,7 @@ function mustRollOutTogether(choice: ContentChoice, hasEditFailed: boolean): boo
   const hasNewSpec = stable.specs !== undefined && digestSpecs(workloads) !== stable.specs;
   // A release may need both its edit and its Secret.
   const hasNewRelease = workloads.some((owner) => isJustReleased(owner, now));
-  // A mere restart brings no failed edit back.
+  // A failed edit also needs a new pod spec. `kubectl rollout restart` is not enough.
   if (hasEditFailed) return hasNewRelease && hasNewSpec;
   // The edit may be the fix for what stops the renewal.
   if (hasNewRelease || mayEditUnblock) return true;

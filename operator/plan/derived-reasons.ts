@@ -77,6 +77,7 @@ function findRefusedRelease(view: View): Release | undefined {
   const live = liveRevision(source);
   const failure = quarantined.find(({ revision }) => revision === live);
   if (failure === undefined) {
+    // `rollout.undone` is the revision that the sources had when a person went to another one.
     const isBeingUndone = hasCandidate(view) && live !== null && view.rollout.undone === live;
     return isBeingUndone ? blockingReleases(view)[0] : undefined;
   }

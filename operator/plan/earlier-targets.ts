@@ -8,8 +8,8 @@
  * | `kubectl reload undo`  | `wasStable`      | for ever               | for a day        |
  * | `kubectl rollout undo` | `findUndoTarget` | for ever               | for a day        |
  *
- * `state.earlier` has these targets, the latest first: see target-history.ts. A template `isBack` if
- * its workload had it before.
+ * `state.earlier` has these targets, the latest first: see target-history.ts. A template `isBack`
+ * if its workload had it before.
  */
 
 import type { EarlierTarget, Millis, Owner, Revision } from '../../lib/model/situation.ts';

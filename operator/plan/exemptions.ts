@@ -123,7 +123,8 @@ function findCrashingPod(
   if (managed.some((pod) => hasStarted(pod, now))) return null;
   // A bad revision may be the reason why a pod does not start.
   if (loadState(progress).rollout.kind !== 'Idle') return null;
-  // The pod may still be in its back-off from that edit, and one without the sidecar would read it.
+  // If the sources still have a failed edit, the pod may be in its back-off from that edit. A pod
+  // without the sidecar would read the edit, too.
   if (source.kind === 'present' && isQuarantined(progress, source.revision)) return null;
   const failed = managed.find(hasFailedToStart);
   if (failed === undefined) return null;

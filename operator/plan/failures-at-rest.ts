@@ -52,6 +52,7 @@ function sayFailing(
   return [{ reason: 'PodsFailing', text }];
 }
 
+/** Reports a gate that has no verdict, because its last measurement failed on stable too. */
 function sayOutage({ measured }: Situation, { reasons }: Progress): readonly Finding[] {
   const last = [...(measured?.measurements.values() ?? [])].map((measurements) =>
     measurements.at(-1),

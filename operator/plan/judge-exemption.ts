@@ -125,23 +125,17 @@ function unmanagedSince(at: Millis, pods: readonly StartingPod[]): readonly Star
 
 /** The pod is not Ready, and its container started three times soon after the pod began. */
 export function hasFailedToStart({ readySince, begunAt, starts, trouble }: StartingPod): boolean {
-  const third = starts[FAILED_STARTS - 1];
-  return (
-    readySince === null &&
-    trouble !== null &&
-    third !== undefined &&
-    third <= (begunAt ?? third) + STARTUP_PERIOD_MS
-  );
+  if (readySince !== null || trouble === null) return false;
+  const thirdStartAt = starts[FAILED_STARTS - 1];
+  if (thirdStartAt === undefined) return false;
+  return thirdStartAt <= (begunAt ?? thirdStartAt) + STARTUP_PERIOD_MS;
 }
 
 /** The pod has been Ready for `SETTLED_MS`, or it stopped being Ready long after its start. */
 export function hasStarted(pod: StartingPod, now: Millis): boolean {
   const { readySince, unreadySince, begunAt } = pod;
   if (readySince !== null) return now >= readySince + SETTLED_MS;
-  return (
-    !hasFailedToStart(pod) &&
-    unreadySince !== null &&
-    begunAt !== null &&
-    unreadySince > begunAt + STARTUP_PERIOD_MS
-  );
+  if (hasFailedToStart(pod)) return false;
+  if (unreadySince === null || begunAt === null) return false;
+  return unreadySince > begunAt + STARTUP_PERIOD_MS;
 }

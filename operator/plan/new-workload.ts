@@ -1,7 +1,7 @@
 /**
- * Handles a workload that was deleted and created again under the same policy. Stable belonged to the
- * old workload. The new one has no pod to protect, so it starts on the present content. Only a target
- * that was refused stays refused. See ADR 0081.
+ * Handles a workload that was deleted and created again under the same policy. Stable belonged to
+ * the old workload. The new one has no pod to protect, so it starts on the present content. Only a
+ * target that was refused stays refused. See ADR 0081.
  */
 
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
@@ -12,10 +12,12 @@ import type { View } from './snapshot.ts';
 import { withMarksUsed } from './steps/urgency.ts';
 import { loadState, storeState } from './stored-state.ts';
 
-/** The pod specs in which a revision is refused, as digests. If none is known, all are meant. */
+/** The pod specs in which a revision is refused, as digests. An empty list means every pod spec. */
 export type Refusal = { readonly specs: readonly string[] };
 
-/** Any state → Idle: makes the present content stable for a new workload. Null if nothing changes. */
+/**
+ * Any state → Idle: makes the present content stable for a new workload. Null if nothing changes.
+ */
 export function adoptForNewWorkload(view: View): State | null {
   const { newWorkload, source, kept, isLeaving, now, state, stable, rollout } = view;
   if (newWorkload === undefined || isLeaving || source.kind !== 'present') return null;

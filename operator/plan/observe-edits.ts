@@ -128,7 +128,8 @@ function readyDurationMs({ pin, unreadySince }: TargetPod, now: Millis): Millis 
 
 /**
  * Returns the first wave (from 1) that includes the failed pod and still bakes when the pod fails.
- * Null if all waves would have passed.
+ * Null if all waves would have passed. Of `size` pods, `healthy` ones started well on the edit
+ * before the failed pod did. That pod was Ready for `lastedMs`.
  */
 function waveThatStops(
   { waves }: Policy,

@@ -125,10 +125,11 @@ function advance(view: View): StepResult & Pick<Plan, 'answer'> {
   const adopted = adoptForNewWorkload(view);
   if (adopted !== null) return { state: adopted, wakeAt: now, answer: null };
 
-  // The next release has come in the last bake: see early-success.ts. This goes before people's
-  // actions, because the drivers would meanwhile scale the previous template up. An abort wants
-  // that.
-  if (hasCandidate(view) && view.actions?.abort == null && isCompleteAndOvertaken(view))
+  // A release succeeds early if the next one comes in its last bake: see early-success.ts. This
+  // step goes before people's actions, or the drivers would meanwhile scale the stable template up
+  // again. Only an abort goes first, because it asks for the stable template.
+  const isAbortRequested = view.actions?.abort != null;
+  if (hasCandidate(view) && !isAbortRequested && isCompleteAndOvertaken(view))
     return { state: succeed(view), wakeAt: now, answer: null };
 
   const acknowledged = acknowledgeAction(view);

@@ -80,6 +80,10 @@ export function whyAllLive({ deliveries = [], hasSources }: StatusInput): Delive
   return deliveries.find(isUnprotected)?.reason ?? null;
 }
 
+/**
+ * The pods read the source live, so no wave tests its edits. Certificates and sources that are not
+ * config are live on purpose. A Secret that we cannot see has its own gap, `SecretsUnseen`.
+ */
 function isUnprotected({ delivery, reason }: SourceDelivery): boolean {
   return delivery === 'Live' && !['Unseen', 'Certificate', 'NotConfig'].includes(reason);
 }
@@ -175,7 +179,9 @@ function sideNotes({
 }: StatusInput): readonly string[] {
   const notes: string[] = [];
   const certificate = deliveries.find(({ reason }) => reason === 'Certificate');
-  const live = (hasSources && deliveries.find(isUnprotected)) || certificate;
+  // If the policy follows no source, the gap `ReadsLive` already reports an unprotected one.
+  const unprotected = hasSources ? deliveries.find(isUnprotected) : undefined;
+  const live = unprotected ?? certificate;
   if (live) notes.push(`${live.source} is read live, because ${DELIVERY_REASONS[live.reason]}`);
   if (jobs > 0) {
     const podsTake = jobs === 1 ? '1 pod of a Job takes' : `${jobs} pods of Jobs take`;

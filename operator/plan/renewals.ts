@@ -4,8 +4,8 @@
  * file says when it may begin, so that a busy machine does not keep replacing pods. It also says
  * which templates roll out with it.
  *
- * If the sources also have a person's edit, the renewal "hides" it: `source.revision` leaves the edit
- * out, and `source.hidesEdit` says whether that edit is untried or has failed.
+ * If the sources also have a person's edit, the renewal "hides" it: `source.revision` leaves the
+ * edit out, and `source.hidesEdit` says whether that edit is untried or has failed.
  */
 
 import type { Millis, Revision } from '../../lib/model/situation.ts';
@@ -39,8 +39,8 @@ export function nextRenewalAt(snapshot: Snapshot): Millis | null {
   const { state, rollout, driver, policy } = snapshot;
   const { renewedAt } = state;
   if (renewedAt === null || !driver.replacesPods) return null;
-  // An edit is rolling out, a Secret is renewed, and then the edit is reverted. The sources now look
-  // like a mere renewal. If that waited, the reverted edit would go on to all pods.
+  // An edit is rolling out, a Secret is renewed, and then the edit is reverted. The sources now
+  // look like a mere renewal. If that waited, the reverted edit would go on to all pods.
   const endsOtherRollout = isActive(rollout) && !currentCause(rollout).renews;
   if (joinsRunningRenewal(snapshot) || endsOtherRollout) return null;
   if (holdsUntriedEdit(snapshot) || cannotWait(snapshot)) return null;

@@ -1,9 +1,10 @@
 /**
  * After a cold start of the cluster, pods have no pins, because they started before the webhook.
- * This file says when a restart brings the pins back. Nobody asked for it, so any doubt prevents it.
+ * This file says when a restart brings the pins back. Nobody asked for it, so any doubt prevents
+ * it.
  *
- * Policies take turns with this restart (`repin.hasTurn`), so that the cluster does not replace all its
- * pods at once.
+ * Policies take turns with this restart (`repin.hasTurn`), so that the cluster does not replace all
+ * its pods at once.
  */
 
 import type { Millis, Situation, TargetPod } from '../../lib/model/situation.ts';
@@ -13,7 +14,10 @@ import { liveRevision, type Snapshot } from './snapshot.ts';
 
 /** The pods and the leader have to be up for this long, so that the cluster has settled. */
 const CALM_MS: Millis = 120_000;
-/** A new workload's first pods may come before its policy works. The label does not restart those. */
+/**
+ * A new workload's first pods may start before its policy works. Pods that are created up to this
+ * long after the policy cause no restart.
+ */
 const FIRST_PODS_MS: Millis = 60_000;
 /** No watch tells a policy that the turn is free. */
 const TURN_POLL_MS: Millis = 15_000;
@@ -23,18 +27,22 @@ const GIVEN_UP_MS: Millis = 86_400_000;
 
 type RepinFacts = Pick<Situation, 'pods' | 'workloads' | 'leaderSince' | 'harm' | 'isWebhookAway'>;
 
-/** From when the pods may be restarted. Null if none missed the webhook, or a restart may harm. */
+/**
+ * The earliest time for the restart. Null if it may do harm, or if no pod has missed the webhook
+ * after `since`, which is usually the policy's creation time.
+ */
 export function repinFrom(facts: RepinFacts, since: Millis): Millis | null {
   const { pods, workloads, leaderSince, harm, isWebhookAway } = facts;
   const missedWebhook = (pod: TargetPod) => missedItsPin(pod) && pod.bornAt > since + FIRST_PODS_MS;
   if (harm !== undefined || isWebhookAway || !pods.some(missedWebhook)) return null;
-  // Without a surge, a serving pod would have to stop first. A StatefulSet's pod may have data, too.
+  // Without a surge, a serving pod would have to stop first. A StatefulSet's pod may have data,
+  // too.
   if (workloads.some(({ surge }) => surge === 0)) return null;
   // An only pod may keep data in its memory.
   if (workloads.some(({ wanted, canRunTwice }) => wanted === 1 && !canRunTwice)) return null;
-  const isWhole =
+  const areAllReplicasReady =
     workloads.every(({ missing }) => missing === 0) && pods.every(({ ready }) => ready);
-  if (!isWhole) return null;
+  if (!areAllReplicasReady) return null;
   return pods.reduce((last, { pin }) => Math.max(last, pin?.readyAt ?? 0), leaderSince) + CALM_MS;
 }
 
@@ -44,7 +52,7 @@ export function wantsRepin(snapshot: Snapshot): boolean {
   if (repin === undefined) return false;
   const isLatestRolloutRepin = rollout.startedBy?.kind === 'Repin';
   if (isLatestRolloutRepin && isActive(rollout)) return canSucceed(snapshot, rollout);
-  // Restarts that began under a hold would all go on at its end.
+  // If policies began their restarts during a hold, they would all replace pods when it ends.
   const isHeld = policy.paused || freeze !== null || !window.open;
   if (isHeld || !repin.hasTurn) return false;
   // The pods read the live objects. If those are not stable, a restart would change their config.

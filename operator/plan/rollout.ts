@@ -101,6 +101,7 @@ export function wasGivenUp(rollout: Rollout): boolean {
 
 /** Moves an active rollout to another stage, without the fields of the stage that it leaves. */
 export function enter(rollout: ActiveRollout, stage: ActiveStage): ActiveRollout {
+  // Drops `since`. Not every stage has that field, so the compiler needs the placeholder.
   const { since: _, ...shared } = { since: null, ...rollout };
   return { ...shared, ...stage };
 }

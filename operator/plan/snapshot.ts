@@ -80,7 +80,7 @@ export type StepResult = { readonly state: State; readonly wakeAt: Millis | null
 export type Driver = {
   /** A pod gets the target by being replaced, so each move is a disruption. */
   readonly replacesPods: boolean;
-  /** During a release, pods of the old template can still be had. */
+  /** During a release, the workload can still create pods of its old template. */
   readonly keepsOldTemplate: boolean;
   /** The driver's part of the plan, for the pods and workloads that it drives. */
   readonly move: (view: View, assignments: readonly Assignment[]) => Partial<Moves>;
@@ -113,7 +113,7 @@ export type Release = {
   readonly template: Template;
   /** The template that serves on stable. It is `template` itself if there is no other. */
   readonly from: Template;
-  /** The two differ only in annotations, labels and hashes of config. */
+  /** `template` and `from` differ only in annotations, labels and hashes of config. */
   readonly isSameSpec: boolean;
   readonly noWaves: NoWaves | null;
   /** The revision with which a rollout has tried this template, or null. */

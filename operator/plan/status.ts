@@ -35,7 +35,10 @@ export function judgeStatus(situation: Situation, progress: Progress, input: Sta
   return { phase, findings, message, conditions, failing, protectedCount, changesAt };
 }
 
-/** A source is watched only because a restart would do harm. Nothing says that the app rereads it. */
+/**
+ * Adds a warning to a Healthy status if a source has the delivery Watch only because a restart
+ * would do harm. The pods have the new files, but we do not know whether the app rereads them.
+ */
 function withDeliveryNote(
   summary: Summary,
   { pods }: Situation,

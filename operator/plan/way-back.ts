@@ -65,14 +65,18 @@ export function canRestoreStable(snapshot: Snapshot): boolean {
   return goesBack(rollout.noWaves) && open.every(canReleaseGoBack);
 }
 
-/** After this failure, the pods stay on the candidate, and the rollout waits for them to recover. */
+/**
+ * After this failure, the pods stay on the candidate, and the rollout waits for them to recover.
+ */
 export function staysOnCandidateAfter(snapshot: Snapshot, failure: Failure | null): boolean {
   return failure?.reason === 'WorseThanBefore' ? isReportOnly(snapshot) : !hasWayBack(snapshot);
 }
 
 /**
- * A comparison with before is weak evidence. It does not justify stopping an only pod that is Ready, or starting an
- * old image, whose data may have been migrated. The failure is then only reported.
+ * Whether the failure `WorseThanBefore` is only reported, and not rolled back. It compares pods
+ * with their own past (see steps/before-and-after.ts), which is weak evidence. That does not
+ * justify a harmful restart, stopping an only pod that is Ready, or starting an old image on data
+ * that may have been migrated.
  */
 export function isReportOnly(snapshot: Snapshot): boolean {
   const { driver, releases, workloads, harm } = snapshot;
@@ -112,7 +116,8 @@ export function isOldSpecLost({
 
 /**
  * The only pod of a StatefulSet or DaemonSet would become Ready on the new template, with the old
- * config. Helm would then report success for a release that has failed. The label must not do that.
+ * config. Helm would then report success for a release that has failed. A generated policy must
+ * not cause that.
  */
 function wouldLookFinished({ isGenerated }: Snapshot, { driver, owner }: Release): boolean {
   return isGenerated === true && !driver.keepsOldTemplate && owner.wanted === 1;

@@ -30,6 +30,6 @@ export function startWithoutLeader(
   if (isNeverReplaced && !isLiveRefused) return 'live';
 
   const isNewSpec = spec !== null && podSpecs?.includes(spec) === false;
-  // Nobody has copied the content that came with that spec.
+  // No leader has made an immutable copy of the content that came with a new spec.
   return isNewSpec && !isLiveRefused ? 'live' : 'stable';
 }

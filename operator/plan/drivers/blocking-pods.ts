@@ -1,7 +1,7 @@
 /**
- * A StatefulSet works through its pods in order, and waits at the first one that is not Ready. While
- * web-1 crashes, it neither creates web-2 nor replaces web-1, even if a new template has the fix. This
- * file finds such a pod, so that release.ts can delete it.
+ * A StatefulSet works through its pods in order, and waits at the first one that is not Ready.
+ * While web-1 crashes, it neither creates web-2 nor replaces web-1, even if a new template has the
+ * fix. This file finds such a pod, so that release.ts can delete it.
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
@@ -18,18 +18,19 @@ export function isBlockedByOneOf(view: View, owner: Owner, pods: readonly Target
 }
 
 /**
- * Finds the unready pod of a template that its StatefulSet has left. The controller waits for the
+ * Finds the unready pod of an old template in each StatefulSet. The controller waits for the
  * first unready pod, and so never replaces it (kubernetes#67250). A pod that was Ready before gets
  * its grace period first.
  */
 export function abandonedPods(view: View): readonly TargetPod[] {
   return view.releases.flatMap((release) => {
     const { owner, template, stage } = release;
+    if (owner.kind !== 'StatefulSet') return [];
     // A release without waves is meant to end an outage. The pod serves nobody, so no limit
-    // applies.
+    // applies. A template `isBack` if the workload had it before.
     const isFixOrUndo = stage === 'open' || template.isBack;
-    if (owner.kind !== 'StatefulSet' || !isFixOrUndo || !isUnbounded(release, view.rollout))
-      return [];
+    if (!isFixOrUndo || !isUnbounded(release, view.rollout)) return [];
+
     const pod = findAwaitedPod(view, owner);
     if (pod?.template === undefined || pod.template === template.name) return [];
     const mayRecover = hasLostReadiness(pod) && !isDown(pod, view);
@@ -41,5 +42,7 @@ export function abandonedPods(view: View): readonly TargetPod[] {
 function findAwaitedPod(view: View, owner: Owner): TargetPod | undefined {
   const pods = byOwner(view.pods)(owner).toSorted((a, b) => (a.ordinal ?? 0) - (b.ordinal ?? 0));
   const index = pods.findIndex((pod) => !isServing(pod));
-  return pods[index]?.ordinal === owner.firstOrdinal + index ? pods[index] : undefined;
+  const pod = pods[index];
+  const doAllEarlierPodsExist = pod?.ordinal === owner.firstOrdinal + index;
+  return doAllEarlierPodsExist ? pod : undefined;
 }

@@ -1,9 +1,9 @@
 /**
- * Caps each ReplicaSet ("set") of a release but the stable one. The newest set may have the pods that
- * the wave reaches. All other pods go at once, unless `maxUnavailable` still needs them.
+ * Caps each ReplicaSet ("set") of a release but the stable one. The newest set may have the pods
+ * that the wave reaches. All other pods go at once, unless `maxUnavailable` still needs them.
  *
- * The "shortfall" is the number of Ready pods that the Deployment needs beyond the sets seen so far.
- * For example, 8 of 10 replicas must stay Ready, and C has just superseded the release of B:
+ * The "shortfall" is the number of Ready pods that the Deployment needs beyond the sets seen so
+ * far. For example, 8 of 10 replicas must stay Ready, and C has just superseded the release of B:
  *
  * | Set       | Ready pods | Cap                 | Shortfall afterwards |
  * | --------- | ---------- | ------------------- | -------------------- |
@@ -56,7 +56,9 @@ function capOfOlderSet(
   return Math.max(0, neededNow, neededSoon);
 }
 
-/** While a release moves, the controller may remove the stable pods above their floor at any time. */
+/**
+ * While a release moves, the controller may remove the stable pods above their floor at any time.
+ */
 function countStableAtRisk(release: Release, pods: readonly TargetPod[]): number {
   if (release.stage !== 'open') return 0;
   return Math.max(0, countAvailable(pods, release.from) - floorOf(release));

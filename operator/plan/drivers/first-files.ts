@@ -1,7 +1,7 @@
 /**
- * With `handle.restartOn`, an app reloads most keys, and reads a few only at startup. An edit of such a
- * key replaces the pods (see choose-driver.ts). Each new pod still has a sidecar, which does not let
- * the app start before it has its first files. This file says which revision those are.
+ * With `handle.restartOn`, an app reloads most keys, and reads a few only at startup. An edit of
+ * such a key replaces the pods (see choose-driver.ts). Each new pod still has a sidecar, which does
+ * not let the app start before it has its first files. This file says which revision those are.
  */
 
 import type { Assignment, Revision, TargetPod } from '../../../lib/model/situation.ts';

@@ -1,6 +1,7 @@
 /**
- * A StatefulSet or DaemonSet deletes its old pods as soon as it has a new template. To hold it to the
- * waves, the webhook refuses those deletes. `unwanted` lists the pods that a controller would delete.
+ * A StatefulSet or DaemonSet deletes its old pods as soon as it has a new template. To hold it to
+ * the waves, the webhook refuses those deletes. `unwanted` lists the pods that a controller would
+ * delete.
  *
  * | Answer     | When                                      | The webhook                         |
  * | ---------- | ----------------------------------------- | ----------------------------------- |
@@ -29,8 +30,8 @@ export function judgeDeletions({ unwanted = [], releases, rollout, now }: View):
 }
 
 /**
- * The old pods of each StatefulSet or DaemonSet whose newest template has failed. They are "shielded":
- * the API server refuses their deletion even while our webhook is down.
+ * The old pods of each StatefulSet or DaemonSet whose newest template has failed. They are
+ * "shielded": the API server refuses their deletion even while our webhook is down.
  */
 export function findShielded({ unwanted = [], releases, rollout }: View): Plan['shielded'] {
   const refused = releases

@@ -5,8 +5,8 @@
  * A "slot" is the permission for one new pod to start on the candidate. A wave of 3 pods, of which
  * one is Ready on the candidate, has 2 slots left. The webhook hands them out as pods are created.
  *
- * This file counts the slots. Two kinds of pods need none: those of a release (new-release-pods.ts),
- * and those that we never replace (next-start.ts).
+ * This file counts the slots. Two kinds of pods need none: those of a release
+ * (new-release-pods.ts), and those that we never replace (next-start.ts).
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
@@ -21,8 +21,9 @@ import type { Snapshot, View } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 
 /**
- * The revision of a new pod. `rule` is its template's entry in `startsOn`, or `waves` without one.
- * `slot`: the candidate, using a slot.
+ * The revision of a new pod. `rule` is what `startsOnByTemplate` says about the pod's template, or
+ * `waves` if it says nothing. The result `slot` means that the pod gets the candidate, and uses up
+ * one slot.
  */
 export function revisionOfNewPod(
   rule: 'candidate' | 'stable' | 'waves',
@@ -75,13 +76,14 @@ function countDetachedCanaries(view: View): number {
 /** Whether a pod that starts now gets the candidate, whatever the wave: see next-start.ts. */
 export function doAllStartOnCandidate(snapshot: Snapshot): boolean {
   const { harm, rollout, releases, workloads, pods } = snapshot;
-  // An only pod is the canary anyway. It may be unable to start on stable.
+  const isNeverReplaced = harm !== undefined;
+  // The pod of a single replica is the canary anyway. It may be unable to start on stable.
   const isOnlyPodStarting =
     workloads[0]?.wanted === 1 && pods.length === 1 && pods[0]?.phase === 'booting';
-  const isOpen = isActive(rollout) && rollout.kind !== 'Pending';
-  // In a release, the content belongs to the template.
-  const isBareEdit = releases.every(({ stage }) => stage === 'passed');
-  const isNeverReplaced = harm !== undefined;
   if (!isNeverReplaced && !isOnlyPodStarting) return false;
-  return isOpen && isBareEdit && currentHold(snapshot) === null;
+
+  const hasOpenWave = isActive(rollout) && rollout.kind !== 'Pending';
+  // In a release, a pod's template decides its content: see new-release-pods.ts.
+  const hasUnfinishedRelease = releases.some(({ stage }) => stage !== 'passed');
+  return hasOpenWave && !hasUnfinishedRelease && currentHold(snapshot) === null;
 }

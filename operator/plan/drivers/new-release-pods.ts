@@ -1,13 +1,13 @@
 /**
- * Decides which revision a new pod starts on during a release. Pods of old templates start on stable.
- * A pod of the new template starts on the candidate if the wave has room for it.
+ * Decides which revision a new pod starts on during a release. Pods of old templates start on
+ * stable. A pod of the new template starts on the candidate if the wave has room for it.
  *
  * Each pod is decided once: by the webhook if it gets a pin, or else when its sidecar asks for its
  * first files. The webhook asks before the pod exists, and the sidecar afterwards, so they count
  * differently.
  *
- * A Deployment (`keepsOldTemplate`) creates only as many new pods as its bounds allow. A StatefulSet or
- * DaemonSet creates every pod from the new template, also after a drain.
+ * A Deployment (`keepsOldTemplate`) creates only as many new pods as its bounds allow. A
+ * StatefulSet or DaemonSet creates every pod from the new template, also after a drain.
  */
 
 import type { Restarts } from '../../../lib/model/situation.ts';

@@ -8,7 +8,8 @@
  * - "early" pods, which got the new template before its config had arrived.
  * - the "abandoned" pod of an old template, on which a StatefulSet is stuck (blocking-pods.ts).
  *
- * An "old canary" got the candidate in an old template, before the new one came. It counts in the wave.
+ * An "old canary" got the candidate in an old template, before the new one came. It counts in the
+ * wave.
  */
 
 import type { Replacement, TargetPod } from '../../../lib/model/situation.ts';
@@ -81,7 +82,8 @@ function fillWave(
   const staying = [...new Set(view.pods).difference(new Set(next))];
   if (countOldCanaries(view, release, staying) === 0) return next;
 
-  // A smaller pick may include none of them, so each counts: 3 free slots and 2 old canaries leave 1.
+  // A smaller pick may include none of them, so each counts: 3 free slots and 2 old canaries leave
+  // 1.
   return pickNext(view, released, behind, free - countOldCanaries(view, release));
 }
 

@@ -1,6 +1,7 @@
 /**
  * The driver for apps that reload. pods/assign.ts has said which revision each pod should run. This
- * driver passes those assignments on to the sidecars, and sets timers for the ones that stay silent.
+ * driver passes those assignments on to the sidecars, and sets timers for the ones that stay
+ * silent.
  */
 
 import type { Assignment, Millis } from '../../../lib/model/situation.ts';

@@ -15,8 +15,7 @@ import { isDown, isFailing, isServing } from '../pods/pod-health.ts';
 import { runsStable } from '../pods/pod-revision.ts';
 import { isSince } from '../pods/state.ts';
 import { missedItsPin, PIN_RETRY_MS, type Unpinned, unpinnedSince } from '../pods/unpinned.ts';
-import { lastFailure } from '../rollout.ts';
-import { isActive } from '../rollout.ts';
+import { isActive, lastFailure } from '../rollout.ts';
 import { liveRevision, type Snapshot, type View } from '../snapshot.ts';
 
 /**
@@ -51,8 +50,10 @@ export function findOnRefusedContent(
   if (pods.length === 0) return null;
 
   const outage = unpinnedSince(snapshot.pods, failure.at);
+  const isWebhookBack = outage === null;
   // After a revert, even a successor without a pin gets the right content.
-  if (outage === null || liveRevision(source) === stable) return { pods, nextTestAt: snapshot.now };
+  const isReverted = liveRevision(source) === stable;
+  if (isWebhookBack || isReverted) return { pods, nextTestAt: snapshot.now };
   // The webhook may still be unreachable, so the test must cost no pod that serves.
   const canSurge = ({ owner }: TargetPod) =>
     owners.some(({ name, surge }) => name === owner && surge > 0);
@@ -78,8 +79,11 @@ export function podToTestWebhook(view: View): readonly TargetPod[] {
   const unpinned = unpinnedSince(pods, rollout.startedAt);
   const due = unpinned === null ? [] : firstPodIfDue(unpinned, now);
   const isBlocked = due.some(isServing) && limitReplacements(view, due).length === 0;
-  // A missing pod is about to test the webhook anyway. The limits then drop the blocked pod.
-  if (!isBlocked || countMissing(view) > 0) return due;
+  if (!isBlocked) return due;
+  // A missing pod is about to test the webhook anyway, so no pod goes: the caller applies the
+  // limits again, and they remove the blocked pod from `due`.
+  if (countMissing(view) > 0) return due;
+
   // A failing canary stays until its failure is recorded, or forgiven by a promotion. A restart
   // keeps the content, so it has no canaries.
   const isRestart = currentRestart(rollout) !== null;

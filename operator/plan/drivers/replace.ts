@@ -41,7 +41,8 @@ const SETTLE_MS: Millis = 10_000;
  * replaced once more.
  */
 const WEBHOOK_LAG_MS: Millis = 2_000;
-/** As many as there can be missing pods. */
+
+/** Enough slots for every new pod: the planner never counts more missing pods than this. */
 const SLOTS_FOR_ALL = MAX_MISSING;
 
 /** The controller of a StatefulSet or DaemonSet creates each successor from the newest template. */
@@ -56,7 +57,9 @@ export const replaceDriver: Driver = {
   wakeTimes: replacementTimes,
 };
 
-/** Plans the replacements that bring every pod to its assigned revision, and to its new template. */
+/**
+ * Plans the replacements that bring every pod to its assigned revision, and to its new template.
+ */
 function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
   const hasBegun = view.now >= replacementsBeginAt(view);
   // `view.driver` is the driver for content. If pods reload it, only a new template replaces them.
@@ -72,7 +75,8 @@ function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
 /** The offered slots alone limit a wave: a successor that gets none starts on stable. */
 function slotsToOffer(view: View, slots: number): number {
   if (view.driver.replacesPods && doAllStartOnCandidate(view)) return SLOTS_FOR_ALL;
-  // Each missing pod may still have a slot from the previous leader, so there must be enough for all.
+  // Each missing pod may still have a slot from the previous leader. With 3 missing pods and 2
+  // slots, the wave may be full already, so a new leader offers none.
   const isLeaderNew = view.now < view.leaderSince + SETTLE_MS;
   return isLeaderNew && countMissing(view) > slots ? 0 : slots;
 }

@@ -15,7 +15,7 @@ import type { Driver, Release, View } from '../snapshot.ts';
 import { sizeSetsInWave } from './set-sizes.ts';
 import { type Sized, sizeOf } from './stable-set.ts';
 
-/** A new template that nothing holds has passed, or has its rollout, within this time. */
+/** Unless there is a hold, we let a new template pass or start its rollout within this time. */
 const DECISION_MS: Millis = 10_000;
 
 /** The Deployment's own controller replaces the pods. */
@@ -89,18 +89,18 @@ function staysEmptyUntil({ owner, template, triedWith }: Release): Millis | null
 /**
  * Outside of waves, the sets keep their sizes and have no bounds, with one exception. Without a
  * surge, the controller would take pods away before we have decided about the next template. So the
- * newest set keeps a floor, which lets it lack 0 pods.
+ * newest set keeps a floor of all replicas. That bound has the role `rest`, and its `pods: 0` says
+ * how many replicas the set may lack.
  */
 function setsOutsideWaves({ templates, surge, wanted, ownPace }: Owner): readonly Sized[] {
-  const needsFloor =
-    surge === 0 &&
-    wanted > 0 &&
-    ownPace === undefined &&
-    templates.slice(1).every((set) => sizeOf(set) === 0);
+  const canGoInWaves = ownPace === undefined;
+  const areOlderSetsEmpty = templates.slice(1).every((set) => sizeOf(set) === 0);
+  const needsFloor = surge === 0 && wanted > 0 && canGoInWaves && areOlderSetsEmpty;
   return templates.map((set, i) => {
-    // The floor "at rest" comes when the set is complete, and then stays through each scaling.
-    const hasFloor =
-      needsFloor && i === 0 && (sizeOf(set) === wanted || set.bound?.role === 'rest');
+    const isNewest = i === 0;
+    // The set gets its floor when it has all replicas, and keeps it when the Deployment is scaled.
+    const isOrWasComplete = sizeOf(set) === wanted || set.bound?.role === 'rest';
+    const hasFloor = needsFloor && isNewest && isOrWasComplete;
     return { set, bound: hasFloor ? { role: 'rest', pods: 0 } : null, size: sizeOf(set) };
   });
 }

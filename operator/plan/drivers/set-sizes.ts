@@ -50,7 +50,8 @@ export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
 
 /**
  * Old pods that already have the candidate use up a part of the wave. They keep the new set from
- * getting more canaries, but take none away.
+ * getting more canaries, but take none away. If the wave allows 3 pods and 2 old pods have the
+ * candidate, the reach is 1. If the new set has 2 canaries already, the reach is 2.
  */
 function countReach(view: View, release: Release, pods: readonly TargetPod[]): number {
   const { template } = release;

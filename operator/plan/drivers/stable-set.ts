@@ -26,7 +26,9 @@ type PodCounts = {
   readonly reach: number;
   /** The pods that other sets may have. In a rollback these are more than the reach. */
   readonly elsewhere: number;
-  /** If a quota or full nodes block new pods: how many Ready pods `maxUnavailable` lets go. Else 0. */
+  /**
+   * If a quota or full nodes block new pods: how many Ready pods `maxUnavailable` lets go. Else 0.
+   */
   readonly evictable: number;
   /** This is the last wave, and an earlier one has passed. The Deployment may look complete now. */
   readonly isProved: boolean;

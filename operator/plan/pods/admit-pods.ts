@@ -60,7 +60,8 @@ export function admitPods(
   const turnedAway = reached.filter(({ uid }) => !admitted.has(uid) && !waiting.has(uid));
   const sentBack = new Set(returningPods(view, turnedAway));
   if (sentBack.size === 0) return { admitted, waiting, budget };
-  // Their way back to stable uses budget too, so start again without them.
+  // The pods that are sent back to stable use budget too. So count again, with those pods outside
+  // the wave.
   const remaining = reached.filter((pod) => !sentBack.has(pod));
   return admitPods(view, candidate, remaining);
 }

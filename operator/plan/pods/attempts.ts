@@ -69,8 +69,8 @@ export function retryWaitsUntil({ rollout, now }: Snapshot, { refused }: TargetP
 }
 
 /**
- * Whether the assignment asks the pod for something new. A pod that has refused the revision is asked
- * again by each new attempt, even if it has the files by now.
+ * Whether the assignment asks the pod for something new. A pod that has refused the revision is
+ * asked again by each new attempt, even if it has the files by now.
  */
 export function needsSending(
   { running, asked, refused }: TargetPod,

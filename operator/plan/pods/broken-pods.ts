@@ -1,7 +1,7 @@
 /**
- * A pod is "broken" if it is down on stable. Where a workload has a surge, replacing other pods takes
- * no capacity away. So broken pods are mostly "tolerated": they do not use up the budget.
- * The caller checks that there is a surge.
+ * A pod is "broken" if it is down on stable. Where a workload has a surge, replacing other pods
+ * takes no capacity away. So broken pods are mostly "tolerated": they do not use up the budget. The
+ * caller checks that there is a surge.
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
@@ -13,6 +13,7 @@ import { allowedUnavailable } from './shares.ts';
 import { isSince } from './state.ts';
 import { findAwaitedSuccessors } from './successors.ts';
 
+/** How many of the workload's `unready` pods do not count against its budget for replacements. */
 export function countTolerated(
   snapshot: Snapshot,
   owner: Owner,

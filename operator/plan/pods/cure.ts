@@ -18,7 +18,10 @@ import {
 import { runsStable } from './pod-revision.ts';
 import { reloadsInPlace, startedPods } from './state.ts';
 
-/** After an outage of a shared dependency, the canary may just be the first pod to recover. */
+/**
+ * The canaries have to stay Ready for this long to prove a cure. After an outage of a shared
+ * dependency, a canary may just be the first pod to recover.
+ */
 const CURE_MS: Millis = 10_000;
 
 const CRASH_LOOP = { restarts: 2, withinMs: 120_000 };
@@ -40,7 +43,9 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
     answers.length > 0 && answers.every(({ answer }) => answer.kind === 'applied');
   if (!isCanaryHealthy || gates.some(({ kind }) => kind !== 'pass')) return null;
   const failsOnlyOnStable = gates.some((gate) => gate.failsOnlyOnStable);
-  if (!failsOnlyOnStable && !isStableDown(view) && !isStableInCrashLoop(view)) return null;
+  const isStableFailing = failsOnlyOnStable || isStableDown(view) || isStableInCrashLoop(view);
+  if (!isStableFailing) return null;
+
   const allReadySince = answers.reduce(
     (last, { pod }) => Math.max(last, pod.pin?.readyAt ?? pod.readySince ?? 0),
     bakeStartedAt,
@@ -60,7 +65,7 @@ export function isStableDown(view: View): boolean {
   return down.length > onStable.length / 2 && !mayBeStandby;
 }
 
-/** The same for pods that reload. An unready one may be a standby, so only a crash loop counts. */
+/** `isStableDown` for pods that reload. An unready one may be a standby, so only crashes count. */
 function isStableInCrashLoop(view: View): boolean {
   const onStable = startedPods(view.pods).filter((pod) => runsStable(pod, view));
   const looping = onStable.filter(

@@ -66,10 +66,12 @@ function isUnreadyCanary(snapshot: Snapshot, uid: Uid): boolean {
 }
 
 /**
- * The pod was on its way back from the candidate, which is now tried again. If its successor
- * fails on stable, it would fill a slot for ever without being judged. Back in its ReplicaSet,
- * it is an ordinary canary. A pod without a pin does not qualify, because its content is only a
- * guess.
+ * Whether a detached pod returns to its ReplicaSet as a canary. For example:
+ * 1. r2 fails, and the rollback detaches a pod that serves on r2.
+ * 2. The successor fails on stable, so the detached pod stays.
+ * 3. r2 is tried again. The detached pod would fill a slot for ever without being judged.
+ *
+ * A pod without a pin does not qualify, because its content is only a guess.
  */
 function isCanaryAgain(
   snapshot: Snapshot,
@@ -82,9 +84,8 @@ function isCanaryAgain(
   const pod = servingDetached(snapshot, owner).find((it) => it.uid === uid);
   if (pod === undefined || pod.isUnpinned || !departsWithCandidate(pod, snapshot)) return false;
   const hasNewestTemplate = pod.template === owner.templates[0]?.name;
-  return (
-    hasNewestTemplate && pods.some((it) => runsStable(it, snapshot) && isFailing(it, snapshot))
-  );
+  const failsOnStable = (it: TargetPod) => runsStable(it, snapshot) && isFailing(it, snapshot);
+  return hasNewestTemplate && pods.some(failsOnStable);
 }
 
 /** A quota refuses new pods, or no node takes them. */
@@ -121,8 +122,9 @@ function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod
   const { candidate, stable } = snapshot;
   const { wanted, detached } = owner;
   const unready = pods.filter(({ ready }) => !ready);
-  // The oldest detached pod goes next. If its content was withdrawn, it must not stay on behalf of
-  // pods that are broken anyway. So those count as if they served.
+  // The oldest detached pod goes next. Its content is "withdrawn" if it is not stable, and there is
+  // no candidate. Then the pod must not wait for other pods that are down on stable anyway, so
+  // those count as if they served.
   const isWithdrawn =
     candidate === null &&
     servingDetached(snapshot, owner).some(

@@ -34,6 +34,7 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
 
   const { total, unhealthy, wanted } = countStablePeers(snapshot, failed);
   const { isLastTry } = causeOf(snapshot.rollout);
+  // `undecided` leads to one more try, so the last try fails instead.
   const kindInDoubt = isLastTry ? 'fail' : 'undecided';
   if (total === 0) {
     const hasTwoPods = wanted > 1 && answers.length > 1;

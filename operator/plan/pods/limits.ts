@@ -36,7 +36,9 @@ export function limitReplacements(
   return applyLimits(snapshot, due, { budgets: snapshot.budgets, isEarly: () => false });
 }
 
-/** A controller deletes its pods without a look at PodDisruptionBudgets, and so do we in its place. */
+/**
+ * A controller deletes its pods without a look at PodDisruptionBudgets, and so do we in its place.
+ */
 export function limitReleaseReplacements(
   snapshot: Snapshot,
   due: readonly TargetPod[],
@@ -57,6 +59,7 @@ function applyLimits(
   const podsOf = byOwner(snapshot.pods);
   const releasesOf = Map.groupBy(snapshot.releases, ({ owner }) => owner.name);
   return snapshot.owners.flatMap((owner) => {
+    // The functions below get a snapshot with only the pods and the release of this workload.
     const workload = {
       ...snapshot,
       pods: podsOf(owner),
@@ -69,7 +72,7 @@ function applyLimits(
   });
 }
 
-/** From here on, the snapshot has only the pods and the release of `owner`. */
+/** The early and unhealthy pods that go now. `snapshot` has only the pods of `owner`. */
 function deleteUnready(
   snapshot: Snapshot,
   owner: Owner,
@@ -98,14 +101,13 @@ function replaceServing(
     .map((pod) => ({ uid: pod.uid, pod: pod.name, way: wayOf(pod) }));
 }
 
-/**
- * A release ignores PodDisruptionBudgets, as a controller does. Its rollback has the same right.
- */
+/** How a serving pod goes. Only an eviction respects PodDisruptionBudgets. */
 function wayToReplace(snapshot: Snapshot, owner: Owner, pod: TargetPod): Replacement['way'] {
   const { state, candidate } = snapshot;
   // An only pod's predecessor is still serving (see spare.ts), so this pod is not missed.
   if (findSpare(snapshot, owner) !== undefined) return 'delete';
   if (owner.surge > 0) return 'detach';
+  // A release ignores PodDisruptionBudgets, as a controller does. So does its rollback.
   const isOfFailedRelease = state.releases.some(
     ({ template, isPassed }) => template === pod.template && !isPassed,
   );

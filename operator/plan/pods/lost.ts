@@ -1,6 +1,6 @@
 /**
- * A pod is "lost" if its node does not answer. It is in no wave and is no evidence, but it counts as
- * unavailable. If the node returns, the pod catches up like any other.
+ * A pod is "lost" if its node does not answer. It is in no wave and is no evidence, but it counts
+ * as unavailable. If the node returns, the pod catches up like any other.
  */
 
 import type {

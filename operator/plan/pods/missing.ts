@@ -1,4 +1,6 @@
-/** Stands in for the pods that a workload has yet to create, so that a wave's share stays the same. */
+/**
+ * Stands in for the pods that a workload has yet to create, so that a wave's share stays the same.
+ */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -8,7 +10,9 @@ export function countMissing({ driver, pods }: Snapshot): number {
   return driver.replacesPods ? pods.filter(({ pin }) => pin === undefined).length : 0;
 }
 
-/** The limit for placeholder pods. A workload may want two billion pods while its quota allows none. */
+/**
+ * The limit for placeholder pods. A workload may want two billion pods while its quota allows none.
+ */
 export const MAX_MISSING = 10_000;
 
 /** Placeholders for pods that are yet to be made. They count in shares, and get no assignment. */

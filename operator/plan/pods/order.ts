@@ -1,4 +1,6 @@
-/** Decides the order in which pods get the candidate: by their group, and then by their rank in it. */
+/**
+ * Decides the order in which pods get the candidate: by their group, and then by their rank in it.
+ */
 
 import { hash } from 'node:crypto';
 import type { TargetPod } from '../../../lib/model/situation.ts';
@@ -9,7 +11,7 @@ import { isCrashing, isFailing, isYetToServe } from './pod-health.ts';
 import { isOnSuperseded, runsStable } from './pod-revision.ts';
 import { reloadsInPlace, startedPods } from './state.ts';
 
-/** Pods are sorted by these groups first. */
+/** A pod's sort key is the digit of its group, followed by its rank. The lowest key goes first. */
 const GROUPS = {
   /** Changing a failing pod costs no availability, and may cure it. */
   failing: '0',
@@ -78,10 +80,11 @@ export function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
   if (pod.ready) return false;
   const wasUnhealthy = isActive(rollout) && rollout.unhealthy.includes(pod.name);
   if (isCrashing(pod) || wasUnhealthy) return true;
-  // A pod that lacks the template or the pin has to be replaced anyway, standby or not. A new pod
-  // that never started on stable has nothing to lose, and would block a workload without a surge.
-  const failsFromItsStart = !reloadsInPlace(pod) && isLate(pod, rollout) && isYetToServe(pod);
-  return (pod.isBehind === true || failsFromItsStart) && isFailing(pod, snapshot);
+  if (!isFailing(pod, snapshot)) return false;
+  // A pod that lacks the template or the pin has to be replaced anyway, standby or not.
+  if (pod.isBehind === true) return true;
+  // A new pod that has never served has nothing to lose, and would block a workload without surge.
+  return !reloadsInPlace(pod) && isLate(pod, rollout) && isYetToServe(pod);
 }
 
 /**

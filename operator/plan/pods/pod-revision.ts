@@ -1,7 +1,7 @@
 /**
- * Tells which revision a pod has. `running` is what it runs now, and `asked` is what its sidecar was
- * sent and has yet to answer. A pod that `isBehind` lacks the candidate's template or pin, so it does
- * not run the candidate even if it has the same content.
+ * Tells which revision a pod has. `running` is what it runs now, and `asked` is what its sidecar
+ * was sent and has yet to answer. A pod that `isBehind` lacks the candidate's template or pin, so
+ * it does not run the candidate even if it has the same content.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
@@ -51,9 +51,8 @@ export function departsWithCandidate({ on }: DepartedPod, { candidate, stable }:
 }
 
 /**
- * The pod goes back to stable without waiting for budget: its revision failed or was given up, or
- * it is being asked. A pod on an earlier stable waits for budget. A pod on a superseded revision
- * waits too, so that two good edits do not reload all pods at once.
+ * Whether a pod outside the wave goes back to stable without waiting for budget. It does if its
+ * revision failed or was given up, or if its sidecar has yet to answer an assignment.
  */
 export function returnsAtOnce(pod: TargetPod, snapshot: Snapshot): boolean {
   const { running, asked } = pod;
@@ -61,11 +60,15 @@ export function returnsAtOnce(pod: TargetPod, snapshot: Snapshot): boolean {
   // If the pod's revision is unknown, stable is the safest one.
   if (asked !== null || running === null || running.revision === null) return true;
   if (isQuarantined(snapshot, running.revision)) return true;
-  // A pod that crashes on a superseded edit goes back before a healthy pod risks the next one.
-  const hasCrashed =
-    reloadsInPlace(pod) && isOnSuperseded(pod, snapshot) && isFailing(pod, snapshot);
+
+  // A pod that got its revision before the present stable is only catching up.
   const isNewerThanStable = running.at >= (state.stable?.since ?? 0);
-  return isNewerThanStable && (candidate === null || hasCrashed);
+  if (!isNewerThanStable) return false;
+  if (candidate === null) return true;
+
+  // A pod on a superseded edit waits, so that two good edits do not reload all pods at once. But a
+  // pod that crashes on that edit goes back before a healthy pod risks the next one.
+  return reloadsInPlace(pod) && isOnSuperseded(pod, snapshot) && isFailing(pod, snapshot);
 }
 
 /** For a pod as it was observed, before it has a role. Unknown content counts as stable. */

@@ -27,11 +27,9 @@ export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): re
     areAllPodsDown(snapshot) || (rollout.noWaves !== null && snapshot.driver.replacesPods);
   // A skipped pod catches up with content later, but never with a pin. So the last wave of a
   // restart takes every pod that `isBehind`.
+  const isLastChance = (pod: TargetPod) => pod.isBehind === true && isLastWave(rollout);
   const isDue = (pod: TargetPod) =>
-    pod.ready ||
-    takesAll ||
-    goesFirst(snapshot, pod) ||
-    (pod.isBehind === true && isLastWave(rollout));
+    pod.ready || takesAll || goesFirst(snapshot, pod) || isLastChance(pod);
   const eligible = inWaves.filter(
     (pod) => !hasSlot(snapshot, pod) && pod.link.kind === 'connected' && isDue(pod),
   );

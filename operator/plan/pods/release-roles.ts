@@ -83,7 +83,10 @@ function placeNewPod(snapshot: Snapshot, pod: TargetPod): TargetPod {
   return leaveBehind(snapshot, pod, 'ignored');
 }
 
-/** An old pod belongs on stable, unless it could only get there by a successor with the new template. */
+/**
+ * An old pod belongs on stable, unless it could only get there by a successor with the new
+ * template.
+ */
 function placeOldPod(snapshot: Snapshot, pod: TargetPod, { driver, from }: Release): TargetPod {
   const canGetStable = driver.keepsOldTemplate ? pod.template === from.name : reloadsInPlace(pod);
   return leaveBehind(snapshot, pod, canGetStable ? 'stable' : 'ignored');

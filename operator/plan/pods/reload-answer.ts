@@ -105,7 +105,9 @@ function failAfterTimeout(
   return now < until ? { kind: 'awaited', until, message } : failedAnswer(reason, message);
 }
 
-/** An app that boots starts after its files are in place: only a start after a reload is a restart. */
+/**
+ * An app that boots starts after its files are in place: only a start after a reload is a restart.
+ */
 function restartsSince({ startedAt, running }: TargetPod, since: Millis): readonly Millis[] {
   // `Booted` and `Adopted` mean that the app has had these files from its start.
   const hasReloaded = running?.proof !== 'Booted' && running?.proof !== 'Adopted';

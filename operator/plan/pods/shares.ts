@@ -1,4 +1,6 @@
-/** Turns a share into a number of pods. A share is a number or a percentage, as in `maxUnavailable`. */
+/**
+ * Turns a share into a number of pods. A share is a number or a percentage, as in `maxUnavailable`.
+ */
 
 import type { Owner, Share } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -11,7 +13,9 @@ export function countReached(share: Share, podCount: number): number {
   );
 }
 
-/** 25% of 10 pods is 2: the limit rounds down. It is at least 1, or the rollout could never move. */
+/**
+ * 25% of 10 pods is 2: the limit rounds down. It is at least 1, or the rollout could never move.
+ */
 export function allowedUnavailable(share: Share, podCount: number): number {
   return Math.max(1, typeof share === 'number' ? share : Math.floor(portion(share, podCount)));
 }

@@ -44,7 +44,9 @@ export function bootsFromSidecar({ pin }: TargetPod): boolean {
   return pin?.sidecar !== undefined;
 }
 
-/** The pod is replaced to get new config, and its running sidecar has not said which files it has. */
+/**
+ * The pod is replaced to get new config, and its running sidecar has not said which files it has.
+ */
 export function hasUnknownFiles({ pin }: TargetPod): boolean {
   return pin?.sidecar === 'running' && pin.on === null;
 }
@@ -81,7 +83,8 @@ export function cutOffAt(
 ): Millis | null {
   const { link, ready, bornAt } = pod;
   if (!clock.isGenerated || !ready || link.kind === 'connected') return null;
-  // Such a sidecar may have been silent for long, so it only gets the time to find this leader.
+  // An unreported sidecar may have been silent long before this leader began. So it only gets the
+  // time to find this leader.
   if (link.kind === 'unreported') return Math.max(reportsDeadline(clock), bornAt + REPORT_MS);
   // A sidecar on a dead node is silent too, but it copies nothing.
   return isFullyReady(pod) ? link.since + CUT_OFF_MS : null;

@@ -1,9 +1,10 @@
 /**
- * A pod outside the wave usually reloads stable. But a pod that serves on another revision stays there
- * if stable may break it: pods on stable crash and none serves, or the pod's spec is newer than stable.
+ * A pod outside the wave usually reloads stable. But a pod that serves on another revision stays
+ * there if stable may break it: pods on stable crash and none serves, or the pod's spec is newer
+ * than stable.
  *
- * For example, stable r1 has begun to crash. The fix r2 has cured one pod when r3 supersedes it. That
- * pod keeps r2 until a wave of r3 reaches it.
+ * For example, stable r1 has begun to crash. The fix r2 has cured one pod when r3 supersedes it.
+ * That pod keeps r2 until a wave of r3 reaches it.
  */
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
@@ -15,18 +16,18 @@ import { isOnSuperseded, returnsAtOnce, runsStable } from './pod-revision.ts';
 /** The pods that get no assignment for now. */
 export function podsThatSkipStable(view: View): readonly TargetPod[] {
   if (view.driver.replacesPods) return [];
-  // First the pods that would reload stable, and then those of them for which that is a risk.
+  // The Ready pods that would otherwise reload stable.
   const serving = view.pods.filter(
     (pod) => pod.ready && (isOnSuperseded(pod, view) || isOldCanaryWithoutWaves(pod, view)),
   );
   if (serving.length === 0) return [];
   const isStableBroken = seemsStableBroken(view);
   const newer = new Set(view.candidate === null ? [] : view.releases.flatMap(findNewerTemplates));
+  const mayBreakOnStable = ({ template = '' }: TargetPod) => isStableBroken || newer.has(template);
   // Even a revision that was given up is better than a crash, until the next candidate arrives.
   const awaitsFix = (pod: TargetPod) => isStableBroken && hasCandidate(view) && pod.asked === null;
-  return serving
-    .filter(({ template = '' }) => isStableBroken || newer.has(template))
-    .filter((pod) => !returnsAtOnce(pod, view) || awaitsFix(pod));
+  const mayStay = (pod: TargetPod) => !returnsAtOnce(pod, view) || awaitsFix(pod);
+  return serving.filter(mayBreakOnStable).filter(mayStay);
 }
 
 /**

@@ -1,4 +1,7 @@
-/** Says why pods cannot be replaced, if no revision is the cause. That pauses a rollout and its deadline. */
+/**
+ * Says why pods cannot be replaced, if no revision is the cause. That pauses a rollout and its
+ * deadline.
+ */
 
 import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { firstNames, sentence } from '../../../lib/model/words.ts';
@@ -56,7 +59,8 @@ function sayUnhealthyNeighbours(
   toEvict: readonly TargetPod[],
 ): readonly string[] {
   const waiting = new Set(toEvict.filter(({ ready }) => ready).map(({ owner }) => owner));
-  // A canary's failure may have been forgiven. The candidate is its cause, so the deadline runs.
+  // A failed canary may still be there, because a person has promoted its wave. The candidate has
+  // caused that failure, so the canary is no reason to pause the deadline.
   const isCanary = (pod: TargetPod) =>
     runsCandidate(pod, snapshot) && !pod.isUncured && !pod.isLost;
   const unhealthy = snapshot.pods.filter(
@@ -78,6 +82,7 @@ function sayLostNodes(snapshot: Snapshot, toEvict: readonly TargetPod[]): readon
     );
 }
 
+/** Null unless PodDisruptionBudgets block all `next` pods, and no pod is missing or unready. */
 function sayExhaustedBudgets(snapshot: Snapshot, { next = [] }: Waiting): Reason | null {
   const { budgets, owners, pods } = snapshot;
   if (budgets.length === 0) return null;

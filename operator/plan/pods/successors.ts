@@ -5,8 +5,11 @@ import type { Snapshot } from '../snapshot.ts';
 import { isYetToServe } from './pod-health.ts';
 
 /**
- * The youngest pods are the successors of the detached ones. This order needs only the API server's
- * clock. If the cluster's clocks are behind ours, a successor seems older than the rollout.
+ * The successors that exist, and are yet to serve. With 3 detached pods and 1 missing pod, the 2
+ * youngest pods of the workload are successors.
+ *
+ * The pods' ages are compared with each other, and not with the start of the rollout: if the
+ * cluster's clocks are behind ours, a successor seems older than the rollout.
  */
 export function findAwaitedSuccessors({ pods }: Snapshot, owner: Owner): readonly TargetPod[] {
   const createdCount = owner.detached.length - owner.missing;

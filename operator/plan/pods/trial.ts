@@ -26,8 +26,8 @@ export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]):
   if (restarted.some(({ ready }) => ready))
     return { ...NO_STEP, verdict: 'keep', restart: unhealthy };
 
-  // No failed pod is left for step 2. `NO_STEP` keeps no pod on stable, so the wave replaces the pod
-  // of step 1, and its successor serves as the restarted pod.
+  // No failed pod is left for step 2. `NO_STEP` keeps no pod on stable, so the wave replaces the
+  // pod of step 1, and its successor serves as the restarted pod.
   const haveRecovered = isAnyReady && !isAnyMissing && unhealthy.length + restarted.length === 0;
   if (haveRecovered) return { ...NO_STEP, verdict: 'wait' };
 
@@ -58,7 +58,7 @@ function groupTrialPods(snapshot: Snapshot, answers: readonly AnsweredPod[], sin
     onStable: pods.filter((pod) => runsStable(pod, snapshot)),
     /** The trial's new pods on the candidate. */
     restarted: pods.filter((pod) => runsCandidate(pod, snapshot) && isNew(pod)),
-    /** The pods that the trial may replace. While no pod serves, that includes its own. */
+    /** The pods that the trial may replace. While no pod is Ready, that includes its new pods. */
     unhealthy: isAnyReady ? failed.filter((pod) => !isNew(pod)) : failed,
     hasFailedAgain: failed.some(isNew),
     haveAllFailedOnStable:

@@ -46,9 +46,10 @@ export function findUnhealthy(view: View): readonly string[] {
   const { situation, rollout } = view;
   const pods = startedPods(situation.pods);
   if (!pods.some(({ ready }) => ready)) return [];
-  // A pod may fail because of the candidate that is superseded now. It is listed only if it was
-  // failing before that one too. A pod without a pin is never listed: it may have read the edit.
+  // A pod may fail because of the candidate that the new rollout supersedes. So a pod that is not
+  // on stable is listed only if the superseded rollout had listed it too.
   const excused = isActive(rollout) ? rollout.unhealthy : [];
+  // A pod without a pin is never listed: it may have read the edit.
   const readsLive = ({ pin }: TargetPod) => pin?.isPinned === false;
   const failing = pods
     .filter((pod) => isFailing(pod, view) && !readsLive(pod))

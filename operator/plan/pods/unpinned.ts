@@ -2,8 +2,9 @@
  * Finds pods that were created without a pin, because the webhook was away. They read the live
  * objects, so they may have an edit that no wave has tested.
  *
- * We replace one of them from time to time, to test whether the webhook is back. If a rollout's first
- * pod misses its pin, the tests come after about 1, 2, 4 and 8 minutes: see replace-unpinned.ts.
+ * We replace one of them from time to time, to test whether the webhook is back. If a rollout's
+ * first pod misses its pin, the tests come after about 1, 2, 4 and 8 minutes: see
+ * replace-unpinned.ts.
  */
 
 import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
@@ -41,8 +42,8 @@ export function unpinnedSince(allPods: readonly TargetPod[], since: Millis): Unp
     ({ managed, pin, bornAt }) => managed && pin?.isPinned === true && bornAt > newestBornAt,
   );
   if (isWebhookBack) return null;
-  // Each failed test creates a newer pod. Waiting as long again as it took to get there doubles the
-  // wait.
+  // Each failed test creates a newer pod, so the wait doubles: if the newest pod came 2 minutes
+  // after `since`, the next test is 2 minutes after that pod.
   const nextTestAt =
     newestBornAt + Math.min(MAX_PIN_RETRY_MS, Math.max(PIN_RETRY_MS, newestBornAt - since));
   return {

@@ -45,8 +45,8 @@ export function openBakeMs(snapshot: Snapshot): Millis {
 
 /**
  * The wave after the open one, or the first one. Where the open wave is no longer in the policy:
- * the first wave that reaches further. If 30% is open, and the waves are now 10%, 50% and 100%, that
- * is 50%.
+ * the first wave that reaches further. If 30% is open, and the waves are now 10%, 50% and 100%,
+ * that is 50%.
  */
 export function nextWave(snapshot: Snapshot): Wave {
   const { policy, rollout } = snapshot;

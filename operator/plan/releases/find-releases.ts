@@ -6,8 +6,8 @@
  * - `passed`: any other, until the pods of older templates are gone.
  *
  * `owner.templates` has the newest template first. A "record" is what the status remembers of a
- * release: see release-records.ts. The webhook "caps" a new ReplicaSet, so that it cannot grow before
- * we have decided.
+ * release: see release-records.ts. The webhook "caps" a new ReplicaSet, so that it cannot grow
+ * before we have decided.
  */
 
 import type { Owner, ReleaseRecord, Source, Template } from '../../../lib/model/situation.ts';
@@ -63,7 +63,8 @@ function findRelease(
   if (unfinished && isInRollout(unfinished, template, facts.rollout)) {
     return { ...release, stage: 'open', noWaves: unfinished.noWaves };
   }
-  // A new template is decided again after each edit. Any other only if its rollout has not passed.
+  // While a template is new, each edit of the sources reopens the decision. Afterwards, the
+  // template is undecided only if the workload's last release has not passed.
   const isUndecided = isNew
     ? !hasPassedWith(facts.source, template, record)
     : unfinished !== undefined;
@@ -123,7 +124,9 @@ export function waitingReleases({ releases }: Snapshot): readonly Release[] {
   return releases.filter(({ stage }) => stage === 'waiting');
 }
 
-/** The waiting templates that keep us from replacing pods, whose successors would come back on them. */
+/**
+ * The waiting templates that keep us from replacing pods, whose successors would come back on them.
+ */
 export function blockingReleases(snapshot: Snapshot): readonly Release[] {
   const blocked = snapshot.pods.filter(({ pin }) => pin?.blocked != null);
   const owners = new Set(blocked.map(({ owner }) => owner));

@@ -79,12 +79,13 @@ function needsFirstRollout(
   const { policy, stable, now } = facts;
   if (isAwaitingEdit(release, now)) return 'cannot tell yet';
 
-  // A person may run `kubectl rollout restart` while the sources have a refused edit. Its pods start on stable.
-  // After a refused renewal, a restart asks for the new password, which may be valid by now.
+  // A person may run `kubectl rollout restart` while the sources have a refused edit. The restart
+  // needs no rollout, and its pods start on stable. A refused renewal is different: there the
+  // restart asks for the new password, which may be valid by now.
   const hasRefusedEdit = isQuarantined(facts, source.revision) && !source.isRenewal;
   if (isRestart(release) && hasRefusedEdit) return 'no';
 
-  // These two need a rollout even where it can have no waves, as with the strategy Recreate.
+  // An edit or an unproved spec needs a rollout even without waves, as with the strategy Recreate.
   if (hasPendingEdit(source, stable, past.pods)) return 'yes';
   if (hasUnprovedSpec(release, past.unfinished)) return 'yes';
   const canGoInWaves = release.owner.ownPace === undefined;

@@ -1,7 +1,7 @@
 /**
  * Helm, Flux and Argo CD apply a template and its config a moment apart, in any order. Each waits
- * briefly for the other, so that they roll out as one target. For example, an edit at 10:00:00 waits
- * until 10:00:02. If a template comes at 10:00:01, both begin then.
+ * briefly for the other, so that they roll out as one target. For example, an edit at 10:00:00
+ * waits until 10:00:02. If a template comes at 10:00:01, both begin then.
  *
  * `edited` has the times of the first and the last edit in a burst.
  */
@@ -17,7 +17,10 @@ export const PAIR_MS: Millis = 2_000;
  */
 const SECOND_MS: Millis = 1_000;
 
-/** An edit and a template came together if their times differ by less. One of the two is rounded. */
+/**
+ * An edit and a template came together if they are less than this apart. The extra second allows
+ * for the rounding of the API server's times.
+ */
 const TOGETHER_MS: Millis = PAIR_MS + SECOND_MS;
 
 /** The longest wait for a controller to observe a change of its workload. */
@@ -53,8 +56,8 @@ function hasTemplateSince({ releases }: Snapshot, time: Millis): boolean {
 }
 
 /**
- * The wait counts from the last edit if a wrong start would cost a pod, or if a template is likely.
- * Null if no template can come.
+ * When an edit stops waiting for a template. Null if no template can come. Each further edit
+ * prolongs the wait if a template is likely, or if beginning too early would replace a pod.
  */
 function pairingEndsAt(snapshot: Snapshot, edited: EditTimes): Millis | null {
   const { driver, isReplacingNext, workloads } = snapshot;
@@ -87,7 +90,7 @@ export function cameWithLastEdit({ edited }: Facts, { since }: Template): boolea
   return edited !== null && Math.abs(since - edited.last) < TOGETHER_MS;
 }
 
-/** The times at which a release stops waiting for its other half. */
+/** The times at which a template stops waiting for an edit, or an edit for a template. */
 export function pairingTimes({ releases, edited, now }: Snapshot): readonly (Millis | null)[] {
   if (releases.length === 0) return [];
   const times = releases.map((release) => awaitsEditUntil(release, now));

@@ -37,6 +37,7 @@ export function countUnreleased(snapshot: Snapshot): number {
     .reduce((sum, lacking) => sum + Math.max(0, lacking), 0);
 }
 
+/** How many pods of the workload may be released now. This is at most the wave's reach. */
 export function allowedInRelease(snapshot: Snapshot, release: Release): number {
   const { rollout } = snapshot;
   const reach = reachOfRelease(snapshot, release);
@@ -54,7 +55,8 @@ export function allowedInRelease(snapshot: Snapshot, release: Release): number {
 }
 
 /**
- * Pods of older templates that got the candidate before the new template came. They go back first.
+ * Counts the pods of older templates that got the candidate before the new template came. They use
+ * up slots of the wave until they are back on stable, or gone.
  */
 export function countOldCanaries(
   snapshot: Snapshot,

@@ -7,8 +7,8 @@
  * has reached `passed`.
  *
  * A record's `revision` is the content with which the template was tried or let through. If the
- * sources have another one while a passed template has no Ready pod, find-releases.ts takes the two
- * for one release, and decides again.
+ * sources are edited while a passed template has no Ready pod, find-releases.ts assumes that the
+ * edit belongs to that template. It then decides again whether the template needs a rollout.
  */
 
 import type { Progress, ReleaseRecord, Revision } from '../../../lib/model/situation.ts';
@@ -56,7 +56,8 @@ export function recordOpened(
   const opened = releases.map((it) => toRecord(it, candidate.revision, number));
   const others = records.filter(({ owner }) => !opened.some((it) => it.owner === owner));
   const unfinished = others.filter(({ isPassed }) => !isPassed);
-  // This edit may crash all pods of a passed template. They must not look like one release then.
+  // Passed records take the sources' revision. Otherwise, if this edit crashed all pods of a passed
+  // template, find-releases.ts would assume that the edit belongs to that template.
   const inSources = undone ?? candidate.revision;
   const passed = others
     .filter(({ isPassed }) => isPassed)
@@ -86,7 +87,7 @@ function toRecord(
   };
 }
 
-/** Whether the rollout that runs brings that template. */
+/** Whether `template` is a part of the active rollout. */
 export function isReleased(progress: Progress | null, template: string | undefined): boolean {
   return (
     progress?.candidate != null &&

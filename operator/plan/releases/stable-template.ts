@@ -5,8 +5,8 @@ import { servingDetached } from '../pods/state.ts';
 import type { Facts } from '../snapshot.ts';
 
 /**
- * `record` is what the status remembers of the workload's last release. Undefined if Kubernetes has
- * deleted that template.
+ * Returns undefined if Kubernetes has deleted the stable template. `record` is what the status
+ * remembers of the workload's last release.
  */
 export function findStableTemplate(
   facts: Facts,

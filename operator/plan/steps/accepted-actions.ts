@@ -1,4 +1,6 @@
-/** Looks up what people have decided about a rollout. actions.ts records that in `rollout.actions`. */
+/**
+ * Looks up what people have decided about a rollout. actions.ts records that in `rollout.actions`.
+ */
 
 import { openedWaves } from '../../../lib/model/progress.ts';
 import type { Acknowledged } from '../../../lib/model/situation.ts';

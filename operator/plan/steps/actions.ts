@@ -134,7 +134,6 @@ function whyWaveCannotOpen(
   if (action === 'promote') return null;
   if (wave !== opened + 1) return `wave ${opened + 1} comes before wave ${wave}`;
   // An edit that brings an undone change back needs an approval in any policy.
-  return nextWave(view).approval || undoneInCandidate(view) !== undefined
-    ? null
-    : `wave ${wave} needs no approval`;
+  const needsApproval = nextWave(view).approval || undoneInCandidate(view) !== undefined;
+  return needsApproval ? null : `wave ${wave} needs no approval`;
 }

@@ -1,5 +1,6 @@
 /**
- * "Adopts" a target: makes it stable without a rollout, because Kubernetes has delivered it already.
+ * "Adopts" a target: makes it stable without a rollout, because Kubernetes has delivered it
+ * already.
  * - Kubernetes has finished a release that we did not hold to waves.
  * - The kubelet delivers the edit, because no pod of a generated policy has a working sidecar.
  *
@@ -66,8 +67,9 @@ function runsLiveContent(view: View): boolean {
 }
 
 /**
- * The pods are older than the label, were left out by the webhook, or cannot reach the operator.
- * They follow the live sources. Stable has to follow too, or the next pod would get old content.
+ * Adopts an edit that reaches the pods without us. Pods of a generated policy follow the live
+ * sources if they are older than the namespace's `protect` label, were left out by the webhook, or
+ * cannot reach the operator. Stable has to follow too, or the next pod would get old content.
  */
 export function adoptLiveEdit(view: View): State | null {
   const { rollout, stable, source } = view;
@@ -99,7 +101,7 @@ function doNewestPodsReadLive(view: View): boolean {
   const missedWebhook = ({ managed, readsLive }: TargetPod) => managed && readsLive;
   const isUndecided = (pod: TargetPod) => !pod.ready || missedWebhook(pod);
   if (view.candidate !== null && pods.some(isUndecided)) return false;
-  // The candidate itself may have cut its canary off.
+  // If a canary's sidecar is disconnected, the candidate itself may be the cause.
   if (view.reached.some(({ link }) => link.kind === 'away')) return false;
   return pods.length > 0 && pods.every((pod) => followsLiveSources(view, pod));
 }

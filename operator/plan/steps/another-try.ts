@@ -42,9 +42,9 @@ export function renewalRetryAt(view: View): Millis | null {
 }
 
 /**
- * Most pods on stable are failing, in the way that the refused content did. One of them tries it.
- * Content that failed another gate is not tried: without healthy pods, that gate could not judge
- * it.
+ * A "rescue" tries refused content again because most pods on stable are failing. For example, the
+ * content may have the password that is valid now. This applies only if its pods crashed or were
+ * not Ready. If it failed a measured gate, that gate could not judge it without healthy pods.
  */
 function mayRescue(view: View, { revision, reason, isFinal }: Quarantined): boolean {
   const { rollout, stable } = view;

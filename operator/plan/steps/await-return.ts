@@ -24,11 +24,11 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
   const deadline = earliest(answers.map((it) => (it.kind === 'awaited' ? it.until : null)));
   const isWaiting = awaited.length > 0 || describeDepartedOffStable(view, stable).length > 0;
 
-  // A fault of the sources is reported in place of a wait without a deadline. It also keeps the
-  // rollback open if no pod is left, because another policy may have taken them before they were
-  // back.
-  const isOpenEnded = isWaiting ? deadline === null : pods.length === 0;
-  if (source.kind === 'held' && isOpenEnded)
+  const waitsWithoutDeadline = isWaiting && deadline === null;
+  // Another policy may have taken the pods before they were back on stable.
+  const hasNoPodsLeft = !isWaiting && pods.length === 0;
+  // In both cases, a fault of the sources is reported, and the rollback stays open.
+  if (source.kind === 'held' && (waitsWithoutDeadline || hasNoPodsLeft))
     return withReasons(state, [{ reason: source.reason, text: source.message }]);
   if (isWaiting) return withReasons(state, sayWaiting(view, stable, awaited), deadline);
   return { state: recordOutcome(view, stable, answers), wakeAt: view.now };
@@ -58,8 +58,8 @@ function recordOutcome(view: View, stable: Revision, answers: readonly PodAnswer
 }
 
 /**
- * The pod does not run stable, or is being asked. A pod that is away counts only if this rollout
- * reached it.
+ * Whether the pod is a part of the rollback: it does not run stable, or has yet to answer an
+ * assignment (`asked`). A disconnected (`away`) pod counts only if this rollout reached it.
  */
 function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
   const { link, running, asked } = pod;
@@ -78,7 +78,10 @@ function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
   }
 }
 
-/** The pod serves nobody, and only its controller removes it. The controller does not do so while its new pods fail. */
+/**
+ * A failing pod of an old template, after the new template has passed. Only its controller removes
+ * it, and does not do so while the new pods fail. So the rollback does not wait for this pod.
+ */
 function isLeftToController(view: View, pod: TargetPod): boolean {
   if (pod.role !== 'ignored' || !isFailing(pod, view)) return false;
   return view.releases.some(({ stage, owner }) => stage === 'passed' && owner.name === pod.owner);

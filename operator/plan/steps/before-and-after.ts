@@ -1,7 +1,8 @@
 /**
- * An only pod, or the last wave, leaves no pod on stable. The gate `errors` then compares the pods with
- * a "baseline": what they showed just before the change. Something else may have broken at the same
- * time, so the pods are measured again after the rollback. If they still fail, the change is not blamed.
+ * An only pod, or the last wave, leaves no pod on stable. The gate `errors` then compares the pods
+ * with a "baseline": what they showed just before the change. Something else may have broken at the
+ * same time, so the pods are measured again after the rollback. If they still fail, the change is
+ * not blamed.
  */
 
 import type { BaselinePlan, Failure, Measure, Millis } from '../../../lib/model/situation.ts';
@@ -55,7 +56,7 @@ export function findPersistingFailure(snapshot: Snapshot): Failure | null {
   const { measured, rollout } = snapshot;
   if (measured?.rollout !== rollout.number || measured.since !== returnedAt(snapshot)) return null;
   const last = lastComparison(measured.measurements.get(findErrorsGate(snapshot) ?? '') ?? []);
-  // Only pods that are certainly still worse than the baseline clear the change.
+  // The change keeps the blame, unless the pods are certainly worse than the baseline without it.
   if (last?.state !== 'certain') return null;
   return { reason: 'Undecided', message: `the rollback did not help: ${last.message}` };
 }

@@ -87,9 +87,7 @@ function quarantineReasons(state: State, failed: Quarantined): readonly Reason[]
   ];
 }
 
-/**
- * A revision that was undone before it rolled out has no Reload, on which a retry could be written.
- */
+/** A retry names a rollout. An edit that was undone before the policy's first rollout has none. */
 function howToRetry({ rollout, revision }: Quarantined): readonly Reason[] {
   return rollout === NO_ROLLOUT ? [] : [{ reason: 'AwaitingRetry', revision }];
 }

@@ -52,6 +52,7 @@ export function judgeComparison(
   const hasNothingToCompare = isOnAllPods(view);
   if (verdict.kind !== 'pass' || !hasLeaderChangedInBake || hasNothingToCompare) return verdict;
 
+  // The gate would pass, but the last leader's measurements are lost.
   const { isUnjudged: _, ...seen } = verdict;
   const waiting = { ...seen, kind: 'wait', message: 'a new leader is measuring again' } as const;
   const until = leaderSince + openBakeMs(view);
@@ -114,7 +115,8 @@ function gathersEvidenceUntil(
   const since = watchedSince(view) + (isScraped ? SCRAPE_LAG_MS : 0);
   if (state === 'rising') return since + 2 * openBakeMs(view);
   if (state !== 'suspect') return null;
-  // A second try tells a warm-up apart only if it reads a pod on stable. Otherwise time has to tell.
+  // A suspect canary may only be warming up. A second try can find that out, but only if the gate
+  // reads pods on stable directly. Otherwise the gate waits to see whether the errors stop.
   const readsStablePods = !isScraped && !isAgainstBefore;
   // This is the second try, or one will follow.
   const usesSecondTry = causeOf(view.rollout).comparesFreshPods || hasSecondTry(view);
@@ -130,7 +132,7 @@ export function reasonOfFailedGates(
   failed: readonly GateVerdict[],
 ): 'WorseThanBefore' | 'Suspected' | 'GateFailed' {
   if (failed.every(({ isAgainstBefore }) => isAgainstBefore)) return 'WorseThanBefore';
-  // Even a certain difference may be a warm-up, so each failure of the gate `errors` counts.
+  // Any failure of the gate `errors` is only a suspicion: even a `certain` one may be a warm-up.
   const isSuspicion = failed.every(({ gate }) =>
     view.policy.gates.some(({ kind, name }) => name === gate && kind === 'errors'),
   );

@@ -75,7 +75,10 @@ export function isCompleteAndOvertaken(view: ActiveView): boolean {
   return situation.pods.every(servesCandidate) && isBakingWell(view, acceptedVerdicts(view));
 }
 
-/** We let the old ReplicaSet go to zero after a passed wave, for an only pod, or if it was down. */
+/**
+ * Whether the old ReplicaSet is empty because we allowed that. We do so in the last wave if an
+ * earlier one has passed, for an only pod that must run alone, and if stable was not serving.
+ */
 function hasEmptiedOldSet(view: ActiveView, { owner, from }: Release): boolean {
   if (from.size !== 0) return false;
   const wasStableDown = recordsOfRollout(view).every(

@@ -45,12 +45,14 @@ function awaitRecovery(view: ActiveView, latest: Failure): StepResult {
   // It comes from the status, because wave.ts has cleared `rollout.failed` for the new verdict.
   const first = situation.progress?.failed;
   const failure = isOfGate && first?.reason === latest.reason ? first : latest;
-  // Pods that recover have to bake again. But a gate is measured only during a bake.
+  // If pods failed, the bake begins again when they recover. If a gate failed, the bake goes on:
+  // gates are measured only during a bake, so the gate could not recover otherwise.
   const waiting = isOfGate ? view : withRollout(view, withoutBake(rollout));
   const pollAt = now + RECOVERY_POLL_MS;
   if (rollout.noWaves !== 'GoingBack')
     return keepWaiting(withFailure(waiting, failure), { until: pollAt });
-  // A recorded failure is a hold, and nothing of ours holds the way back to what was stable.
+  // This rollout goes back to an earlier stable target, and a failure must not hold it. So the
+  // failure is only reported, and is not recorded in `rollout.failed`.
   return keepWaiting(waiting, { waitsFor: sayNoWayBack(candidate, failure), until: pollAt });
 }
 

@@ -26,7 +26,7 @@ export function findFirstStable(view: View, live: Revision): State | null {
     // Adopting changes no pod, so it is safe to recreate a policy, or to add one to running pods.
     return needsRollout ? startIfAllowed(view, live) : adopt(view, live, 'Adopted');
   }
-  // Without this stable, all new pods would start on the sources' content at once.
+  // `bootable` becomes stable first. Otherwise all new pods would start on the sources' content.
   const restored = adopt(view, bootable, 'AdoptedAgain');
   if (live === bootable) return restored;
   return startIfAllowed(createView(situation, restored), live) ?? restored;

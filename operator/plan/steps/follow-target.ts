@@ -1,6 +1,7 @@
 /**
  * Begins, supersedes or cancels a rollout. The first of these that applies decides:
- * 1. `kubectl rollout undo` has taken a workload back, during its release or after it (rollout-undo.ts).
+ * 1. `kubectl rollout undo` has taken a workload back, during its release or after it
+ *    (rollout-undo.ts).
  * 2. Kubernetes has delivered a change without us, so it becomes stable (adopt.ts).
  * 3. The sources have changed, or a new template is waiting.
  * 4. The edit was marked as urgent (urgency.ts).

@@ -1,5 +1,6 @@
 /**
- * Judges a gate that has fixed limits: a metrics query (`values`), HTTP requests (`answers`) or a Job.
+ * Judges a gate that has fixed limits: a metrics query (`values`), HTTP requests (`answers`) or a
+ * Job.
  *
  * A "fault" is one bad measurement. A gate fails after `failures` faults in a row, and a Job after
  * one. With `failures: 2`, "bad, good, bad" waits, and "bad, unknown, bad" fails.
@@ -40,6 +41,7 @@ export function judgeFaults(
   }
   if (gate.kind === 'values' && gate.noData === 'Pause' && hasNoValues(last))
     return verdictOf(gate, 'pause', `${fault}: fix the gate, promote or abort`);
+  // Counts the faults after the last good measurement, which is null in `faults`.
   const consecutiveFaults = faults.length - 1 - faults.lastIndexOf(null);
   const faultsToFail = gate.kind === 'job' ? 1 : gate.failures;
   return consecutiveFaults >= faultsToFail

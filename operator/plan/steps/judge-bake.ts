@@ -1,6 +1,6 @@
 /**
- * Judges a wave in which all pods run the candidate, and no gate has failed. It passes when its bake
- * time is over and all gates have passed. A gate without a result prolongs the bake.
+ * Judges a wave in which all pods run the candidate, and no gate has failed. It passes when its
+ * bake time is over and all gates have passed. A gate without a result prolongs the bake.
  */
 
 import type { GateVerdict, Reason } from '../../../lib/model/situation.ts';

@@ -54,6 +54,7 @@ export function judgeWave(view: ActiveView): WaveVerdict {
     return { kind: 'fail', failure: { reason: reasonOfFailedGates(view, failedGates), message } };
   }
 
+  // The last bake does not begin while pods are missing. Once it runs, they do not stop it.
   const arePodsMissing = isLastWave(rollout) && !isBaking && countMissing(view) > 0;
   const isAnyAwaited = answers.some(({ answer }) => answer.kind === 'awaited');
   if (arePodsMissing || unreleased > 0 || isAnyAwaited) return waitForAnswers(view);

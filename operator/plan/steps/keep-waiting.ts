@@ -1,4 +1,7 @@
-/** Ends a step in which the rollout does not move. While its `pace` is Held, its deadline rests. */
+/**
+ * Ends a step in which the rollout does not move, and sets `rollout.pace`. While that is Held, the
+ * progress deadline does not run.
+ */
 
 import { joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Millis, Reason } from '../../../lib/model/situation.ts';
@@ -19,8 +22,8 @@ export function keepWaiting(
   const hold = currentHold(view);
   const next = queuedRevision(view, hold);
   const reasons = joinReasons(hold?.reasons, waitsFor, next?.reasons);
-  // A hold with the phase Progressing, such as the 2 s before the next revision, replaces the
-  // reason for which the rollout stood still. The rollout does not move because of that.
+  // A Held rollout stays Held under any hold, even one with the phase Progressing. For example, a
+  // pause ends while a newer edit is waiting 2 s for its template: the rollout still cannot move.
   const staysHeld = view.rollout.pace === 'Held' && hold !== null;
   const pace = isHeldBy(reasons) || staysHeld ? 'Held' : 'Moving';
   return {

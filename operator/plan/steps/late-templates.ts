@@ -30,7 +30,7 @@ import { describeStart, startIfAllowed } from './start-from-sources.ts';
 import { startRollout } from './start.ts';
 import { succeed } from './succeed.ts';
 
-/** The first three rows of the table. */
+/** Handles new templates in any rollout but an undo: the first three rows of the table above. */
 export function addTemplates(view: ActiveView): State | null {
   const added = findAddedTemplates(view);
   // A new leader first has to learn which pods have the candidate.
@@ -80,17 +80,17 @@ function mayJoin(view: ActiveView, added: readonly Release[]): boolean {
 }
 
 /**
- * A new template waits for the end of an undo, unless it blocks that undo: the pods of a StatefulSet
- * or DaemonSet would come back on it. Then the template gets its try now.
+ * A new template waits for the end of an undo, unless it blocks that undo: the pods of a
+ * StatefulSet or DaemonSet would come back on it. Then the template gets its try now.
  */
 export function followTemplateInUndo(view: ActiveView, live: Revision): State | null {
   const blocking = blockingReleases(view);
   if (blocking.length === 0) return null;
   const failure = view.quarantined.find(({ revision }) => revision === live);
-  // If the undone content has failed, only another pod spec is worth a try. If not, the template
-  // must be newer than the undo, or it is just what the person has undone.
+  // If the undone content has failed, only another pod spec is worth a try.
+  if (failure !== undefined)
+    return hasOtherTemplate(view, failure) ? startIfAllowed(view, live) : null;
+  // A template that is older than the undo belongs to the change that the person has undone.
   const cameAfterUndo = ({ template }: Release) => template.since > (view.rollout.startedAt ?? 0);
-  const deservesTry =
-    failure === undefined ? blocking.some(cameAfterUndo) : hasOtherTemplate(view, failure);
-  return deservesTry ? startIfAllowed(view, live) : null;
+  return blocking.some(cameAfterUndo) ? startIfAllowed(view, live) : null;
 }

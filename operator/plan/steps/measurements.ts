@@ -35,15 +35,18 @@ export function watchedSince({ leaderSince, rollout }: Snapshot): Millis {
 }
 
 /**
- * Pods of the open wave that run the candidate, in the order of the rollout. A pod that was made in
- * the bake is asked when it has been Ready.
+ * Pods of the open wave that run the candidate, in the order of the rollout. Where pods are
+ * replaced, the gates measure a pod only after it has been Ready once.
  */
 export function canaryPods(view: View): readonly TargetPod[] {
   const { reached } = view;
   return reached.filter((pod) => runsCandidate(pod, view) && pod.pin?.firstReadyAt !== null);
 }
 
-/** The uids of the pods that run stable. */
+/**
+ * The uids of the pods on stable, with which the gates compare the canaries. They include "spares":
+ * detached pods that still serve on stable (see pods/spare.ts).
+ */
 export function controlPods(snapshot: Snapshot): readonly Uid[] {
   const { pods, stable } = snapshot;
   if (stable === null) return [];

@@ -18,12 +18,15 @@ import { type Hold, holdIndefinitely, holdUntil } from './create-hold.ts';
 const SUPERSEDE_MS: Millis = 5_000;
 
 /**
- * The same where we replace no pod (`harm`, see next-start.ts). A person may edit two sources and
- * delete the pod at once, and expects its successor to have both edits.
+ * Replaces `SUPERSEDE_MS` where a restart would do harm (see next-start.ts). A person may edit two
+ * sources and delete the pod at once, and expects its successor to have both edits.
  */
 const QUICK_SUPERSEDE_MS: Millis = 500;
 
-/** A claim to go first lasts a few seconds, and no event reports its end. */
+/**
+ * A policy "claims" the turn just before it begins with a shared edit: see turns.ts. A claim lasts
+ * a few seconds, and no event reports its end.
+ */
 const CLAIM_POLL_MS: Millis = 3_000;
 
 /** The watch reports the other policy's result. This poll finds a turn that has expired. */
@@ -86,6 +89,8 @@ export function holdByOtherPolicy({ turn, harm, now }: Snapshot): Hold | null {
   const names = [turn.policy];
   const pollAt = now + (turn.kind === 'claimed' ? CLAIM_POLL_MS : TURN_POLL_MS);
   if (turn.kind === 'refused') return holdUntil({ reason: 'RefusedElsewhere', names }, pollAt);
-  // A pod that a person restarts meanwhile would miss the edit, and may never reread its files.
-  return harm === undefined ? holdUntil({ reason: 'AwaitingTurn', names }, pollAt) : null;
+  // A policy whose pods we must not restart does not wait for its turn. A pod that a person
+  // restarts meanwhile would miss the edit, and may never reread its files.
+  if (harm !== undefined) return null;
+  return holdUntil({ reason: 'AwaitingTurn', names }, pollAt);
 }

@@ -26,7 +26,7 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
   if (rollout.kind !== 'Baking') return planRecheck(view);
   const candidate = rollout.candidate.revision;
   // Pods that this reconcile asks for the candidate run stable only for a moment longer.
-  // In a rollout of a template alone, both have the same revision, and no pod is leaving.
+  // If only a template rolls out, the candidate's revision is stable's, so no pod is leaving.
   const leaving = assignments.filter(
     ({ revision }) => revision === candidate && revision !== stable,
   );
@@ -46,8 +46,8 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
 }
 
 /**
- * A wave may wait for days. The gate `errors` rests when it has had its time and found nothing:
- * each further round risks a false alarm.
+ * A wave may wait for days, and each measurement risks a false alarm. So the gate `errors` is no
+ * longer measured (it is `resting`) if it has found nothing after `longestComparisonMs`.
  */
 function gatesToStopMeasuring(view: View): Pick<Measure, 'resting'> {
   const { policy, now } = view;

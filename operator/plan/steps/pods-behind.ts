@@ -56,7 +56,8 @@ function describePodsBehind(view: View, stable: Revision): readonly string[] {
 /** The pod's name, with its own problem if it has one. Null if it is about to catch up. */
 function whyBehind(view: View, pod: TargetPod, mayReload: boolean): string | null {
   const { name, link, ready, role } = pod;
-  // Such a sidecar copies the live sources by itself. protection-gaps.ts reports it.
+  // A sidecar that cannot reach the operator copies the live sources by itself.
+  // protection-gaps.ts reports that.
   if (isCutOff(view, pod)) return null;
   if (link.kind === 'away') return `${name} is away`;
   if (isMidReload(view, pod)) return null;

@@ -44,7 +44,7 @@ function whyNoUndo(view: View, { revision, missing }: RevisionRequest): string |
     const advice = failed.rollout === NO_ROLLOUT ? '' : `. Retry rollout ${failed.rollout} instead`;
     return `${revision} is in quarantine: ${failed.message}${advice}`;
   }
-  // Nothing holds the way back to what was stable.
+  // An undo to a recent stable target is accepted even if the policy is paused or frozen.
   return wasStable(view, revision) ? null : whyStopped(view);
 }
 

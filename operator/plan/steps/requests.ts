@@ -26,6 +26,7 @@ export function takeRequest(view: View): RequestResult {
   const { requests, state, rollout, source } = view;
   const [request] = requests;
   if (request === undefined) return NO_ANSWER;
+  // `reload` identifies the ReloadRequest, by its name and uid.
   const { reload, kind } = request;
   const accepted = { reload, refused: null };
   const refuse = (why: string) => ({ state: null, answer: { reload, refused: why } });
@@ -43,7 +44,10 @@ export function takeRequest(view: View): RequestResult {
   return { state: { ...next, request: reload }, answer: accepted };
 }
 
-/** An undo that has waited for the rollback would take back this release, which may be the fix. */
+/**
+ * Whether a new release is about to interrupt the rollback. An undo (`goTo`) that has waited for
+ * the rollback is then refused: it would take back that release, which may be the fix.
+ */
 function isRollbackOvertaken(view: View): boolean {
   if (view.rollout.kind !== 'Returning') return false;
   return followTarget(view)?.rollout.startedBy?.kind === 'Release';

@@ -20,7 +20,8 @@ export function failCandidate(view: ActiveView, before: State, fullFailure: Fail
   const failure = cutFailure(warnOfHalfRollback(view, fullFailure));
   let state = before;
 
-  // If an undo fails, the sources' revision stays unwanted. But stable itself cannot be refused.
+  // If an undo fails, the revision that it was undoing still goes into quarantine. That does not
+  // apply if this revision is stable, to which the pods are about to return.
   if (rollout.undone !== stable) state = quarantineUndone(view, state);
   state = addToQuarantine(view, state, rollout.candidate, failure);
   if (isEditTakenBack(rollout, failure)) state = rememberTakenBack(state, candidate, stable);

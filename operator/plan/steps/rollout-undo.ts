@@ -1,6 +1,6 @@
 /**
- * `kubectl rollout undo` brings an old template back, and leaves the sources as they are. These steps
- * bring back the config of that template. Each returns the new state, or null for no change.
+ * `kubectl rollout undo` brings an old template back, and leaves the sources as they are. These
+ * steps bring back the config of that template. Each returns the new state, or null for no change.
  *
  * For example, a release replaces the template A and the config r1 by B and r2. Then A returns:
  * - During the rollout, r1 is still stable. Giving r2 up is enough.
@@ -55,8 +55,9 @@ export function followRolloutUndo(view: View): State | null {
 }
 
 /**
- * The old template came back in the same commit as the edit. That is a release, and not an undo. If
- * the template that was left is just as young, the edit belongs to that one instead.
+ * Whether the old template A came back together with the edit, within 2 s of the rollout's start.
+ * That is a release of A with new config, and not an undo. But if the abandoned template B also
+ * came in that time, the edit belongs to B, and the return of A is an undo.
  */
 function cameWithCandidate(view: ActiveView, { owner, template }: ReleaseRecord): boolean {
   const { workloads, rollout, source, candidate, stable } = view;

@@ -1,6 +1,6 @@
 /**
- * Decides whether the sources' present revision begins a rollout now, and with which cause. start.ts
- * then creates the rollout.
+ * Decides whether the sources' present revision begins a rollout now, and with which cause.
+ * start.ts then creates the rollout.
  */
 
 import type { Revision } from '../../../lib/model/situation.ts';

@@ -1,10 +1,10 @@
 /**
- * Begins a rollout: Idle → Pending, and on to Rolling unless a person has to approve the first wave.
- * A rollout that is still active is superseded.
+ * Begins a rollout: Idle → Pending, and on to Rolling unless a person has to approve the first
+ * wave. A rollout that is still active is superseded.
  *
- * The candidate is a revision together with the new pod templates that the rollout "takes". Other new
- * templates are "held back" for a later rollout. For example, a `helm upgrade` takes its template,
- * and `kubectl reload undo` takes none. causes.ts has that rule for each cause.
+ * The candidate is a revision together with the new pod templates that the rollout "takes". Other
+ * new templates are "held back" for a later rollout. For example, a `helm upgrade` takes its
+ * template, and `kubectl reload undo` takes none. causes.ts has that rule for each cause.
  */
 
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
@@ -62,8 +62,9 @@ function divideTemplates(view: View, start: Start) {
 }
 
 /**
- * A revision leaves the quarantine while it is tried again. But suppose that a new template has failed
- * with r1, and an undo goes to r1 in the old template. That entry stays, or the template would return.
+ * A revision leaves the quarantine while it is tried again. But suppose that a new template has
+ * failed with r1, and an undo goes to r1 in the old template. That entry stays, or the template
+ * would return.
  */
 function quarantineDuring(start: Start, { quarantined }: State): State['quarantined'] {
   if (!causeOf(start).takesTemplates) return quarantined;

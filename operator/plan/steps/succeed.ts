@@ -41,7 +41,8 @@ export function succeed(view: ActiveView): State {
 
 function historyAfterSuccess(view: ActiveView): State['earlier'] {
   const { rollout, candidate, releases } = view;
-  // The old password may be dead, so no earlier target is safe without waves.
+  // After a renewal, the credentials of earlier targets may no longer work. The history is cleared,
+  // so that going back to one of them needs waves.
   if (causeOf(rollout).renews || hasNewSecret(view.source)) return [];
   if (rollout.noWaves === 'GoingBack') return historyAfterReturn(view, candidate);
   // A workload of this rollout may have its next template already, which is waiting.
@@ -92,7 +93,10 @@ function sayUnfinishedGates(view: ActiveView): readonly string[] {
     .map(({ gate }) => `the next change came before gate ${gate} had judged the last wave`);
 }
 
-/** Pods that serve the candidate leave the wave when their workload gets its next template. */
+/**
+ * Counts the pods that serve the candidate but are missing from `answers`: they left the wave when
+ * their workload got its next template.
+ */
 function countOvertaken(view: ActiveView): number {
   const templates = recordsOfRollout(view).map(({ template }) => template);
   return view.pods
@@ -100,7 +104,7 @@ function countOvertaken(view: ActiveView): number {
     .filter((pod) => pod.ready && isPinnedTo(pod, view.candidate)).length;
 }
 
-/** The first wave has the longest bake, and the last wave has all pods. */
+/** Reports two waves at most: the first has the longest bake, and the last has all pods. */
 function sayGatesOfWaves(waves: readonly WaveRecord[]): readonly string[] {
   const seen = waves.flatMap(({ gates }, i) => (gates === undefined ? [] : { gates, wave: i + 1 }));
   const [first, last] = [seen[0], seen.at(-1)];

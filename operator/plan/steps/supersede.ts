@@ -78,7 +78,9 @@ function followNewerEdit(view: ActiveView, revision: Revision): State | null {
   return succeedBefore(view, revision) ?? startRollout(view, withFailureKept, start);
 }
 
-/** Makes a release stable that serves on all pods, instead of superseding it. Null for any other. */
+/**
+ * Makes a release stable that serves on all pods, instead of superseding it. Null for any other.
+ */
 function succeedBefore(view: ActiveView, next: Revision): State | null {
   if (isRolledOutByKubernetes(view)) {
     // The success and the next start are one step. Between two steps, the controller would make

@@ -2,7 +2,8 @@
  * Keeps a change that a person has undone from coming back by accident. For example, r2 adds a bad
  * line, and `kubectl reload undo` goes back to r1. The ConfigMap still has r2.
  * - r2 goes into quarantine, so it does not roll out again.
- * - `takenBack` records the pair r1 and r2. A later edit r3 that still has the line needs an approval.
+ * - `takenBack` records the pair r1 and r2. A later edit r3 that still has the line needs an
+ *   approval.
  */
 
 import type { Revision } from '../../../lib/model/situation.ts';

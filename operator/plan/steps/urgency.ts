@@ -1,6 +1,6 @@
 /**
- * An urgent edit skips its bakes. A person marks it with an annotation of the source. The annotation
- * usually stays there, so we remember each mark, and accept it only once.
+ * An urgent edit skips its bakes. A person marks it with an annotation of the source. The
+ * annotation usually stays there, so we remember each mark, and accept it only once.
  */
 
 import type { State } from '../rollout.ts';

@@ -37,7 +37,7 @@ export function recordCanaries(view: ActiveView): readonly Uid[] {
   const present = reached.filter((pod) => runsCandidate(pod, view)).map(({ uid }) => uid);
   // Each slot has the pods that are gone, and the present one.
   const maxRecorded = (PODS_PER_SLOT + 1) * MAX_RECORDED_REACH;
-  // A pod that no node takes has risked nothing.
+  // An unschedulable pod has never run the candidate, so it does not count.
   const pending = reached.filter(({ pin }) => pin?.trouble?.isUnschedulable).map(({ uid }) => uid);
   return [...new Set([...canaries, ...present]).difference(new Set(pending))].slice(-maxRecorded);
 }
@@ -61,7 +61,10 @@ export function judgeLostCanaries({
   };
 }
 
-/** The deadline of a wave whose pods fail beside those on stable. The time before the outage does not count. */
+/**
+ * The deadline during an "outage", in which both the canaries and the pods on stable fail. It
+ * counts at the earliest from the time when the first pod of the wave became unready.
+ */
 export function outageDeadline(view: ActiveView): Millis | null {
   const deadline = progressDeadline(view);
   const beganAt = earliest(view.reached.map(({ unreadySince }) => unreadySince));

@@ -1,4 +1,6 @@
-/** Gives the status reason of a wave that is waiting for pods. await-pods.ts decides about its bake. */
+/**
+ * Gives the status reason of a wave that is waiting for pods. await-pods.ts decides about its bake.
+ */
 
 import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { awaitingPods, baking, countWave, firstNames, sentence } from '../../../lib/model/words.ts';
@@ -33,6 +35,7 @@ function sayOutsideCauses(view: ActiveView, awaited: readonly AwaitedPod[]): rea
   const paused = view.releases
     .filter(({ stage, owner }) => stage === 'open' && owner.isPaused)
     .map(({ owner }) => `${owner.name} is paused`);
+  // Lost pods are named only if the wave is waiting for no other pod.
   const isOnlyLostLeft = awaited.length === 0 && nextInReleases(view).length === 0;
   return [...ofPods, ...paused, ...(isOnlyLostLeft ? sayLostPods(view) : [])];
 }

@@ -64,7 +64,10 @@ function moveWave(view: ActiveView): StepResult {
   return followVerdict(allowRecovery(view), verdict);
 }
 
-/** Without a way back, a failure lasts only as long as each new verdict repeats it. */
+/**
+ * Clears a failure that has no way back, so that the rollout can go on when its pods recover. If
+ * the wave still fails, `failWave` records the failure again.
+ */
 function allowRecovery(view: ActiveView): ActiveView {
   const { rollout } = view;
   if (!staysOnCandidateAfter(view, rollout.failed)) return view;
@@ -98,12 +101,14 @@ function stayInWave(before: ActiveView, verdict: Wait): StepResult {
   // Even a promoted rollout succeeds only when its pods have the candidate.
   const needsItsPods = stage === 'pods' && isLastWave(rollout);
   if (isPromoted(rollout) && !needsItsPods) return moveOn(view, 'skipped');
-  const usedUp = hasWayBack(view) && rollout.failed === null ? judgeLostCanaries(view) : null;
+  const limitsCanaries = hasWayBack(view) && rollout.failed === null;
+  const tooManyLost = limitsCanaries ? judgeLostCanaries(view) : null;
   // Lost canaries prove nothing against the candidate, as a drain may be the cause. But each new
   // one is another risk, so a person decides.
-  if (usedUp !== null) return keepWaiting(withFailure(view, usedUp));
+  if (tooManyLost !== null) return keepWaiting(withFailure(view, tooManyLost));
 
-  // `pace` is from the last reconcile, so the deadline also rests in the one that ends a hold.
+  // `pace` is from the last reconcile. So the deadline is still paused just after a hold has ended,
+  // until `rollForward` restarts it.
   const isDeadlinePaused =
     rollout.pace === 'Held' || isHeldBy(reasons) || isHeldBy(currentHold(view)?.reasons ?? []);
   const deadline = isDeadlinePaused ? null : progressDeadline(view);
