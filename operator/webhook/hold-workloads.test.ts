@@ -251,6 +251,13 @@ for (const [change, isAllowed, why] of [
     assert.equal((await review('pods', null, DAEMON_POD, 'answerShield')).allowed, isAllowed);
   });
 
+test('the second review of a delete, whose pod is terminating by then, is not held', async (t) => {
+  const { world, review } = aWebhook(t);
+  world.leader = true;
+  const metadata = { ...DAEMON_POD.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' };
+  assert.equal((await review('pods', null, { ...DAEMON_POD, metadata })).allowed, true);
+});
+
 test('without a leader, a held DaemonSet leaves only the nodes that it no longer selects', async (t) => {
   const { world, review } = aWebhook(t);
   const mayDelete = async () => (await review('pods', null, DAEMON_POD)).allowed;

@@ -108,6 +108,8 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
   /** Only a Ready pod of a StatefulSet or DaemonSet with a policy can be held. */
   function findHoldablePod({ namespace, oldObject }: Request) {
     const { metadata, spec, status } = oldObject as unknown as RawPod;
+    // The API server may review one delete twice. The pod is terminating by the second time.
+    if (metadata.deletionTimestamp !== undefined) return null;
     const pod = identify(metadata);
     const { owner } = pod;
     const isReady = findTrueCondition('Ready', status?.conditions) !== undefined;
