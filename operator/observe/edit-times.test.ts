@@ -28,7 +28,7 @@ test('an edit back to earlier content of a burst extends the burst', () =>
 
 for (const [revision, why] of [
   ['r1', 'stable'],
-  ['r2', 'rolling out'],
+
   ['r3', 'in quarantine'],
   ['r4', 'undone by a person'],
 ] as const) {
@@ -37,6 +37,13 @@ for (const [revision, why] of [
     assert.deepEqual(bursts('a', revision, 'b'), { revision: 'b', first: 2, last: 2 });
   });
 }
+
+test('an edit back to the candidate is remembered for five seconds, and its first edit is not', () => {
+  const back = bursts('a', 'r2');
+  assert.deepEqual(burstOf(back, 'r2', progress, 5_000), { revision: 'r2', first: 1, last: 1 });
+  assert.equal(burstOf(back, 'r2', progress, 5_001), null);
+  assert.equal(burstOf(back, 'r2', { ...progress, startedAt: 1 }, 2), null);
+});
 
 test('any content starts a burst for a policy that was never planned', () =>
   assert.deepEqual(burstOf(null, 'r1', null, 7), { revision: 'r1', first: 7, last: 7 }));

@@ -29,16 +29,32 @@ export function editedSince(
   return burst === null ? null : { first: burst.first, last: burst.last };
 }
 
-/** Returns the burst after the sources were read as `revision`. Null if that revision needs no new rollout. */
+/** Returns the burst after the sources were read as `revision`. Usually null if that needs no new rollout. */
 export function burstOf(
   before: Burst | null,
   revision: Revision,
   progress: Progress | null,
   now: Millis,
 ): Burst | null {
-  if (needsNoRollout(revision, progress)) return null;
+  if (needsNoRollout(revision, progress)) return returnToCandidate(before, revision, progress, now);
   if (before === null) return { revision, first: now, last: now };
   return before.revision === revision ? before : { ...before, revision, last: now };
+}
+
+/** A template that belongs to an edit follows within this time. */
+const RETURN_MS: Millis = 5_000;
+
+/** An edit back to the candidate is remembered briefly, because it may be the first half of a revert. */
+function returnToCandidate(
+  before: Burst | null,
+  revision: Revision,
+  progress: Progress | null,
+  now: Millis,
+): Burst | null {
+  if (before === null || revision !== progress?.candidate) return null;
+  if (before.revision !== revision) return { revision, first: now, last: now };
+  const cameDuringRollout = before.last > (progress.startedAt ?? 0);
+  return cameDuringRollout && now < before.last + RETURN_MS ? before : null;
 }
 
 /** The revision is stable, rolling out, undone, or in quarantine. */

@@ -12,7 +12,7 @@ import type { ReleaseRecord, StartCause, Template } from '../../../lib/model/sit
 import { sayStart } from '../../../lib/model/words.ts';
 import { findUndoTarget } from '../earlier-targets.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
-import { PAIR_MS } from '../releases/pairing.ts';
+import { cameWithLastEdit, PAIR_MS } from '../releases/pairing.ts';
 import { recordsOfRollout } from '../releases/release-records.ts';
 import type { State } from '../rollout.ts';
 import { type ActiveView, hasCandidate, liveRevision, type View } from '../snapshot.ts';
@@ -67,8 +67,14 @@ function cameWithCandidate(view: ActiveView, { owner, template }: ReleaseRecord)
 
   const isEdit = liveRevision(source) === candidate && candidate !== stable;
   const [returned] = templates;
+  if (!isEdit || returned === undefined) return false;
+
+  // The sources had moved on during the rollout, and have just come back to the candidate.
+  const wasEditedBack = (view.edited?.last ?? 0) > (rollout.startedAt ?? 0);
+  if (wasEditedBack && cameWithLastEdit(view, returned)) return true;
+
   const abandoned = templates.find(({ name }) => name === template);
-  return isEdit && cameAtStart(returned) && !cameAtStart(abandoned);
+  return cameAtStart(returned) && !cameAtStart(abandoned);
 }
 
 /** The cause for `kubectl rollout undo`. The cause `Undo` is for `kubectl reload undo`. */
