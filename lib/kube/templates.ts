@@ -15,7 +15,15 @@ import { digestContainers, digestSpec, digestTemplate } from './template-digests
 /** What the operator keeps of a ReplicaSet or ControllerRevision: the template that pods are made from. */
 export type Template = Pick<
   PlannedTemplate,
-  'name' | 'spec' | 'since' | 'isBack' | 'restartedAt' | 'images' | 'inlineConfig' | 'size'
+  | 'name'
+  | 'spec'
+  | 'since'
+  | 'isBack'
+  | 'restartedAt'
+  | 'createdAt'
+  | 'images'
+  | 'inlineConfig'
+  | 'size'
 > & {
   readonly namespace: string;
   /** Null if no workload controls it. */
@@ -117,13 +125,15 @@ function readHistory(
   number: number,
   before: Template | undefined,
   now: () => number,
-): Pick<Template, 'isBack' | 'since'> {
+): Pick<Template, 'isBack' | 'since' | 'createdAt'> {
+  const createdAt = Date.parse(metadata.creationTimestamp ?? '') || 0;
   const isRenumbered = before !== undefined && before.number !== number;
-  if (isRenumbered) return { isBack: true, since: now() };
+  if (isRenumbered) return { isBack: true, since: now(), createdAt };
   const hadOtherNumbers = metadata.annotations?.[SET_ANNOTATIONS.history] !== undefined;
   return {
     isBack: hadOtherNumbers || before?.isBack === true,
-    since: before?.since ?? (Date.parse(metadata.creationTimestamp ?? '') || 0),
+    since: before?.since ?? createdAt,
+    createdAt,
   };
 }
 

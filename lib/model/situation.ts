@@ -131,6 +131,8 @@ export type Template = {
   readonly since: Millis;
   /** The workload has had it before, as after `kubectl rollout undo`. */
   readonly isBack: boolean;
+  /** When the workload first had it. */
+  readonly createdAt?: Millis;
   /** The annotation that `kubectl rollout restart` writes. A restart changes only this. */
   readonly restartedAt?: string;
   /** Digests of the containers' images, and of their inline config: `env` and `args`. */

@@ -33,7 +33,11 @@ export function historyAfterAdvance(
   // The entry describes the time before the releases, so their workloads count with the old
   // templates.
   const heldBack = [...releases, ...snapshot.releases.filter(({ stage }) => stage === 'waiting')];
-  const templates = releases.length === 0 ? null : digestNames(workloads, releases);
+  // If an edit comes with an older template, the younger one returns when a pipeline applies it again.
+  // That is no `kubectl rollout undo`, and must not take the edit back.
+  const isEditInOlderTemplate = revision !== stable && releases.every(goesToOlderTemplate);
+  const canBeUndone = releases.length > 0 && !isEditInOlderTemplate;
+  const templates = canBeUndone ? digestNames(workloads, releases) : null;
   const left = { ...targetOf(snapshot, stable, heldBack), templates, leftAt: now };
   return [left, ...state.earlier].slice(0, MAX_EARLIER);
 }
@@ -48,4 +52,8 @@ export function historyAfterReturn(facts: Facts, revision: Revision): State['ear
   const isStableAgain = (it: EarlierTarget) =>
     isSameTarget(it, target) && (it.templates === null || it.templates === names);
   return facts.state.earlier.filter((it) => !isStableAgain(it));
+}
+
+function goesToOlderTemplate({ template, from }: Release): boolean {
+  return (template.createdAt ?? 0) < (from.createdAt ?? 0);
 }

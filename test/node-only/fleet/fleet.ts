@@ -237,6 +237,7 @@ export class Fleet {
       ...before,
       number: fresh.number,
       isBack: before !== undefined,
+      createdAt: before === undefined ? this.now : (before.createdAt ?? 0),
       since: this.now,
       ...held,
     };
