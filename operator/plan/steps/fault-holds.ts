@@ -9,6 +9,7 @@ import type { Cause } from '../causes.ts';
 import { currentNoRoom } from '../pods/no-room.ts';
 import { isSince } from '../pods/state.ts';
 import { unpinnedSince } from '../pods/unpinned.ts';
+import { waitingReleases } from '../releases/find-releases.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { type Hold, holdIndefinitely, holdUntil } from './create-hold.ts';
 
@@ -75,4 +76,13 @@ function findUnpinnableSuccessor(pods: readonly TargetPod[], since: Millis): Tar
   if (unpinnable.length === 0) return undefined;
   const managedOwners = new Set(pods.filter(({ managed }) => managed).map(({ owner }) => owner));
   return unpinnable.find(({ owner }) => managedOwners.has(owner));
+}
+
+/**
+ * The same hold, for the next change. A new template is not held, because its owner has asked for new
+ * pods, and the first one tests the webhook. Where we may replace no pod (`harm`), no test would come.
+ */
+export function holdStartByUnpinnedPods(snapshot: Snapshot): Hold | null {
+  const hasNewTemplate = waitingReleases(snapshot).some(({ triedWith }) => triedWith === null);
+  return hasNewTemplate || snapshot.harm !== undefined ? null : holdByUnpinnedPods(snapshot);
 }

@@ -17,7 +17,13 @@ import { isActive } from '../rollout.ts';
 import { type ActiveSnapshot, hasCandidate, type Snapshot } from '../snapshot.ts';
 import { staysOnCandidateAfter } from '../way-back.ts';
 import { type Hold, holdIndefinitely, holdUntil } from './create-hold.ts';
-import { holdByConflict, holdByNoRoom, holdBySources, holdByUnpinnedPods } from './fault-holds.ts';
+import {
+  holdByConflict,
+  holdByNoRoom,
+  holdBySources,
+  holdByUnpinnedPods,
+  holdStartByUnpinnedPods,
+} from './fault-holds.ts';
 import { finishesFirst, hasWorkloadMovedOn, newerRevision } from './next-revision.ts';
 import {
   holdByEditRate,
@@ -57,7 +63,7 @@ export function holdBeforeStart(snapshot: Snapshot): Hold | null {
   const cause = isRenewal(snapshot) ? CAUSES.Renewal : CAUSES.Edit;
   const hold =
     holdBySources(snapshot, cause) ??
-    holdByUnpinnedPods(snapshot) ??
+    holdStartByUnpinnedPods(snapshot) ??
     currentStop(snapshot, cause) ??
     holdByEditRate(snapshot);
   if (hold !== null) return hold;
