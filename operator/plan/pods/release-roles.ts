@@ -22,28 +22,29 @@ import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import { type Facts, pendingEdit, type Release, type Snapshot } from '../snapshot.ts';
 import { isFailing } from './pod-health.ts';
-import { isPinnedTo, runsCandidate, runsStable } from './pod-revision.ts';
+import { isOnSuperseded, isPinnedTo, runsCandidate, runsStable } from './pod-revision.ts';
 import { bootsFromSidecar, reportsDeadline } from './sidecar-reports.ts';
+import { mustRunAlone } from './spare.ts';
 import { isSince, reloadsInPlace } from './state.ts';
 
 /** Stands for any revision that is neither stable nor the candidate. */
 export const OTHER_REVISION = 'other';
 
-export function placeInRelease(snapshot: Snapshot, pod: TargetPod, release: Release): TargetPod {
+export function withReleaseRole(snapshot: Snapshot, pod: TargetPod, release: Release): TargetPod {
   const { rollout } = snapshot;
   switch (release.stage) {
     case 'waiting':
-      return isUnbounded(release, rollout) ? pod : placeInWaitingRelease(snapshot, pod, release);
+      return isUnbounded(release, rollout) ? pod : withWaitingRole(snapshot, pod, release);
     case 'open':
       return pod.template === release.template.name
-        ? placeNewPod(snapshot, pod)
-        : placeOldPod(snapshot, pod, release);
+        ? withNewPodRole(snapshot, pod)
+        : withOldPodRole(snapshot, pod, release);
     case 'passed':
-      return placeInPassedRelease(snapshot, pod, release);
+      return withPassedRole(snapshot, pod, release);
   }
 }
 
-function placeInWaitingRelease(
+function withWaitingRole(
   snapshot: Snapshot,
   pod: TargetPod,
   { driver, template, from, isSameSpec }: Release,
@@ -64,7 +65,7 @@ function placeInWaitingRelease(
   return { ...pod, pin: { ...pod.pin, blocked } };
 }
 
-function placeNewPod(snapshot: Snapshot, pod: TargetPod): TargetPod {
+function withNewPodRole(snapshot: Snapshot, pod: TargetPod): TargetPod {
   const { candidate, rollout, now } = snapshot;
   const released: TargetPod = { ...countAs(pod, candidate), role: 'released' };
   if (runsCandidate(pod, snapshot)) return released;
@@ -87,7 +88,15 @@ function placeNewPod(snapshot: Snapshot, pod: TargetPod): TargetPod {
  * An old pod belongs on stable, unless it could only get there by a successor with the new
  * template.
  */
-function placeOldPod(snapshot: Snapshot, pod: TargetPod, { driver, from }: Release): TargetPod {
+function withOldPodRole(
+  snapshot: Snapshot,
+  pod: TargetPod,
+  { driver, from, owner }: Release,
+): TargetPod {
+  // The first wave replaces an only pod anyway. A successor on stable would be a third pod beside them.
+  const isOnlyPodOnOtherEdit = mustRunAlone(owner) && isOnSuperseded(pod, snapshot);
+  if (isOnlyPodOnOtherEdit && !reloadsInPlace(pod)) return leaveBehind(snapshot, pod, 'ignored');
+
   const canGetStable = driver.keepsOldTemplate ? pod.template === from.name : reloadsInPlace(pod);
   return leaveBehind(snapshot, pod, canGetStable ? 'stable' : 'ignored');
 }
@@ -99,7 +108,7 @@ function leaveBehind({ stable }: Snapshot, pod: TargetPod, role: 'stable' | 'ign
 }
 
 /** The controller is about to remove an old pod, so that pod need not get stable. */
-function placeInPassedRelease(
+function withPassedRole(
   snapshot: Snapshot,
   pod: TargetPod,
   { owner, template }: Release,

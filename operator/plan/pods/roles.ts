@@ -18,7 +18,7 @@ import type { TargetPod } from '../../../lib/model/situation.ts';
 import { currentRestart } from '../causes.ts';
 import type { Release, Snapshot } from '../snapshot.ts';
 import { isPinnedTo } from './pod-revision.ts';
-import { OTHER_REVISION, placeInRelease } from './release-roles.ts';
+import { OTHER_REVISION, withReleaseRole } from './release-roles.ts';
 import { excuseUncuredPod, isUncured } from './uncured.ts';
 
 export function assignRoles(snapshot: Snapshot): readonly TargetPod[] {
@@ -27,8 +27,8 @@ export function assignRoles(snapshot: Snapshot): readonly TargetPod[] {
     const release = releaseByOwner.get(observed.owner ?? '');
     const pod = withPinnedRevision(snapshot, observed);
     if (pod.isLost) return { ...pod, role: 'ignored' };
-    const placed = release === undefined ? pod : placeInRelease(snapshot, pod, release);
-    const marked = markIfContentStays(snapshot, placed, release);
+    const withRole = release === undefined ? pod : withReleaseRole(snapshot, pod, release);
+    const marked = markIfContentStays(snapshot, withRole, release);
     return isUncured(snapshot, marked) ? excuseUncuredPod(snapshot, marked, release) : marked;
   });
 }
