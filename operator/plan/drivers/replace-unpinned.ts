@@ -7,12 +7,12 @@
  * pods/limits.ts apply to these pods as to any other.
  */
 
-import type { Millis, TargetPod } from '../../../lib/model/situation.ts';
+import type { Millis, Quarantined, TargetPod } from '../../../lib/model/situation.ts';
 import { currentRestart } from '../causes.ts';
 import { limitReplacements } from '../pods/limits.ts';
 import { countMissing } from '../pods/missing.ts';
 import { isDown, isFailing, isServing } from '../pods/pod-health.ts';
-import { runsStable } from '../pods/pod-revision.ts';
+import { isPinnedTo, runsStable } from '../pods/pod-revision.ts';
 import { isSince } from '../pods/state.ts';
 import { missedItsPin, PIN_RETRY_MS, type Unpinned, unpinnedSince } from '../pods/unpinned.ts';
 import { isActive, lastFailure } from '../rollout.ts';
@@ -41,15 +41,19 @@ export function findOnRefusedContent(
   const { source, stable, owners } = snapshot;
   const failure = lastFailure(snapshot);
   if (failure === undefined || failure.revision === stable) return null;
-  // A pod has that content if the sources still have it, or may have it if it predates their last
-  // edit.
-  const isStillLive = liveRevision(source) === failure.revision;
-  const pods = snapshot.pods
-    .filter((pod) => missedItsPin(pod) && isSince(pod.bornAt, failure.at))
-    .filter(({ pin }) => isStillLive || pin?.mayBeOlder === true);
+  const pods = snapshot.pods.filter(
+    (pod) => missedItsPin(pod) && mayHaveRead(snapshot, pod, failure),
+  );
   if (pods.length === 0) return null;
 
-  const outage = unpinnedSince(snapshot.pods, failure.at);
+  // While stable fails, a pod on the refused content may be the last one that serves.
+  const failsOnStable = (pod: TargetPod) => isPinnedTo(pod, stable) && isFailing(pod, snapshot);
+  if (snapshot.pods.some(failsOnStable)) return null;
+
+  const outage = unpinnedSince(
+    snapshot.pods,
+    Math.min(failure.at, ...pods.map(({ bornAt }) => bornAt)),
+  );
   const isWebhookBack = outage === null;
   // After a revert, even a successor without a pin gets the right content.
   const isReverted = liveRevision(source) === stable;
@@ -58,6 +62,23 @@ export function findOnRefusedContent(
   const canSurge = ({ owner }: TargetPod) =>
     owners.some(({ name, surge }) => name === owner && surge > 0);
   return { pods: pods.filter(canSurge), nextTestAt: outage.nextTestAt };
+}
+
+/** An edit is usually in the sources for a few seconds before its rollout begins. */
+const BEFORE_ROLLOUT_MS: Millis = 60_000;
+
+/** Whether a pod without a pin started while the sources had the content that then failed. */
+function mayHaveRead(
+  { source, state, rollout }: Snapshot,
+  pod: TargetPod,
+  failure: Quarantined,
+): boolean {
+  const editedAt = Math.max((rollout.startedAt ?? 0) - BEFORE_ROLLOUT_MS, state.stable?.since ?? 0);
+  if (pod.bornAt <= editedAt) return false;
+  const predatesLastEdit = pod.pin?.mayBeOlder === true;
+  const isStillLive = liveRevision(source) === failure.revision;
+  if (!isStillLive) return predatesLastEdit;
+  return !predatesLastEdit || isSince(pod.bornAt, failure.at);
 }
 
 /** The one pod that is replaced now, to see whether its successor has a pin. */
