@@ -17,7 +17,7 @@ import { areAllUnmanaged, isSince, startDeadlines, startedPods } from '../pods/s
 import { findObstacles } from '../pods/stuck.ts';
 import { countUnreleased } from '../releases/reach.ts';
 import type { ActiveView } from '../snapshot.ts';
-import { isPromoted } from './accepted-actions.ts';
+import { findAccepted, isPromoted } from './accepted-actions.ts';
 import { type Wait, waitAndKeepBake, waitAndResetBake, waitForAnswers } from './await-pods.ts';
 import { reasonOfFailedGates } from './comparing-gates.ts';
 import { judgeBake } from './judge-bake.ts';
@@ -81,8 +81,10 @@ function findEvicted(view: ActiveView): Failure | null {
   const { canaries, startedAt, forgiven } = rollout;
   // A restart keeps the content, which therefore cannot be the cause.
   if (currentRestart(rollout) !== null) return null;
+  // A promotion accepts the evictions so far, whose pods may stay in the cluster for days.
+  const since = findAccepted(rollout, 'promote')?.at ?? startedAt ?? 0;
   const startedOnCandidate = (pod: DepartedPod) =>
-    departsWithCandidate(pod, view) && isSince(pod.bornAt, startedAt ?? 0);
+    departsWithCandidate(pod, view) && isSince(pod.bornAt, since);
   const evicted = departed
     .filter(({ state }) => state === 'evicted')
     .filter((pod) => canaries.includes(pod.uid) || startedOnCandidate(pod));

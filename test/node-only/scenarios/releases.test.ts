@@ -206,6 +206,8 @@ async function perform(
         phase: 'ended',
         isEvicted: true,
       });
+      // Kubernetes keeps an evicted pod until its garbage collector runs.
+      for (const { uid, isEvicted } of fleet.pods) if (isEvicted) fleet.cluster.lingering.add(uid);
       return;
     case 'freeze':
       fleet.freeze = rest || null;
