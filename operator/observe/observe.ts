@@ -216,13 +216,15 @@ function describeOperator(
   now: Millis,
   context: ObserveContext,
 ): Pick<Situation, 'leaderSince' | 'isCaughtUp' | 'isWebhookAway'> {
+  const watchedSince = context.sees.policiesSince(namespace) ?? now;
   // A recreated policy, or a namespace that has just become visible, is treated like a leader change: its pods have not reported yet.
   const leaderSince = Math.max(
     context.lead.since,
     Date.parse(creationTimestamp ?? '') || 0,
-    context.sees.policiesSince(namespace) ?? now,
+    watchedSince,
   );
-  const isCaughtUp = leaderSince === context.lead.since && context.lead.hasCaughtUp();
+  // A new policy needs no time to catch up, if this leader has been watching its namespace all along.
+  const isCaughtUp = watchedSince <= context.lead.since && context.lead.hasCaughtUp();
   return {
     ...(context.webhookPods.areDown() && { isWebhookAway: true }),
     leaderSince,
