@@ -43,22 +43,33 @@ export function runsTemplate({ pods }: View, git: Commit): boolean {
 }
 
 /** Equal to the twin is enough after a gap in the protection, or where Kubernetes itself stops. */
-function endsLikeTwin({ ours, plain, git, hadGap, wasAlwaysKept, isInstalled }: Sample): boolean {
+function endsLikeTwin(sample: Sample): boolean {
+  const { ours, plain, git, hadGap, wasAlwaysKept, isInstalled } = sample;
   const isTwinStuck = !runsTemplate(plain, git) || !plain.isRolledOut;
   const waitsForPerson = git.strategy === 'OnDelete';
   if (!hadGap && !isTwinStuck && !waitsForPerson) return false;
   if (ours.pods.some(({ isDetached }) => isDetached)) return false;
   if (!isTwinStuck && ours.pods.length > git.replicas) return false;
 
-  const isHeldBack = ours.pods.some(({ isManaged, value }) => isManaged && value !== git.value);
+  const isHeldBack = ours.pods.some((pod) => isPinnedToOld(pod, sample));
   const mustDeliver = isInstalled && !isTwinStuck && !waitsForPerson && !mustKeepItsPods(git);
   if (isHeldBack && (mustDeliver || hasArrived(plain, git))) return false;
 
   // If neither twin is restarted, only the second in which a pod started decides its config.
   const servesWell = (pod: PodView) => wasAlwaysKept || isGood(pod);
-  const hasRightImage = (pod: PodView) => isTwinStuck || pod.image === git.image;
+  const mayHaveOldImage = isTwinStuck || (waitsForPerson && sample.hadUnevenRemoval);
+  const hasRightImage = (pod: PodView) => mayHaveOldImage || pod.image === git.image;
   const count = (view: View) => readyPods(view).filter(servesWell).filter(hasRightImage).length;
   return count(ours) >= Math.min(count(plain), git.replicas);
+}
+
+/** The README states one limit: a pod that must not be replaced keeps the config of its creation. */
+function isPinnedToOld(
+  { uid, isManaged, value }: PodView,
+  { git, podsPinnedEarly }: Sample,
+): boolean {
+  const isExcused = mustKeepItsPods(git) && podsPinnedEarly.includes(uid);
+  return isManaged && value !== git.value && !isExcused;
 }
 
 function isCalm(view: View, git: Commit): boolean {

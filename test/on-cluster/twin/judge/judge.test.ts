@@ -163,3 +163,13 @@ test('a pod that the story deletes in a rollout excuses one missing pod, for a w
   assert.equal(brokenAfter(91, sample('v0/v0 | v0/v0 v0/v0')), 'capacity');
   assert.equal(brokenAfter(13, sample('| v0/v0 v0/v0')), 'capacity');
 });
+
+test('a pod that was pinned just before an edit is excused only if it must not be replaced', () => {
+  const sample = (shape: string, podsPinnedEarly: readonly string[]) => ({
+    ...aSample(`replicas=1 reads=env ${shape} : edit`, 'v0/v0 | v0/v1'),
+    podsPinnedEarly,
+  });
+  assert.equal(brokenAtEnd(sample('strategy=surge0', ['v0/v0'])), '');
+  assert.equal(brokenAtEnd(sample('strategy=surge0', [])), 'wedge');
+  assert.equal(brokenAtEnd(sample('strategy=surge1', ['v0/v0'])), 'wedge');
+});
