@@ -215,7 +215,7 @@ suite('trouble in a release', { concurrency: 2 }, () => {
 
   release(
     'the old pods crash: the hotfix waits for no wave',
-    { policy: APPROVAL },
+    { policy: APPROVAL, values: { likeImage: true } },
     async (fleet) => {
       await fleet.upgrade({ version: 'bad' }, { wait: false });
       await until('a pod of the bad version is there', () => fleet.pods().length === 3, 60_000);

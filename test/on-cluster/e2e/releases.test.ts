@@ -59,7 +59,7 @@ suite('releases', { concurrency: 2 }, () => {
 
   bothWays(
     'a new template without an edit is left to Kubernetes',
-    { policy: APPROVAL },
+    { policy: APPROVAL, values: { likeImage: true } },
     async (fleet) => {
       await fleet.upgrade({ version: 'v2' });
       await fleet.comesTo(...all(2, 'v2 1'));

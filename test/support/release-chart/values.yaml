@@ -1,5 +1,7 @@
 # Of the app: another one is another spec.
 version: v1
+# The version changes the pod spec as an image does. Otherwise it is in `env`, which counts as config.
+likeImage: false
 config: "1"
 # The app needs a second file of the ConfigMap.
 limits: ""

@@ -25,7 +25,7 @@ spec:
   {{- end }}
   template:
     metadata:
-      labels: { app: web }
+      labels: { app: web{{ if .Values.likeImage }}, version: {{ .Values.version }}{{ end }} }
       {{- if .Values.checksum }}
       annotations: { checksum/config: {{ $hash }} }
       {{- end }}
@@ -46,7 +46,12 @@ spec:
           command: [node, --input-type=module, -e, {{ toJson .Values.app }}]
           # Without a request, pods starve on a busy node.
           resources: { requests: { cpu: {{ .Values.cpu | default "50m" }} } }
+          {{- if .Values.likeImage }}
+          env: [{ name: VERSION, valueFrom: { fieldRef: { fieldPath: "metadata.labels['version']" } } }]
+          terminationMessagePath: /dev/termination-{{ .Values.version }}
+          {{- else }}
           env: [{ name: VERSION, value: {{ .Values.version }} }]
+          {{- end }}
           readinessProbe: { httpGet: { path: /, port: 8080 }, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 1 }
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           volumeMounts: [{ name: config, mountPath: /config }]
