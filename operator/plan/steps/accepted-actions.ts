@@ -33,7 +33,7 @@ export function isAborted(rollout: Rollout): boolean {
   return findAccepted(rollout, 'abort') !== undefined;
 }
 
-export function findAccepted(
+function findAccepted(
   { actions }: Rollout,
   action: Acknowledged['verb'],
 ): Acknowledged | undefined {

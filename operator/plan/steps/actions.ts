@@ -7,6 +7,7 @@ import { openedWaves } from '../../../lib/model/progress.ts';
 import type { Acknowledged, Actions, Attribution } from '../../../lib/model/situation.ts';
 import { sayAction } from '../../../lib/model/words.ts';
 import { currentRestart } from '../causes.ts';
+import { evictedCanaries } from '../pods/evicted.ts';
 import { nextWave } from '../pods/waves.ts';
 import { isActive, type Rollout, type State } from '../rollout.ts';
 import { hasCandidate, type View } from '../snapshot.ts';
@@ -88,7 +89,8 @@ function applyAction(
       });
     case 'promote': {
       // A promotion accepts the pods that have failed so far.
-      const forgiven = answers.filter(({ answer }) => answer.kind === 'failed').length;
+      const failed = answers.filter(({ answer }) => answer.kind === 'failed');
+      const forgiven = Math.max(failed.length, evictedCanaries(view).length);
       return {
         ...state,
         rollout: {

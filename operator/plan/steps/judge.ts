@@ -4,20 +4,20 @@
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
-import type { DepartedPod, Failure, Reason, TargetPod } from '../../../lib/model/situation.ts';
+import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { earliest, sayVerdict, sentence } from '../../../lib/model/words.ts';
-import { causeOf, currentRestart } from '../causes.ts';
+import { causeOf } from '../causes.ts';
+import { judgeEvictions } from '../pods/evicted.ts';
 import { type Evidence, failureOfAnswers, weighFailures } from '../pods/evidence.ts';
 import { sayLostPods } from '../pods/lost.ts';
 import { countMissing } from '../pods/missing.ts';
-import { departsWithCandidate } from '../pods/pod-revision.ts';
 import { allowedFailures } from '../pods/shares.ts';
 import { reportsDeadline, unreportedPods } from '../pods/sidecar-reports.ts';
-import { areAllUnmanaged, isSince, startDeadlines, startedPods } from '../pods/state.ts';
+import { areAllUnmanaged, startDeadlines, startedPods } from '../pods/state.ts';
 import { findObstacles } from '../pods/stuck.ts';
 import { countUnreleased } from '../releases/reach.ts';
 import type { ActiveView } from '../snapshot.ts';
-import { findAccepted, isPromoted } from './accepted-actions.ts';
+import { isPromoted } from './accepted-actions.ts';
 import { type Wait, waitAndKeepBake, waitAndResetBake, waitForAnswers } from './await-pods.ts';
 import { reasonOfFailedGates } from './comparing-gates.ts';
 import { judgeBake } from './judge-bake.ts';
@@ -35,7 +35,7 @@ export function judgeWave(view: ActiveView): WaveVerdict {
   if (unreportedPods(view).length > 0)
     return waitAndKeepBake(view, { reason: 'AwaitingReports' }, reportsDeadline(view));
 
-  const evicted = findEvicted(view);
+  const evicted = judgeEvictions(view);
   if (evicted !== null) return { kind: 'fail', failure: evicted };
   if (hasTooManyFailures(view)) return judgeFailures(view);
   if (view.trial?.verdict === 'undecided') return endUndecidedTrial(view);
@@ -70,28 +70,6 @@ function hasTooManyFailures({ policy, pods, rollout, answers }: ActiveView): boo
   // Forgiven pods let the next wave open. But a target on which no pod works never becomes stable.
   const isForgiven = failures <= rollout.forgiven && !isLastWave(rollout);
   return failures > allowed || (haveAllFailed && !isForgiven);
-}
-
-/**
- * A pod that the kubelet evicted for its own limits has failed, although its successor may look
- * healthy. A drain is no failure.
- */
-function findEvicted(view: ActiveView): Failure | null {
-  const { departed, rollout, candidate } = view;
-  const { canaries, startedAt, forgiven } = rollout;
-  // A restart keeps the content, which therefore cannot be the cause.
-  if (currentRestart(rollout) !== null) return null;
-  // A promotion accepts the evictions so far, whose pods may stay in the cluster for days.
-  const since = findAccepted(rollout, 'promote')?.at ?? startedAt ?? 0;
-  const startedOnCandidate = (pod: DepartedPod) =>
-    departsWithCandidate(pod, view) && isSince(pod.bornAt, since);
-  const evicted = departed
-    .filter(({ state }) => state === 'evicted')
-    .filter((pod) => canaries.includes(pod.uid) || startedOnCandidate(pod));
-  const messages = evicted.map(
-    ({ name }) => `the kubelet evicted ${name} on ${candidate}, because it exceeded its own limits`,
-  );
-  return evicted.length > forgiven ? { reason: 'PodLost', message: sentence(messages) } : null;
 }
 
 /**

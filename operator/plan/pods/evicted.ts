@@ -1,0 +1,33 @@
+/**
+ * A canary that the kubelet has evicted for exceeding its own limits has failed, although its
+ * successor may look healthy. A drain is no such failure.
+ */
+
+import type { DepartedPod, Failure } from '../../../lib/model/situation.ts';
+import { sentence } from '../../../lib/model/words.ts';
+import { currentRestart } from '../causes.ts';
+import type { ActiveView } from '../snapshot.ts';
+import { departsWithCandidate } from './pod-revision.ts';
+import { isSince } from './state.ts';
+
+/** Null unless more canaries were evicted than a promotion has forgiven. */
+export function judgeEvictions(view: ActiveView): Failure | null {
+  const { rollout, candidate } = view;
+  const messages = evictedCanaries(view).map(
+    ({ name }) => `the kubelet evicted ${name} on ${candidate}, because it exceeded its own limits`,
+  );
+  return messages.length > rollout.forgiven
+    ? { reason: 'PodLost', message: sentence(messages) }
+    : null;
+}
+
+export function evictedCanaries(view: ActiveView): readonly DepartedPod[] {
+  const { departed, rollout } = view;
+  // A restart keeps the content, which therefore cannot be the cause.
+  if (currentRestart(rollout) !== null) return [];
+  const startedOnCandidate = (pod: DepartedPod) =>
+    departsWithCandidate(pod, view) && isSince(pod.bornAt, rollout.startedAt ?? 0);
+  return departed
+    .filter(({ state }) => state === 'evicted')
+    .filter((pod) => rollout.canaries.includes(pod.uid) || startedOnCandidate(pod));
+}
