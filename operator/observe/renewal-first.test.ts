@@ -91,16 +91,16 @@ test('an edit does not wait behind a stuck renewal that has not cured the failin
         pace: 'Held',
         ...progress,
       },
-      workloads: [],
+      workloads: [{ wanted: 3, templates: [] } as never],
       editedAt: new Map(),
       now: 0,
     }).revision.name;
-  assert.equal(nextWith({}), aRevision('good', 'august').name);
-  assert.equal(nextWith({ uncured: ['web-1'] }), live.name);
+  assert.equal(nextWith({ uncured: ['web-1'] }), aRevision('good', 'august').name);
+  assert.equal(nextWith({ uncured: ['web-1', 'web-2'] }), live.name);
   const heldFix = {
     candidate: live.name,
     startedBy: { kind: 'Edit' },
-    unhealthy: ['web-1'],
+    unhealthy: ['web-1', 'web-2'],
   } as const;
   assert.equal(nextWith(heldFix), live.name, 'the renewal does not come back');
 });
