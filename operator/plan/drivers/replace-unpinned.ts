@@ -47,8 +47,8 @@ export function findOnRefusedContent(
   if (pods.length === 0) return null;
 
   // While stable fails, a pod on the refused content may be the last one that serves.
-  const failsOnStable = (pod: TargetPod) => isPinnedTo(pod, stable) && isFailing(pod, snapshot);
-  if (snapshot.pods.some(failsOnStable)) return null;
+  const onStable = snapshot.pods.filter((pod) => isPinnedTo(pod, stable));
+  if (!onStable.some(isServing) && onStable.some((pod) => isFailing(pod, snapshot))) return null;
 
   const outage = unpinnedSince(
     snapshot.pods,
@@ -74,9 +74,9 @@ function mayHaveRead(
   failure: Quarantined,
 ): boolean {
   const editedAt = Math.max((rollout.startedAt ?? 0) - BEFORE_ROLLOUT_MS, state.stable?.since ?? 0);
-  if (pod.bornAt <= editedAt) return false;
+  if (source.kind !== 'present' || pod.bornAt <= editedAt) return false;
   const predatesLastEdit = pod.pin?.mayBeOlder === true;
-  const isStillLive = liveRevision(source) === failure.revision;
+  const isStillLive = source.revision === failure.revision;
   if (!isStillLive) return predatesLastEdit;
   return !predatesLastEdit || isSince(pod.bornAt, failure.at);
 }

@@ -21,7 +21,7 @@
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import { type Facts, pendingEdit, type Release, type Snapshot } from '../snapshot.ts';
-import { isFailing } from './pod-health.ts';
+import { isFailing, isServing } from './pod-health.ts';
 import { isOnSuperseded, isPinnedTo, runsCandidate, runsStable } from './pod-revision.ts';
 import { bootsFromSidecar, reportsDeadline } from './sidecar-reports.ts';
 import { mustRunAlone } from './spare.ts';
@@ -93,12 +93,20 @@ function withOldPodRole(
   pod: TargetPod,
   { driver, from, owner }: Release,
 ): TargetPod {
-  // The first wave replaces an only pod anyway. A successor on stable would be a third pod beside them.
-  const isOnlyPodOnOtherEdit = mustRunAlone(owner) && isOnSuperseded(pod, snapshot);
-  if (isOnlyPodOnOtherEdit && !reloadsInPlace(pod)) return leaveBehind(snapshot, pod, 'ignored');
+  if (mustRunAlone(owner) && mayAwaitItsSuccessor(snapshot, pod))
+    return leaveBehind(snapshot, pod, 'ignored');
 
   const canGetStable = driver.keepsOldTemplate ? pod.template === from.name : reloadsInPlace(pod);
   return leaveBehind(snapshot, pod, canGetStable ? 'stable' : 'ignored');
+}
+
+/**
+ * An only pod serves on a superseded edit, and the open wave is about to replace it. Sending it to
+ * stable first would start a third pod.
+ */
+function mayAwaitItsSuccessor(snapshot: Snapshot, pod: TargetPod): boolean {
+  if (snapshot.rollout.kind === 'Pending' || reloadsInPlace(pod)) return false;
+  return isServing(pod) && isOnSuperseded(pod, snapshot);
 }
 
 function leaveBehind({ stable }: Snapshot, pod: TargetPod, role: 'stable' | 'ignored'): TargetPod {

@@ -39,8 +39,10 @@ export function isNearlyDone(view: ActiveView): boolean {
 export function hasOutlivedOldTemplate(view: ActiveView): boolean {
   const { state, rollout, workloads } = view;
   const hasNewSpec = workloads.length === 1 && rollout.candidate.specs !== state.stable?.specs;
-  const cameWithTemplate = hasNewSpec || rollout.startedBy?.kind === 'Release';
-  if (!cameWithTemplate || recordsOfRollout(view).length > 0) return false;
+  // The same pod spec could still take the old config, so such a release needs a passed wave.
+  const isProvedRelease = rollout.startedBy?.kind === 'Release' && isInProvedLastWave(rollout);
+  if (!hasNewSpec && !isProvedRelease) return false;
+  if (recordsOfRollout(view).length > 0) return false;
   return isOnAllPods(view) && isWaveHealthy(view) && isBakingWell(view, acceptedVerdicts(view));
 }
 
