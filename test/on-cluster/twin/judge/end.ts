@@ -57,10 +57,12 @@ function endsLikeTwin(sample: Sample): boolean {
 
   // If neither twin is restarted, only the second in which a pod started decides its config.
   const servesWell = (pod: PodView) => wasAlwaysKept || isGood(pod);
-  const mayHaveOldImage = isTwinStuck || (waitsForPerson && sample.hadUnevenRemoval);
-  const hasRightImage = (pod: PodView) => mayHaveOldImage || pod.image === git.image;
+
+  const hasRightImage = (pod: PodView) => isTwinStuck || pod.image === git.image;
   const count = (view: View) => readyPods(view).filter(servesWell).filter(hasRightImage).length;
-  return count(ours) >= Math.min(count(plain), git.replicas);
+  const onOldImage = readyPods(ours).filter((pod) => !hasRightImage(pod)).length;
+  const excused = waitsForPerson ? Math.min(onOldImage, sample.allUnevenRemovals) : 0;
+  return count(ours) + excused >= Math.min(count(plain), git.replicas);
 }
 
 /** The README states one limit: a pod that must not be replaced keeps the config of its creation. */

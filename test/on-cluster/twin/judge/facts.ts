@@ -26,9 +26,9 @@ export type Facts = {
   readonly wasFull: boolean;
   /** Pods that the story removed in a rollout, where it may hit a Ready pod in only one twin. */
   readonly unevenRemovals: number;
-  /** There was such a removal. With OnDelete, the twins may differ by that pod for ever. */
-  readonly hadUnevenRemoval: boolean;
-  /** The uids of pods that were pinned before a commit, and started after it. Their twins read it. */
+  /** All such removals of the story. With OnDelete, the twins may differ by these pods for ever. */
+  readonly allUnevenRemovals: number;
+  /** The uids of pods that were pinned before the last commit, and started after it. Their twins read it. */
   readonly podsPinnedEarly: readonly string[];
   /** The images that Git has named since the workload was at zero. Null if it never was. */
   readonly imagesSinceZero: ReadonlySet<string> | null;
@@ -63,7 +63,7 @@ export function beginFacts(git: Commit): Facts {
     wasFull: false,
     unevenRemovals: 0,
     imagesSinceZero: null,
-    hadUnevenRemoval: false,
+    allUnevenRemovals: 0,
     podsPinnedEarly: [],
     podsToKeep: [],
     podsOfDeleted: null,
@@ -80,7 +80,7 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
   const isAtRest = facts.wasFull && facts.followsGit && ours.isRolledOut;
   const mustKeepPods = mustKeepItsPods(git) && isBareEdit && isAtRest;
   const uids = ours.pods.map(({ uid }) => uid);
-  const unstarted = changes.length > 0 ? ours.pods.filter(({ value }) => value === '?') : [];
+  const unstarted = ours.pods.filter(({ value }) => value === '?').map(({ uid }) => uid);
   return {
     ...facts,
     isOnePodPromised: facts.isOnePodPromised && !hadGap && !meetsLimit(action, moment),
@@ -89,8 +89,8 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
     followsGit: facts.followsGit && verb !== 'undo' && verb !== 'pause',
     isPaused: verb === 'pause' || (facts.isPaused && verb !== 'resume'),
     unevenRemovals: facts.unevenRemovals + countUnevenRemovals(verb, moment),
-    hadUnevenRemoval: facts.hadUnevenRemoval || countUnevenRemovals(verb, moment) > 0,
-    podsPinnedEarly: [...facts.podsPinnedEarly, ...unstarted.map(({ uid }) => uid)],
+    allUnevenRemovals: facts.allUnevenRemovals + countUnevenRemovals(verb, moment),
+    podsPinnedEarly: changes.length > 0 ? unstarted : facts.podsPinnedEarly,
     podsToKeep: mustKeepPods ? uids : [],
     podsOfDeleted: RECREATING.includes(verb) ? uids : null,
     ...(disturbs && { wasFull: false, disturbedAt: Infinity }),
