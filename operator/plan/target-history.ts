@@ -37,6 +37,7 @@ export function historyAfterAdvance(
   // That is no `kubectl rollout undo`, and must not take the edit back.
   const isEditInOlderTemplate = revision !== stable && releases.every(goesToOlderTemplate);
   const canBeUndone = releases.length > 0 && !isEditInOlderTemplate;
+  // An undo takes back only `releases`, so other workloads count with their newest templates here.
   const templates = canBeUndone ? digestNames(workloads, releases) : null;
   const left = { ...targetOf(snapshot, stable, heldBack), templates, leftAt: now };
   return [left, ...state.earlier].slice(0, MAX_EARLIER);

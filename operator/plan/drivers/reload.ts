@@ -15,16 +15,21 @@ import { replaceForReleases } from './release.ts';
 
 export const reloadDriver: Driver = {
   replacesPods: false,
+  // Only the driver of a release is asked this, and a reload brings no template.
   keepsOldTemplate: true,
   move: (view, assignments) => ({ forSidecars: sidecarAssignments(view, assignments) }),
   wakeTimes: sidecarTimes,
 };
 
-/** A pod that gets its revision by being replaced must not also reload it. */
+/**
+ * A pod that gets its revision by being replaced must not also reload it. Its sidecar gets just
+ * one assignment, for the files that its app starts with.
+ */
 function sidecarAssignments(view: View, assignments: readonly Assignment[]): readonly Assignment[] {
   const replacedForContent = view.situation.pods.filter((pod) => !reloadsInPlace(pod));
   const replacedForTemplate = replaceForReleases(view);
   const replaced = new Set([...replacedForContent, ...replacedForTemplate].map(({ uid }) => uid));
+  // A shortcut for large fleets: without such pods, none is waiting for its first files either.
   if (replaced.size === 0) return assignments;
   const reloads = assignments.filter(({ uid }) => !replaced.has(uid));
   return [...reloads, ...assignFirstFiles(view)];

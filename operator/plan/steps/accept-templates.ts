@@ -19,6 +19,8 @@ import { inServingSpecs } from '../targets.ts';
 export function acceptPassedTemplates(snapshot: Snapshot): State | null {
   const { state } = snapshot;
   if (state.stable === null) return null;
+  // This accepts the templates: their records now say `isPassed`. Each record also gets the
+  // sources' revision, so that a later edit can be told from one that came with the template.
   const releases = refreshRecords(snapshot, liveRevision(snapshot.source) ?? state.stable.revision);
   const stable = followServingSpecs(snapshot);
 
@@ -42,6 +44,7 @@ export function followServingSpecs(snapshot: Snapshot): State['stable'] {
 }
 
 function historyAfterPassing(snapshot: Snapshot, stable: Revision): State['earlier'] {
+  // A workload that only went back to the template that serves has left no target.
   const moved = findJustPassed(snapshot).filter(hasTwoTemplates);
   if (moved.length === 0) return snapshot.state.earlier;
   const isUndo = findUndoTarget(snapshot) !== null;

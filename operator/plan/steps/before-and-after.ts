@@ -19,7 +19,11 @@ const RECHECK_MS: Millis = 70_000;
 /** This long after a failure, the pods say nothing about its cause any more. */
 const FORGET_MS: Millis = 900_000;
 
-/** The baseline is taken when a wave opens that reaches all pods, before any of them moves. */
+/**
+ * Says what becomes of the baseline. A plan with pods takes it, a plan without pods keeps it,
+ * and null drops it. It is taken when a wave opens that reaches all pods, before any of them
+ * moves.
+ */
 export function planBaseline(snapshot: Snapshot): BaselinePlan | null {
   const { rollout, stable } = snapshot;
   if (stable === null || findErrorsGate(snapshot) === undefined || currentRestart(rollout) !== null)
@@ -27,9 +31,11 @@ export function planBaseline(snapshot: Snapshot): BaselinePlan | null {
   // A plan without pods measures nothing, and keeps the baseline that was taken before.
   const kept = { stable, rollout: rollout.number, pods: [] };
   if (!isActive(rollout)) return findDoubtfulFailure(snapshot) === undefined ? null : kept;
-  const takesLastPods = rollout.kind === 'Rolling' && !reachesFurther(snapshot, ALL_AT_ONCE);
+  if (rollout.kind !== 'Rolling') return kept;
+  const reachesAllPods = !reachesFurther(snapshot, ALL_AT_ONCE);
+
   const isJudged = openBakeMs(snapshot) >= MIN_JUDGED_BAKE_MS;
-  return takesLastPods && isJudged ? { ...kept, pods: controlPods(snapshot) } : kept;
+  return reachesAllPods && isJudged ? { ...kept, pods: controlPods(snapshot) } : kept;
 }
 
 /** Measures the pods that have gone back. Null if there is nothing to find out. */
@@ -51,10 +57,16 @@ export function planRecheck(snapshot: Snapshot): Measure | null {
   };
 }
 
-/** The last failure, if the rollback has not cured it. */
+/**
+ * The last failure as `Undecided`, if the rollback has not cured it. That earns the change a
+ * second try.
+ */
 export function findPersistingFailure(snapshot: Snapshot): Failure | null {
   const { measured, rollout } = snapshot;
-  if (measured?.rollout !== rollout.number || measured.since !== returnedAt(snapshot)) return null;
+  // A measurement carries the rollout and the start time that `planRecheck` gave it.
+  const isOfRecheck =
+    measured?.rollout === rollout.number && measured.since === returnedAt(snapshot);
+  if (!isOfRecheck) return null;
   const last = lastComparison(measured.measurements.get(findErrorsGate(snapshot) ?? '') ?? []);
   // The change keeps the blame, unless the pods are certainly worse than the baseline without it.
   if (last?.state !== 'certain') return null;

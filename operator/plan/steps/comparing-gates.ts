@@ -14,6 +14,9 @@
  *
  * `rising`, `suspect` and `certain` are growing degrees of evidence that the canary has more
  * errors. A comparison `isAgainstBefore` if no pod is left on stable: see before-and-after.ts.
+ *
+ * For example, web-1 is suspect on r2, and goes back to r1. Then web-2 gets r2. Both are cold now,
+ * so if web-2 has more errors, r2 is the cause. In the code, a metrics gate has the kind `values`.
  */
 
 import type {

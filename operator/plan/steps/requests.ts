@@ -3,7 +3,13 @@
  * quarantine, or undo, which goes to an earlier one.
  */
 
-import type { Failure, Plan, RevisionRequest, StartCause } from '../../../lib/model/situation.ts';
+import type {
+  Failure,
+  Plan,
+  Revision,
+  RevisionRequest,
+  StartCause,
+} from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { isActive, type State } from '../rollout.ts';
@@ -13,7 +19,7 @@ import { followTarget, mayRollbackHang } from './follow-target.ts';
 import { addToQuarantine } from './quarantine.ts';
 import { isChangingTarget, waitsForDecision, whyRefused, whyStopped } from './refuse-request.ts';
 import { failCandidate } from './roll-back.ts';
-import { startRollout } from './start.ts';
+import { type Start, startRollout } from './start.ts';
 import { rememberTakenBack } from './undone-changes.ts';
 
 /** `state` is null for no change. `answer` is null if there is nothing to reply yet. */
@@ -60,6 +66,7 @@ function isRollbackOvertaken(view: View): boolean {
 function retry(view: View, request: RevisionRequest): State {
   const { state, source, rollout, stable, quarantined } = view;
   const startedBy: StartCause = { kind: 'Retry', by: request.by, reason: request.reason };
+  // With `onFailure: Pause`, the failed rollout is still active, and nothing is in quarantine yet.
   if (hasCandidate(view) && waitsForDecision(view, request))
     return startRollout(view, state, {
       revision: view.candidate,
@@ -82,23 +89,33 @@ function retry(view: View, request: RevisionRequest): State {
 
 /** Goes to the requested revision. The sources' own revision is skipped until they change. */
 function undoTo(view: View, { revision, by, reason }: RevisionRequest): State {
-  const { source, stable, candidate } = view;
-  const startedBy: StartCause = { kind: 'Undo', by, reason };
-  const failure: Failure = { reason: 'Undone', message: sayStart(startedBy) };
-  const live = liveRevision(source);
-  const undone = live === revision ? null : live;
-  let { state } = view;
-  if (revision === stable) {
-    // Staying on stable needs no rollout. The waiting edit and the candidate are given up.
-    const hasNotBegun = undone !== null && undone !== candidate;
-    if (hasNotBegun) state = addToQuarantine(view, state, inServingSpecs(view, undone), failure);
-    return isChangingTarget(view) ? failCandidate(view, state, failure) : state;
-  }
-  // The candidate is undone, too. Its entry names its own rollout, which a retry refers to.
-  if (isChangingTarget(view)) state = addToQuarantine(view, state, view.rollout.candidate, failure);
-  return startRollout(view, rememberTakenBack(state, stable, revision), {
+  const live = liveRevision(view.source);
+  const undo = {
     revision,
-    startedBy,
-    undone,
-  });
+    startedBy: { kind: 'Undo', by, reason },
+    undone: live === revision ? null : live,
+  } as const;
+  const failure: Failure = { reason: 'Undone', message: sayStart(undo.startedBy) };
+  return revision === view.stable
+    ? stayOnStable(view, undo.undone, failure)
+    : goToEarlier(view, undo, failure);
+}
+
+/** r1 is stable, r2 is rolling out, and the sources have r3. An undo to r1 quarantines both others. */
+function stayOnStable(view: View, inSources: Revision | null, failure: Failure): State {
+  let { state } = view;
+  const hasWaitingEdit = inSources !== null && inSources !== view.candidate;
+  if (hasWaitingEdit)
+    state = addToQuarantine(view, state, inServingSpecs(view, inSources), failure);
+  return isChangingTarget(view) ? failCandidate(view, state, failure) : state;
+}
+
+/**
+ * In the same example, an undo to r0 begins a rollout. r2 is quarantined now, and r3 when that rollout
+ * ends. What r1 had changed needs an approval if a later edit has it again: see undone-changes.ts.
+ */
+function goToEarlier(view: View, undo: Start, failure: Failure): State {
+  let { state } = view;
+  if (isChangingTarget(view)) state = addToQuarantine(view, state, view.rollout.candidate, failure);
+  return startRollout(view, rememberTakenBack(state, view.stable, undo.revision), undo);
 }
