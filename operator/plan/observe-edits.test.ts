@@ -170,3 +170,10 @@ test('records expire after 30 days, except for the current content', () => {
     ['r2'],
   );
 });
+
+test('the bakes before the wave of a pod do not count for its failure', () => {
+  const second = pod('new-2', 12, { ready: false, lostAt: 14.5 });
+  const [, , wave, message] = editSeenBy([...old, pod('new-1', 11), second], 30);
+  assert.equal(wave, null);
+  assert.match(String(message), /when all waves had passed/);
+});

@@ -137,8 +137,9 @@ function waveThatStops(
 ): number | null {
   let bakedMs = 0;
   const index = waves.findIndex(({ upTo, bakeMs }) => {
+    if (countReached(upTo, seen.size) <= seen.healthy) return false;
     bakedMs += bakeMs;
-    return countReached(upTo, seen.size) > seen.healthy && seen.lastedMs <= bakedMs;
+    return seen.lastedMs <= bakedMs;
   });
   return index === -1 ? null : index + 1;
 }
