@@ -32,7 +32,7 @@ export type ContentChoice = {
   readonly isLiveRollingOut: boolean;
   /**
    * The rollout of a renewal is not moving, and the edit may be the fix: the edit came after that
-   * rollout began, or some pods fail with both the old and the new Secret.
+   * rollout began, or most pods fail with both the old and the new Secret.
    */
   readonly mayEditUnblock: boolean;
   readonly workloads: readonly Owner[];
