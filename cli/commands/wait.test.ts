@@ -5,7 +5,7 @@ import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { createProgram } from '../program.ts';
 import type { Outcome } from '../terminal/outcome.ts';
-import { aPolicy, healthy } from '../testing/objects.ts';
+import { aPolicy, CANDIDATE, healthy } from '../testing/objects.ts';
 
 /** A policy at `change`, whose status is about `judged`. */
 function at(
@@ -113,6 +113,53 @@ for (const [policy, nextStep, when] of [
     const [outcome] = await waitIn({ a: [policy] }, '0s');
     assert.equal(outcome?.stderr.at(-1), `a: Next step: ${nextStep}`);
   });
+
+for (const [second, exitCode, what] of [
+  ['workers 1', 0, 'an annotation'],
+  ['workers 2', 4, 'the content'],
+] as const)
+  test(`wait ends with ${exitCode} if ${what} changes before the operator has seen the edit`, async () => {
+    const observedSources = [{ kind: 'ConfigMap', name: 'web-config', resourceVersion: '2' }];
+    let polls = 0;
+    const get = async (path: string) => {
+      if (path.includes('/configmaps/'))
+        return {
+          metadata: { resourceVersion: `${polls}` },
+          data: { conf: polls === 1 ? 'workers 1' : second },
+        };
+      polls++;
+      const seen = polls > 1 && { observedSources, sourceRevision: CANDIDATE };
+      return { ...DONE, status: { ...DONE.status, ...seen } };
+    };
+    const outcome = await waitWith({ get }, 'web');
+    assert.deepEqual([outcome?.exitCode, polls], [exitCode, 2]);
+  });
+
+test('wait --release reports a failure even if its details cannot be read', async () => {
+  const deployment = {
+    metadata: { name: 'web', annotations: { 'meta.helm.sh/release-name': 'shop' } },
+    spec: { template: { metadata: { labels: { app: 'web' } }, spec: { containers: [] } } },
+  };
+  const list = async (path: string) => {
+    if (path.endsWith('/pods'))
+      throw new KubeError('GET /pods: no answer', { status: null, reason: 'Timeout' });
+    if (path.endsWith('/deployments')) return { items: [deployment] };
+    return { items: path.endsWith('/reloadpolicies') ? [PREFLIGHT_FAILED] : [] };
+  };
+  const outcome = await waitWith({ get: async () => null, list }, '--release=shop');
+  assert.match(outcome?.stderr.join() ?? '', /web failed: /);
+  assert.equal(outcome?.exitCode, 1);
+});
+
+async function waitWith(calls: object, target: string): Promise<Outcome | undefined> {
+  const outcomes: Outcome[] = [];
+  const kube = { ...calls, close: async () => {} } as Kube;
+  await createProgram({
+    open: async () => ({ kube, namespace: 'shop' }),
+    end: (outcome) => void outcomes.push(outcome),
+  }).parseAsync(['wait', target, '--timeout=30s'], { from: 'user' });
+  return outcomes[0];
+}
 
 async function waitIn(contexts: Contexts, timeout: string): Promise<readonly Outcome[]> {
   const outcomes: Outcome[] = [];

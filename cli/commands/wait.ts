@@ -3,17 +3,13 @@
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { type AwaitedEdit, isSameEdit, readEdit } from '../cluster/awaited-edit.ts';
 import { getPolicy, resolvePolicy } from '../cluster/objects.ts';
 import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import { type ClusterCall, multiClusterCommand, runInEach, timeoutOption } from './command.ts';
 import { poll, type Cluster } from '../cluster/cluster.ts';
 import { readFailure } from '../cluster/failure.ts';
-import {
-  judgeProgress,
-  type Progress,
-  readSourceVersions,
-  type SourceVersions,
-} from '../cluster/progress.ts';
+import { judgeProgress, type Progress, readSourceVersions } from '../cluster/progress.ts';
 import { judgeRelease, type WorkloadProgress } from '../cluster/release.ts';
 import { renderFailure } from '../show/failure.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
@@ -86,7 +82,7 @@ async function waitForRelease(
     async () => {
       workloads = await judgeRelease(cluster, release);
       if (has('failed')) failure.abort();
-      const isWaiting = has('waits') || has('unseen');
+      const isWaiting = workloads.some(({ progress }) => isPending(progress));
       return isWaiting && !failure.signal.aborted ? null : true;
     },
     millis(timeout),
@@ -114,52 +110,46 @@ async function explainFailure(
   cluster: Cluster,
   { name, policy, progress }: WorkloadProgress,
 ): Promise<readonly string[]> {
-  const failure = policy && (await readFailure(cluster, policy));
+  const failure = policy && (await tryReadFailure(cluster, policy));
   const log = new Problem(
     `see kubectl reload get ${policy?.metadata.name} -n ${cluster.namespace}`,
   );
   return [`${name} failed: ${progress.message}`, ...renderFailure(failure && { ...failure, log })];
 }
 
+/** The result of the latest poll. */
+type WaitState = {
+  readonly policy: ReloadPolicy | null;
+  readonly progress: Progress;
+  /** Null before the first poll, and with --change. */
+  readonly edit: AwaitedEdit | null;
+  /** A later edit has replaced the awaited one. */
+  readonly isSuperseded: boolean;
+};
+
+const NOT_POLLED: WaitState = {
+  policy: null,
+  progress: { kind: 'unseen', message: '' },
+  edit: null,
+  isSuperseded: false,
+};
+
 async function waitForPolicy(
   { cluster, args: [name = ''], options }: ClusterCall<Options>,
   failure: AbortController,
 ): Promise<Outcome> {
   const { timeout, change } = options;
-  let progress = { kind: 'unseen', message: '' } as Progress;
-  let lastPolicy = null as ReloadPolicy | null;
-  // The edit to wait for: the sources as they are now, and their revision once the operator has seen them.
-  let awaitedVersions: SourceVersions | undefined;
-  let awaitedRevision: string | undefined;
-  // The callback returns null to go on waiting, true if a later edit has replaced the awaited one, and false for any other end.
-  const isSuperseded = await poll(async () => {
-    if (failure.signal.aborted) return false;
-    // With --change, the awaited commit may also create the policy.
-    const policy = await (change === undefined ? getPolicy : resolvePolicy)(cluster, name);
-    lastPolicy = policy;
-    if (policy === null || (change !== undefined && policy.spec.change !== change)) {
-      const message =
-        policy === null
-          ? 'there is no such policy'
-          : `its spec.change is ${policy.spec.change ?? 'not set'}`;
-      progress = { kind: 'unseen', message };
-      return awaitedVersions === undefined ? null : true;
-    }
-    const versions = await readSourceVersions(cluster, policy);
-    awaitedVersions ??= versions;
-    progress = judgeProgress(policy, versions);
-    if (progress.kind === 'unseen') return null;
-    const revision = policy.status?.sourceRevision;
-    // A new resourceVersion alone is not an edit: somebody may have changed an annotation. The sources of a change may come after its policy.
-    const isRewritten =
-      change === undefined &&
-      [...awaitedVersions].some(
-        ([source, version]) => (versions.get(source) ?? version) !== version,
-      );
-    if (!isRewritten) awaitedRevision = revision;
-    else if (revision !== awaitedRevision) return true;
-    return progress.kind === 'waits' ? null : false;
+  let state = NOT_POLLED;
+  await poll(async () => {
+    if (failure.signal.aborted) return state;
+    state =
+      change === undefined
+        ? await checkEdit(cluster, name, state)
+        : await checkChange(cluster, name, change, state);
+    return isPending(state.progress) && !state.isSuperseded ? null : state;
   }, millis(timeout));
+
+  const { policy, progress, isSuperseded } = state;
   if (isSuperseded)
     return refused(
       `${name}: a later edit has replaced the one that was waited for: ${progress.message}`,
@@ -169,19 +159,54 @@ async function waitForPolicy(
   const outcome = toOutcome(name, progress, timeout, failure);
   const hasFailed = progress.kind === 'failed';
   const needsAdvice = hasFailed || outcome.exitCode === TIMED_OUT;
-  if (!needsAdvice || lastPolicy === null) return outcome;
+  if (!needsAdvice || policy === null) return outcome;
 
-  const nextStep = hasFailed
-    ? await adviseAfterFailure(cluster, lastPolicy)
-    : adviseGet(lastPolicy);
+  const details = hasFailed ? await tryReadFailure(cluster, policy) : null;
+  const nextStep = details?.nextStep ?? adviseGet(policy);
   if (hasFailed) failure.abort();
   return { ...outcome, stderr: [...outcome.stderr, `Next step: ${oneLine(nextStep)}`] };
 }
 
-/** An error in the search for advice must not hide the verdict. */
-async function adviseAfterFailure(cluster: Cluster, policy: ReloadPolicy): Promise<string> {
-  const failure = await readFailure(cluster, policy).catch(() => null);
-  return failure?.nextStep ?? adviseGet(policy);
+/** The awaited edit is the content of the sources at the first poll. */
+async function checkEdit(cluster: Cluster, name: string, previous: WaitState): Promise<WaitState> {
+  const policy = await getPolicy(cluster, name);
+  const versions = await readSourceVersions(cluster, policy);
+  const edit = previous.edit ?? (await readEdit(cluster, versions));
+  const progress = judgeProgress(policy, versions);
+  if (progress.kind === 'unseen') return { policy, progress, edit, isSuperseded: false };
+
+  const revision = policy.status?.sourceRevision;
+  const isSame = await isSameEdit(cluster, edit, { versions, revision });
+  return { policy, progress, edit: { ...edit, revision }, isSuperseded: !isSame };
+}
+
+/** Only `spec.change` identifies the edit. The awaited commit may create the policy, and its sources may arrive later. */
+async function checkChange(
+  cluster: Cluster,
+  name: string,
+  change: string,
+  previous: WaitState,
+): Promise<WaitState> {
+  const policy = await resolvePolicy(cluster, name);
+  if (policy !== null && policy.spec.change === change) {
+    const progress = judgeProgress(policy, await readSourceVersions(cluster, policy));
+    return { policy, progress, edit: null, isSuperseded: false };
+  }
+  const message =
+    policy === null
+      ? 'there is no such policy'
+      : `its spec.change is ${policy.spec.change ?? 'not set'}`;
+  const hadArrived = previous.policy?.spec.change === change;
+  return { policy, progress: { kind: 'unseen', message }, edit: null, isSuperseded: hadArrived };
+}
+
+function isPending({ kind }: Progress): boolean {
+  return kind === 'unseen' || kind === 'waits';
+}
+
+/** An error while reading the details must not hide the verdict. */
+function tryReadFailure(cluster: Cluster, policy: ReloadPolicy) {
+  return readFailure(cluster, policy).catch(() => null);
 }
 
 function adviseGet({ metadata: { name, namespace } }: ReloadPolicy): string {
