@@ -126,6 +126,16 @@ test('of a Secret only its name and sizes reach the page', async (t) => {
   assert.doesNotMatch(text, /hunter2|correct horse/);
 });
 
+test('a diff from a deleted revision to an unknown one leaves no unhandled rejection', async (t) => {
+  const reloadpolicies = [aPolicy({ ...rolling, revisions })];
+  const { at, authorization } = await open(t, apiWith({ reloadpolicies, reloads: [], pods: [] }));
+  const diff = `${at}/diff?namespace=shop&from=${STABLE}&to=unknown`;
+  await until('the unknown revision is named', async () => {
+    const response = await fetch(diff, { headers: { authorization } });
+    return (await response.text()).includes('revision unknown is no longer kept');
+  });
+});
+
 /** The action as the page shows it, and its button. */
 async function offered(
   { at, authorization }: { readonly at: string; readonly authorization: string },

@@ -97,12 +97,13 @@ async function diffRevisions(
     .policies()
     .filter(({ metadata }) => metadata.namespace === namespace);
   const sourcesByRevision = indexRevisions(policies, clusterWatch.reloads(namespace));
-  const contentReads = ['from', 'to'].map((side) => {
+  const sides = ['from', 'to'].map((side) => {
     const revision = query.get(side) ?? '';
     const sources = sourcesByRevision.get(revision);
     if (sources === undefined) throw new Error(`revision ${revision} is no longer kept`);
-    return readContents({ kube, namespace }, sources);
+    return sources;
   });
+  const contentReads = sides.map((sources) => readContents({ kube, namespace }, sources));
   const [before = [], after = []] = await Promise.all(contentReads);
   const lines = renderChanges(before, after, (colour, text) => `${colour}\0${text}`).split('\n');
   return { lines: lines.filter((line) => line !== '').map(parseDiffLine) };
