@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
+import type { Kube } from '../../lib/kube/client.ts';
+import { BINDING_CLASS_LABEL, CLASS_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import type { RawWorkload } from '../../lib/kube/workloads.ts';
-import { NO_SURROUNDINGS } from '../preview/label.ts';
+import { NO_SURROUNDINGS, readSurroundings } from '../preview/label.ts';
 import { proposePolicy } from './manifests.ts';
 
 type Spec = {
@@ -42,6 +44,27 @@ test('an unknown image gets a policy that names only its workload and a class', 
     className: 'default',
   });
 });
+
+const CAREFUL = { annotations: { [CLASS_ANNOTATION]: 'careful' } };
+
+for (const [ofNamespace, ofWorkload, className, which] of [
+  [CAREFUL, {}, 'careful', 'the class of the namespace'],
+  [{ ...CAREFUL, labels: { [BINDING_CLASS_LABEL]: 'strict' } }, {}, 'strict', 'the binding class'],
+  [CAREFUL, { annotations: { [CLASS_ANNOTATION]: 'fast' } }, 'fast', 'the class of the workload'],
+] as const)
+  test(`the policy names ${which}`, async () => {
+    const kube = {
+      get: async () => ({ metadata: ofNamespace }),
+      list: async () => ({ items: [] }),
+    } as unknown as Kube;
+    const workload = {
+      metadata: { name: 'web', ...ofWorkload },
+      spec: { template: { spec: { containers: [{ name: 'app' }] } } },
+    } as unknown as RawWorkload;
+    const surroundings = await readSurroundings({ kube, namespace: 'shop' }, 'shop');
+    const { stdout } = proposePolicy('Deployment', workload, surroundings);
+    assert.match(stdout, new RegExp(`className: ${className}\n`));
+  });
 
 for (const image of ['nginx', 'nginx:1.27', 'example.com:5000/library/nginx@sha256:00'])
   test(`${image} is reloaded`, () =>

@@ -109,16 +109,16 @@ export function proposePolicy(
   surroundings: Surroundings,
 ): Outcome {
   const { name, namespace } = raw.metadata;
+  const byLabel = previewLabel(kind, raw, surroundings);
   const print = (fields: object, ...notes: readonly string[]): Outcome => {
     const metadata = { name: name.slice(0, 63).replace(/[-.]+$/, ''), namespace };
-    const spec = { targets: { workload: { kind, name } }, className: 'default', ...fields };
+    const spec = { targets: { workload: { kind, name } }, className: byLabel.className, ...fields };
     return {
       ...done(stringify({ apiVersion: API_VERSION, kind: 'ReloadPolicy', metadata, spec })),
       stderr: notes,
     };
   };
 
-  const byLabel = previewLabel(kind, raw, surroundings);
   const annotations = { [DELIVERY_ANNOTATION]: 'Reload', ...raw.metadata.annotations };
   const reloading = previewLabel(
     kind,

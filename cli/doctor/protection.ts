@@ -18,12 +18,7 @@ import {
   readsLive,
 } from '../../lib/inject/claim.ts';
 import { type Labels, listInPages, pathIn, type Resource, PODS } from '../../lib/kube/client.ts';
-import {
-  CLASS_ANNOTATION,
-  hasOptInLabel,
-  optInCommand,
-  PROTECT_LABEL,
-} from '../../lib/kube/pod-marks.ts';
+import { hasOptInLabel, optInCommand, PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { type RawWorkload, stripWorkload, WORKLOADS } from '../../lib/kube/workloads.ts';
 import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
@@ -147,10 +142,9 @@ export async function readProtection(
     );
     const needsPreview = ({ workload }: (typeof found)[number]) =>
       workload.readsConfig && policiesOf(workload).length === 0;
-    const surroundings = {
-      ...(found.some(needsPreview) ? await readSurroundings(cluster, namespace) : NO_SURROUNDINGS),
-      className: namespaceObject?.metadata.annotations?.[CLASS_ANNOTATION],
-    };
+    const surroundings = found.some(needsPreview)
+      ? await readSurroundings(cluster, namespace)
+      : NO_SURROUNDINGS;
     for (const it of found) {
       rows.push(
         describeWorkload({

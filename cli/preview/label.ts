@@ -14,7 +14,7 @@ import { CLASSES, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { type RawWorkload, stripWorkload } from '../../lib/kube/workloads.ts';
-import { generatePolicy, readProtectable } from '../../lib/policy/protection.ts';
+import { classNamedBy, generatePolicy, readProtectable } from '../../lib/policy/protection.ts';
 import {
   type ClassEntry,
   type ClassLookup,
@@ -24,16 +24,18 @@ import {
 } from '../../lib/policy/read-policy.ts';
 import { type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { getNamespace } from '../cluster/operators.ts';
 import { DRY_RUN_INJECTION, parsePolicy } from '../manifests/files.ts';
 
 export type Surroundings = {
   readonly categories: ReadonlyMap<string, SourceState>;
   readonly classOf: ClassLookup;
   /** The class that the Namespace names. */
-  readonly className?: string | undefined;
+  readonly className?: string | null;
 };
 
 export type LabelPreview = {
+  readonly className: string;
   readonly deliveries: Deliveries;
   readonly fields: DeliveryFields;
   /** The policy that the operator would generate, with the fields of its class. */
@@ -67,7 +69,7 @@ export function previewLabel(
     ...manifest
   } = generatePolicy(protectable, className, fields);
   const policy = parsePolicy({ ...manifest, metadata: { name } })?.policy ?? null;
-  if (policy === null) return { deliveries, fields, policy, sidecarRefusal: null };
+  if (policy === null) return { className, deliveries, fields, policy, sidecarRefusal: null };
 
   const [injection] = injectEach(
     raw.spec?.template as PodManifest,
@@ -77,6 +79,7 @@ export function previewLabel(
   );
   const { spec } = inherit(splitOwnSpec(policy.spec, manifest.spec), classOf);
   return {
+    className,
     deliveries,
     fields,
     policy: { ...policy, spec },
@@ -85,10 +88,8 @@ export function previewLabel(
 }
 
 /** Reads only metadata. What the user may not list counts as ordinary config. */
-export async function readSurroundings(
-  { kube }: Cluster,
-  namespace: string,
-): Promise<Surroundings> {
+export async function readSurroundings(cluster: Cluster, namespace: string): Promise<Surroundings> {
+  const { kube } = cluster;
   const list = async (path: string, options: object) =>
     (await kube.list<SourceData>(path, options).catch(nullIf('Forbidden', 'UnknownKind')))?.items ??
     [];
@@ -99,12 +100,14 @@ export async function readSurroundings(
   };
 
   const classes = await list(pathOf(CLASSES), {});
-  return findSurroundings([
+  const surroundings = findSurroundings([
     ...classes.map((item) => ({ ...item, kind: 'ReloadClass' })),
     ...(await listSources('ConfigMap')),
     ...(await listSources('Secret')),
     ...(await listSources('Secret', 'kubernetes.io/tls')),
   ]);
+  const namespaceObject = await getNamespace(cluster, namespace).catch(nullIf('Forbidden'));
+  return { ...surroundings, className: namespaceObject && classNamedBy(namespaceObject.metadata) };
 }
 
 export type AnyObject = SourceData & {

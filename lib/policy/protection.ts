@@ -50,7 +50,12 @@ export function readProtectable(kind: WorkloadRef['kind'], { metadata, spec }: R
 /** The class of a protected Namespace. Null if the Namespace is not protected. */
 export function classOfNamespace(metadata: Metadata): string | null {
   if (metadata.labels?.[PROTECT_LABEL] !== 'true') return null;
-  return bindingClassOf(metadata) ?? classIn(metadata) ?? 'default';
+  return classNamedBy(metadata) ?? 'default';
+}
+
+/** The class that a Namespace names, whether or not it is protected. */
+export function classNamedBy(metadata: Metadata): string | null {
+  return bindingClassOf(metadata) ?? classIn(metadata);
 }
 
 /** The class that all policies of a Namespace must follow, or null. */
