@@ -82,6 +82,16 @@ test('an object is cached and fetched again later, because it may have been recr
   assert.deepEqual([(await find()).length, state.asked], [1, 2]);
 });
 
+test('an object that was missing gets a new category as soon as it is recreated', async () => {
+  const state = aNamespace({ type: 'kubernetes.io/dockercfg' });
+  const find = () => state.find({ refersTo: ['Secret/db'] });
+  await find();
+  state.object = null;
+  await find();
+  state.object = { type: 'Opaque' };
+  assert.equal((await find()).length, 1);
+});
+
 test('a missing ConfigMap is a source only if it is optional for all pods', async () => {
   const { find } = aNamespace(null);
   const optional = ['ConfigMap/web'];

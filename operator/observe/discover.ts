@@ -35,7 +35,10 @@ export type Discovery = ReturnType<typeof createDiscovery>;
 /** `controller` is the uid of the object's controller. */
 type Categorized = { readonly category: Category; readonly controller: string | undefined };
 
-/** An object keeps its category until it is recreated. Only the category is cached, because annotations may hold the whole content. */
+/**
+ * A category is read again after `ttlMs`, or after its object was missing. An edit alone causes no read: a leader lock changes every few seconds.
+ * Only the category is cached, because annotations may hold the whole content.
+ */
 const CACHE = { max: 10_000, ttlMs: 600_000 };
 
 export function createDiscovery(
@@ -179,7 +182,10 @@ export function createDiscovery(
     name: string,
   ): Promise<Categorized | null> {
     const key = `${kind}/${namespace}/${name}`;
-    if (versionOf(kind, namespace, name) === null) return null;
+    if (versionOf(kind, namespace, name) === null) {
+      categories.delete(key);
+      return null;
+    }
     const last = categories.get(key);
     if (last !== undefined) return last;
     const object = await kube.get<SourceData>(sourcePath(kind, namespace, name));
