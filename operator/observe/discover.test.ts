@@ -151,13 +151,13 @@ function aNamespace(first: object | null, others: Readonly<Record<string, object
       metadata: { namespace: 'shop', name: 'web', labels },
       spec: { sources: [] },
     } as unknown as ReloadPolicy;
-    return discovery.sourcesFor(
-      policy,
-      [pod as Pod],
-      new Set(),
-      new Set(['prometheus']),
-      {},
+    return discovery.sourcesFor(policy, {
+      pods: [pod as Pod],
+      newPodReferences: new Set(),
+      workloadUids: new Set(['prometheus']),
+      names: {},
       templates,
-    );
+      isDelivered: new Map(),
+    });
   }
 }

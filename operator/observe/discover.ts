@@ -32,6 +32,19 @@ import { isGenerated } from '../../lib/inject/claim.ts';
 /** Finds the sources of a policy that names none: the ConfigMaps and Secrets that its pods refer to. */
 export type Discovery = ReturnType<typeof createDiscovery>;
 
+type DiscoveryInput = {
+  readonly pods: readonly Pod[];
+  /** The references of pods that are being created. */
+  readonly newPodReferences: ReadonlySet<string>;
+  /** The uids of the pods' workloads and of their controllers. */
+  readonly workloadUids: ReadonlySet<string>;
+  readonly names: Names;
+  /** The newest template of each workload. */
+  readonly templates: readonly Template[];
+  /** By source: whether its delivery is one of ours. Other sources are judged by their category. */
+  readonly isDelivered: ReadonlyMap<string, boolean>;
+};
+
 /** `controller` is the uid of the object's controller. */
 type Categorized = { readonly category: Category; readonly controller: string | undefined };
 
@@ -53,24 +66,21 @@ export function createDiscovery(
   const sourceNamesByCopy = createExpiring<string>(CACHE.max, now);
 
   return {
-    /** `expected`: the references of pods that are being created. `workloadUids`: the uids of the pods' workloads and of their controllers. */
     sourcesFor: async (
       policy: ReloadPolicy,
-      pods: readonly Pod[],
-      expected: ReadonlySet<string>,
-      workloadUids: ReadonlySet<string> = new Set(),
-      names: Names = {},
-      templates: readonly Template[] = [],
-      /** By source: whether its delivery is one of ours. Other sources are judged by their category. */
-      isDelivered: ReadonlyMap<string, boolean> = new Map(),
+      { pods, newPodReferences, workloadUids, names, templates, isDelivered }: DiscoveryInput,
     ): Promise<readonly Source[]> => {
       const { namespace } = policy.metadata;
       const previousSources = sourcesOfPolicy(policy);
-      const pinned = await findPinnedSources(namespace, previousSources, pods, expected);
+      const pinned = await findPinnedSources(namespace, previousSources, pods, newPodReferences);
       /** The source behind a reference: a pinned pod refers to a copy with another name. */
       const sourceIn = (ref: string) =>
         sourceFor(names, (isPin(ref) ? pinned.get(withoutDigest(ref)) : undefined) ?? ref);
-      const { refs, required, readAtStartup } = await collectReferences(pods, expected, sourceIn);
+      const { refs, required, readAtStartup } = await collectReferences(
+        pods,
+        newPodReferences,
+        sourceIn,
+      );
       // The first pod must be pinned, too, and only its template is known yet.
       for (const ref of templates.flatMap(({ usages = {} }) => usedInVariables(usages)))
         readAtStartup.add(sourceIn(ref));
@@ -84,21 +94,18 @@ export function createDiscovery(
       for await (const ref of inBatches([...refs].toSorted())) {
         const [kind, name] = ref.split('/') as [Source['kind'], string];
         if (CLUSTER_CONFIG_MAPS.has(name) || isHidden(kind, namespace)) continue;
-        const last = findSource(previousSources, { kind, name });
+        const previous = findSource(previousSources, { kind, name });
         const isOptional = pods.length > 0 && !required.has(ref);
         const found = await findCategory(kind, namespace, objectFor(names, { kind, name }));
         // An object that the pods' own controller writes is not a source. That controller delivers its changes itself.
         if (found !== null && workloadUids.has(found.controller ?? '')) continue;
         // A missing object is a source if it was one before, or if it is optional and may be created later.
-        const isAwaited = last !== undefined || isOptional;
+        const isAwaited = previous !== undefined || isOptional;
         const isSource = found === null ? isAwaited : isFollowed(ref, found);
+        // A source becomes required only once a revision contains it.
+        const isInRevision = previous !== undefined && !previous.optional;
         if (isSource)
-          sources.push({
-            kind,
-            name,
-            keys: null,
-            optional: isOptional || last?.optional !== false,
-          });
+          sources.push({ kind, name, keys: null, optional: isOptional || !isInRevision });
       }
       return sources;
     },
@@ -127,15 +134,16 @@ export function createDiscovery(
     namespace: string,
     previousSources: readonly Source[],
     pods: readonly Pod[],
-    expected: ReadonlySet<string>,
+    newPodReferences: ReadonlySet<string>,
   ): Promise<ReadonlyMap<string, string>> {
-    const pinned = new Map(
-      previousSources
-        .toReversed()
-        .map((source) => [pinPrefixOf(source), `${source.kind}/${source.name}`]),
-    );
+    const pinned = new Map<string, string>();
+    for (const source of previousSources) {
+      const prefix = pinPrefixOf(source);
+      // Long names are cut, so two sources may share a prefix. The first source keeps it.
+      if (!pinned.has(prefix)) pinned.set(prefix, `${source.kind}/${source.name}`);
+    }
     for await (const references of inBatches([
-      expected,
+      newPodReferences,
       ...new Set(pods.map(({ refersTo = [] }) => refersTo)),
     ]))
       await addPinnedEarlier(pinned, namespace, references);
@@ -202,10 +210,10 @@ export function createDiscovery(
 /** What the pods refer to, what they cannot start without, and what they read only at startup. */
 async function collectReferences(
   pods: readonly Pod[],
-  expected: ReadonlySet<string>,
+  newPodReferences: ReadonlySet<string>,
   sourceIn: (ref: string) => string,
 ) {
-  const required = new Set([...expected].map(sourceIn));
+  const required = new Set([...newPodReferences].map(sourceIn));
   const [refs, readAtStartup] = [new Set(required), new Set<string>()];
   for await (const { refersTo = [], startsOn = [], optional = [] } of inBatches(pods)) {
     for (const ref of refersTo) refs.add(sourceIn(ref));

@@ -99,15 +99,14 @@ async function withDiscoveredSources(
     workloads.flatMap((it) => [it.uid, it.controller]).filter((it) => it !== undefined),
   );
   const isDelivered = findDelivered(policy, deliveries, names);
-  const discovered = await context.discovery.sourcesFor(
-    policy,
+  const discovered = await context.discovery.sourcesFor(policy, {
     pods,
     newPodReferences,
     workloadUids,
     names,
-    [...newestTemplates(templates).values()],
+    templates: [...newestTemplates(templates).values()],
     isDelivered,
-  );
+  });
   const reloadedByOthers = await reloadedIn(pods, namespace, context);
   // A release may delete a source that only the old template uses. If that source were required, it would hold the release for ever.
   const inNewest = new Set(
