@@ -65,6 +65,20 @@ test('an edit is validated against its schema only once', async () => {
   assert.equal(judged.times, 1);
 });
 
+test('a schema check that was too slow stops failing when it passes, even before the Job starts', async () => {
+  const { checks, jobs, judged, pass } = open();
+  const policy = aPolicy({ ...SCHEMA, ...COMMAND });
+  const verdict = () => checks.verdictOn(policy, contentOf('one'), PODS).kind;
+  judged.kind = 'too slow';
+  verdict();
+  await pass(0);
+  assert.equal(verdict(), 'failed');
+  judged.kind = 'good';
+  jobs.hangs = 'shop';
+  await pass(60_000);
+  assert.equal(verdict(), 'running');
+});
+
 test('a namespace with many checks does not delay other namespaces', async () => {
   const { checks, jobs, pass } = open();
   jobs.hangs = 'noisy';
@@ -143,10 +157,10 @@ function open() {
       return true;
     },
   };
-  const judged = { times: 0 };
+  const judged = { times: 0, kind: 'bad' as 'bad' | 'good' | 'too slow' };
   const judgeSchemas = async () => {
     judged.times++;
-    return { kind: 'bad', message: 'it is no number' } as const;
+    return { kind: judged.kind, message: 'it is no number' } as const;
   };
   const checks = createChecks({
     kube: kube as never,

@@ -160,7 +160,11 @@ export function createChecks({
     // Newer content replaced this entry meanwhile, and waits in the queue.
     if (entryAt(key) !== entry) return;
     entry.passedSchemas = schemaVerdict.kind === 'good';
-    if (entry.passedSchemas && entry.check !== null) return jobQueue.add(key);
+    if (entry.passedSchemas && entry.check !== null) {
+      // An earlier schema check may have failed by being too slow.
+      setVerdict(entry, RUNNING);
+      return jobQueue.add(key);
+    }
     setVerdict(
       entry,
       schemaVerdict.kind === 'good' ? PASSED : { kind: 'failed', message: schemaVerdict.message },
