@@ -29,6 +29,7 @@ import {
 const FOLDER = mkdtempSync(join(tmpdir(), 'every-policy-'));
 after(() => rmSync(FOLDER, { recursive: true }));
 const FILE = join(FOLDER, 'policy.yaml');
+const LINT_SUMMARY = /^1 policy: (no problems found\s*$|1 warning\n.*set handle\.verify)/;
 
 const at = '2026-11-02T10:44:00Z';
 const sources = [{ kind: 'ConfigMap' as const, name: 'web-config', digest: STABLE }];
@@ -132,7 +133,7 @@ const LINES: readonly (readonly [
   ['unfreeze shop', atRest, /^shop /, /^shop /],
   ['doctor', atRest, /✓ policy web\n/, /it has not been reconciled yet/],
   ['doctor web-1', atRest, /✓ a policy selects the pod/, /✓ a policy selects the pod/],
-  [`lint -f ${FILE}`, atRest, /^1 policy: no problems found/, /^1 policy: no problems found/],
+  [`lint -f ${FILE}`, atRest, LINT_SUMMARY, LINT_SUMMARY],
   [`inject -f ${FILE}`, atRest, /^{[^]*"containers"/, /^{[^]*"containers"/],
   ['status', atRest, /^no workload in shop reads/, /^no workload in shop reads/],
   ['init deploy/web', atRest, /^there is no Deployment web/, /^there is no Deployment web/],

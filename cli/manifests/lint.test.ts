@@ -78,7 +78,7 @@ test('where nothing proves that an app took its edit, that is said, and has an e
   assert.equal(exitCode, 3);
   assert.match(
     stdout,
-    /^1 policy: no problems found\nall\.yaml, document 1: ReloadPolicy web: nothing confirms that the apps have reloaded: set handle\.verify\n$/,
+    /^1 policy: 1 warning\nall\.yaml, document 1: ReloadPolicy web: nothing confirms that the apps have reloaded: set handle\.verify\n$/,
   );
 });
 
@@ -109,6 +109,21 @@ test('an HTTP gate that repeats the readiness probe is named', () => {
     [0, 0],
   );
 });
+
+for (const [sources, which] of [
+  [['web-7c8d9bk4t2'], 'one of them'],
+  [['web-bk4t27c8d9', 'web-7c8d9bk4t2'], 'both'],
+] as const)
+  test(`keys are checked if two objects differ only in their hash, and the policy names ${which}`, () => {
+    const entries = sources.map((name) => ({ configMap: { name, keys: ['app.conf'] } }));
+    const { stderr } = linted(
+      POLICY.replace(/sources: .*/, `sources: ${JSON.stringify(entries)}`),
+      `${CONFIG.replace('web-config', 'web-bk4t27c8d9')}immutable: true\n`,
+      CONFIG.replace('web-config', 'web-7c8d9bk4t2').replace('app.conf', 'nginx.conf'),
+    );
+    assert.equal(stderr.length, 1);
+    assert.match(stderr.join(), /has no key app\.conf: it has nginx\.conf$/);
+  });
 
 test('what is in none of the files may be elsewhere', () => {
   assert.equal(linted(POLICY).exitCode, 0);

@@ -71,8 +71,13 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
     const selected = templates.filter((template) => selectsTemplate(policy, template));
     return [...findWeakChecks(policy, selected), ...findShortDeadlines(policy, selected)];
   });
-  const summary = `${policies.length === 1 ? '1 policy' : `${policies.length} policies`}: no problems found`;
+  const summary = `${policies.length === 1 ? '1 policy' : `${policies.length} policies`}: ${countWarnings(warnings)}`;
   return { ...done([summary, ...warnings].join('\n')), exitCode: warnings.length > 0 ? 3 : 0 };
+}
+
+function countWarnings({ length }: readonly string[]): string {
+  if (length === 0) return 'no problems found';
+  return length === 1 ? '1 warning' : `${length} warnings`;
 }
 
 type Probed = { readonly readinessProbe?: { readonly httpGet?: { readonly path?: string } } };
@@ -135,13 +140,13 @@ function selectorMistakes(
 }
 
 function sourceMistakes(policy: ReloadPolicy, sources: readonly Source[]): readonly string[] {
-  return sourcesOf(policy.spec.sources).flatMap(({ kind, name, keys }) => {
-    const source = sources.find(
-      (it) =>
-        it.kind === kind &&
-        withoutHash(it.metadata?.name ?? '') === name &&
-        sameNamespace(policy, it.metadata?.namespace),
+  return sourcesOf(policy.spec.sources).flatMap(({ kind, name, object = name, keys }) => {
+    const candidates = sources.filter(
+      (it) => it.kind === kind && sameNamespace(policy, it.metadata?.namespace),
     );
+    const source =
+      candidates.find((it) => it.metadata?.name === object) ??
+      candidates.find((it) => withoutHash(it.metadata?.name ?? '') === name);
     if (source === undefined) return [];
     const existingKeys = new Set(
       [source.data, source.stringData, source.binaryData].flatMap((data) =>
@@ -150,7 +155,8 @@ function sourceMistakes(policy: ReloadPolicy, sources: readonly Source[]): reado
     );
     const missing = (keys ?? []).filter((key) => !existingKeys.has(key));
     // A source with a hash in its name, as from Kustomize, may be immutable: each edit is a new object.
-    const isImmutable = source.immutable === true && source.metadata?.name === name;
+    const hasHash = source.metadata?.name !== withoutHash(name);
+    const isImmutable = source.immutable === true && !hasHash;
     return [
       ...missing.map(
         (key) =>
