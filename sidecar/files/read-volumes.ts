@@ -7,16 +7,21 @@ import { parseJson, isObject } from '../../lib/text/json.ts';
 import { MAX_DEPTH } from './folder.ts';
 import type { SourcePath } from '../../lib/protocol/protocol.ts';
 
-/** Finds the volumes of a manifest written by hand: one for each folder `configmaps/NAME` or `secrets/NAME` below `root`. */
+/** Finds the volumes of a manifest written by hand: one for each source below `root`. */
 export function volumesByHand(root: string, optional: ReadonlySet<string>): Volume[] {
+  return listMountedSources(root).map((source) => ({
+    name: source,
+    sources: [{ source, optional: optional.has(source), mode: null, items: null }],
+  }));
+}
+
+/** Lists the folders `configmaps/NAME` and `secrets/NAME` below `root`. */
+export function listMountedSources(root: string): SourcePath[] {
   const namesIn = (folder: string) => (fs.existsSync(folder) ? fs.readdirSync(folder) : []);
   const names = ['configmaps', 'secrets'].flatMap((kind) =>
     namesIn(path.join(root, kind)).map((name) => `${kind}/${name}`),
   );
-  return names.filter(isSourcePath).map((source) => ({
-    name: source,
-    sources: [{ source, optional: optional.has(source), mode: null, items: null }],
-  }));
+  return names.filter(isSourcePath);
 }
 
 /** Parses FLEETRELOAD_VOLUMES, which the webhook sets. Throws on any error, because a pod must not start with only some of its files. */

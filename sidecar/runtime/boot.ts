@@ -15,7 +15,7 @@ import { errorSummary } from '../../lib/text/one-line.ts';
 import { areInPlace, swap } from '../files/swap.ts';
 import type { SidecarState } from '../state/work.ts';
 import { isByHand, isRequired, describeMissingSource, findKeyError } from '../files/layout.ts';
-import { volumesByHand } from '../files/read-volumes.ts';
+import { listMountedSources } from '../files/read-volumes.ts';
 import { openFolder, eachPiece, type Folder, digestOf, sizeOf } from '../files/folder.ts';
 import { stage, discard, receive } from '../files/staging.ts';
 import { contentOf, type SourcePath, type FileEntry } from '../../lib/protocol/protocol.ts';
@@ -57,7 +57,7 @@ export function recoverJournal(
 export type AwaitFilesOptions = {
   readonly folders: Folders;
   readonly bootstrapRoot: string;
-  /** The folder with the live sources, if they go before the stable copies. */
+  /** The folder where the kubelet mounts the live sources. A source that has files there is used instead of its stable copy. */
   readonly liveRoot?: string | null;
   readonly state: () => SidecarState;
   readonly post: (event: SidecarEvent) => void;
@@ -114,13 +114,11 @@ export function bootstrap(
   liveRoot: string | null = null,
 ): DiskRevision {
   const volumes = [...folders.values()];
-  // An injected pod adds the policy's sources that no volume shows, because they count for the digest.
-  const mounted = volumes.every(isByHand) ? [] : volumesByHand(root, new Set());
-  const sources = [
-    ...new Set(
-      [...volumes, ...mounted].flatMap((volume) => volume.sources.map(({ source }) => source)),
-    ),
-  ];
+  const appSources = volumes.flatMap((volume) => volume.sources.map(({ source }) => source));
+  // The digest covers all of the policy's sources, even those that the app does not mount. The webhook mounts them all below `root`.
+  const isInjected = !volumes.every(isByHand);
+  const policySources = isInjected ? listMountedSources(root) : [];
+  const sources = [...new Set([...appSources, ...policySources])];
   const mounts = sources.flatMap((source) => {
     const live = liveRoot === null ? [] : findMount(source, liveRoot, false);
     return live.length > 0 ? live : findMount(source, root, isRequired(volumes, source));
@@ -166,6 +164,7 @@ function findMount(source: SourcePath, root: string, required: boolean): Mount[]
     : [];
   if (keys.length > 0) return [{ source, at: resolvedPath, keys }];
   if (!required) return [];
+  // The mount is optional, so a missing copy looks the same as an empty one. The pod must wait for the operator in both cases.
   throw new Error(`${describeMissingSource(source)}: ${mounted} has no files`);
 }
 
