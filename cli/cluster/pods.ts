@@ -3,7 +3,7 @@
 
 import { text } from 'node:stream/consumers';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isReplacing, sidecarOf } from '../../lib/inject/claim.ts';
+import { alwaysReplacesPods, sidecarOf } from '../../lib/inject/claim.ts';
 import { type Kube, pathOf, PODS } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
@@ -83,7 +83,7 @@ export async function observePods(
 ): Promise<readonly ObservedPod[]> {
   const pods = await listPods(cluster, policy);
   const sidecarName = sidecarOf(policy);
-  const podsToRead = isReplacing(policy)
+  const podsToRead = alwaysReplacesPods(policy)
     ? []
     : pods.filter((pod) => sidecarName(pod) !== null).slice(0, MAX_LOGS);
   const reports = await Promise.all(
@@ -104,14 +104,14 @@ export function withReports(
     managed: isManaged(pod),
     ready: isReady(pod),
     failure: pod.trouble?.cause === 'outside' ? undefined : pod.trouble?.message,
-    report: isReplacing(policy) ? reportFromPin(pod, policy) : (loggedBy(pod) ?? null),
+    report: alwaysReplacesPods(policy) ? reportFromPin(pod, policy) : (loggedBy(pod) ?? null),
   }));
 }
 
 /** A pod is managed if it has the sidecar or, under `handle.restart`, a pin. A pod that gets its pin in the next rollout also counts. */
 export function managedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
   const sidecarName = sidecarOf(policy);
-  if (!isReplacing(policy)) return (pod) => sidecarName(pod) !== null;
+  if (!alwaysReplacesPods(policy)) return (pod) => sidecarName(pod) !== null;
   // The Namespace opts in by a label. The operator has read that label, so its count decides.
   const mayHaveOptedIn = policy.status?.pods?.managed !== 0;
   // Only a pinned pod has a `slot`. A pod gets a pin later if a workload owns it and nothing prevents the pin.

@@ -6,7 +6,7 @@
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { hasLeft, isGenerated, isReplacing, readsLive } from '../../lib/inject/claim.ts';
+import { hasLeft, isGenerated, alwaysReplacesPods, readsLive } from '../../lib/inject/claim.ts';
 import { sayDeliveryReason } from '../../lib/model/delivery.ts';
 import { judgeProgress, readSourceVersions } from '../cluster/progress.ts';
 import { type Cluster, poll } from '../cluster/cluster.ts';
@@ -44,13 +44,13 @@ export const pin = clusterCommand<Options>(
       throw new Misuse('specify a policy to pin, or --all for every policy in the namespace');
     const policies =
       name === undefined
-        ? (await listPolicies(cluster)).filter((it) => isReplacing(it) && isEnforcing(it))
+        ? (await listPolicies(cluster)).filter((it) => alwaysReplacesPods(it) && isEnforcing(it))
         : [await getPolicy(cluster, name)];
     if (policies.length === 0)
       return refused(
         `no policy in the namespace ${cluster.namespace} pins pods: see kubectl reload status`,
       );
-    if (!policies.every(isReplacing))
+    if (!policies.every(alwaysReplacesPods))
       return refused(
         `${name} reloads pods while they run, and does not pin them: kubectl rollout restart gives them their sidecar`,
       );

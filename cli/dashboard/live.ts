@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
-import { isReplacing, sidecarOf } from '../../lib/inject/claim.ts';
+import { alwaysReplacesPods, sidecarOf } from '../../lib/inject/claim.ts';
 import {
   type Kube,
   CLASSES,
@@ -173,7 +173,8 @@ function createReportCache(kube: Kube) {
       turn += 1;
       const due = targets.flatMap(({ policy, pods }) => {
         // No log is needed if the pods have no sidecar, or if the status says that all pods run stable.
-        if (isReplacing(policy) || stableIfAllPodsRunIt(policy.status ?? {}) !== null) return [];
+        if (alwaysReplacesPods(policy) || stableIfAllPodsRunIt(policy.status ?? {}) !== null)
+          return [];
         const [sidecarIn, version] = [sidecarOf(policy), policy.metadata.resourceVersion];
         const { rollout, candidateRevision, stableRevision, pods: counts } = policy.status ?? {};
         const stage = `${rollout} ${candidateRevision} ${counts?.applied}`;

@@ -12,7 +12,7 @@ import { nullIf } from '../../lib/kube/errors.ts';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import {
   isGenerated,
-  isReplacing,
+  alwaysReplacesPods,
   ownedBy,
   takesNoPods,
   readsLive,
@@ -430,7 +430,7 @@ function findGapInPods(
         `delete pod ${unprotected[0].name}`,
       );
     if (unprotected.length > 0)
-      return isReplacing(policy)
+      return alwaysReplacesPods(policy)
         ? gap('pods without a pin', `reload pin ${policyName}`)
         : gap('pods without the sidecar', restart);
     const message = whyUnprotected(policy);

@@ -7,7 +7,7 @@ import type { V1ConfigMap, V1Secret } from '@kubernetes/client-node';
 import type { ApiFields } from '../../lib/kube/api-types.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOf, withoutHash } from '../../crds/source.ts';
-import { isReplacing, replacesPods } from '../../lib/inject/claim.ts';
+import { alwaysReplacesPods, mayReplacePods } from '../../lib/inject/claim.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { warnOfDeadline } from '../../lib/kube/replica-sets.ts';
 import { selects } from '../../lib/kube/selector.ts';
@@ -98,7 +98,7 @@ function findWeakChecks(
         `gate ${name} asks ${path}, as the readiness probe does: ask a path that uses the config, or remove the gate`,
     );
   if (provesEdits(policy.spec)) return repeatedProbes;
-  if (!isReplacing(policy))
+  if (!alwaysReplacesPods(policy))
     return ['nothing confirms that the apps have reloaded: set handle.verify'];
   return (errors?.mode ?? 'Enforce') === 'Enforce'
     ? []
@@ -182,7 +182,7 @@ function templateMistakes(
 ): readonly string[] {
   const selectingPolicies = policies.filter((policy) => selectsTemplate(policy, template));
   if (selectingPolicies.length === 0) return [];
-  const replacing = selectingPolicies.filter(replacesPods).map(({ metadata }) => metadata.name);
+  const replacing = selectingPolicies.filter(mayReplacePods).map(({ metadata }) => metadata.name);
   const refusals = injectEach(
     template.pod,
     selectingPolicies,

@@ -7,7 +7,7 @@ import type { Gate as Measurable } from '../../lib/gates/gate.ts';
 import { httpGate } from '../../lib/gates/http/http.ts';
 import { metricsGate } from '../../lib/gates/metrics/metrics.ts';
 import { mapGates } from '../../lib/gates/table.ts';
-import { isReplacing } from '../../lib/inject/claim.ts';
+import { alwaysReplacesPods } from '../../lib/inject/claim.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
@@ -34,7 +34,7 @@ export async function previewGates(
 ): Promise<readonly GatePreview[]> {
   // Only a policy that reloads needs the sidecar.
   const samplePods = pods
-    .filter((pod) => (isReplacing(policy) || pod.managed) && pod.ip !== null)
+    .filter((pod) => (alwaysReplacesPods(policy) || pod.managed) && pod.ip !== null)
     .slice(0, MAX_PODS);
   const describe = async (kind: string, entry: unknown, name: string) => {
     // The CLI can measure two kinds, through the API server's proxy.

@@ -43,7 +43,7 @@ export function replacingPolicy(
   pod: Selectable,
   policies: readonly ReloadPolicy[],
 ): ReloadPolicy | null {
-  return policiesSelecting(pod, policies).find(replacesPods) ?? null;
+  return policiesSelecting(pod, policies).find(mayReplacePods) ?? null;
 }
 
 /**
@@ -56,7 +56,7 @@ export function boundingPolicy(
   isLabelled: boolean,
 ): ReloadPolicy | null {
   const selecting = policiesSelecting({ labels, owner }, policies);
-  const policy = selecting.find(replacesPods) ?? selecting[0];
+  const policy = selecting.find(mayReplacePods) ?? selecting[0];
   if (policy === undefined || !hasOptedIn(labels, isLabelled)) return null;
   const { spec, status } = policy;
   // No edit can come with the template, so there is nothing to wait for.
@@ -89,12 +89,12 @@ export function isRecreatedByController(
 }
 
 /** The policy replaces pods: for each edit, or for some (`handle.restartOn`). */
-export function replacesPods(policy: ReloadPolicy): boolean {
-  return isReplacing(policy) || policy.spec.handle.restartOn !== undefined;
+export function mayReplacePods(policy: ReloadPolicy): boolean {
+  return alwaysReplacesPods(policy) || policy.spec.handle.restartOn !== undefined;
 }
 
 /** The policy replaces pods for each edit, so that they need no sidecar. */
-export function isReplacing({ spec }: ReloadPolicy): boolean {
+export function alwaysReplacesPods({ spec }: ReloadPolicy): boolean {
   return spec.handle.restart !== undefined;
 }
 
@@ -167,7 +167,8 @@ export function startsOn(
   policies: readonly ReloadPolicy[],
 ): (source: Pick<Source, 'kind' | 'name'>) => string {
   const hasStable = policy.status?.stableRevision !== undefined;
-  const isShared = sharedWithOlder(policy, hasStable ? policies : []);
+  if (!hasStable) return ({ name }) => stableName(name);
+  const isShared = sharedWithOlder(policy, policies);
   return ({ kind, name }) =>
     isShared({ kind, name }) ? stableNameFor(name, policy.metadata.name) : stableName(name);
 }
@@ -178,7 +179,7 @@ export type SidecarOf = (pod: Pick<Pod, 'managed' | 'sidecars' | 'refersTo'>) =>
 /** Whether a pod has the policy's sidecar or pin. */
 export function ownedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
   // Only a pinned pod has a slot.
-  if (isReplacing(policy)) return ({ slot }) => slot !== undefined;
+  if (alwaysReplacesPods(policy)) return ({ slot }) => slot !== undefined;
   const sidecar = sidecarOf(policy);
   return (pod) => sidecar(pod) !== null;
 }
@@ -190,10 +191,9 @@ export function ownedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
 export function sidecarOf({ metadata, spec }: Pick<ReloadPolicy, 'metadata' | 'spec'>): SidecarOf {
   const namedSidecar = sidecarNameFor(metadata.name);
   const sources = sourcesOf(spec.sources);
-  return ({ managed, sidecars = [], refersTo = [] }) => {
+  return ({ managed: hasUnnamedSidecar, sidecars = [], refersTo = [] }) => {
     if (sidecars.includes(namedSidecar)) return namedSidecar;
-    // `managed`: the pod has a sidecar without a policy's name.
-    if (!managed) return null;
+    if (!hasUnnamedSidecar) return null;
     const stableReferences = refersTo.filter((ref) => ref.endsWith('-stable'));
     // A sidecar that was written by hand may have no source to start on.
     return stableReferences.length === 0 ||
@@ -219,12 +219,12 @@ export function conflictWith(
   if (first === undefined) return null;
   const message = (pod: Pod, what: string) =>
     `conflict: pod ${pod.name} ${what}. This policy rolls out nothing`;
-  if (isReplacing(older) && isReplacing(policy))
+  if (alwaysReplacesPods(older) && alwaysReplacesPods(policy))
     return message(
       first,
       `is replaced by the older policy ${metadata.name}, which rolls out the sources of both`,
     );
-  if (replacesPods(older) && replacesPods(policy))
+  if (mayReplacePods(older) && mayReplacePods(policy))
     return message(first, `is replaced by the older policy ${metadata.name} too`);
 
   const [sidecarOfOlder, sidecarOfPolicy] = [sidecarOf(older), sidecarOf(policy)];
@@ -233,9 +233,9 @@ export function conflictWith(
     sources.some((it) => it.kind === kind && it.name === name),
   );
   for (const pod of sharedPods) {
-    const container = isReplacing(policy) ? null : sidecarOfPolicy(pod);
+    const container = alwaysReplacesPods(policy) ? null : sidecarOfPolicy(pod);
     const sharesSidecar =
-      container !== null && !isReplacing(older) && container === sidecarOfOlder(pod);
+      container !== null && !alwaysReplacesPods(older) && container === sidecarOfOlder(pod);
     // A policy with its own sidecar has its own volumes too.
     const source =
       container === null || sharesSidecar ? sharedSources.find(isUsedBy(pod)) : undefined;

@@ -18,7 +18,7 @@ import { keyOfSource } from '../sources/source-cache.ts';
 import {
   identify,
   isGenerated,
-  isReplacing,
+  alwaysReplacesPods,
   policiesSelecting,
   sidecarOf,
   startsOn as stableOf,
@@ -82,9 +82,9 @@ export function injectEach(
   if (labels[INJECT_LABEL] === 'false')
     return [{ kind: 'none', message: `the label ${INJECT_LABEL} is "false"` }];
   const selecting = policiesSelecting({ labels, owner }, policies);
-  const replacing = selecting.find(isReplacing);
+  const replacing = selecting.find(alwaysReplacesPods);
   const [oldest, ...others] = selecting
-    .filter((policy) => !isReplacing(policy))
+    .filter((policy) => !alwaysReplacesPods(policy))
     .slice(0, MAX_SIDECARS);
   if (selecting.length === 0) return [{ kind: 'none', message: 'no ReloadPolicy selects the pod' }];
   if (oldest === undefined)

@@ -8,7 +8,13 @@ import { API_VERSION } from '../../crds/kind.ts';
 import { type ReloadPolicy, ReloadPolicySpec, type WorkloadRef } from '../../crds/reload-policy.ts';
 import { readConfigShape } from '../delivery/config-shape.ts';
 import type { DeliveryFields } from '../delivery/delivery-fields.ts';
-import { hasLeft, isGenerated, isReplacing, replacesPods, takesNoPods } from '../inject/claim.ts';
+import {
+  hasLeft,
+  isGenerated,
+  alwaysReplacesPods,
+  mayReplacePods,
+  takesNoPods,
+} from '../inject/claim.ts';
 import {
   BINDING_CLASS_LABEL,
   boundLabels,
@@ -148,7 +154,7 @@ function planFor(
   if (workloadUidOf(policy) === undefined) return null;
 
   // A policy that replaces pods takes over the pinned pods as they are. The config of an earlier workload of this name must not reach the new one.
-  const isTakenOver = handWritten.some((it) => replacesPods(it) && !takesNoPods(it));
+  const isTakenOver = handWritten.some((it) => mayReplacePods(it) && !takesNoPods(it));
   if (isTakenOver || workloadUidOf(policy) !== workload.uid || hasLeft(policy))
     return { kind: 'delete', policy };
 
@@ -165,7 +171,7 @@ function planFor(
 function planLeave(policy: ReloadPolicy): PolicyWrite | null {
   const { spec, status = {} } = policy;
   // Such pods must not be replaced. Without a policy, their sidecars follow the live sources.
-  const keepsSidecars = !replacesPods(policy) && status.memory?.harm !== undefined;
+  const keepsSidecars = !mayReplacePods(policy) && status.memory?.harm !== undefined;
   if (keepsSidecars) {
     const isUpToDate = status.sourceRevision === status.stableRevision && !isInRollout(policy);
     if (spec.mode === 'Leave') return { kind: 'patch', policy, spec: { mode: null } };
@@ -183,7 +189,7 @@ function planUpdate(
 
   // Sidecars may have the candidate's files, so they stay under control until the rollout has ended.
   const dropsSidecar = fields.handle === undefined;
-  if (dropsSidecar && (isReplacing(policy) || isInRollout(policy))) return null;
+  if (dropsSidecar && (alwaysReplacesPods(policy) || isInRollout(policy))) return null;
 
   const { targets, sources, handle, gates } = policy.spec;
   const wanted = ReloadPolicySpec.safeParse({ targets, ...fields }).data;

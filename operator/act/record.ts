@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { MEMORY_VERSION, readMemory } from '../../crds/memory.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isGenerated, isReplacing } from '../../lib/inject/claim.ts';
+import { isGenerated, alwaysReplacesPods } from '../../lib/inject/claim.ts';
 import { usersOf } from '../../lib/inject/identity.ts';
 import { joinBounds } from '../../lib/kube/namespace-limits.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
@@ -87,7 +87,7 @@ export async function record(
       otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
       users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
       exemptions: exempted.exemptions.slice(0, EXEMPTIONS_MAX),
-      containerBounds: isReplacing(policy)
+      containerBounds: alwaysReplacesPods(policy)
         ? {}
         : joinBounds(context.limitRanges.list(policy.metadata.namespace)),
     },
@@ -279,6 +279,6 @@ function renewedSources(
 
 /** Empty if there are too many: the webhook would take each spec that is missing for a new one. */
 function knownPodSpecs({ policy, templates }: Observed): readonly string[] {
-  const specs = isReplacing(policy) ? [...new Set(templates.map(({ spec }) => spec))] : [];
+  const specs = alwaysReplacesPods(policy) ? [...new Set(templates.map(({ spec }) => spec))] : [];
   return specs.length <= POD_SPECS_MAX ? specs.toSorted() : [];
 }

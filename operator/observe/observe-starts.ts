@@ -1,7 +1,7 @@
 /** Collects the facts from which the planner tells whether our sidecar or pin keeps pods from starting. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isReplacing, ownedBy } from '../../lib/inject/claim.ts';
+import { alwaysReplacesPods, ownedBy } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import { lacksPods, EVENT_POLL_MS } from '../../lib/kube/kube-events.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
@@ -23,7 +23,7 @@ export function observeStarts(
   { templates, selected, workloadOf }: Workloads,
   context: Pick<ObserveContext, 'isLabelled' | 'now'>,
 ): Starts {
-  const isPinning = isReplacing(policy);
+  const isPinning = alwaysReplacesPods(policy);
   const isNamespaceLabelled = context.isLabelled(policy.metadata.namespace);
   const activePods = selected.filter((pod) => isAlive(pod) && pod.isJob !== true);
   let pollAt: number | undefined;

@@ -1,7 +1,7 @@
 /** Observes the workloads of the selected pods, and their pod templates. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { boundingPolicy, isReplacing, replacesPods } from '../../lib/inject/claim.ts';
+import { boundingPolicy, alwaysReplacesPods, mayReplacePods } from '../../lib/inject/claim.ts';
 import { lacksPods } from '../../lib/kube/kube-events.ts';
 import { asLost, type Pod } from '../../lib/kube/pods.ts';
 import { selects } from '../../lib/kube/selector.ts';
@@ -49,7 +49,7 @@ export async function observeWorkloads(
   const matching = selectedPods(policy, context.pods.list(namespace)).map((pod) =>
     asLost(pod, context.nodes.lostAt(pod.node ?? '')),
   );
-  const found = replacesPods(policy)
+  const found = mayReplacePods(policy)
     ? await withOtherWorkloads(matching, context.scales)
     : { pods: matching, workloads: new Map<string, Workload>() };
   const withPods = distinctOwners(found.pods);
@@ -78,7 +78,7 @@ export async function observeWorkloads(
   });
   const isChanging = owners.some(({ name }) => workloadOf(name)?.isChanging === true);
   const specs = digestSpecs(owners);
-  const hasIdleSidecars = deliveries !== null && isReplacing(policy);
+  const hasIdleSidecars = deliveries !== null && alwaysReplacesPods(policy);
   return {
     selected: hasIdleSidecars ? withoutIdleSidecars(present.pods, templates) : present.pods,
     otherWorkloads: [...found.workloads.keys()],

@@ -6,7 +6,7 @@ import {
   conflictWith,
   hasRefusedEdit,
   isOlder,
-  isReplacing,
+  alwaysReplacesPods,
   takesNoPods,
 } from '../../lib/inject/claim.ts';
 import { describeSource } from '../../lib/inject/eligibility.ts';
@@ -56,7 +56,7 @@ export function sourcesOfYounger(
   return sourcesOver(
     pods,
     policy.metadata.namespace,
-    (other) => isReplacing(other) && isOlder(policy, other),
+    (other) => alwaysReplacesPods(other) && isOlder(policy, other),
     context,
   );
 }
@@ -68,7 +68,7 @@ export async function reloadedIn(
   context: Policies,
 ): Promise<ReadonlySet<string>> {
   const reloads = (other: ReloadPolicy) =>
-    !isReplacing(other) && other.metadata.deletionTimestamp === undefined;
+    !alwaysReplacesPods(other) && other.metadata.deletionTimestamp === undefined;
   return new Set((await sourcesOver(pods, namespace, reloads, context)).map(keyOfSource));
 }
 

@@ -6,7 +6,7 @@ import { isJob } from '../../lib/kube/pod-config.ts';
 import { configIn, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { createBucket, createExpiring, createLimiter } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
-import { identify, policiesSelecting, isReplacing } from '../../lib/inject/claim.ts';
+import { identify, policiesSelecting, alwaysReplacesPods } from '../../lib/inject/claim.ts';
 import { TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
 
 /**
@@ -84,9 +84,9 @@ export function createPolicyFinder({
       policies = watchedPolicies(namespace);
     }
     // A policy that replaces pods adds no sidecar, so it needs no CA. For the other policies, wait for their first reconcile.
-    if (selecting(policies).every(isReplacing)) return policies;
+    if (selecting(policies).every(alwaysReplacesPods)) return policies;
     const unreconciled = selecting(policies).filter(
-      (policy) => !isReplacing(policy) && awaitsFirstReconcile(policy),
+      (policy) => !alwaysReplacesPods(policy) && awaitsFirstReconcile(policy),
     );
     for (const { metadata } of unreconciled)
       await wait(namespace, metadata.uid, deadline, () =>

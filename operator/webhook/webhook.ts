@@ -15,7 +15,7 @@ import {
   identify,
   isGenerated,
   isRecreatedByController,
-  isReplacing,
+  alwaysReplacesPods,
   replacingPolicy,
 } from '../../lib/inject/claim.ts';
 import type { BeginDeferral } from './defer-pods.ts';
@@ -243,7 +243,7 @@ function findPinningPolicy(
   // Only a pod that a controller recreates may be pinned. Any other pod would keep its revision forever.
   if (!isRecreatedByController(newPod.metadata, policy)) return null;
   // With `handle.restartOn` a pod needs both. Without its sidecar it could not reload, so it gets no pin either.
-  return isReplacing(policy) || hasSidecarOf(policy, withSidecars) ? policy : null;
+  return alwaysReplacesPods(policy) || hasSidecarOf(policy, withSidecars) ? policy : null;
 }
 
 function logFieldsOf(
