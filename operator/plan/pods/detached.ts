@@ -8,6 +8,7 @@
  */
 
 import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
+import { countReady } from '../releases/stable-template.ts';
 import { wasGivenUp } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { countTolerated } from './broken-pods.ts';
@@ -134,9 +135,16 @@ function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod
   // After a scale-down, the ReplicaSet is about to delete its extra pods, the broken ones first.
   const extra = Math.max(0, pods.length - wanted);
   const stayingBroken = Math.max(0, broken - extra);
-  const readyCount = pods.length - unready.length;
+  const readyCount = pods.length - unready.length - countReadyBeyondSets(owner, pods);
   // Detached pods count whether they are Ready or not. One then goes only for each Ready successor.
   return readyCount + stayingBroken + detached.length - wanted;
+}
+
+/** The Ready pods that their ReplicaSets are about to delete, because they were scaled down. */
+function countReadyBeyondSets({ templates }: Owner, pods: readonly TargetPod[]): number {
+  return templates
+    .map((set) => countReady(pods, set) - (set.size ?? Infinity))
+    .reduce((sum, beyond) => sum + Math.max(0, beyond), 0);
 }
 
 /** How many detached pods go to keep the surge, or to make room under a quota or on full nodes. */

@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { aRestartingFleet } from '../../../test/node-only/fleet/index.ts';
+
+for (const [size, deleted, why] of [
+  [1, 1, 'goes when its successor is Ready'],
+  [0, 0, 'stays if the ReplicaSet is about to delete that successor'],
+] as const)
+  test(`a detached pod ${why}`, async () => {
+    const fleet = await aRestartingFleet(1, 'good 1', 'Deployment');
+    fleet.text = 'good 2';
+    assert.ok(await fleet.runs(60, () => fleet.serving.length === 2));
+    fleet.templates = fleet.templates.map((set) => ({ ...set, size }));
+    fleet.reconcile();
+    assert.equal(fleet.last?.restarts?.deleteDetached.length, deleted);
+  });
