@@ -10,9 +10,16 @@
  * before we have decided.
  */
 
-import type { Owner, ReleaseRecord, Source, Template } from '../../../lib/model/situation.ts';
+import type {
+  Owner,
+  ReleaseRecord,
+  Source,
+  TargetPod,
+  Template,
+} from '../../../lib/model/situation.ts';
 import { findUndoTarget } from '../earlier-targets.ts';
 import { whyNothingToProtect } from '../pods/nothing-to-protect.ts';
+import { mayRunStable } from '../pods/pod-revision.ts';
 import { byOwner } from '../pods/state.ts';
 import { isActive, type Rollout } from '../rollout.ts';
 import type { Facts, Release, Snapshot } from '../snapshot.ts';
@@ -56,7 +63,8 @@ function findRelease(
   const hasOlderPods = older.some(({ hasPods }) => hasPods);
   // A template counts as new while we cap it, or until one of its pods is Ready. An edit in that
   // time rolls out together with it.
-  const isNew = isCapped(template) || (hasOlderPods && countReady(pods, template) === 0);
+  const hasServed = countReady(pods, template) > 0 && !wasOnlyDrained(facts, owner, record, pods);
+  const isNew = isCapped(template) || (hasOlderPods && !hasServed);
   if (record === undefined && !isNew) return null;
 
   const release = describeRelease(facts, owner, template, { ...past, record });
@@ -72,6 +80,24 @@ function findRelease(
     return { ...release, stage: 'waiting' };
   }
   return isNew || hasOlderPods ? { ...release, stage: 'passed' } : null;
+}
+
+/**
+ * A StatefulSet or DaemonSet has no cap. While we hold its template, a drain can still give that
+ * template a Ready pod, which starts on stable. That must not let the template through.
+ */
+function wasOnlyDrained(
+  facts: Facts,
+  owner: Owner,
+  record: ReleaseRecord | undefined,
+  pods: readonly TargetPod[],
+): boolean {
+  const newest = owner.templates[0]?.name;
+  const isDecided = record?.template === newest;
+  if (isDecided || facts.driverOfRelease(owner).keepsOldTemplate) return false;
+  const hasStable = (pod: TargetPod) =>
+    pod.managed && pod.pin?.isPinned !== false && mayRunStable(pod, facts);
+  return pods.filter(({ template }) => template === newest).every(hasStable);
 }
 
 function describeRelease(

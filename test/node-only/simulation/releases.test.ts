@@ -28,11 +28,12 @@ import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
  * - 751000354, 751001542: a release is rolled back to a stable target that crashes.
  * - 753000584: a scale-up comes just after a ReplicaSet was scaled to zero.
  * - 753001028: the sources go back to an edit that a pod of an older template still has.
+ * - 773001972: a drain gives the template of a frozen StatefulSet a Ready pod.
  */
 const REGRESSIONS = [
   100000, 100005, 100017, 100041, 100179, 9120091, 596283057, 720000120, 1065864666, 283858786,
   385418050, 596282612, 720000977, 730000030, 730000055, 730000584, 730000847, 730001280, 730001336,
-  751000354, 751001542, 753000584, 753001028,
+  751000354, 751001542, 753000584, 753001028, 773001972,
 ];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'releases', variant, seeds });
