@@ -155,3 +155,19 @@ test('control characters and line breaks are removed from the author and the rea
   const pause = readActions([request], rolling)?.pause;
   assert.deepEqual([pause?.by, pause?.reason], ['eve [2J', 'first second third']);
 });
+
+test('a request that is recorded gets its answer first, even if another one looks older', () => {
+  const [older, recorded] = [aRequest('a', 'Approve'), aRequest('b', 'Approve')];
+  const action = {
+    verb: 'approve',
+    id: 'b',
+    by: 'alice',
+    reason: null,
+    wave: 2,
+    at: 0,
+    refused: null,
+  } as const;
+  const remembering = aPolicy({ rollout: 3, memory: { progress: { actions: [action] } } });
+  assert.deepEqual(nextRequests(policy, [older, recorded]), [older]);
+  assert.deepEqual(nextRequests(remembering, [older, recorded]), [recorded]);
+});

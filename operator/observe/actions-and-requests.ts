@@ -19,6 +19,7 @@ import type {
   RevisionRequest,
 } from '../../lib/model/situation.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { CACHED_METADATA } from '../../lib/policy/read-policy.ts';
 import { readAnswer } from '../../lib/policy/request-answer.ts';
 import { latestEdit } from '../../lib/sources/source-cache.ts';
@@ -60,7 +61,11 @@ export function nextRequests(
 ): readonly ReloadRequest[] {
   const open = requestsOf(policy, requests).filter(isOpen);
   const queues = Map.groupBy(open, (request) => chooseQueue(request, policy));
-  return [...queues.values()].map((queue) => queue.reduce(olderRequest));
+  // A request that has taken effect needs its answer first, or it would take effect again later.
+  const { actions, request: lastAccepted } = rememberedIn(policy.status);
+  const isRecorded = (it: ReloadRequest) =>
+    actions.some(({ id }) => id === requestId(it)) || requestName(it) === lastAccepted;
+  return [...queues.values()].map((queue) => queue.find(isRecorded) ?? queue.reduce(olderRequest));
 }
 
 /**
