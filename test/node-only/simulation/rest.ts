@@ -50,7 +50,7 @@ export async function rest(context: Context): Promise<void> {
       next === null ||
       (context.time.now() - quietSince > QUIET_MS && next - context.time.now() > QUIET_MS);
     const isStill = isQuiet || looks++ > LOOKS;
-    const deadlineMs = deadlineIn(context);
+    const deadlineMs = deadlineIn(context) ?? windowOpensIn(context);
     if (isStill && (deadlineMs === null || deadlines === DEADLINES))
       return context.promises.atRest();
     if (isStill) {
@@ -75,4 +75,12 @@ function deadlineIn({ api }: Context): number | null {
   )
     return null;
   return millis(policy.spec.deadline);
+}
+
+/** A rollout that is waiting for its window is not at rest. Null if there is none. */
+function windowOpensIn({ api, time }: Context): number | null {
+  const progress = progressOf(policyIn(api)?.status);
+  const closed = progress?.reasons.find((it) => it.reason === 'WindowClosed');
+  if (progress?.candidate == null || closed === undefined) return null;
+  return Math.max(QUIET_MS, Date.parse(closed.at) - time.now());
 }
