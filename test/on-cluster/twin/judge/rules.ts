@@ -161,7 +161,9 @@ function inheritsConfig({ ours, git, podsOfDeleted }: Sample): boolean {
 
 function isWronglyReady({ ours, git, followsGit, isOperatorAway }: Sample): boolean {
   if (!followsGit || isOperatorAway || !ours.policy?.isReady) return false;
-  if (mustKeepItsPods(git) && DISCLAIMERS.includes(ours.policy.reason ?? '')) return false;
+  // An autoscaler takes its time to follow Git.
+  const shape = { ...git, replicas: ours.replicas };
+  if (mustKeepItsPods(shape) && DISCLAIMERS.includes(ours.policy.reason ?? '')) return false;
   return readyPods(ours).some(({ value }) => value !== git.value);
 }
 
