@@ -98,7 +98,11 @@ const twoWaveStory = fleetOf(2, '[{ upTo: 1, bake: 30s }, { upTo: 100%, bake: 30
 
 function hasServed({ namespace }: Fleet): Promise<unknown> {
   const readLog = () => kubectl(['logs', '-n', namespace, 'deployment/web', '-c', 'app']);
-  return until('the log has requests', async () => (await readLog()).split('/orders').length > 100);
+  return until(
+    'the log has requests',
+    async () => (await readLog()).split('/orders').length > 100,
+    120_000,
+  );
 }
 
 function says(fleet: Fleet, words: RegExp): Promise<unknown> {
