@@ -12,7 +12,7 @@ import { currentRestart } from '../causes.ts';
 import { limitReplacements } from '../pods/limits.ts';
 import { countMissing } from '../pods/missing.ts';
 import { isDown, isFailing, isServing } from '../pods/pod-health.ts';
-import { isPinnedTo, runsStable } from '../pods/pod-revision.ts';
+import { isPinnedTo, runsCandidate } from '../pods/pod-revision.ts';
 import { isSince } from '../pods/state.ts';
 import { missedItsPin, PIN_RETRY_MS, type Unpinned, unpinnedSince } from '../pods/unpinned.ts';
 import { isActive, lastFailure } from '../rollout.ts';
@@ -109,6 +109,6 @@ export function podToTestWebhook(view: View): readonly TargetPod[] {
   // keeps the content, so it has no canaries.
   const isRestart = currentRestart(rollout) !== null;
   const isJudged = rollout.failed !== null || rollout.forgiven > 0;
-  const mayGo = (pod: TargetPod) => isRestart || isJudged || runsStable(pod, view);
+  const mayGo = (pod: TargetPod) => isRestart || isJudged || !runsCandidate(pod, view);
   return order.filter((pod) => mayGo(pod) && isFailing(pod, view)).slice(0, 1);
 }

@@ -70,10 +70,11 @@ const WAVES = [
  * - 740000015: an edit with a renewal waited for approval, and the status changed in each reconcile.
  * - 740000315, 740000788: a failing pod blocked the rollout after an outage of the webhook.
  * - 740000479: a gate was measured during an outage of all pods.
+ * - 775000367: the crashing pod of a failed edit blocked the test of the webhook.
  */
 const REGRESSIONS = [
   66, 95, 70023, 70024, 70041, 9101022, 9120009, 9100122, 740000014, 740000015, 740000315,
-  740000479, 740000775, 740000788,
+  740000479, 740000775, 740000788, 775000367,
 ];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
