@@ -8,7 +8,7 @@
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
-import type { ReleaseRecord, StartCause, Template } from '../../../lib/model/situation.ts';
+import type { ReleaseRecord, StartCause } from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
 import { findUndoTarget } from '../earlier-targets.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
@@ -62,8 +62,7 @@ export function followRolloutUndo(view: View): State | null {
 function cameWithCandidate(view: ActiveView, { owner, template }: ReleaseRecord): boolean {
   const { workloads, rollout, source, candidate, stable } = view;
   const templates = workloads.find(({ name }) => name === owner)?.templates ?? [];
-  const cameAtStart = (it: Template | undefined) =>
-    it !== undefined && Math.abs(it.since - (rollout.startedAt ?? 0)) < PAIR_MS;
+  const isAtStart = (at = 0) => Math.abs(at - (rollout.startedAt ?? 0)) < PAIR_MS;
 
   const isEdit = liveRevision(source) === candidate && candidate !== stable;
   const [returned] = templates;
@@ -74,7 +73,10 @@ function cameWithCandidate(view: ActiveView, { owner, template }: ReleaseRecord)
   if (wasEditedBack && cameWithLastEdit(view, returned)) return true;
 
   const abandoned = templates.find(({ name }) => name === template);
-  return cameAtStart(returned) && !cameAtStart(abandoned);
+  if (isAtStart(abandoned?.since)) return false;
+  // If Kubernetes has deleted the stable template, the "old" one is the one that began this release.
+  const beganRelease = rollout.startedBy?.kind === 'Release' && isAtStart(returned.createdAt);
+  return beganRelease || isAtStart(returned.since);
 }
 
 /** The cause for `kubectl rollout undo`. The cause `Undo` is for `kubectl reload undo`. */
