@@ -71,7 +71,26 @@ export function findGaps(situation: Situation, input: StatusInput): readonly Gap
   const mistakes: Gap[] = mistake ? [{ reason: 'InvalidDelivery', text: mistake }] : [];
   const liveReason = whyAllLive(input);
   if (liveReason !== null) return [...mistakes, ...findLiveGaps(pods, liveReason)];
-  return [...mistakes, ...findMissingSidecars(situation, input), ...findGapsInPods(pods, input)];
+  return [
+    ...mistakes,
+    ...findMissingSidecars(situation, input),
+    ...findGapsInPods(pods, input),
+    ...findUnpinnedDetached(situation, input),
+  ];
+}
+
+/** A detached pod is in no wave, but it serves until its successor is Ready. */
+function findUnpinnedDetached(
+  { departed, workloads }: Situation,
+  { guarded }: StatusInput,
+): readonly Gap[] {
+  const names = departed
+    .filter(({ uid, isUnpinned }) => isUnpinned && !guarded.has(uid))
+    .filter(({ uid }) => workloads.some(({ detached }) => detached.includes(uid)))
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  const text = `pods read the live objects until their successors are Ready (${firstThree(names)})`;
+  return [{ reason: 'PodsUnpinned', text }];
 }
 
 /** Why the pods read all their config live. Null if they do not, or if another gap says so. */

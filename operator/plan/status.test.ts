@@ -116,6 +116,17 @@ for (const [kinds, given, summary, why] of [
     'all pods run stable',
   ],
   [
+    ['pinned'],
+    {
+      situation: {
+        workloads: [{ detached: ['old'] }],
+        departed: [{ uid: 'old', name: 'old', state: 'serving', isUnpinned: true }],
+      } as never,
+    },
+    'Healthy Ready=True UpToDate, Protected=False 1',
+    'a detached pod without a pin still serves',
+  ],
+  [
     ['pinned', 'pinned'],
     { situation: { source: { kind: 'unknown', message: '' } }, input: { lastRead: 'r3' } },
     'Progressing Ready=False UpToDate, Protected=True 2',
