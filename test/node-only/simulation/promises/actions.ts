@@ -11,7 +11,8 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
   /** All that persons ever said: `web-3 pause lunch`. */
   const said = new Set<string>();
   /** The ids of the requests that were recorded or answered. */
-  const handled = new Set<string | undefined>();
+  let handled = new Set<string | undefined>();
+  const answered = new Set<string>();
   const words = (
     reload: string,
     action: string,
@@ -21,7 +22,14 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
   return {
     said: ({ spec: { rollout, action, wave, reason } }) =>
       void said.add(words(`web-${rollout}`, action.toLowerCase(), wave, reason)),
-    answered: (_, request) => void handled.add(requestId(request)),
+    answered: (_, request) => {
+      handled.add(requestId(request));
+      answered.add(requestId(request));
+    },
+    // Without the status, only its answer shows that a request was handled.
+    wiped: () => {
+      handled = new Set(answered);
+    },
     recorded: (_, { status: before = {} }, { status: after = {} }) => {
       if (after.rollout !== before.rollout) return;
       const news = rememberedIn(after).actions.filter(
