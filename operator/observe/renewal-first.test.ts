@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
 import { renewalFirst } from './renewal-first.ts';
 import type { Failure } from '../../lib/model/reasons.ts';
-import { INITIAL_PROGRESS, type Progress } from '../../lib/model/progress.ts';
+import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 
 /** A revision with a hand-written ConfigMap and an automatically renewed certificate. */
 function aRevision(config: string, certificate: string): RevisionContent {
@@ -74,33 +74,3 @@ for (const [reason, why] of [
     const { revision, isSpent } = nextOf(aRevision('bad', 'may'), failed);
     assert.deepEqual([revision, isSpent], [aRevision('bad', 'april').name, true]);
   });
-
-test('an edit does not wait behind a stuck renewal that has not cured the failing pods', () => {
-  const live = aRevision('fix', 'august');
-  const nextWith = (progress: Partial<Progress>) =>
-    renewalFirst({
-      live,
-      renewed: live.sources.filter(({ isRenewed }) => isRenewed),
-      contents: [stable],
-      sourcesOf: () => undefined,
-      progress: {
-        ...INITIAL_PROGRESS,
-        stable: stable.name,
-        candidate: aRevision('good', 'august').name,
-        startedBy: { kind: 'Renewal' },
-        pace: 'Held',
-        ...progress,
-      },
-      workloads: [{ wanted: 3, templates: [] } as never],
-      editedAt: new Map(),
-      now: 0,
-    }).revision.name;
-  assert.equal(nextWith({ uncured: ['web-1'] }), aRevision('good', 'august').name);
-  assert.equal(nextWith({ uncured: ['web-1', 'web-2'] }), live.name);
-  const heldFix = {
-    candidate: live.name,
-    startedBy: { kind: 'Edit' },
-    unhealthy: ['web-1', 'web-2'],
-  } as const;
-  assert.equal(nextWith(heldFix), live.name, 'the renewal does not come back');
-});

@@ -7,7 +7,7 @@ import {
   revisionOf,
   type SourceContent,
 } from '../../lib/sources/content.ts';
-import type { PresentSource, Progress, Situation } from '../../lib/model/situation.ts';
+import type { PresentSource, Situation } from '../../lib/model/situation.ts';
 import type { Millis, Revision } from '../../lib/model/policy.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { causeOf } from '../plan/causes.ts';
@@ -56,9 +56,15 @@ export function renewalFirst(
     return sources === undefined ? [] : { revision, reason, ...split(sources) };
   });
   const lastTry = failed.findLast(({ written }) => written === parts.live.written);
-  const ofRollout = describeRollout(input, progress, live.sources.filter(isWrittenByPeople));
+  const isLiveRollingOut = progress.candidate === live.name && progress.pace === 'Moving';
+  const isStuck = progress.pace !== 'Moving' && causeOf(progress).renews;
+  const isNewEdit = (source: SourceRef) =>
+    (input.editedAt.get(keyOfSource(source)) ?? 0) > (progress.startedAt ?? 0);
+  const isEditedWhileStuck = isStuck && live.sources.filter(isWrittenByPeople).some(isNewEdit);
 
-  switch (chooseContent({ ...parts, failed, ...ofRollout, workloads, now })) {
+  switch (
+    chooseContent({ ...parts, failed, isLiveRollingOut, isEditedWhileStuck, workloads, now })
+  ) {
     case 'live':
       return { revision: live, includesRenewal: parts.live.renewed !== parts.stable.renewed };
     case 'spent':
@@ -69,27 +75,4 @@ export function renewalFirst(
       return { revision, isRenewal: true, hidesEdit: lastTry ? 'failed' : 'untried' };
     }
   }
-}
-
-/** `written` has the live sources that people write. */
-function describeRollout(
-  { live, editedAt, workloads }: RenewalInput,
-  progress: Progress,
-  written: readonly SourceRef[],
-) {
-  const { candidate, pace, startedAt, startedBy, unhealthy, uncured } = progress;
-  const replicas = workloads.reduce((sum, { wanted }) => sum + wanted, 0);
-  const areMost = (pods: readonly string[]) => pods.length > replicas / 2;
-
-  const isStuck = pace !== 'Moving' && causeOf(progress).renews;
-  const wasEditedSince = written.some(
-    (it) => (editedAt.get(keyOfSource(it)) ?? 0) > (startedAt ?? 0),
-  );
-  // An edit has the new Secret only if the renewal alone got nowhere. If that renewal came back
-  // during the outage, the two would supersede each other for ever.
-  const mayEndOutage = startedBy?.kind === 'Edit' && areMost(unhealthy);
-  return {
-    isLiveRollingOut: candidate === live.name && (pace === 'Moving' || mayEndOutage),
-    mayEditUnblock: isStuck && (wasEditedSince || areMost(uncured)),
-  };
 }

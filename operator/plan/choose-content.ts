@@ -27,14 +27,14 @@ export type ContentChoice = {
   /** The content in quarantine. */
   readonly failed: readonly (ContentParts & Pick<Failure, 'reason'>)[];
   /**
-   * The live content is the candidate of a rollout that is moving, or that may fix failing pods.
+   * The live content is the candidate of a rollout that is moving.
    */
   readonly isLiveRollingOut: boolean;
   /**
    * The rollout of a renewal is not moving, and the edit may be the fix: the edit came after that
-   * rollout began, or most pods fail with both the old and the new Secret.
+   * rollout began.
    */
-  readonly mayEditUnblock: boolean;
+  readonly isEditedWhileStuck: boolean;
   readonly workloads: readonly Owner[];
   readonly now: Millis;
 };
@@ -75,7 +75,7 @@ export function chooseContent(choice: ContentChoice): 'renewal' | 'live' | 'spen
 
 /** Whether the edit and the Secret must not be split. */
 function mustRollOutTogether(choice: ContentChoice, hasEditFailed: boolean): boolean {
-  const { workloads, stable, isLiveRollingOut, mayEditUnblock, now } = choice;
+  const { workloads, stable, isLiveRollingOut, isEditedWhileStuck, now } = choice;
   if (isLiveRollingOut) return true;
   const hasNewSpec = stable.specs !== undefined && digestSpecs(workloads) !== stable.specs;
   // A release may need both its edit and its Secret.
@@ -83,7 +83,7 @@ function mustRollOutTogether(choice: ContentChoice, hasEditFailed: boolean): boo
   // A failed edit also needs a new pod spec. `kubectl rollout restart` is not enough.
   if (hasEditFailed) return hasNewRelease && hasNewSpec;
   // The edit may be the fix for what stops the renewal.
-  if (hasNewRelease || mayEditUnblock) return true;
+  if (hasNewRelease || isEditedWhileStuck) return true;
   // The renewal alone would give the new pod spec the old config. With several workloads, the
   // digest does not tell whose spec is new.
   return hasNewSpec && workloads.length === 1 && !workloads.some(canMakeOldPods);

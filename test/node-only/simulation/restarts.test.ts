@@ -71,10 +71,11 @@ const WAVES = [
  * - 740000315, 740000788: a failing pod blocked the rollout after an outage of the webhook.
  * - 740000479: a gate was measured during an outage of all pods.
  * - 775000367: the crashing pod of a failed edit blocked the test of the webhook.
+ * - 775001451: a stuck renewal and an edit superseded each other for ever.
  */
 const REGRESSIONS = [
   66, 95, 70023, 70024, 70041, 9101022, 9120009, 9100122, 740000014, 740000015, 740000315,
-  740000479, 740000775, 740000788, 775000367,
+  740000479, 740000775, 740000788, 775000367, 775001451,
 ];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
