@@ -94,6 +94,7 @@ function faultInValues(
 function whyIncomplete(last: Measurement, canary: readonly TargetPod[]): string | null {
   if (last.kind === 'job') return last.state === 'succeeded' ? null : 'its Job is running';
   if (last.kind !== 'answers') return null;
+  if (last.asked.length + canary.length === 0) return 'no pod runs the candidate';
   const asked = new Set(last.asked);
   const isSample = asked.size < canary.length && asked.size >= SAMPLE_SIZE;
   const unasked = canary.filter(({ uid }) => !asked.has(uid));
