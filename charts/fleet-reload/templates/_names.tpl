@@ -43,6 +43,11 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{/* Scheduling and security settings for the operator and webhook pods. */}}
 {{- define "fleet-reload.scheduling" }}
       priorityClassName: {{ .Values.priorityClassName | default (include "fleet-reload.name" .) }}
+      {{- include "fleet-reload.schedulingWithoutPriority" . }}
+{{- end }}
+
+{{/* For a pod that is created after an uninstall, when the chart's PriorityClass no longer exists. */}}
+{{- define "fleet-reload.schedulingWithoutPriority" }}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}

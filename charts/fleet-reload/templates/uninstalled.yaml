@@ -104,7 +104,10 @@ spec:
     spec:
       serviceAccountName: {{ $name }}
       restartPolicy: Never
-      {{- include "fleet-reload.scheduling" . }}
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ . }}
+      {{- end }}
+      {{- include "fleet-reload.schedulingWithoutPriority" . }}
       containers:
         - name: clean-up
           image: {{ include "fleet-reload.image" (list .Values.image .Chart) }}

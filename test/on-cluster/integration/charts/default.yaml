@@ -2223,7 +2223,6 @@ spec:
     spec:
       serviceAccountName: fleet-reload-gone
       restartPolicy: Never
-      priorityClassName: fleet-reload
       tolerations:
         # These pods keep no state, so they leave a dead node after 30 seconds. The default is five minutes.
         - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
