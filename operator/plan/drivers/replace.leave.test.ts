@@ -106,3 +106,14 @@ for (const [when, seconds] of [
     );
     assert.deepEqual([fleet.with('live'), fleet.pods.length], [4, 4]);
   });
+
+test('an edit has not succeeded if its policy leaves and its pods go at once', async () => {
+  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
+  fleet.text = 'good 2';
+  assert.ok(await fleet.runs(100, () => fleet.with('good 2') === 1));
+  leaves(fleet);
+  fleet.pods = [];
+  fleet.reconcile();
+  assert.match(fleet.message, /^the policy has left/);
+  assert.equal(fleet.progress?.outcome, 'Aborted');
+});

@@ -5,8 +5,9 @@
  * The cause Repin restores pins after a cold start: see repin.ts.
  */
 
-import { CAUSES, currentRestart, type Restart } from '../causes.ts';
-import { endAs, isActive, type State } from '../rollout.ts';
+import type { Outcome } from '../../../lib/model/situation.ts';
+import { CAUSES, currentCause, currentRestart, type Restart } from '../causes.ts';
+import { endAs, isActive, type Rollout, type State } from '../rollout.ts';
 import type { View } from '../snapshot.ts';
 import { startRollout } from './start.ts';
 
@@ -46,11 +47,16 @@ export function completeLeave({
 }: View): State | null {
   if (!isLeaving || situation.pods.some(({ managed }) => managed)) return null;
   if (workloads.some(({ detached }) => detached.length > 0)) return null;
-  const outcome = rollout.kind === 'Idle' ? rollout.outcome : 'Succeeded';
   return {
     ...state,
-    rollout: endAs(rollout, { kind: 'Left', outcome }),
+    rollout: endAs(rollout, { kind: 'Left', outcome: outcomeOnLeaving(rollout) }),
     releases: [],
     reasons: [{ reason: 'Left' }],
   };
+}
+
+/** Only the restart that leaves has succeeded. Any other rollout has lost its pods unfinished. */
+function outcomeOnLeaving(rollout: Rollout): Outcome | null {
+  if ('outcome' in rollout) return rollout.outcome;
+  return currentCause(rollout) === CAUSES.Leave ? 'Succeeded' : 'Aborted';
 }
