@@ -75,7 +75,7 @@ const WAVES = [
  */
 const REGRESSIONS = [
   66, 95, 70023, 70024, 70041, 9101022, 9120009, 9100122, 740000014, 740000015, 740000315,
-  740000479, 740000775, 740000788, 775000367, 775001451,
+  740000479, 740000775, 740000788, 775000367, 775001211, 775001451,
 ];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
@@ -433,6 +433,12 @@ function seemsToStartLate({ cluster, app, policy }: Fleet): boolean {
 /** Longer than any pod needs to start, and than any clock is ahead. */
 const QUIET_MS = 60_000;
 
+/**
+ * A renewal and an edit may each reach 8 pods at 31 s a pod, miss a deadline of 90 s, and roll back.
+ * That takes 1,172 s. The rest is for the pods to recover first, and for the quiet minute.
+ */
+const SETTLE_SECONDS = 1_300;
+
 /** The time limits are for 8 pods. The autoscaler may add more, which go one at a time. */
 function sizeFactor({ workload }: Fleet): number {
   return Math.max(1, workload.wanted / 8);
@@ -441,7 +447,7 @@ function sizeFactor({ workload }: Fleet): number {
 /** Plays until nothing happens any more: no change for a minute, and no timer of the planner. */
 async function settle(fleet: Fleet): Promise<void> {
   const startedAt = fleet.now;
-  await fleet.runs(1_200 * sizeFactor(fleet), () => {
+  await fleet.runs(SETTLE_SECONDS * sizeFactor(fleet), () => {
     const changedAt = Math.max(startedAt, fleet.told.at(-1)?.at ?? 0);
     return fleet.now > changedAt + QUIET_MS && fleet.last?.wakeAt === null;
   });
