@@ -15,9 +15,13 @@ export function wrongGates(
     measured.since === Date.parse(status.bakeStartTime ?? '');
   const last = (name: string): Measurement | undefined =>
     isOfIt ? measured.measurements.get(name)?.at(-1) : undefined;
-  // Without anybody on stable there is nothing to compare with.
-  const isOnStable = ({ uid }: { readonly uid: string }) =>
-    reports.get(uid)?.running?.revision === status.stableRevision;
+  // Without a pod on stable there is nothing to compare with. A pod that was sent the candidate may
+  // already run it, even if it has not answered.
+  const isOnStable = ({ uid }: { readonly uid: string }) => {
+    const { running, asked } = reports.get(uid) ?? {};
+    const wasSentCandidate = asked != null && asked.revision === status.candidateRevision;
+    return running?.revision === status.stableRevision && !wasSentCandidate;
+  };
   const isAlone = status.stableRevision === undefined || !pods.some(isOnStable);
   return [
     ...metrics.flatMap(({ name, max = Number.POSITIVE_INFINITY, noData, mode, prometheus }) => {
