@@ -1,8 +1,8 @@
 /**
  * The one list of checks that fail today, because the product has a fault.
  *
- * A listed check still runs. If it passes, its suite fails until the entry is deleted.
- * `test/support/expected-failures.ts` has that rule.
+ * A listed check still runs. If it passes, its suite fails until the entry is deleted, unless the
+ * fault is a race. `test/support/expected-failures.ts` has that rule.
  */
 
 export type KnownFailure = {
@@ -12,6 +12,8 @@ export type KnownFailure = {
   readonly breaks: readonly string[];
   /** What a user would see. */
   readonly fault: string;
+  /** The fault needs a timing that no story can force, so a pass does not show that it is fixed. */
+  readonly isRace?: true;
 };
 
 /** Cells of `make apps`. */
@@ -23,6 +25,7 @@ export const TWIN: readonly KnownFailure[] = [
     name: 'restart-while-leaving',
     breaks: ['capacity'],
     fault: 'We evict a pod in the instant in which a DaemonSet without the label begins to roll.',
+    isRace: true,
   },
 ];
 

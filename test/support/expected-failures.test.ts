@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareWithKnown } from './expected-failures.ts';
 
-const KNOWN = [{ name: 'listed', breaks: ['I1', 'I14'], fault: 'two pods get the edit' }];
+const KNOWN = [
+  { name: 'listed', breaks: ['I1', 'I14'], fault: 'two pods get the edit' },
+  { name: 'race', breaks: ['I1'], fault: 'two pods get the edit', isRace: true },
+] as const;
 
 for (const [name, broken, kind, title] of [
   ['other', [], 'passed', 'a check that is not listed may pass'],
@@ -10,6 +13,8 @@ for (const [name, broken, kind, title] of [
   ['listed', ['I1'], 'known', 'a listed check may break its listed rules'],
   ['listed', ['I1', 'I2'], 'failed', 'a listed check may not break another rule'],
   ['listed', [], 'failed', 'a listed check that passes fails the run'],
+  ['race', [], 'passed', 'a listed race need not occur'],
+  ['race', ['I2'], 'failed', 'a listed race may not break another rule'],
 ] as const) {
   test(title, () => assert.equal(compareWithKnown(KNOWN, name, broken).kind, kind));
 }
