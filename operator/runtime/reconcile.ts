@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { earliest } from '../../lib/model/words.ts';
 import { takeSnapshot } from '../report/metrics/policy-metrics.ts';
-import { forgetKept } from '../report/history/collect.ts';
+import { forgetKept } from '../report/history/forget-kept.ts';
 import { keepHistory } from '../report/history/history.ts';
 import { emitEvent } from '../../lib/kube/kube-events.ts';
 import { type Observed, observe } from '../observe/observe.ts';

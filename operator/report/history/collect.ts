@@ -1,39 +1,33 @@
 /**
- * Garbage collection. The operator stores ("keeps") an immutable copy of a ConfigMap or Secret for each revision, a `<source>-stable` copy
- * on which pods start, and a Reload object for each rollout. This file deletes those that are no longer needed.
+ * Garbage collection. The operator stores ("keeps") an immutable copy of a ConfigMap or Secret for
+ * each revision, and a `<source>-stable` copy on which pods start. This file periodically deletes
+ * the copies that are no longer needed.
  */
 
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { isRefused } from '../../../lib/kube/errors.ts';
-import { listInPages, pathIn, reloadsAt, PODS, requestsAt } from '../../../lib/kube/client.ts';
+import { listInPages, pathIn } from '../../../lib/kube/client.ts';
 import { watchedNamespaces } from '../../observe/rights.ts';
 import type { SourceFile, SourceKind } from '../../../lib/sources/content.ts';
 import { kinds, type SourceData, sourcePath } from '../../../lib/sources/source-kinds.ts';
 import {
   isStableOf,
   COPY_LABEL,
-  keptName,
   SOURCE_ANNOTATION,
   type SourceRef,
   stableName,
-  stableNameFor,
 } from '../../../lib/sources/revisions.ts';
 import type { ReportContext } from '../report-context.ts';
-import { referencesIn } from '../../../lib/kube/pod-spec.ts';
-import type { Reload } from '../../../crds/reload.ts';
-import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Observed } from '../../observe/observe.ts';
-import { byAge, reloadsOf } from '../../../lib/policy/policy-reloads.ts';
 import { isGeneratedName } from '../../../lib/policy/protection.ts';
-import { sourcesOfPolicy } from '../../../crds/source.ts';
-import { isLeaving } from '../../../lib/inject/claim.ts';
-import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
 import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
 import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
-import type { RawPod } from '../../../lib/kube/pods.ts';
-import type { ReloadRequest } from '../../../crds/reload-request.ts';
-import { isOpen } from '../../observe/actions-and-requests.ts';
-import { writeAnswer } from './answer-requests.ts';
+import {
+  COPIES_PER_PAGE,
+  copyNames,
+  mountedIn,
+  sourcesNamedBy,
+  type StoredCopy,
+} from './copy-references.ts';
 
 const INTERVAL_MS = 600_000;
 /** Policies that are deleted within this time share one collection. */
@@ -66,9 +60,6 @@ export type Collecting = Pick<
   readonly revisions: Pick<ReportContext['revisions'], 'isKept' | 'noteDeletion'>;
 };
 
-type StoredCopy = Pick<SourceData, 'metadata'>;
-
-const PAGE_SIZE = 500;
 /** A younger revision is never deleted, because a status may be about to name it. Endless edits can pile up revisions for this long. */
 const MIN_AGE_MS = 600_000;
 
@@ -101,7 +92,7 @@ async function collectFrom(path: string, kind: SourceKind, context: Collecting):
     query: { labelSelector: `${COPY_LABEL} in (revision,stable)` },
     metadataOnly: true,
   };
-  for await (const page of listInPages<StoredCopy>(context.kube, path, PAGE_SIZE, options)) {
+  for await (const page of listInPages<StoredCopy>(context.kube, path, COPIES_PER_PAGE, options)) {
     const old = page.items.filter(
       ({ metadata }) => Date.parse(metadata.creationTimestamp ?? '') + MIN_AGE_MS <= context.now(),
     );
@@ -181,26 +172,6 @@ function referencedIn(
   );
 }
 
-/** The sources of all revisions in the policies' statuses and in the Reloads. */
-function sourcesNamedBy(
-  policies: readonly ReloadPolicy[],
-  reloads: readonly Reload[],
-): readonly SourceRef[] {
-  const inStatuses = policies
-    .flatMap(({ status }) => status?.revisions ?? [])
-    .flatMap(({ sources }) => sources);
-  return [
-    ...inStatuses,
-    ...reloads.flatMap(({ spec }) => [...(spec.sources ?? []), ...(spec.fromSources ?? [])]),
-  ];
-}
-
-function copyNames(sources: readonly SourceRef[]): readonly string[] {
-  return sources.flatMap(({ kind, name, digest }) =>
-    digest ? `${kind}/${keptName(name, digest)}` : [],
-  );
-}
-
 /** Whether `<source>-stable` has the same content. Its policy may have been deleted, and may be created again. */
 async function matchesStableCopy(
   kind: SourceKind,
@@ -251,212 +222,4 @@ function isSame(a: readonly SourceFile[], b: readonly SourceFile[]): boolean {
     a.length === b.length &&
     a.every(({ key, bytes }) => bytesByKey.get(key)?.equals(bytes) === true)
   );
-}
-
-/** The page is small, because a pod can have 1.5 MB. */
-const PODS_PER_PAGE = 50;
-
-/**
- * The objects of `among`, such as `ConfigMap/NAME`, that a pod of the namespace mounts or takes its environment from. A pod that has ended does not count.
- * Other references are not kept: pods may have millions.
- */
-export async function mountedIn(
-  namespace: string,
-  among: ReadonlySet<string>,
-  { kube }: Pick<ReportContext, 'kube'>,
-) {
-  const mounted = new Set<string>();
-  for await (const page of listInPages<RawPod>(kube, pathIn(PODS, namespace), PODS_PER_PAGE)) {
-    const alive = page.items.filter(
-      ({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed',
-    );
-    for (const { spec } of alive)
-      for (const name of referencesIn(spec ?? {})) if (among.has(name)) mounted.add(name);
-  }
-  return mounted;
-}
-
-/**
- * Deletes the oldest ended Reloads beyond `revisionHistoryLimit`. The limit applies to each outcome, and to rollouts
- * that keep the revision, separately. So many renewals cannot push out the revisions that a person may want to go back to.
- * A Reload stays while a pod runs its revision. It also stays while the revision is quarantined, because it explains the failure.
- */
-export async function collectReloads(
-  observed: Observed,
-  policy: ReloadPolicy,
-  context: ReportContext,
-): Promise<void> {
-  const { namespace } = policy.metadata;
-  const { revisionHistoryLimit } = policy.spec;
-  const ended = reloadsOf(policy, context.reloads.list(namespace)).filter(
-    ({ status }) => status?.outcome !== undefined,
-  );
-  const byOutcome = Map.groupBy(
-    ended,
-    (reload) => `${reload.status?.outcome} ${reload.spec.revision === reload.spec.from}`,
-  );
-  const isQuarantined = (reload: Reload) =>
-    policy.status?.quarantined?.some(({ rollout }) => rollout === reload.spec.rollout) === true;
-  const overLimit = [...byOutcome.values()]
-    .flatMap((reloads) => reloads.toSorted((a, b) => byAge(b, a)).slice(revisionHistoryLimit))
-    .filter((reload) => reload.metadata.deletionTimestamp === undefined && !isQuarantined(reload));
-  if (overLimit.length === 0) return;
-  const running = new Set(
-    [...observed.addresses.values()].flatMap(
-      (address) => context.link.report(address)?.running?.revision ?? [],
-    ),
-  );
-  // The policy's status lists the sources of these two revisions, so they do not need their Reload.
-  const currentRevisions = [policy.status?.stableRevision, policy.status?.candidateRevision];
-  for (const { metadata, spec } of overLimit) {
-    if (running.has(spec.revision) && !currentRevisions.includes(spec.revision)) continue;
-    await context.kube.remove(reloadsAt(namespace, metadata.name));
-    context.cache.reloads.written.delete(metadata.uid);
-  }
-}
-
-type CleanupContext = Pick<
-  ReportContext,
-  | 'kube'
-  | 'sees'
-  | 'policies'
-  | 'reloads'
-  | 'requests'
-  | 'pods'
-  | 'revisions'
-  | 'lead'
-  | 'log'
-  | 'now'
->;
-
-/**
- * Deletes the revisions, `<source>-stable` objects and Reloads of a policy that has left: `mode: Leave` is set, and no pod depends on it.
- * For the last policy of a namespace, it also deletes the objects that earlier policies left behind.
- * Returns false if it must be called again, because a pod still refers to one of the objects.
- */
-export async function forgetKept(policy: ReloadPolicy, context: CleanupContext): Promise<boolean> {
-  const { namespace, name, uid } = policy.metadata;
-  const entries = context.policies.list(namespace);
-  // A policy that this version cannot read may name anything.
-  if (entries.some(hasUnreadableParts)) return true;
-  // Other policies that are leaving do not count. Objects that their pods refer to are protected below.
-  const otherPolicies = policiesIn(entries).filter(
-    (other) => other.metadata.uid !== uid && !isLeaving(other),
-  );
-  const isLastPolicy = otherPolicies.length === 0;
-  const usedByOthers = new Set(otherPolicies.flatMap((other) => keptFor(other, context)));
-  const ownObjects = new Set(keptFor(policy, context));
-  const candidates = isLastPolicy
-    ? [
-        ...ownObjects,
-        ...(await listLabelledObjects(namespace, context)),
-        `ConfigMap/${CA_CONFIG_MAP}`,
-      ]
-    : ownObjects;
-  const usedByWatchedPods = new Set(
-    context.pods
-      .list(namespace)
-      .flatMap(({ phase, refersTo = [] }) => (phase === 'ended' ? [] : refersTo)),
-  );
-  /** Pods are listed only if an object may be deleted, because this runs every two seconds while pods terminate. */
-  let mounted: ReadonlySet<string> | null = null;
-  let areOwnObjectsGone = true;
-  for (const ref of new Set(candidates)) {
-    const [kind, object] = ref.split('/') as [SourceKind, string];
-    if (usedByOthers.has(ref) || (kind === 'Secret' && !context.sees.secrets(namespace))) continue;
-    const path = sourcePath(kind, namespace, object);
-    const found = await context.kube.get<SourceData>(path);
-    if (found === null || !isOurs(kind, found)) continue;
-    if (!context.lead.isLeading()) return false;
-    if (!usedByWatchedPods.has(ref))
-      mounted ??= await mountedIn(namespace, new Set(candidates), context);
-    // Pods of a deleted policy may still use objects that are not this policy's. This policy does not wait for those pods.
-    if (usedByWatchedPods.has(ref) || mounted?.has(ref)) areOwnObjectsGone &&= !ownObjects.has(ref);
-    else await context.kube.remove(path, { preconditions: { uid: found.metadata.uid } });
-  }
-  if (!areOwnObjectsGone) return false;
-  await deleteReloads();
-  await deleteRequests();
-  context.log.info(
-    { namespace, policy: name },
-    'the policy has left: what was kept for it is deleted',
-  );
-  return true;
-
-  /** The last policy also cleans up after policies that no longer exist. */
-  function isObsolete({ spec }: Reload | ReloadRequest): boolean {
-    if (spec.policy === name) return true;
-    return (
-      isLastPolicy && !policiesIn(entries).some(({ metadata }) => metadata.name === spec.policy)
-    );
-  }
-
-  async function deleteRequests(): Promise<void> {
-    for (const request of context.requests.list(namespace).filter(isObsolete)) {
-      // The operator may delete only requests that have been answered.
-      if (isOpen(request)) await writeAnswer(request, { refused: 'the policy has left' }, context);
-      await context.kube.remove(requestsAt(namespace, request.metadata.name));
-    }
-  }
-
-  async function deleteReloads(): Promise<void> {
-    for (const { metadata, status } of context.reloads.list(namespace).filter(isObsolete)) {
-      // The operator may delete only Reloads that have ended. A policy can leave in the middle of a rollout.
-      if (status?.outcome === undefined)
-        await context.kube.patch(
-          reloadsAt(namespace, metadata.name, 'status'),
-          { status: { outcome: 'Superseded' } },
-          'merge',
-        );
-      await context.kube.remove(reloadsAt(namespace, metadata.name));
-    }
-  }
-
-  /** The name is not enough, because a user may have created an object with such a name. */
-  function isOurs(kind: SourceKind, object: SourceData): boolean {
-    const { name: objectName, labels } = object.metadata;
-    if (objectName === CA_CONFIG_MAP || context.revisions.isKept(kind, object)) return true;
-    return (
-      labels?.[COPY_LABEL] === 'stable' && POLICY_LABEL in labels && objectName.endsWith('-stable')
-    );
-  }
-}
-
-/** All objects of the namespace that have COPY_LABEL, as `Kind/name`. */
-async function listLabelledObjects(
-  namespace: string,
-  { kube, sees }: CleanupContext,
-): Promise<readonly string[]> {
-  const names: string[] = [];
-  const options = { query: { labelSelector: COPY_LABEL }, metadataOnly: true };
-  for (const kind of sees.secrets(namespace)
-    ? (['ConfigMap', 'Secret'] as const)
-    : (['ConfigMap'] as const))
-    for await (const { items } of listInPages<StoredCopy>(
-      kube,
-      sourcePath(kind, namespace),
-      PAGE_SIZE,
-      options,
-    ))
-      names.push(...items.map(({ metadata }) => `${kind}/${metadata.name}`));
-  return names;
-}
-
-/** The objects that are kept for the policy, such as `ConfigMap/web-config-3f2a9c01d2e4b6a8`. */
-function keptFor(
-  policy: ReloadPolicy,
-  { reloads }: Pick<ReportContext, 'reloads'>,
-): readonly string[] {
-  const revisions = sourcesNamedBy(
-    [policy],
-    reloadsOf(policy, reloads.list(policy.metadata.namespace)),
-  );
-  return [
-    ...copyNames(revisions),
-    ...[...revisions, ...sourcesOfPolicy(policy)].flatMap(({ kind, name }) =>
-      [stableName(name), stableNameFor(name, policy.metadata.name)].map(
-        (stable) => `${kind}/${stable}`,
-      ),
-    ),
-  ];
 }

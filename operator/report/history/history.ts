@@ -18,7 +18,7 @@ import {
 import type { Observed } from '../../observe/observe.ts';
 import type { Progress, Revision } from '../../../lib/model/situation.ts';
 import type { ReportCache, ReportContext } from '../report-context.ts';
-import { collectReloads } from './collect.ts';
+import { collectReloads } from './collect-reloads.ts';
 import { buildReloadStatus, findPodsOnCandidate, type Transition } from './reload-status.ts';
 import { knownStatus, reloadsOf } from '../../../lib/policy/policy-reloads.ts';
 import { cut } from '../../../lib/text/cut.ts';

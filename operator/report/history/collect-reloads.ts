@@ -1,0 +1,45 @@
+import { reloadsAt } from '../../../lib/kube/client.ts';
+import type { ReportContext } from '../report-context.ts';
+import type { Reload } from '../../../crds/reload.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import type { Observed } from '../../observe/observe.ts';
+import { byAge, reloadsOf } from '../../../lib/policy/policy-reloads.ts';
+
+/**
+ * Deletes the oldest ended Reloads beyond `revisionHistoryLimit`. The limit applies to each outcome, and to rollouts
+ * that keep the revision, separately. So many renewals cannot push out the revisions that a person may want to go back to.
+ * A Reload stays while a pod runs its revision. It also stays while the revision is quarantined, because it explains the failure.
+ */
+export async function collectReloads(
+  observed: Observed,
+  policy: ReloadPolicy,
+  context: ReportContext,
+): Promise<void> {
+  const { namespace } = policy.metadata;
+  const { revisionHistoryLimit } = policy.spec;
+  const ended = reloadsOf(policy, context.reloads.list(namespace)).filter(
+    ({ status }) => status?.outcome !== undefined,
+  );
+  const byOutcome = Map.groupBy(
+    ended,
+    (reload) => `${reload.status?.outcome} ${reload.spec.revision === reload.spec.from}`,
+  );
+  const isQuarantined = (reload: Reload) =>
+    policy.status?.quarantined?.some(({ rollout }) => rollout === reload.spec.rollout) === true;
+  const overLimit = [...byOutcome.values()]
+    .flatMap((reloads) => reloads.toSorted((a, b) => byAge(b, a)).slice(revisionHistoryLimit))
+    .filter((reload) => reload.metadata.deletionTimestamp === undefined && !isQuarantined(reload));
+  if (overLimit.length === 0) return;
+  const running = new Set(
+    [...observed.addresses.values()].flatMap(
+      (address) => context.link.report(address)?.running?.revision ?? [],
+    ),
+  );
+  // The policy's status lists the sources of these two revisions, so they do not need their Reload.
+  const currentRevisions = [policy.status?.stableRevision, policy.status?.candidateRevision];
+  for (const { metadata, spec } of overLimit) {
+    if (running.has(spec.revision) && !currentRevisions.includes(spec.revision)) continue;
+    await context.kube.remove(reloadsAt(namespace, metadata.name));
+    context.cache.reloads.written.delete(metadata.uid);
+  }
+}

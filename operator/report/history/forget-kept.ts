@@ -1,0 +1,171 @@
+/** Cleans up after a policy that has left. */
+
+import { listInPages, reloadsAt, requestsAt } from '../../../lib/kube/client.ts';
+import type { SourceKind } from '../../../lib/sources/content.ts';
+import { type SourceData, sourcePath } from '../../../lib/sources/source-kinds.ts';
+import { COPY_LABEL, stableName, stableNameFor } from '../../../lib/sources/revisions.ts';
+import type { ReportContext } from '../report-context.ts';
+import type { Reload } from '../../../crds/reload.ts';
+import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { reloadsOf } from '../../../lib/policy/policy-reloads.ts';
+import { sourcesOfPolicy } from '../../../crds/source.ts';
+import { isLeaving } from '../../../lib/inject/claim.ts';
+import { CA_CONFIG_MAP } from '../../../lib/pki/authority.ts';
+import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
+import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
+import type { ReloadRequest } from '../../../crds/reload-request.ts';
+import { isOpen } from '../../observe/actions-and-requests.ts';
+import { writeAnswer } from './answer-requests.ts';
+import {
+  COPIES_PER_PAGE,
+  copyNames,
+  mountedIn,
+  sourcesNamedBy,
+  type StoredCopy,
+} from './copy-references.ts';
+
+type CleanupContext = Pick<
+  ReportContext,
+  | 'kube'
+  | 'sees'
+  | 'policies'
+  | 'reloads'
+  | 'requests'
+  | 'pods'
+  | 'revisions'
+  | 'lead'
+  | 'log'
+  | 'now'
+>;
+
+/**
+ * Deletes the revisions, `<source>-stable` objects and Reloads of a policy that has left: `mode: Leave` is set, and no pod depends on it.
+ * For the last policy of a namespace, it also deletes the objects that earlier policies left behind.
+ * Returns false if it must be called again, because a pod still refers to one of the objects.
+ */
+export async function forgetKept(policy: ReloadPolicy, context: CleanupContext): Promise<boolean> {
+  const { namespace, name, uid } = policy.metadata;
+  const entries = context.policies.list(namespace);
+  // A policy that this version cannot read may name anything.
+  if (entries.some(hasUnreadableParts)) return true;
+  // Other policies that are leaving do not count. Objects that their pods refer to are protected below.
+  const otherPolicies = policiesIn(entries).filter(
+    (other) => other.metadata.uid !== uid && !isLeaving(other),
+  );
+  const isLastPolicy = otherPolicies.length === 0;
+  const usedByOthers = new Set(otherPolicies.flatMap((other) => keptFor(other, context)));
+  const ownObjects = new Set(keptFor(policy, context));
+  const candidates = isLastPolicy
+    ? [
+        ...ownObjects,
+        ...(await listLabelledObjects(namespace, context)),
+        `ConfigMap/${CA_CONFIG_MAP}`,
+      ]
+    : ownObjects;
+  const usedByWatchedPods = new Set(
+    context.pods
+      .list(namespace)
+      .flatMap(({ phase, refersTo = [] }) => (phase === 'ended' ? [] : refersTo)),
+  );
+  /** Pods are listed only if an object may be deleted, because this runs every two seconds while pods terminate. */
+  let mounted: ReadonlySet<string> | null = null;
+  let areOwnObjectsGone = true;
+  for (const ref of new Set(candidates)) {
+    const [kind, object] = ref.split('/') as [SourceKind, string];
+    if (usedByOthers.has(ref) || (kind === 'Secret' && !context.sees.secrets(namespace))) continue;
+    const path = sourcePath(kind, namespace, object);
+    const found = await context.kube.get<SourceData>(path);
+    if (found === null || !isOurs(kind, found)) continue;
+    if (!context.lead.isLeading()) return false;
+    if (!usedByWatchedPods.has(ref))
+      mounted ??= await mountedIn(namespace, new Set(candidates), context);
+    // Pods of a deleted policy may still use objects that are not this policy's. This policy does not wait for those pods.
+    if (usedByWatchedPods.has(ref) || mounted?.has(ref)) areOwnObjectsGone &&= !ownObjects.has(ref);
+    else await context.kube.remove(path, { preconditions: { uid: found.metadata.uid } });
+  }
+  if (!areOwnObjectsGone) return false;
+  await deleteReloads();
+  await deleteRequests();
+  context.log.info(
+    { namespace, policy: name },
+    'the policy has left: what was kept for it is deleted',
+  );
+  return true;
+
+  /** The last policy also cleans up after policies that no longer exist. */
+  function isObsolete({ spec }: Reload | ReloadRequest): boolean {
+    if (spec.policy === name) return true;
+    return (
+      isLastPolicy && !policiesIn(entries).some(({ metadata }) => metadata.name === spec.policy)
+    );
+  }
+
+  async function deleteRequests(): Promise<void> {
+    for (const request of context.requests.list(namespace).filter(isObsolete)) {
+      // The operator may delete only requests that have been answered.
+      if (isOpen(request)) await writeAnswer(request, { refused: 'the policy has left' }, context);
+      await context.kube.remove(requestsAt(namespace, request.metadata.name));
+    }
+  }
+
+  async function deleteReloads(): Promise<void> {
+    for (const { metadata, status } of context.reloads.list(namespace).filter(isObsolete)) {
+      // The operator may delete only Reloads that have ended. A policy can leave in the middle of a rollout.
+      if (status?.outcome === undefined)
+        await context.kube.patch(
+          reloadsAt(namespace, metadata.name, 'status'),
+          { status: { outcome: 'Superseded' } },
+          'merge',
+        );
+      await context.kube.remove(reloadsAt(namespace, metadata.name));
+    }
+  }
+
+  /** The name is not enough, because a user may have created an object with such a name. */
+  function isOurs(kind: SourceKind, object: SourceData): boolean {
+    const { name: objectName, labels } = object.metadata;
+    if (objectName === CA_CONFIG_MAP || context.revisions.isKept(kind, object)) return true;
+    return (
+      labels?.[COPY_LABEL] === 'stable' && POLICY_LABEL in labels && objectName.endsWith('-stable')
+    );
+  }
+}
+
+/** All objects of the namespace that have COPY_LABEL, as `Kind/name`. */
+async function listLabelledObjects(
+  namespace: string,
+  { kube, sees }: CleanupContext,
+): Promise<readonly string[]> {
+  const names: string[] = [];
+  const options = { query: { labelSelector: COPY_LABEL }, metadataOnly: true };
+  for (const kind of sees.secrets(namespace)
+    ? (['ConfigMap', 'Secret'] as const)
+    : (['ConfigMap'] as const))
+    for await (const { items } of listInPages<StoredCopy>(
+      kube,
+      sourcePath(kind, namespace),
+      COPIES_PER_PAGE,
+      options,
+    ))
+      names.push(...items.map(({ metadata }) => `${kind}/${metadata.name}`));
+  return names;
+}
+
+/** The objects that are kept for the policy, such as `ConfigMap/web-config-3f2a9c01d2e4b6a8`. */
+function keptFor(
+  policy: ReloadPolicy,
+  { reloads }: Pick<ReportContext, 'reloads'>,
+): readonly string[] {
+  const revisions = sourcesNamedBy(
+    [policy],
+    reloadsOf(policy, reloads.list(policy.metadata.namespace)),
+  );
+  return [
+    ...copyNames(revisions),
+    ...[...revisions, ...sourcesOfPolicy(policy)].flatMap(({ kind, name }) =>
+      [stableName(name), stableNameFor(name, policy.metadata.name)].map(
+        (stable) => `${kind}/${stable}`,
+      ),
+    ),
+  ];
+}
