@@ -20,16 +20,19 @@ type ReplacedPod = TargetPod & { readonly pin: Pin };
  */
 const MAX_FAILED_STARTS = 3;
 
+/** Without a way back, a restart counts against a Ready pod only for this long. */
 const FORGET_RESTART_MS: Millis = 300_000;
+
+/** The time for a pod of a new template to pull its image. A registry may be down for a moment. */
 const IMAGE_TIMEOUT_MS: Millis = 90_000;
 
 export function readAnswer(snapshot: Snapshot, observed: TargetPod, revision: Revision): PodAnswer {
   const pod = forgetOldRestarts(snapshot, observed);
   const answer = isReplaced(pod)
-    ? readPodState(snapshot, pod, revision)
+    ? judgeReplacedPod(snapshot, pod, revision)
     : readSidecarAnswer(snapshot, pod, revision);
 
-  // A sealed Vault is unready until a person acts. That is no failure of the revision.
+  // Some apps, such as a sealed Vault, are unready until a person acts, whatever their revision.
   const isOnlyUnready = answer.kind === 'failed' && answer.failure.reason === 'PodNotReady';
   return isOnlyUnready && awaitsPerson(snapshot, pod)
     ? awaitOutsideCause(answer.failure.message)
@@ -52,40 +55,48 @@ function forgetOldRestarts(snapshot: Snapshot, pod: TargetPod): TargetPod {
  * failure. Checks in this order: a container that cannot start, failed starts before the first
  * Ready, restarts after it, and readiness.
  */
-function readPodState(snapshot: Snapshot, pod: ReplacedPod, revision: Revision): PodAnswer {
+function judgeReplacedPod(snapshot: Snapshot, pod: ReplacedPod, revision: Revision): PodAnswer {
   if (pod.running?.revision !== revision || pod.isBehind) {
     return { kind: 'awaited', until: null, message: `${pod.name} is yet to be replaced` };
   }
-  return judgeStarts(snapshot, pod, revision) ?? judgeReadiness(snapshot, pod, revision);
+  return (
+    judgeFirstStart(pod, revision) ??
+    judgeCrashes(snapshot, pod, revision) ??
+    judgeReadiness(snapshot, pod, revision)
+  );
 }
 
-/** Null if the pod's containers can start, and have not restarted too often. */
-function judgeStarts(
+/** Fails a pod that cannot start, or has tried too often. Otherwise null. */
+function judgeFirstStart(pod: ReplacedPod, revision: Revision): PodAnswer | null {
+  const { name, pin, ready } = pod;
+  const message = `${name} failed on ${revision}: ${sayTrouble(pin)}`;
+  // The pod refers to immutable objects, so a container that cannot start now will never start.
+  if (!ready && pin.trouble?.cause === 'config') return failedAnswer('PodNotReady', message);
+  const { failedStarts } = countExits(pod);
+  return failedStarts > MAX_FAILED_STARTS ? failedAnswer('PodRestarted', message) : null;
+}
+
+/** Null unless the pod has crashed more often than the policy allows since it was first Ready. */
+function judgeCrashes(
   { policy, now }: Snapshot,
   pod: ReplacedPod,
   revision: Revision,
 ): PodAnswer | null {
-  const { name, pin, ready, unreadySince } = pod;
-  const cause = ready ? undefined : pin.trouble?.cause;
-  const detail = `on ${revision}: ${sayTrouble(pin)}`;
-  // The pod refers to immutable objects, so a container that cannot start now will never start.
-  if (cause === 'config') return failedAnswer('PodNotReady', `${name} failed ${detail}`);
-
-  const { failedStarts, crashes } = countCrashes(pod);
-  if (failedStarts > MAX_FAILED_STARTS)
-    return failedAnswer('PodRestarted', `${name} failed ${detail}`);
-
-  if (crashes <= policy.restarts) return null;
+  const { name, pin, unreadySince } = pod;
+  if (countExits(pod).crashes <= policy.restarts) return null;
   // The failure is reported after a delay, because pods on stable may be about to restart too.
   // Further crashes do not put it off.
   const firstOverLimit = restartsAfterReady(pod).toSorted((a, b) => a - b)[policy.restarts];
   const crashedAt = firstOverLimit ?? unreadySince ?? 0;
-  const failure = failedAnswer('PodRestarted', `${name} restarted ${detail}`);
+  const failure = failedAnswer(
+    'PodRestarted',
+    `${name} restarted on ${revision}: ${sayTrouble(pin)}`,
+  );
   return awaitUntil(pod, now, crashedAt + UNREADY_MS, failure);
 }
 
 /** How often a container ended before the pod was first Ready (`failedStarts`), and afterwards. */
-function countCrashes(pod: ReplacedPod) {
+function countExits(pod: ReplacedPod) {
   const crashes = restartsAfterReady(pod).length;
   const failedStarts = pod.startedAt.length - crashes;
   // A container that has ended counts before the kubelet starts it again.
@@ -115,9 +126,9 @@ function judgeReadiness(
     return { kind: 'awaited', until: readyAt, message };
   }
   if (trouble?.cause === 'outside') {
-    // The image belongs to a release. A registry may be down for a moment.
-    const mayBeTheImage = pod.role === 'released' && !trouble.isUnschedulable;
-    if (mayBeTheImage)
+    // Config cannot cause such trouble, but a new template can, for example with a wrong image.
+    const mayBeTheTemplate = pod.role === 'released' && !trouble.isUnschedulable;
+    if (mayBeTheTemplate)
       return failAt(bornAt + IMAGE_TIMEOUT_MS, `does not start: ${trouble.message}`);
     return awaitOutsideCause(`${name} is waiting: ${trouble.message}`);
   }

@@ -5,7 +5,7 @@
  * A rollback needs no special case: without a candidate, no pod is admitted.
  */
 
-import type { Assignment, TargetPod } from '../../../lib/model/situation.ts';
+import type { Assignment, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import { doAllStartOnCandidate } from '../drivers/new-pods.ts';
 import type { View } from '../snapshot.ts';
 import { type Admission, admitNobody, admitPods } from './admit-pods.ts';
@@ -17,15 +17,20 @@ import { isOldCanary, podsThatSkipStable } from './skip-stable.ts';
 export function assignRevisions(view: View): readonly Assignment[] {
   const { pods, candidate, reached } = view;
   const admission = candidate === null ? admitNobody(view) : admitPods(view, candidate, reached);
-  const skipping = podsThatSkipStable(view).map(({ uid }) => uid);
-  const withSkipping = { ...admission, waiting: admission.waiting.union(new Set(skipping)) };
+  const skipping = new Set(podsThatSkipStable(view).map(({ uid }) => uid));
+  // The pods take budget in turn, so their order must be the same in each reconcile.
   return pods
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .map((pod) => assignPod(view, pod, withSkipping))
+    .map((pod) => assignPod(view, pod, admission, skipping))
     .filter((assignment) => assignment !== null);
 }
 
-function assignPod(view: View, pod: TargetPod, admission: Admission): Assignment | null {
+function assignPod(
+  view: View,
+  pod: TargetPod,
+  admission: Admission,
+  skipping: ReadonlySet<Uid>,
+): Assignment | null {
   const { trial, candidate, stable } = view;
   const { uid, name, managed, link, role } = pod;
   if (!managed || role === 'ignored' || pod.isLost) return null;
@@ -40,18 +45,14 @@ function assignPod(view: View, pod: TargetPod, admission: Admission): Assignment
   const attempt = admission.admitted.get(uid);
   if (candidate !== null && attempt !== undefined)
     return { uid, pod: name, revision: candidate, attempt };
-  if (stable === null || admission.waiting.has(uid)) return null;
+
+  const keepsItsRevision = admission.waiting.has(uid) || skipping.has(uid);
+  if (stable === null || keepsItsRevision) return null;
   const toStable = createAssignment(view, pod, stable);
   return getsStableNow(view, pod, toStable, admission.budget) ? toStable : null;
 }
 
-/**
- * Whether a pod outside the wave gets stable in this reconcile:
- * - At once, if that needs no reload, or if the pod is rolled back.
- * - Not at all, if the rollout is just undoing stable.
- * - At once, if it has no files, or if a new template needs its slot.
- * - Otherwise it is only catching up, and waits for budget.
- */
+/** Whether a pod outside the wave gets stable in this reconcile. That may take from the budget. */
 function getsStableNow(
   view: View,
   pod: TargetPod,
@@ -61,9 +62,16 @@ function getsStableNow(
   const { phase, link, running } = pod;
   const needsReload = phase === 'running' && needsSending(pod, toStable);
   if (!needsReload || returnsAtOnce(pod, view)) return true;
+
+  // The rollout is taking all pods off stable, so there is no point in catching up with it.
   const isStableBeingUndone = view.candidate !== null && view.rollout.noWaves === 'GoingBack';
   if (isStableBeingUndone) return false;
+
   const hasNoFiles = !running?.revision;
-  if (hasNoFiles || isOldCanary(pod, view)) return true;
+  if (hasNoFiles) return true;
+  // A pod of the new template needs this pod's slot.
+  if (isOldCanary(pod, view)) return true;
+
+  // The pod is only catching up, so it can wait for budget.
   return link.kind === 'connected' && budget.take(pod);
 }

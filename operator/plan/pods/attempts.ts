@@ -11,7 +11,6 @@ import type {
   Assignment,
   Attempt,
   Millis,
-  Policy,
   Revision,
   TargetPod,
 } from '../../../lib/model/situation.ts';
@@ -30,35 +29,30 @@ const ROLLBACK_RETRIES = 2;
  */
 const ROLLBACK_RETRY_MS: Millis = 3_000;
 
+export function createAssignment(view: View, pod: TargetPod, revision: Revision): Assignment {
+  return { uid: pod.uid, pod: pod.name, revision, attempt: nextAttempt(view, pod, revision) };
+}
+
 /** A new attempt if a first try or a retry is due. Otherwise the pod's last attempt again. */
 export function nextAttempt(snapshot: Snapshot, pod: TargetPod, revision: Revision): Attempt {
-  const { policy } = snapshot;
   const { refused, asked } = pod;
   if (asked?.revision === revision) return asked.attempt;
-  const series = attemptSeries(snapshot, pod);
-  const tries = refused?.revision === revision ? countTries(series, refused.attempt) : 0;
-  if (refused === null || tries <= 0) return series + (tries + 1);
-  const mayRetry =
-    tries <= allowedRetries(snapshot, policy) && retryWaitsUntil(snapshot, pod) === null;
-  return mayRetry ? series + (tries + 1) : refused.attempt;
+  const tries = countRefusedTries(snapshot, pod, revision);
+  const newAttempt = `${attemptSeries(snapshot, pod)}${tries + 1}`;
+  const isFirstTry = refused === null || tries <= 0;
+  if (isFirstTry) return newAttempt;
+  const mayRetry = tries <= allowedRetries(snapshot) && retryWaitsUntil(snapshot, pod) === null;
+  return mayRetry ? newAttempt : refused.attempt;
 }
 
 /** The pod refused the revision in this rollout. Refusals of earlier rollouts do not count. */
 export function hasRefused(pod: TargetPod, revision: Revision, snapshot: Snapshot): boolean {
-  const { refused } = pod;
-  return (
-    refused?.revision === revision && countTries(attemptSeries(snapshot, pod), refused.attempt) > 0
-  );
+  return countRefusedTries(snapshot, pod, revision) > 0;
 }
 
 /** The pod refused the revision in this rollout, and has no retries left. */
 export function isExhausted(snapshot: Snapshot, pod: TargetPod, revision: Revision): boolean {
-  const { policy } = snapshot;
-  const { refused } = pod;
-  return (
-    refused?.revision === revision &&
-    countTries(attemptSeries(snapshot, pod), refused.attempt) > allowedRetries(snapshot, policy)
-  );
+  return countRefusedTries(snapshot, pod, revision) > allowedRetries(snapshot);
 }
 
 /** When a pod that refused a rollback may be asked again. Null if it need not wait. */
@@ -81,7 +75,8 @@ export function needsSending(
   return running?.revision !== revision;
 }
 
-function allowedRetries({ rollout }: Snapshot, { retries }: Policy): number {
+function allowedRetries({ rollout, policy }: Snapshot): number {
+  const { retries } = policy;
   return wasGivenUp(rollout) ? Math.max(retries, ROLLBACK_RETRIES) : retries;
 }
 
@@ -91,14 +86,15 @@ function attemptSeries({ rollout }: Snapshot, { name }: TargetPod): string {
 }
 
 /**
- * The number of the try in an attempt: 2 for `7.2` in the series `7.`. 0 if the attempt belongs to
- * another series.
+ * How often the pod has refused the revision in the current series. After a refusal of `7.2`, that
+ * is 2 in the series `7.`, and 0 in any other.
  */
-function countTries(series: string, attempt: Attempt): number {
-  const tries = attempt.startsWith(series) ? Number(attempt.slice(series.length)) : Number.NaN;
+function countRefusedTries(snapshot: Snapshot, pod: TargetPod, revision: Revision): number {
+  const { refused } = pod;
+  if (refused?.revision !== revision) return 0;
+  const series = attemptSeries(snapshot, pod);
+  if (!refused.attempt.startsWith(series)) return 0;
+  // `7.r1` starts with `7.` too, but the rest is not a number.
+  const tries = Number(refused.attempt.slice(series.length));
   return Number.isInteger(tries) ? tries : 0;
-}
-
-export function createAssignment(view: View, pod: TargetPod, revision: Revision): Assignment {
-  return { uid: pod.uid, pod: pod.name, revision, attempt: nextAttempt(view, pod, revision) };
 }

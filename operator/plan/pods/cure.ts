@@ -33,18 +33,11 @@ export function isCure(view: View, gates: readonly GateVerdict[]): boolean {
 
 /** When the candidate counts as the cure if nothing changes. Null if nothing suggests that. */
 export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis | null {
-  const { answers, workloads, rollout } = view;
+  const { answers, rollout } = view;
   const bakeStartedAt = bakingSince(rollout);
-  // One workload's cure says nothing about another workload.
-  if (bakeStartedAt === null || workloads.length > 1) return null;
-  // Content that was proved bad once has to bake in its first wave.
-  if (causeOf(rollout).wasRefused && rollout.wave === 0) return null;
-  const isCanaryHealthy =
-    answers.length > 0 && answers.every(({ answer }) => answer.kind === 'applied');
-  if (!isCanaryHealthy || gates.some(({ kind }) => kind !== 'pass')) return null;
-  const failsOnlyOnStable = gates.some((gate) => gate.failsOnlyOnStable);
-  const isStableFailing = failsOnlyOnStable || isStableDown(view) || isStableInCrashLoop(view);
-  if (!isStableFailing) return null;
+  if (bakeStartedAt === null || !maySkipBakes(view)) return null;
+  const looksLikeCure = areCanariesHealthy(view, gates) && isStableFailing(view, gates);
+  if (!looksLikeCure) return null;
 
   const allReadySince = answers.reduce(
     (last, { pod }) => Math.max(last, pod.pin?.readyAt ?? pod.readySince ?? 0),
@@ -52,8 +45,26 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
   );
   // If every pod on stable has crashed from its start, waiting protects none of them.
   const hasAlwaysCrashed = (pod: TargetPod) => isCrashing(pod) && isYetToServe(pod);
-  const hasStableServed = view.pods.some((pod) => runsStable(pod, view) && !hasAlwaysCrashed(pod));
-  return allReadySince + (hasStableServed ? CURE_MS : 0);
+  const onStable = view.pods.filter((pod) => runsStable(pod, view));
+  return onStable.every(hasAlwaysCrashed) ? allReadySince : allReadySince + CURE_MS;
+}
+
+function maySkipBakes({ workloads, rollout }: View): boolean {
+  // One workload's cure says nothing about another workload.
+  if (workloads.length > 1) return false;
+  // Content that was proved bad once has to bake in its first wave.
+  const mustBake = causeOf(rollout).wasRefused && rollout.wave === 0;
+  return !mustBake;
+}
+
+function areCanariesHealthy({ answers }: View, gates: readonly GateVerdict[]): boolean {
+  const haveAllApplied = answers.every(({ answer }) => answer.kind === 'applied');
+  return answers.length > 0 && haveAllApplied && gates.every(({ kind }) => kind === 'pass');
+}
+
+function isStableFailing(view: View, gates: readonly GateVerdict[]): boolean {
+  const failsAGate = gates.some((gate) => gate.failsOnlyOnStable);
+  return failsAGate || isStableDown(view) || isStableInCrashLoop(view);
 }
 
 /** More than half of the pods on stable keep failing. */

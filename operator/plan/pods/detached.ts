@@ -8,16 +8,15 @@
  */
 
 import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
-import { countReady } from '../releases/stable-template.ts';
 import { wasGivenUp } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { countTolerated } from './broken-pods.ts';
 import { currentNoRoom } from './no-room.ts';
 import { isFailing } from './pod-health.ts';
 import { departsWithCandidate, runsStable } from './pod-revision.ts';
 import { maxUnavailablePods } from './shares.ts';
 import { findSpare } from './spare.ts';
 import { byOwner, servingDetached } from './state.ts';
+import { countSurplus } from './surplus.ts';
 
 /** The detached pods that go or return now, oldest first. */
 export function endDetachedPods(
@@ -95,8 +94,8 @@ function hasNoRoom({ stuck }: Owner, pods: readonly TargetPod[]): boolean {
 }
 
 /**
- * The pod was detached for a rollout that was given up or became a release, and it serves the
- * stable target.
+ * The pod has served on stable since before the rollout, and the reason to replace it is gone: the
+ * rollout was given up, or a release now moves the pods by scaling their ReplicaSets.
  */
 function needsNoSuccessor(
   { departed, rollout, stable, releases }: Snapshot,
@@ -108,43 +107,13 @@ function needsNoSuccessor(
   const isLeftToRelease = releases.some(
     ({ stage, from }) => stage === 'open' && from.name === pod.template,
   );
-  if (!wasGivenUp(rollout) && !isLeftToRelease) return false;
+  const isReplacementCalledOff = wasGivenUp(rollout) || isLeftToRelease;
+  if (!isReplacementCalledOff) return false;
+
   const isOlderThanRollout = pod.bornAt < (rollout.startedAt ?? 0);
   // A ReplicaSet that wants no pods would delete this one at once.
   const isWantedBySet = templates.some(({ name, size = 0 }) => name === pod.template && size > 0);
   return isOlderThanRollout && isWantedBySet && pod.on.includes(stable ?? '');
-}
-
-/**
- * How many more pods serve than the workload wants. Negative if it lacks some. With 4 replicas, 3
- * Ready pods and 2 detached ones, the surplus is 1, so the older detached pod is deleted.
- */
-function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
-  const { candidate, stable } = snapshot;
-  const { wanted, detached } = owner;
-  const unready = pods.filter(({ ready }) => !ready);
-  // The oldest detached pod goes next. Its content is "withdrawn" if it is not stable, and there is
-  // no candidate. Then the pod must not wait for other pods that are down on stable anyway, so
-  // those count as if they served.
-  const isWithdrawn =
-    candidate === null &&
-    servingDetached(snapshot, owner).some(
-      ({ uid, on }) => uid === detached[0] && !on.includes(stable ?? ''),
-    );
-  const broken = isWithdrawn ? countTolerated(snapshot, owner, unready) : 0;
-  // After a scale-down, the ReplicaSet is about to delete its extra pods, the broken ones first.
-  const extra = Math.max(0, pods.length - wanted);
-  const stayingBroken = Math.max(0, broken - extra);
-  const readyCount = pods.length - unready.length - countReadyBeyondSets(owner, pods);
-  // Detached pods count whether they are Ready or not. One then goes only for each Ready successor.
-  return readyCount + stayingBroken + detached.length - wanted;
-}
-
-/** The Ready pods that their ReplicaSets are about to delete, because they were scaled down. */
-function countReadyBeyondSets({ templates }: Owner, pods: readonly TargetPod[]): number {
-  return templates
-    .map((set) => countReady(pods, set) - (set.size ?? Infinity))
-    .reduce((sum, beyond) => sum + Math.max(0, beyond), 0);
 }
 
 /** How many detached pods go to keep the surge, or to make room under a quota or on full nodes. */
@@ -156,8 +125,8 @@ function countInTheWay(
 ): number {
   const { detached, surge } = owner;
   if (keepsOnlyPod(snapshot, owner)) return 0;
-  const room = hasNoRoom(owner, pods) ? 0 : surge;
-  const tooMany = detached.length - room;
+  const allowedSurge = hasNoRoom(owner, pods) ? 0 : surge;
+  const tooMany = detached.length - allowedSurge;
   const dispensable = surplus + maxUnavailablePods(snapshot, owner);
   return Math.min(tooMany, dispensable);
 }

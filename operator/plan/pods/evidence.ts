@@ -7,7 +7,7 @@
  * canaries fail, 4 unhealthy pods of 8 on stable leave it undecided, and with 3 of 8 it fails.
  */
 
-import type { Failure, Millis, TargetPod } from '../../../lib/model/situation.ts';
+import type { Failure, Millis, Owner, TargetPod } from '../../../lib/model/situation.ts';
 import { joinFailures } from '../../../lib/model/words.ts';
 import { causeOf } from '../causes.ts';
 import type { AnsweredPod, Snapshot } from '../snapshot.ts';
@@ -32,36 +32,41 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
   // Pods that reload are rolled back first, and compared afterwards: see other-cause.ts.
   if (failed.every(reloadsInPlace)) return { kind: 'fail', failure };
 
-  const { total, unhealthy, wanted } = countStablePeers(snapshot, failed);
-  const { isLastTry } = causeOf(snapshot.rollout);
-  // `undecided` leads to one more try, so the last try fails instead.
-  const kindInDoubt = isLastTry ? 'fail' : 'undecided';
-  if (total === 0) {
-    const hasTwoPods = wanted > 1 && answers.length > 1;
-    if (hasTwoPods && differsOnlyInContent(snapshot, failed)) return { kind: 'compare', failure };
-    // A second try would stop an only pod once more, or all pods if there are no waves.
-    const isSecondTrySafe = wanted > 1 && goesInWaves(snapshot);
-    return {
-      kind: isSecondTrySafe ? kindInDoubt : 'fail',
-      failure: appendToMessage(failure, 'there is no other pod to compare it with'),
-    };
-  }
+  const { total, unhealthy } = countStablePeers(snapshot, failed);
+  if (total === 0) return weighWithoutPeers(snapshot, failure, failed, answers.length);
+
   const failureRateOnCandidate = failed.length / answers.length;
   const failsOnStableToo = unhealthy / total >= failureRateOnCandidate / 2;
   const health = `${total - unhealthy} of ${total} pods on stable are healthy`;
   if (!failsOnStableToo) return { kind: 'fail', failure: appendToMessage(failure, health) };
-  return { kind: kindInDoubt, failure: appendToMessage(failure, `but only ${health}`) };
+  return { kind: kindInDoubt(snapshot), failure: appendToMessage(failure, `but only ${health}`) };
 }
 
-export function failureOfAnswers(answers: readonly AnsweredPod[]): Failure {
-  return joinFailures(
-    answers.flatMap(({ answer }) => (answer.kind === 'failed' ? answer.failure : [])),
-  );
+/** No pod is left on stable, as in the last wave or with a single replica. */
+function weighWithoutPeers(
+  snapshot: Snapshot,
+  failure: Failure,
+  failed: readonly TargetPod[],
+  canaryCount: number,
+): Evidence {
+  const replicas = findOwners(snapshot, failed).reduce((sum, { wanted }) => sum + wanted, 0);
+  const hasPodsForTrial = replicas > 1 && canaryCount > 1;
+  if (hasPodsForTrial && differsOnlyInContent(snapshot, failed))
+    return { kind: 'compare', failure };
+  // A second try would stop an only pod once more, or all pods if there are no waves.
+  const isSecondTrySafe = replicas > 1 && goesInWaves(snapshot);
+  return {
+    kind: isSecondTrySafe ? kindInDoubt(snapshot) : 'fail',
+    failure: appendToMessage(failure, 'there is no other pod to compare it with'),
+  };
 }
 
-/**
- * Counts the pods on stable in the workloads of the failed pods, and the replicas that these want.
- */
+/** `undecided` leads to one more try, so the last try fails instead. */
+function kindInDoubt({ rollout }: Snapshot): Evidence['kind'] {
+  return causeOf(rollout).isLastTry ? 'fail' : 'undecided';
+}
+
+/** Counts the pods on stable in the workloads of the failed pods. */
 function countStablePeers(snapshot: Snapshot, failed: readonly TargetPod[]) {
   const startedAt = snapshot.rollout.startedAt ?? 0;
   const names = new Set(failed.map(({ owner }) => owner));
@@ -69,14 +74,28 @@ function countStablePeers(snapshot: Snapshot, failed: readonly TargetPod[]) {
     .filter((pod) => names.has(pod.owner) && runsStable(pod, snapshot))
     .filter((pod) => !wasUnhealthyBefore(pod, startedAt));
   const unhealthy = peers.filter((pod) => isUnhealthySince(snapshot, pod, startedAt));
-  const counts = { total: peers.length, unhealthy: unhealthy.length, wanted: 0 };
-  for (const owner of snapshot.owners.filter(({ name }) => names.has(name))) {
+  const counts = { total: peers.length, unhealthy: unhealthy.length };
+  for (const owner of findOwners(snapshot, failed)) {
     // A detached pod has left its ReplicaSet, and serves on stable until its successor is Ready.
     counts.total += owner.detached.length;
     counts.unhealthy += owner.detached.length - owner.detachedReady;
-    counts.wanted += owner.wanted;
   }
   return counts;
+}
+
+/** The pod has restarted too often since then, or is unready and not merely starting. */
+function isUnhealthySince({ policy, now }: Snapshot, pod: TargetPod, since: Millis): boolean {
+  const { pin, startedAt } = pod;
+  const restarts = startedAt.filter((at) => isSince(at, since) && at > (pin?.firstReadyAt ?? 0));
+  if (restarts.length > policy.restarts) return true;
+  if (isServing(pod)) return false;
+  if (reloadsInPlace(pod) || hasLostReadiness(pod) || isCrashing(pod)) return true;
+  return now >= graceEndsAt(pod, policy);
+}
+
+function findOwners({ owners }: Snapshot, pods: readonly TargetPod[]): readonly Owner[] {
+  const names = new Set(pods.map(({ owner }) => owner));
+  return owners.filter(({ name }) => names.has(name));
 }
 
 /** A trial can give a pod the old content back, but not the old template. */
@@ -94,7 +113,8 @@ function goesInWaves({ rollout, releases }: Snapshot): boolean {
 
 /**
  * When the pods on stable will have served for `UNREADY_MS` again. The pods on the candidate have
- * then had the same time to recover. Null while a pod that failed in this rollout is not Ready.
+ * then had the same time to recover. Null while a pod on stable is not Ready, unless it was
+ * unhealthy before the rollout.
  */
 export function stableRecoveredAt(snapshot: Snapshot): Millis | null {
   const { pods, owners, rollout } = snapshot;
@@ -107,6 +127,12 @@ export function stableRecoveredAt(snapshot: Snapshot): Millis | null {
   return readyTimes.reduce((last, at) => Math.max(last, at), 0) + UNREADY_MS;
 }
 
+export function failureOfAnswers(answers: readonly AnsweredPod[]): Failure {
+  return joinFailures(
+    answers.flatMap(({ answer }) => (answer.kind === 'failed' ? answer.failure : [])),
+  );
+}
+
 export function appendToMessage({ reason, message }: Failure, addition: string): Failure {
   return { reason, message: `${message}; ${addition}` };
 }
@@ -114,13 +140,4 @@ export function appendToMessage({ reason, message }: Failure, addition: string):
 export function wasUnhealthyBefore(pod: TargetPod, startedAt: Millis): boolean {
   const { unreadySince, bornAt } = pod;
   return !isServing(pod) && !isSince(Math.max(unreadySince ?? 0, bornAt), startedAt);
-}
-
-function isUnhealthySince({ policy, now }: Snapshot, pod: TargetPod, since: Millis): boolean {
-  const { pin, startedAt } = pod;
-  const restarts = startedAt.filter((at) => isSince(at, since) && at > (pin?.firstReadyAt ?? 0));
-  if (restarts.length > policy.restarts) return true;
-  if (isServing(pod)) return false;
-  if (reloadsInPlace(pod) || hasLostReadiness(pod) || isCrashing(pod)) return true;
-  return now >= graceEndsAt(pod, policy);
 }

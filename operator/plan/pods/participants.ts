@@ -14,32 +14,48 @@ import { assignRoles } from './roles.ts';
 
 /** Narrows the snapshot to the workloads and pods that take part, and gives each pod its role. */
 export function selectParticipants(snapshot: Snapshot): Snapshot {
-  const { driver, rollout, releases, workloads, now } = snapshot;
+  return snapshot.driver.replacesPods ? selectForReplacement(snapshot) : selectForReload(snapshot);
+}
+
+function selectForReload(snapshot: Snapshot): Snapshot {
+  const { rollout, releases, workloads } = snapshot;
   const hasUnhealthyPods = isActive(rollout) && rollout.unhealthy.length > 0;
-  // A shortcut for large fleets that reload. Lost pods need no role: `startedPods` leaves them out.
-  const needsRoles = driver.replacesPods || releases.length > 0 || hasUnhealthyPods;
+  // A shortcut for large fleets. Lost pods need no role: `startedPods` leaves them out.
+  const needsRoles = releases.length > 0 || hasUnhealthyPods;
   if (!needsRoles) return snapshot;
 
-  const open = releases.filter(({ stage }) => stage === 'open');
-  const releasing = new Set<string | undefined>(open.map(({ owner }) => owner.name));
+  // `owners` are the workloads whose pods are replaced, which only a release does here.
+  const releasing = releasingOwnerNames(snapshot);
+  const owners = workloads.filter(({ name }) => releasing.has(name));
+  return { ...snapshot, owners, pods: assignRoles(snapshot) };
+}
+
+function selectForReplacement(snapshot: Snapshot): Snapshot {
+  const { workloads, now } = snapshot;
+  const releasing = releasingOwnerNames(snapshot);
+  const pods = assignRoles(snapshot);
+  const affected = pods.filter((pod) => releasing.has(pod.owner) || isAffected(snapshot, pod));
+  // If the candidate changes nothing for any pod, they all take part, and are on it already.
+  const changesNothing = affected.length === 0 && releasing.size === 0;
+  const participants = changesNothing ? pods : affected;
+
+  // Even an unaffected workload stays in `owners`, because it may have detached pods.
   const owners = workloads.filter(
     (owner) => releasing.has(owner.name) || hasPodsToReplace(snapshot, owner),
   );
-  const pods = assignRoles(snapshot);
-  if (!driver.replacesPods) return { ...snapshot, owners, pods };
 
-  const affected = pods.filter((pod) => releasing.has(pod.owner) || isAffected(snapshot, pod));
-  // If the candidate changes nothing for any pod, they all take part, and are on it already.
-  const participants = affected.length > 0 || open.length > 0 ? affected : pods;
-  // Placeholders are for the waves' own pods. A release counts its share from the replicas, and an
-  // unaffected workload has no share. Both stay in `owners`, since they may have detached pods.
-  const leftOut = ownerNames(pods).difference(ownerNames(participants));
-  const inWaves = owners.filter(({ name }) => !releasing.has(name) && !leftOut.has(name));
+  // Placeholders keep a wave's share the same. A release needs none, because it counts its share
+  // from the replicas. An unaffected workload has no share.
+  const unaffected = ownerNames(pods).difference(ownerNames(participants));
+  const inWaves = owners.filter(({ name }) => !releasing.has(name) && !unaffected.has(name));
   return { ...snapshot, owners, pods: [...participants, ...missingPods(inWaves, now)] };
 }
 
-function hasPodsToReplace({ driver, rollout }: Snapshot, { templates, stuck }: Owner): boolean {
-  if (!driver.replacesPods) return false;
+function releasingOwnerNames({ releases }: Snapshot): ReadonlySet<string | undefined> {
+  return new Set(releases.filter(({ stage }) => stage === 'open').map(({ owner }) => owner.name));
+}
+
+function hasPodsToReplace({ rollout }: Snapshot, { templates, stuck }: Owner): boolean {
   // A workload that a person updates pod by pod, as with OnDelete, lists no templates.
   const hasPods = templates.length === 0 || templates.some((it) => it.hasPods);
   // A workload whose only pod is being replaced has none for a moment. Its next pod needs a slot.

@@ -15,28 +15,33 @@ import { findOpenWave, waveSize } from './waves.ts';
 
 /**
  * The pods that the open wave reaches: first the pods that have a slot, then the next ones in
- * `order`. Pods that are away or not Ready are skipped. A scale-down takes the candidate from no
- * pod. The slot of a deleted pod goes to the next pod.
+ * `order`. A pod keeps its slot even if a scale-down shrinks the wave. The slot of a deleted pod
+ * goes to the next pod.
  */
 export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): readonly TargetPod[] {
-  const { rollout } = snapshot;
   const inWaves = order.filter(isInWaves);
   const slotHolders = inWaves.filter((pod) => hasSlot(snapshot, pod));
-  // Unready pods are not skipped if no other pod is left to try a fix on, or if there are no waves.
-  const takesAll =
-    areAllPodsDown(snapshot) || (rollout.noWaves !== null && snapshot.driver.replacesPods);
-  // A skipped pod catches up with content later, but never with a pin. So the last wave of a
-  // restart takes every pod that `isBehind`.
-  const isLastChance = (pod: TargetPod) => pod.isBehind === true && isLastWave(rollout);
-  const isDue = (pod: TargetPod) =>
-    pod.ready || takesAll || goesFirst(snapshot, pod) || isLastChance(pod);
-  const eligible = inWaves.filter(
-    (pod) => !hasSlot(snapshot, pod) && pod.link.kind === 'connected' && isDue(pod),
-  );
-  const next = pickNext(snapshot, slotHolders, eligible, waveSize(snapshot) - slotHolders.length);
+  const others = inWaves.filter((pod) => !hasSlot(snapshot, pod));
+  const freeSlots = waveSize(snapshot) - slotHolders.length;
+  const next = pickNext(snapshot, slotHolders, eligiblePods(snapshot, others), freeSlots);
   // The pods of a release are judged with the wave, but have their own share: see
   // releases/reach.ts.
   return [...order.filter(({ role }) => role === 'released'), ...slotHolders, ...next];
+}
+
+/** A wave skips disconnected pods, and usually those that are merely unready. */
+function eligiblePods(snapshot: Snapshot, pods: readonly TargetPod[]): readonly TargetPod[] {
+  const { rollout, driver } = snapshot;
+  const connected = pods.filter(({ link }) => link.kind === 'connected');
+  // Only unready pods are left to try a fix on.
+  if (areAllPodsDown(snapshot)) return connected;
+  const replacesWithoutWaves = driver.replacesPods && rollout.noWaves !== null;
+  if (replacesWithoutWaves) return connected;
+
+  // A skipped pod catches up with content later, but never with a pin. So the last wave of a
+  // restart takes every pod that `isBehind`.
+  const isLastChance = (pod: TargetPod) => pod.isBehind === true && isLastWave(rollout);
+  return connected.filter((pod) => pod.ready || goesFirst(snapshot, pod) || isLastChance(pod));
 }
 
 /**

@@ -31,10 +31,9 @@ import { isSince, reloadsInPlace } from './state.ts';
 export const OTHER_REVISION = 'other';
 
 export function withReleaseRole(snapshot: Snapshot, pod: TargetPod, release: Release): TargetPod {
-  const { rollout } = snapshot;
   switch (release.stage) {
     case 'waiting':
-      return isUnbounded(release, rollout) ? pod : withWaitingRole(snapshot, pod, release);
+      return withWaitingRole(snapshot, pod, release);
     case 'open':
       return pod.template === release.template.name
         ? withNewPodRole(snapshot, pod)
@@ -44,23 +43,31 @@ export function withReleaseRole(snapshot: Snapshot, pod: TargetPod, release: Rel
   }
 }
 
-function withWaitingRole(
+function withWaitingRole(snapshot: Snapshot, pod: TargetPod, release: Release): TargetPod {
+  if (isUnbounded(release, snapshot.rollout)) return pod;
+  if (!release.driver.keepsOldTemplate) return blockIfSpecWouldChange(snapshot, pod, release);
+  if (pod.template === release.from.name) return pod;
+  // All other ReplicaSets are being scaled down. Their pods are not on the stable target.
+  return { ...countAs(pod, OTHER_REVISION), role: 'ignored' };
+}
+
+/**
+ * A StatefulSet or DaemonSet creates each successor from the waiting template. Replacing a pod
+ * would therefore roll that template out without a wave.
+ */
+function blockIfSpecWouldChange(
   snapshot: Snapshot,
   pod: TargetPod,
-  { driver, template, from, isSameSpec }: Release,
+  { template, from, isSameSpec }: Release,
 ): TargetPod {
-  if (driver.keepsOldTemplate) {
-    // All other ReplicaSets are being scaled down. Their pods are not on the stable target.
-    return pod.template === from.name ? pod : { ...countAs(pod, OTHER_REVISION), role: 'ignored' };
-  }
-  // A StatefulSet or DaemonSet creates each successor from the waiting template. So a pod is
-  // blocked from being replaced if that would change its spec.
   const keepsItsSpec = pod.template === template.name || isSameSpec;
+  if (pod.pin === undefined || keepsItsSpec) return pod;
+
   // The failing canary of an earlier template has nothing to lose, unless an edit comes next.
   const isFailedCanary =
     pod.template !== from.name && !runsStable(pod, snapshot) && isFailing(pod, snapshot);
-  const mayTryStable = isFailedCanary && pendingEdit(snapshot) === null;
-  if (pod.pin === undefined || keepsItsSpec || mayTryStable) return pod;
+  if (isFailedCanary && pendingEdit(snapshot) === null) return pod;
+
   const blocked = `it would come back on ${template.name}, a template that has not passed`;
   return { ...pod, pin: { ...pod.pin, blocked } };
 }
@@ -81,7 +88,7 @@ function withNewPodRole(snapshot: Snapshot, pod: TargetPod): TargetPod {
     return { ...released, link: { kind: 'unreported' } };
 
   // The pod was created before its content came. drivers/release.ts replaces it.
-  return leaveBehind(snapshot, pod, 'ignored');
+  return markBehind(snapshot, pod, 'ignored');
 }
 
 /**
@@ -94,10 +101,10 @@ function withOldPodRole(
   { driver, from, owner }: Release,
 ): TargetPod {
   if (mustRunAlone(owner) && mayAwaitItsSuccessor(snapshot, pod))
-    return leaveBehind(snapshot, pod, 'ignored');
+    return markBehind(snapshot, pod, 'ignored');
 
   const canGetStable = driver.keepsOldTemplate ? pod.template === from.name : reloadsInPlace(pod);
-  return leaveBehind(snapshot, pod, canGetStable ? 'stable' : 'ignored');
+  return markBehind(snapshot, pod, canGetStable ? 'stable' : 'ignored');
 }
 
 /**
@@ -109,7 +116,7 @@ function mayAwaitItsSuccessor(snapshot: Snapshot, pod: TargetPod): boolean {
   return isServing(pod) && isOnSuperseded(pod, snapshot);
 }
 
-function leaveBehind({ stable }: Snapshot, pod: TargetPod, role: 'stable' | 'ignored'): TargetPod {
+function markBehind({ stable }: Snapshot, pod: TargetPod, role: 'stable' | 'ignored'): TargetPod {
   // A pin that fits both revisions counts as stable here.
   const counted = isPinnedTo(pod, stable) ? countAs(pod, stable) : pod;
   return { ...counted, role, isBehind: true };
@@ -127,11 +134,12 @@ function withPassedRole(
   // But a StatefulSet waits for an unready pod, which may need stable to start or to recover.
   const needsStable = pod.phase === 'booting' || isFailing(pod, snapshot);
   if (owner.kind === 'StatefulSet' && needsStable) return pod;
-  // The pod is ignored wherever it would otherwise be sent to stable: between rollouts, and if it
-  // reloads content that was undone. In any other case the waves pick it as usual.
-  const isUndone = runsUndoneRelease(pod, snapshot);
-  const wouldGetStable = candidate === null || (isUndone && reloadsInPlace(pod));
-  return wouldGetStable ? { ...pod, role: 'ignored' } : pod;
+
+  const ignored: TargetPod = { ...pod, role: 'ignored' };
+  if (candidate === null) return ignored;
+  // During a rollout, the waves pick the pod as usual. But undone content is quarantined, so a pod
+  // that has it would reload stable at once.
+  return reloadsInPlace(pod) && runsUndoneRelease(pod, snapshot) ? ignored : pod;
 }
 
 /** Makes the rest of the planner treat the pod as running that revision. */

@@ -21,13 +21,24 @@ export function podsThatSkipStable(view: View): readonly TargetPod[] {
     (pod) => pod.ready && (isOnSuperseded(pod, view) || isOldCanaryWithoutWaves(pod, view)),
   );
   if (serving.length === 0) return [];
-  const isStableBroken = seemsStableBroken(view);
-  const newer = new Set(view.candidate === null ? [] : view.releases.flatMap(findNewerTemplates));
-  const mayBreakOnStable = ({ template = '' }: TargetPod) => isStableBroken || newer.has(template);
-  // Even a revision that was given up is better than a crash, until the next candidate arrives.
-  const awaitsFix = (pod: TargetPod) => isStableBroken && hasCandidate(view) && pod.asked === null;
-  const mayStay = (pod: TargetPod) => !returnsAtOnce(pod, view) || awaitsFix(pod);
-  return serving.filter(mayBreakOnStable).filter(mayStay);
+  return seemsStableBroken(view)
+    ? keepOffBrokenStable(view, serving)
+    : keepOffOlderStable(view, serving);
+}
+
+function keepOffBrokenStable(view: View, serving: readonly TargetPod[]): readonly TargetPod[] {
+  // While a fix is rolling out, even a revision that was given up is better than a crash.
+  const awaitsFix = (pod: TargetPod) => hasCandidate(view) && pod.asked === null;
+  return serving.filter((pod) => awaitsFix(pod) || !returnsAtOnce(pod, view));
+}
+
+/** A newer pod spec may not work with stable's content, so such a pod waits for the candidate. */
+function keepOffOlderStable(view: View, serving: readonly TargetPod[]): readonly TargetPod[] {
+  if (view.candidate === null) return [];
+  const newerTemplates = new Set(view.releases.flatMap(findNewerTemplates));
+  return serving
+    .filter(({ template = '' }) => newerTemplates.has(template))
+    .filter((pod) => !returnsAtOnce(pod, view));
 }
 
 /**
@@ -51,7 +62,8 @@ function seemsStableBroken(view: View): boolean {
   const onStable = view.pods.filter((pod) => runsStable(pod, view));
   if (onStable.length > 0)
     return !onStable.some(isServing) && onStable.some((pod) => isFailing(pod, view));
-  // Crashing pods get the candidate first, so they may all have left stable.
+  // Crashing pods get the candidate first, so they may all have left stable. Then the rollout's
+  // record says whether pods were failing when it began.
   if (!hasCandidate(view)) return false;
   return (
     view.rollout.unhealthy.length > 0 ||

@@ -5,6 +5,8 @@
  * 2. Replace another failed pod by a new pod on the candidate.
  * 3. If that pod gets Ready, keep the candidate. If it fails while stable is healthy, refuse it.
  * 4. If all pods have gone back and fail on stable too, the trial ends undecided.
+ *
+ * While no pod is Ready, step 1 is repeated after each timeout, which can lead to step 4.
  * Only the start time is stored: pods that are younger than the trial are its replacements.
  */
 
@@ -14,37 +16,32 @@ import { isFailing } from './pod-health.ts';
 import { runsCandidate, runsStable } from './pod-revision.ts';
 import { isInWaves, isSince, reloadsInPlace, startedPods, timeoutMs } from './state.ts';
 
-const NO_STEP = { onStable: new Set<Uid>(), stableWanted: 0, restart: [] };
+const NONE_ON_STABLE = { onStable: new Set<Uid>(), stableWanted: 0, restart: [] };
 
 /** Returns the verdict of the trial and its next step, or null if no trial is running. */
 export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]): Trial | null {
   const { rollout, stable, policy, now } = snapshot;
   if (rollout.kind !== 'Comparing' || stable === null) return null;
   const pods = groupTrialPods(snapshot, answers, rollout.since);
-  const { onStable, restarted, unhealthy, hasFailedAgain, isAnyReady, isAnyMissing } = pods;
-  // Step 3: a restart was all that it took, so the other failed pods get one too.
-  if (restarted.some(({ ready }) => ready))
-    return { ...NO_STEP, verdict: 'keep', restart: unhealthy };
 
-  // No failed pod is left for step 2. `NO_STEP` keeps no pod on stable, so the wave replaces the
-  // pod of step 1, and its successor serves as the restarted pod.
-  const haveRecovered = isAnyReady && !isAnyMissing && unhealthy.length + restarted.length === 0;
-  if (haveRecovered) return { ...NO_STEP, verdict: 'wait' };
+  // A restart was all that it took, so the other failed pods get one too.
+  const hasRestartHelped = pods.restarted.some(({ ready }) => ready);
+  if (hasRestartHelped) return { ...NONE_ON_STABLE, verdict: 'keep', restart: pods.unhealthy };
 
-  // Step 4.
-  if (pods.haveAllFailedOnStable && !isAnyMissing)
-    return { ...nextStep(pods, onStable.length), verdict: 'undecided' };
-  // The workload has shrunk to one pod, which would go back and forth for ever.
-  if (hasFailedAgain && snapshot.pods.length === 1) return { ...NO_STEP, verdict: 'refuse' };
+  // The wave then replaces the pod of step 1, and its successor serves as the pod of step 2.
+  if (isNoPodLeftToRestart(pods)) return { ...NONE_ON_STABLE, verdict: 'wait' };
 
-  // Steps 1 and 2 go on until the restarted pod has failed beside a healthy one.
-  // Without a pod on stable, any Ready pod shows that there is no general outage.
-  const isStableHealthy = onStable.length === 0 ? isAnyReady : onStable.some(({ ready }) => ready);
+  if (pods.haveAllFailedOnStable && !pods.isAnyMissing)
+    return { ...nextStep(pods, pods.onStable.length), verdict: 'undecided' };
+
+  // A single pod would go back and forth for ever.
+  const hasShrunkToOnePod = snapshot.pods.length === 1;
+  if (pods.hasFailedAgain && hasShrunkToOnePod) return { ...NONE_ON_STABLE, verdict: 'refuse' };
+
   const elapsedTimeouts = Math.floor((now - rollout.since) / timeoutMs(policy));
-  return {
-    verdict: isStableHealthy && hasFailedAgain ? 'refuse' : 'wait',
-    ...nextStep(pods, countWantedOnStable(pods, elapsedTimeouts)),
-  };
+  const step = nextStep(pods, countWantedOnStable(pods, elapsedTimeouts));
+  const isCandidateAtFault = pods.hasFailedAgain && isOutageRuledOut(pods);
+  return { ...step, verdict: isCandidateAtFault ? 'refuse' : 'wait' };
 }
 
 type TrialPods = ReturnType<typeof groupTrialPods>;
@@ -60,12 +57,25 @@ function groupTrialPods(snapshot: Snapshot, answers: readonly AnsweredPod[], sin
     restarted: pods.filter((pod) => runsCandidate(pod, snapshot) && isNew(pod)),
     /** The pods that the trial may replace. While no pod is Ready, that includes its new pods. */
     unhealthy: isAnyReady ? failed.filter((pod) => !isNew(pod)) : failed,
+    /** One of the trial's new pods has failed on the candidate. */
     hasFailedAgain: failed.some(isNew),
     haveAllFailedOnStable:
       pods.length > 0 && pods.every((pod) => runsStable(pod, snapshot) && isFailing(pod, snapshot)),
     isAnyReady,
     isAnyMissing: snapshot.owners.some(({ missing }) => missing > 0),
   };
+}
+
+/** The failed pods have recovered or gone before step 2 could replace one. */
+function isNoPodLeftToRestart(pods: TrialPods): boolean {
+  const { unhealthy, restarted, isAnyReady, isAnyMissing } = pods;
+  if (unhealthy.length > 0 || restarted.length > 0) return false;
+  return isAnyReady && !isAnyMissing;
+}
+
+/** A Ready pod on stable rules out a general outage. With none on stable, any Ready pod does. */
+function isOutageRuledOut({ onStable, isAnyReady }: TrialPods): boolean {
+  return onStable.length === 0 ? isAnyReady : onStable.some(({ ready }) => ready);
 }
 
 function countWantedOnStable(
@@ -79,16 +89,18 @@ function countWantedOnStable(
   return onStable.length > 0 || unhealthy.length > 1 ? 1 : 0;
 }
 
+/** Sends pods back until `stableWanted` are on stable (step 1), and restarts one (step 2). */
 function nextStep(pods: TrialPods, stableWanted: number): Omit<Trial, 'verdict'> {
   const { onStable, restarted, unhealthy, isAnyMissing } = pods;
   // No pod is replaced while a workload has yet to create one.
   const replaceable = isAnyMissing ? [] : unhealthy;
   const goingBack = replaceable.slice(0, Math.max(0, stableWanted - onStable.length));
+  const remaining = replaceable.slice(goingBack.length);
   const isFirstStepDone = stableWanted === 0 || onStable.length > 0;
   const mayRestart = isFirstStepDone && restarted.length === 0;
   return {
     onStable: new Set([...onStable, ...goingBack].map(({ uid }) => uid)),
     stableWanted,
-    restart: mayRestart ? replaceable.slice(goingBack.length, goingBack.length + 1) : [],
+    restart: mayRestart ? remaining.slice(0, 1) : [],
   };
 }

@@ -1,0 +1,67 @@
+/**
+ * Chooses which unhealthy pods of a workload are replaced now. They serve nobody, but still go only
+ * a few at a time, because their revision may not be the cause.
+ */
+
+import { isQuarantined } from '../../../lib/model/progress.ts';
+import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
+import type { Snapshot } from '../snapshot.ts';
+import { isCrashing, isDown, isServing } from './pod-health.ts';
+import { isOnSuperseded, runsCandidate, runsStable } from './pod-revision.ts';
+import { maxUnavailablePods } from './shares.ts';
+
+/**
+ * `snapshot` has only the pods of `owner`. `due` are those that have to be replaced, and `deleted`
+ * are those of them that go in this reconcile anyway.
+ */
+export function nextUnhealthy(
+  snapshot: Snapshot,
+  owner: Owner,
+  due: readonly TargetPod[],
+  deleted: readonly TargetPod[],
+): readonly TargetPod[] {
+  const { pods } = snapshot;
+  const unhealthy = due.filter(
+    (pod) => !isServing(pod) && !deleted.includes(pod) && cannotRecover(snapshot, pod),
+  );
+  const isStarting = (pod: TargetPod) =>
+    !isServing(pod) && !due.includes(pod) && !cannotRecover(snapshot, pod);
+  if (owner.kind === 'StatefulSet')
+    return nextInStatefulSet(snapshot, owner, unhealthy, isStarting);
+
+  // Once a pod serves on the candidate, pods that crash without it have nothing to lose.
+  const isCandidateServing = pods.some((pod) => runsCandidate(pod, snapshot) && pod.ready);
+  const areAllCrashing = unhealthy.every((pod) => runsStable(pod, snapshot) && isCrashing(pod));
+  if (isCandidateServing && areAllCrashing) return unhealthy;
+
+  const atOnce = Math.max(1, maxUnavailablePods(snapshot, owner));
+  const starting = owner.missing + pods.filter(isStarting).length;
+  return unhealthy.slice(0, Math.max(0, atOnce - starting));
+}
+
+/** A StatefulSet creates a pod only when all earlier ones are Ready, so the lowest goes first. */
+function nextInStatefulSet(
+  { pods }: Snapshot,
+  owner: Owner,
+  unhealthy: readonly TargetPod[],
+  isStarting: (pod: TargetPod) => boolean,
+): readonly TargetPod[] {
+  const [first] = unhealthy.toSorted((a, b) => podOrdinal(a) - podOrdinal(b));
+  if (first === undefined) return [];
+  const earlier = pods.filter((pod) => podOrdinal(pod) < podOrdinal(first));
+  const isEarlierMissing = earlier.length !== podOrdinal(first) - owner.firstOrdinal;
+  return isEarlierMissing || earlier.some(isStarting) ? [] : [first];
+}
+
+function podOrdinal({ ordinal = 0 }: TargetPod): number {
+  return ordinal;
+}
+
+/** Waiting is of no use: the pod has failed, or its revision was given up. */
+function cannotRecover(snapshot: Snapshot, pod: TargetPod): boolean {
+  return (
+    isQuarantined(snapshot, pod.running?.revision ?? '') ||
+    isOnSuperseded(pod, snapshot) ||
+    isDown(pod, snapshot)
+  );
+}

@@ -1,0 +1,41 @@
+/**
+ * Counts how many more pods serve than a workload wants. That many detached pods may be deleted.
+ * With 4 replicas, 3 Ready pods and 2 detached ones, the surplus is 1.
+ */
+
+import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
+import { countReady } from '../releases/stable-template.ts';
+import type { Snapshot } from '../snapshot.ts';
+import { countTolerated } from './broken-pods.ts';
+import { servingDetached } from './state.ts';
+
+/** Negative if the workload lacks pods. `pods` are those that are still in its ReplicaSets. */
+export function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
+  const ready = pods.filter((pod) => pod.ready).length - countReadyBeyondSets(owner, pods);
+  // A rollback must not wait for pods that are down on stable anyway, so they count as serving.
+  const broken = isNextPodRolledBack(snapshot, owner) ? countBroken(snapshot, owner, pods) : 0;
+  // Detached pods count whether they are Ready or not, so that one goes for each Ready successor.
+  return ready + broken + owner.detached.length - owner.wanted;
+}
+
+/** The Ready pods that their ReplicaSets are about to delete, because they were scaled down. */
+function countReadyBeyondSets({ templates }: Owner, pods: readonly TargetPod[]): number {
+  return templates
+    .map((set) => countReady(pods, set) - (set.size ?? Infinity))
+    .reduce((sum, beyond) => sum + Math.max(0, beyond), 0);
+}
+
+/** The oldest detached pod, which goes next, serves content that no pod should have any more. */
+function isNextPodRolledBack(snapshot: Snapshot, owner: Owner): boolean {
+  const { candidate, stable } = snapshot;
+  if (candidate !== null) return false;
+  const oldest = servingDetached(snapshot, owner).find(({ uid }) => uid === owner.detached[0]);
+  return oldest !== undefined && !oldest.on.includes(stable ?? '');
+}
+
+function countBroken(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
+  const unready = pods.filter(({ ready }) => !ready);
+  // After a scale-down, the ReplicaSet is about to delete its extra pods, the broken ones first.
+  const extra = Math.max(0, pods.length - owner.wanted);
+  return Math.max(0, countTolerated(snapshot, owner, unready) - extra);
+}
