@@ -11,17 +11,25 @@
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { ReasonCode } from '../../../lib/model/reasons.ts';
-import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
+import type { Owner, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { isFailing, isServing } from '../pods/pod-health.ts';
 import { followsLiveSources, isCutOff } from '../pods/sidecar-reports.ts';
 import { byOwner } from '../pods/state.ts';
 import { isEditHidden } from '../renewals.ts';
 import type { State } from '../rollout.ts';
-import { hasCandidate, liveRevision, pendingEdit, type View } from '../snapshot.ts';
+import {
+  type ActiveView,
+  hasCandidate,
+  liveRevision,
+  pendingEdit,
+  type View,
+} from '../snapshot.ts';
 import { isSameTarget, targetOf } from '../targets.ts';
 import { holdForPair } from './pacing.ts';
 import { succeed } from './succeed.ts';
 import { withMarksUsed } from './urgency.ts';
+
+type AdoptionReason = Extract<ReasonCode, `Adopted${string}`>;
 
 /**
  * Kubernetes rolled a new pod spec out on the live content, while the leader or the webhook was
@@ -29,41 +37,46 @@ import { withMarksUsed } from './urgency.ts';
  * the case.
  */
 export function adoptUnheldRelease(view: View): State | null {
-  const { state, now } = view;
+  const { stable } = view.state;
   const live = pendingEdit(view);
-  if (live === null || isEditHidden(view) || state.stable?.specs === undefined) return null;
-  const hasNewSpec = targetOf(view, live).specs !== state.stable.specs;
-  if (!hasNewSpec || !runsLiveContent(view)) return null;
+  if (live === null || stable?.specs === undefined) return null;
+  // `live` is only a renewal, but pods that started on the sources have an edit, too.
+  if (isEditHidden(view)) return null;
+  const delivered = targetOf(view, live);
+  const hasNewSpec = delivered.specs !== stable.specs;
+  if (!hasNewSpec || !haveAllWorkloadsMoved(view)) return null;
 
-  const adopted = adopt(view, live, 'AdoptedRelease');
-  if (!hasCandidate(view)) {
-    // We do not know which templates came and went meanwhile. So the history begins anew, and
-    // `templates: null` keeps `kubectl rollout undo` from bringing old content back.
-    const { revision, specs } = state.stable;
-    return { ...adopted, earlier: [{ revision, specs, templates: null, leftAt: now }] };
+  if (hasCandidate(view)) {
+    const isSameRelease = isSameTarget(view.rollout.candidate, delivered);
+    return isSameRelease ? succeedAsAdopted(view, live, 'AdoptedRelease') : null;
   }
-  const isSameRelease = isSameTarget(view.rollout.candidate, targetOf(view, live));
-  return isSameRelease ? { ...succeed(view), reasons: adopted.reasons } : null;
+  // We do not know which templates came and went meanwhile. So the history begins anew, and
+  // `templates: null` keeps `kubectl rollout undo` from bringing old content back.
+  const { revision, specs } = stable;
+  const earlier = [{ revision, specs, templates: null, leftAt: view.now }];
+  return { ...adopt(view, live, 'AdoptedRelease'), earlier };
 }
 
-/**
- * Each workload has moved to its newest template, whose pods started on the sources as they are
- * now.
- */
-function runsLiveContent(view: View): boolean {
-  const { situation, releases, driver } = view;
-  const { workloads } = situation;
-  if (!driver.replacesPods || workloads.length === 0) return false;
-  const podsOf = byOwner(situation.pods);
-  const startedOnLive = ({ managed, pin }: TargetPod) =>
-    managed && pin?.isPinned === false && !pin.mayBeOlder;
-  return workloads.every((owner) => {
-    const newPods = podsOf(owner).filter(({ template }) => template === owner.templates[0]?.name);
-    const hasOldPods = newPods.length < podsOf(owner).length;
-    const canStillBeHeld = hasOldPods && releases.some((it) => it.owner.name === owner.name);
-    const isHealthy = newPods.some(isServing) && !newPods.some((pod) => isFailing(pod, view));
-    return isHealthy && newPods.every(startedOnLive) && !canStillBeHeld;
-  });
+function haveAllWorkloadsMoved(view: View): boolean {
+  const { workloads, pods } = view.situation;
+  if (!view.driver.replacesPods || workloads.length === 0) return false;
+  const podsOf = byOwner(pods);
+  return workloads.every((owner) => hasMovedWithoutUs(view, owner, podsOf(owner)));
+}
+
+/** The workload's newest template serves on the live content, and it is too late for waves. */
+function hasMovedWithoutUs(view: View, owner: Owner, pods: readonly TargetPod[]): boolean {
+  const newPods = pods.filter(({ template }) => template === owner.templates[0]?.name);
+  const hasOldPods = newPods.length < pods.length;
+  const canStillGoInWaves = hasOldPods && view.releases.some((it) => it.owner.name === owner.name);
+  if (canStillGoInWaves) return false;
+  const isHealthy = newPods.some(isServing) && !newPods.some((pod) => isFailing(pod, view));
+  return isHealthy && newPods.every(startedOnLiveContent);
+}
+
+/** The webhook did not pin the pod, and the sources have not changed since the pod started. */
+function startedOnLiveContent({ managed, pin }: TargetPod): boolean {
+  return managed && pin?.isPinned === false && !pin.mayBeOlder;
 }
 
 /**
@@ -76,19 +89,22 @@ export function adoptLiveEdit(view: View): State | null {
   const live = liveRevision(source);
   if (stable === null || live === null || isQuarantined(view, live)) return null;
   if (!doNewestPodsReadLive(view)) return null;
-  // A sidecar that is cut off copies live files, but cannot change an environment variable. Such an
-  // edit gets its rollout, because replacing a pod needs no connection to its sidecar.
-  const needsNewPods =
-    view.isReplacingNext === true && view.pods.some((pod) => isCutOff(view, pod));
-  if (needsNewPods && !hasCandidate(view)) return null;
-
-  const adopted = adopt(view, live, 'AdoptedLive');
   // A rollout cannot reach these pods, so it ends. If the sources have moved on from its candidate,
   // the next reconcile adopts them.
-  if (hasCandidate(view)) return { ...succeed(view), reasons: adopted.reasons };
-  // A template may follow, and its pods would have the sidecar.
-  const mayAdopt = live !== stable && rollout.kind === 'Idle' && holdForPair(view) === null;
-  return mayAdopt ? adopted : null;
+  if (hasCandidate(view)) return succeedAsAdopted(view, live, 'AdoptedLive');
+
+  if (live === stable || rollout.kind !== 'Idle' || needsNewPods(view)) return null;
+  // The pods of a new template would have the sidecar, so the edit could roll out with them.
+  const mayTemplateFollow = holdForPair(view) !== null;
+  return mayTemplateFollow ? null : adopt(view, live, 'AdoptedLive');
+}
+
+/**
+ * A sidecar that is cut off copies live files, but cannot change an environment variable. Such an
+ * edit gets its rollout, because replacing a pod needs no connection to its sidecar.
+ */
+function needsNewPods(view: View): boolean {
+  return view.isReplacingNext === true && view.pods.some((pod) => isCutOff(view, pod));
 }
 
 function doNewestPodsReadLive(view: View): boolean {
@@ -106,11 +122,11 @@ function doNewestPodsReadLive(view: View): boolean {
   return pods.length > 0 && pods.every((pod) => followsLiveSources(view, pod));
 }
 
-export function adopt(
-  view: View,
-  revision: Revision,
-  reason: Extract<ReasonCode, `Adopted${string}`>,
-): State {
+export function adopt(view: View, revision: Revision, reason: AdoptionReason): State {
   const stable = { ...targetOf(view, revision), since: view.now };
   return { ...withMarksUsed(view), stable, reasons: [{ reason, revision }] };
+}
+
+function succeedAsAdopted(view: ActiveView, revision: Revision, reason: AdoptionReason): State {
+  return { ...succeed(view), reasons: [{ reason, revision }] };
 }

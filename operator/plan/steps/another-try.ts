@@ -48,10 +48,11 @@ export function renewalRetryAt(view: View): Millis | null {
  */
 function mayRescue(view: View, { revision, reason, isFinal }: Quarantined): boolean {
   const { rollout, stable } = view;
-  // No rescue follows another one. Nor does one follow a second try, whose failure `isFinal`.
-  const hasHadItsTry = causeOf(rollout).wasRefused;
-  if (hasHadItsTry || revision === stable || waitingReleases(view).length > 0) return false;
-  return isHealthFailure(reason) && !isFinal && isStableDown(view);
+  const followsRescue = causeOf(rollout).wasRefused;
+  // A failure `isFinal` if it ended a second try or a rescue.
+  if (followsRescue || isFinal) return false;
+  const isContentAlone = revision !== stable && waitingReleases(view).length === 0;
+  return isContentAlone && isHealthFailure(reason) && isStableDown(view);
 }
 
 /** The quarantine holds targets, so content that failed in one pod spec is tried in another. */

@@ -12,7 +12,12 @@ import { endAs, type State } from '../rollout.ts';
 import { type PodAnswer, type StepResult, type View, withReasons } from '../snapshot.ts';
 import { isAborted } from './accepted-actions.ts';
 import { describeDepartedOffStable } from './pods-behind.ts';
-import { sayLastFailure, sayStranded, sayWaiting, whyGoingBack } from './rollback-reasons.ts';
+import {
+  sayLastFailure,
+  sayRefusedInlineConfig,
+  sayWaiting,
+  whyGoingBack,
+} from './rollback-reasons.ts';
 
 /** Returning → Idle, when no pod is awaited any more. */
 export function awaitReturn(view: View, stable: Revision): StepResult {
@@ -24,11 +29,10 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
   const deadline = earliest(answers.map((it) => (it.kind === 'awaited' ? it.until : null)));
   const isWaiting = awaited.length > 0 || describeDepartedOffStable(view, stable).length > 0;
 
-  const waitsWithoutDeadline = isWaiting && deadline === null;
-  // Another policy may have taken the pods before they were back on stable.
-  const hasNoPodsLeft = !isWaiting && pods.length === 0;
-  // In both cases, a fault of the sources is reported, and the rollback stays open.
-  if (source.kind === 'held' && (waitsWithoutDeadline || hasNoPodsLeft))
+  // A fault of the sources, such as a conflict, may explain a wait that has no deadline. It may also
+  // explain why no pod is left: another policy has taken them before they were back on stable.
+  const mayBeBlockedBySources = isWaiting ? deadline === null : pods.length === 0;
+  if (source.kind === 'held' && mayBeBlockedBySources)
     return withReasons(state, [{ reason: source.reason, text: source.message }]);
   if (isWaiting) return withReasons(state, sayWaiting(view, stable, awaited), deadline);
   return { state: recordOutcome(view, stable, answers), wakeAt: view.now };
@@ -44,7 +48,7 @@ function recordOutcome(view: View, stable: Revision, answers: readonly PodAnswer
   const reasons = sayLastFailure(state) ?? whyGoingBack(state, stable);
   const failures = [
     ...answers.flatMap((it) => (it.kind === 'failed' ? it.failure.message : [])),
-    ...sayStranded(view),
+    ...sayRefusedInlineConfig(view),
   ];
   if (failures.length === 0) {
     const outcome = isAborted(rollout) ? 'Aborted' : 'RolledBack';
@@ -57,25 +61,30 @@ function recordOutcome(view: View, stable: Revision, answers: readonly PodAnswer
   };
 }
 
-/**
- * Whether the pod is a part of the rollback: it does not run stable, or has yet to answer an
- * assignment (`asked`). A disconnected (`away`) pod counts only if this rollout reached it.
- */
+/** Whether the pod is a part of the rollback, and is not back yet. */
 function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
-  const { link, running, asked } = pod;
-  const isRefusing = hasRefused(pod, stable, view);
-  const isBack = running?.revision === stable && asked === null && !isRefusing;
-  if (isBack || isLeftToController(view, pod)) return false;
-  switch (link.kind) {
+  if (isBack(view, pod, stable) || isLeftToController(view, pod)) return false;
+  switch (pod.link.kind) {
     case 'connected':
       // A pod that only lags behind since an earlier rollout is no part of this rollback. Its
-      // retries wait for budget and for holds, so only its last refusal counts.
+      // retries wait for budget and for holds, so it counts only when it has used them all up.
       return returnsAtOnce(pod, view) || isExhausted(view, pod, stable);
     case 'away':
-      return asked !== null || (running?.at ?? 0) >= (view.rollout.startedAt ?? 0);
+      return wasReachedByRollout(view, pod);
     case 'unreported':
       return false;
   }
+}
+
+function isBack(view: View, pod: TargetPod, stable: Revision): boolean {
+  const hasAnswered = pod.asked === null;
+  return pod.running?.revision === stable && hasAnswered && !hasRefused(pod, stable, view);
+}
+
+function wasReachedByRollout({ rollout }: View, { asked, running }: TargetPod): boolean {
+  const hasOpenAssignment = asked !== null;
+  const hasChangedInRollout = (running?.at ?? 0) >= (rollout.startedAt ?? 0);
+  return hasOpenAssignment || hasChangedInRollout;
 }
 
 /**

@@ -3,6 +3,11 @@
  * with a "baseline": what they showed just before the change. Something else may have broken at the
  * same time, so the pods are measured again after the rollback. If they still fail, the change is
  * not blamed.
+ *
+ * 1. `planBaseline` measures the pods before they get the candidate.
+ * 2. The gate fails with the reason `WorseThanBefore`, and the pods go back.
+ * 3. `planRecheck` measures them on stable.
+ * 4. `findPersistingFailure` reads the result.
  */
 
 import type { BaselinePlan, Failure, Measure, Millis } from '../../../lib/model/situation.ts';
@@ -19,29 +24,31 @@ const RECHECK_MS: Millis = 70_000;
 /** This long after a failure, the pods say nothing about its cause any more. */
 const FORGET_MS: Millis = 900_000;
 
-/**
- * Says what becomes of the baseline. A plan with pods takes it, a plan without pods keeps it,
- * and null drops it. It is taken when a wave opens that reaches all pods, before any of them
- * moves.
- */
+/** Null drops the baseline. A plan keeps it, and takes it from `pods` if there are any. */
 export function planBaseline(snapshot: Snapshot): BaselinePlan | null {
   const { rollout, stable } = snapshot;
-  if (stable === null || findErrorsGate(snapshot) === undefined || currentRestart(rollout) !== null)
-    return null;
-  // A plan without pods measures nothing, and keeps the baseline that was taken before.
-  const kept = { stable, rollout: rollout.number, pods: [] };
-  if (!isActive(rollout)) return findDoubtfulFailure(snapshot) === undefined ? null : kept;
-  if (rollout.kind !== 'Rolling') return kept;
-  const reachesAllPods = !reachesFurther(snapshot, ALL_AT_ONCE);
+  if (stable === null || !needsBaseline(snapshot)) return null;
+  const pods = isTimeToTakeBaseline(snapshot) ? controlPods(snapshot) : [];
+  return { stable, rollout: rollout.number, pods };
+}
 
-  const isJudged = openBakeMs(snapshot) >= MIN_JUDGED_BAKE_MS;
-  return reachesAllPods && isJudged ? { ...kept, pods: controlPods(snapshot) } : kept;
+function needsBaseline(snapshot: Snapshot): boolean {
+  const { rollout } = snapshot;
+  if (findErrorsGate(snapshot) === undefined || currentRestart(rollout) !== null) return false;
+  return isActive(rollout) || findDoubtfulFailure(snapshot) !== undefined;
+}
+
+/** The open wave is about to take the last pods off stable, and the gate will judge its bake. */
+function isTimeToTakeBaseline(snapshot: Snapshot): boolean {
+  if (snapshot.rollout.kind !== 'Rolling') return false;
+  const reachesAllPods = !reachesFurther(snapshot, ALL_AT_ONCE);
+  return reachesAllPods && openBakeMs(snapshot) >= MIN_JUDGED_BAKE_MS;
 }
 
 /** Measures the pods that have gone back. Null if there is nothing to find out. */
 export function planRecheck(snapshot: Snapshot): Measure | null {
   const { rollout, policy, stable, now } = snapshot;
-  const since = returnedAt(snapshot);
+  const since = recheckBeginsAt(snapshot);
   if (since === null || stable === null || now >= since + RECHECK_MS) return null;
   return {
     rollout: rollout.number,
@@ -65,7 +72,7 @@ export function findPersistingFailure(snapshot: Snapshot): Failure | null {
   const { measured, rollout } = snapshot;
   // A measurement carries the rollout and the start time that `planRecheck` gave it.
   const isOfRecheck =
-    measured?.rollout === rollout.number && measured.since === returnedAt(snapshot);
+    measured?.rollout === rollout.number && measured.since === recheckBeginsAt(snapshot);
   if (!isOfRecheck) return null;
   const last = lastComparison(measured.measurements.get(findErrorsGate(snapshot) ?? '') ?? []);
   // The change keeps the blame, unless the pods are certainly worse than the baseline without it.
@@ -73,18 +80,16 @@ export function findPersistingFailure(snapshot: Snapshot): Failure | null {
   return { reason: 'Undecided', message: `the rollback did not help: ${last.message}` };
 }
 
-/** When the last pod was back on stable. Null unless the failure is still to be checked. */
-function returnedAt(snapshot: Snapshot): Millis | null {
+/** The recheck begins when the last pod is back on stable. Null if no recheck is due. */
+function recheckBeginsAt(snapshot: Snapshot): Millis | null {
   const { rollout, pods } = snapshot;
   const failure = findDoubtfulFailure(snapshot);
   const isBack = rollout.kind === 'Idle' && rollout.outcome === 'RolledBack';
   if (!isBack || failure?.reason !== 'WorseThanBefore') return null;
-  return startedPods(pods)
+  const returnTimes = startedPods(pods)
     .filter(isServing)
-    .reduce(
-      (last, { pin, running }) => Math.max(last, pin?.readyAt ?? 0, running?.at ?? 0),
-      failure.at,
-    );
+    .map(({ pin, running }) => Math.max(pin?.readyAt ?? 0, running?.at ?? 0));
+  return returnTimes.reduce((last, at) => Math.max(last, at), failure.at);
 }
 
 /** The last failure, if it is recent and something other than the change may have caused it. */

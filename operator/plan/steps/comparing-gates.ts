@@ -1,5 +1,7 @@
 /**
- * Judges a gate that compares the errors of the canaries with those of the pods on stable.
+ * Judges a gate that compares the errors of the canaries with those of the pods on stable: the
+ * gate `errors`, or a metrics gate (the kind `values`). `rising`, `suspect` and `certain` are
+ * growing degrees of evidence that the canaries have more errors.
  *
  * | Last comparison | Verdict                                                              |
  * | --------------- | -------------------------------------------------------------------- |
@@ -9,14 +11,7 @@
  * | alike           | pass                                                                 |
  * | not judged      | go on, and say so; a metrics gate follows its `noData`               |
  *
- * A suspect canary may only be warming up. So where possible it is rolled back, and the edit gets a
- * "second try" next to that pod, which is then warming up too.
- *
- * `rising`, `suspect` and `certain` are growing degrees of evidence that the canary has more
- * errors. A comparison `isAgainstBefore` if no pod is left on stable: see before-and-after.ts.
- *
- * For example, web-1 is suspect on r2, and goes back to r1. Then web-2 gets r2. Both are cold now,
- * so if web-2 has more errors, r2 is the cause. In the code, a metrics gate has the kind `values`.
+ * suspected-edits.ts explains the second try.
  */
 
 import type {
@@ -30,8 +25,9 @@ import { causeOf } from '../causes.ts';
 import { openBakeMs } from '../pods/waves.ts';
 import { bakingSince } from '../rollout.ts';
 import type { View } from '../snapshot.ts';
-import { hasWayBack } from '../way-back.ts';
+import { unjudged, verdictOf } from './create-verdict.ts';
 import { isOnAllPods, lastComparison, watchedSince } from './measurements.ts';
+import { wouldGetSecondTry } from './suspected-edits.ts';
 
 /**
  * Without a second try, a suspect canary gets this much more time to show that it only warms up.
@@ -43,19 +39,16 @@ const SUSPECT_MS = 90_000;
  */
 const SCRAPE_LAG_MS = 180_000;
 
-/** A comparison gathers its evidence over a whole bake, so a new leader needs one to pass it. */
 export function judgeComparison(
   view: View,
   gate: Gate,
   measurements: readonly Measurement[],
 ): GateVerdict {
-  const { leaderSince, now, rollout } = view;
-  const verdict = weighComparison(view, gate, measurements);
-  const hasLeaderChangedInBake = leaderSince > (bakingSince(rollout) ?? now);
-  const hasNothingToCompare = isOnAllPods(view);
-  if (verdict.kind !== 'pass' || !hasLeaderChangedInBake || hasNothingToCompare) return verdict;
+  const { leaderSince, now } = view;
+  const verdict = judgeLastComparison(view, gate, measurements);
+  if (verdict.kind !== 'pass' || !mustMeasureAgain(view)) return verdict;
 
-  // The gate would pass, but the last leader's measurements are lost.
+  // A comparison gathers its evidence over a whole bake, so the new leader needs that long.
   const { isUnjudged: _, ...seen } = verdict;
   const waiting = { ...seen, kind: 'wait', message: 'a new leader is measuring again' } as const;
   const until = leaderSince + openBakeMs(view);
@@ -63,7 +56,13 @@ export function judgeComparison(
   return measurements.length === 0 ? waiting : verdict;
 }
 
-function weighComparison(
+/** The measurements were lost with the last leader, and pods on stable are left to compare with. */
+function mustMeasureAgain(view: View): boolean {
+  const hasLeaderChangedInBake = view.leaderSince > (bakingSince(view.rollout) ?? view.now);
+  return hasLeaderChangedInBake && !isOnAllPods(view);
+}
+
+function judgeLastComparison(
   view: View,
   gate: Gate,
   measurements: readonly Measurement[],
@@ -92,67 +91,30 @@ function judgeWithoutData(view: View, gate: Gate, message: string): GateVerdict 
     case 'Pass':
       return unjudged(gate, message);
     case 'Fail':
-      return { gate: gate.name, kind: 'fail', message };
+      return verdictOf(gate, 'fail', message);
     case 'Pause':
-      return {
-        gate: gate.name,
-        kind: 'pause',
-        message: `${message}: check its queries and the traffic, or promote`,
-      };
+      return verdictOf(gate, 'pause', `${message}: check its queries and the traffic, or promote`);
   }
 }
 
-/** The gate lets the wave go on, although it has not found it good. */
-export function unjudged({ name }: Gate, message: string): GateVerdict {
-  return { gate: name, kind: 'pass', message, isUnjudged: true };
+/** Until when the gate may put its verdict off. Null if the comparison decides at once. */
+function gathersEvidenceUntil(view: View, gate: Gate, last: Comparison): Millis | null {
+  const since = watchedSince(view) + (gate.kind === 'values' ? SCRAPE_LAG_MS : 0);
+  if (last.state === 'rising') return since + 2 * openBakeMs(view);
+  const waitsForWarmUp = last.state === 'suspect' && !canSecondTryDecide(view, gate, last);
+  return waitsForWarmUp ? since + longestComparisonMs(view) : null;
 }
 
-/** Until when the gate may put its verdict off. Null if the comparison decides at once. */
-function gathersEvidenceUntil(
-  view: View,
-  gate: Gate,
-  { state, isAgainstBefore }: Comparison,
-): Millis | null {
-  // A gate of the kind `values` queries Prometheus. The gate `errors` reads the pods directly.
-  const isScraped = gate.kind === 'values';
-  const since = watchedSince(view) + (isScraped ? SCRAPE_LAG_MS : 0);
-  if (state === 'rising') return since + 2 * openBakeMs(view);
-  if (state !== 'suspect') return null;
-  // A suspect canary may only be warming up. A second try can find that out, but only if the gate
-  // reads pods on stable directly. Otherwise the gate waits to see whether the errors stop.
-  const readsStablePods = !isScraped && !isAgainstBefore;
-  // This is the second try, or one will follow.
-  const usesSecondTry = causeOf(view.rollout).comparesFreshPods || hasSecondTry(view);
-  return usesSecondTry && readsStablePods ? null : since + longestComparisonMs(view);
+/**
+ * A second try tells errors from a warm-up by reading a fresh pod on stable. A metrics gate reads
+ * no pod directly, and a comparison with the time before the change has no pod on stable.
+ */
+function canSecondTryDecide(view: View, gate: Gate, { isAgainstBefore }: Comparison): boolean {
+  if (gate.kind === 'values' || isAgainstBefore) return false;
+  const isSecondTry = causeOf(view.rollout).comparesFreshPods;
+  return isSecondTry || wouldGetSecondTry(view);
 }
 
 export function longestComparisonMs(view: View): Millis {
   return 2 * openBakeMs(view) + SUSPECT_MS;
-}
-
-export function reasonOfFailedGates(
-  view: View,
-  failed: readonly GateVerdict[],
-): 'WorseThanBefore' | 'Suspected' | 'GateFailed' {
-  if (failed.every(({ isAgainstBefore }) => isAgainstBefore)) return 'WorseThanBefore';
-  // Any failure of the gate `errors` is only a suspicion: even a `certain` one may be a warm-up.
-  const isSuspicion = failed.every(({ gate }) =>
-    view.policy.gates.some(({ kind, name }) => name === gate && kind === 'errors'),
-  );
-  return isSuspicion && hasSecondTry(view) ? 'Suspected' : 'GateFailed';
-}
-
-/**
- * A release has no second try, because it gets no new pod on stable: a ReplicaSet deletes its
- * newest pod first, and a StatefulSet cannot create one.
- */
-function hasSecondTry(view: View): boolean {
-  const { policy, releases, rollout } = view;
-
-  return (
-    causeOf(rollout).getsSecondTry &&
-    policy.onFailure === 'Rollback' &&
-    hasWayBack(view) &&
-    releases.every(({ stage }) => stage !== 'open')
-  );
 }

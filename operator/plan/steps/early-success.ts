@@ -14,7 +14,7 @@
  * superseding would start old code or give new code the old config. A failing gate always counts.
  */
 
-import type { TargetPod } from '../../../lib/model/situation.ts';
+import type { GateVerdict, TargetPod } from '../../../lib/model/situation.ts';
 import { currentRestart } from '../causes.ts';
 import { countMissing } from '../pods/missing.ts';
 import { isPinnedTo } from '../pods/pod-revision.ts';
@@ -29,31 +29,7 @@ import { isOnAllPods } from './measurements.ts';
 
 /** An earlier wave has passed, and the last one is baking. */
 export function isNearlyDone(view: ActiveView): boolean {
-  return isInProvedLastWave(view.rollout) && isWaveHealthy(view) && isBakingWell(view);
-}
-
-/**
- * With `revisionHistoryLimit: 0`, Kubernetes deletes the old ReplicaSet as soon as it is empty. The
- * release and its record go with it. Superseding it now would give the new pod spec the old config.
- */
-export function hasOutlivedOldTemplate(view: ActiveView): boolean {
-  const { state, rollout, workloads } = view;
-  const hasNewSpec = workloads.length === 1 && rollout.candidate.specs !== state.stable?.specs;
-  // The same pod spec could still take the old config, so such a release needs a passed wave.
-  const isProvedRelease = rollout.startedBy?.kind === 'Release' && isInProvedLastWave(rollout);
-  if (!hasNewSpec && !isProvedRelease) return false;
-  if (recordsOfRollout(view).length > 0) return false;
-  return isOnAllPods(view) && isWaveHealthy(view) && isBakingWell(view, acceptedVerdicts(view));
-}
-
-function isWaveHealthy(view: ActiveView): boolean {
-  const hasAllPods = countUnreleased(view) + countMissing(view) === 0;
-  return hasAllPods && view.answers.every(({ answer }) => answer.kind === 'applied');
-}
-
-/** Gates that have passed an earlier wave need not have measured the last one yet. */
-function acceptedVerdicts({ rollout }: ActiveView): readonly string[] {
-  return isInProvedLastWave(rollout) ? ['pass', 'wait'] : ['pass'];
+  return isInProvedLastWave(view.rollout) && isWaveHealthy(view) && passesGates(view);
 }
 
 /**
@@ -74,7 +50,7 @@ export function isCompleteAndOvertaken(view: ActiveView): boolean {
   const servesCandidate = (pod: TargetPod) =>
     pod.ready && templates.includes(pod.template ?? '') && isPinnedTo(pod, candidate);
 
-  return situation.pods.every(servesCandidate) && isBakingWell(view, acceptedVerdicts(view));
+  return situation.pods.every(servesCandidate) && passesOrHasPassedGates(view);
 }
 
 /**
@@ -89,6 +65,21 @@ function hasEmptiedOldSet(view: ActiveView, { owner, from }: Release): boolean {
   return isInProvedLastWave(view.rollout) || mustRunAlone(owner) || wasStableDown;
 }
 
+/**
+ * With `revisionHistoryLimit: 0`, Kubernetes deletes the old ReplicaSet as soon as it is empty. The
+ * release and its record go with it. Superseding it now would give the new pod spec the old config.
+ */
+export function hasOutlivedOldTemplate(view: ActiveView): boolean {
+  const { state, rollout, workloads } = view;
+  const hasNewSpec = workloads.length === 1 && rollout.candidate.specs !== state.stable?.specs;
+  // The same pod spec could still take the old config, so such a release needs a passed wave.
+  const isProvedRelease = rollout.startedBy?.kind === 'Release' && isInProvedLastWave(rollout);
+  const isRelease = hasNewSpec || isProvedRelease;
+  const hasLostItsRecord = isRelease && recordsOfRollout(view).length === 0;
+  if (!hasLostItsRecord) return false;
+  return isOnAllPods(view) && isWaveHealthy(view) && passesOrHasPassedGates(view);
+}
+
 /** With `releases: None`, the controller has not waited for the waves. */
 export function isRolledOutByKubernetes(view: ActiveView): boolean {
   const { situation, candidate } = view;
@@ -96,10 +87,25 @@ export function isRolledOutByKubernetes(view: ActiveView): boolean {
   const hasContent = (pod: TargetPod) =>
     pod.running?.revision === candidate || isPinnedTo(pod, candidate);
   const isOnAllReadyPods = situation.pods.filter(({ ready }) => ready).every(hasContent);
-  return wasLeftToKubernetes && isOnAllReadyPods && isBakingWell(view);
+  return wasLeftToKubernetes && isOnAllReadyPods && passesGates(view);
 }
 
-function isBakingWell(view: ActiveView, accepted: readonly string[] = ['pass']): boolean {
+function isWaveHealthy(view: ActiveView): boolean {
+  const hasAllPods = countUnreleased(view) + countMissing(view) === 0;
+  return hasAllPods && view.answers.every(({ answer }) => answer.kind === 'applied');
+}
+
+function passesGates(view: ActiveView): boolean {
+  return isBakingWithVerdicts(view, ['pass']);
+}
+
+/** Gates that have passed an earlier wave need not have measured the last one yet. */
+function passesOrHasPassedGates(view: ActiveView): boolean {
+  if (isInProvedLastWave(view.rollout)) return isBakingWithVerdicts(view, ['pass', 'wait']);
+  return passesGates(view);
+}
+
+function isBakingWithVerdicts(view: ActiveView, accepted: readonly GateVerdict['kind'][]): boolean {
   const { kind, failed } = view.rollout;
   return (
     kind === 'Baking' &&

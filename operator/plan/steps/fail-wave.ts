@@ -39,21 +39,28 @@ export function failWave(view: ActiveView, failure: Failure): StepResult {
 
 /** There is no way back, so the rollout waits until the pods recover. */
 function awaitRecovery(view: ActiveView, latest: Failure): StepResult {
-  const { rollout, candidate, now, situation } = view;
-  const isOfGate = latest.reason === 'GateFailed' || latest.reason === 'WorseThanBefore';
-  // A gate's counts change in each round. The first message stays, so that there is only one Event.
-  // It comes from the status, because wave.ts has cleared `rollout.failed` for the new verdict.
-  const first = situation.progress?.failed;
-  const failure = isOfGate && first?.reason === latest.reason ? first : latest;
+  const { rollout, candidate, now } = view;
+  const failure = keepFirstGateMessage(view, latest);
   // If pods failed, the bake begins again when they recover. If a gate failed, the bake goes on:
   // gates are measured only during a bake, so the gate could not recover otherwise.
-  const waiting = isOfGate ? view : withRollout(view, withoutBake(rollout));
+  const waiting = isGateFailure(failure) ? view : withRollout(view, withoutBake(rollout));
   const pollAt = now + RECOVERY_POLL_MS;
   if (rollout.noWaves !== 'GoingBack')
     return keepWaiting(withFailure(waiting, failure), { until: pollAt });
   // This rollout goes back to an earlier stable target, and a failure must not hold it. So the
   // failure is only reported, and is not recorded in `rollout.failed`.
   return keepWaiting(waiting, { waitsFor: sayNoWayBack(candidate, failure), until: pollAt });
+}
+
+/** A gate's counts change in each round. Its first message stays, so that there is only one Event. */
+function keepFirstGateMessage({ situation }: ActiveView, latest: Failure): Failure {
+  // wave.ts has cleared `rollout.failed` for the new verdict, but the status still has the failure.
+  const first = situation.progress?.failed;
+  return isGateFailure(latest) && first?.reason === latest.reason ? first : latest;
+}
+
+function isGateFailure({ reason }: Failure): boolean {
+  return reason === 'GateFailed' || reason === 'WorseThanBefore';
 }
 
 /**

@@ -16,7 +16,7 @@ import type {
 import { sentence } from '../../../lib/model/words.ts';
 import { allowedFailures } from '../pods/shares.ts';
 import type { View } from '../snapshot.ts';
-import { unjudged } from './comparing-gates.ts';
+import { unjudged, verdictOf } from './create-verdict.ts';
 import { canaryPods, hasNoValues } from './measurements.ts';
 
 /** In a larger wave, a sample of this many pods is enough. */
@@ -33,12 +33,7 @@ export function judgeFaults(
     .filter(({ kind }) => kind !== 'unknown')
     .map((measurement) => faultIn(gate, measurement, view));
   const fault = faults.at(-1) ?? null;
-  if (fault === null && hasNoValues(last))
-    return unjudged(gate, 'not judged: its query has no data');
-  if (fault === null) {
-    const missing = whyIncomplete(last, canaryPods(view));
-    return missing === null ? verdictOf(gate, 'pass', 'passed') : verdictOf(gate, 'wait', missing);
-  }
+  if (fault === null) return judgeWithoutFault(view, gate, last);
   if (gate.kind === 'values' && gate.noData === 'Pause' && hasNoValues(last))
     return verdictOf(gate, 'pause', `${fault}: fix the gate, promote or abort`);
   // Counts the faults after the last good measurement, which is null in `faults`.
@@ -47,6 +42,12 @@ export function judgeFaults(
   return consecutiveFaults >= faultsToFail
     ? verdictOf(gate, 'fail', fault)
     : verdictOf(gate, 'wait', 'its last measurement failed');
+}
+
+function judgeWithoutFault(view: View, gate: Gate, last: Measurement): GateVerdict {
+  if (hasNoValues(last)) return unjudged(gate, 'not judged: its query has no data');
+  const missing = whyIncomplete(last, canaryPods(view));
+  return missing === null ? verdictOf(gate, 'pass', 'passed') : verdictOf(gate, 'wait', missing);
 }
 
 /** Why the measurement fails the gate. Null if it passes, or is unknown. */
@@ -101,8 +102,4 @@ function whyIncomplete(last: Measurement, canary: readonly TargetPod[]): string 
   return isSample || unasked.length === 0
     ? null
     : `yet to ask ${sentence(unasked.map(({ name }) => name))}`;
-}
-
-export function verdictOf({ name }: Gate, kind: GateVerdict['kind'], message: string): GateVerdict {
-  return { gate: name, kind, message };
 }

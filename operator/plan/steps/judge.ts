@@ -19,9 +19,9 @@ import { countUnreleased } from '../releases/reach.ts';
 import type { ActiveView } from '../snapshot.ts';
 import { isPromoted } from './accepted-actions.ts';
 import { type Wait, waitAndKeepBake, waitAndResetBake, waitForAnswers } from './await-pods.ts';
-import { reasonOfFailedGates } from './comparing-gates.ts';
 import { judgeBake } from './judge-bake.ts';
 import { judgeGates } from './measured-gates.ts';
+import { reasonOfFailedGates } from './suspected-edits.ts';
 
 /** Whether the rollout may go beyond the open wave. */
 export type WaveVerdict = { readonly kind: 'pass' } | Wait | Evidence;

@@ -8,15 +8,11 @@
  */
 
 import type { Gate, GateVerdict, Measurement } from '../../../lib/model/situation.ts';
-import { sayVerdict } from '../../../lib/model/words.ts';
-import { cut } from '../../../lib/text/cut.ts';
-import { openBakeMs } from '../pods/waves.ts';
-import { bakingSince } from '../rollout.ts';
 import type { View } from '../snapshot.ts';
-import { judgeComparison, unjudged } from './comparing-gates.ts';
-import { judgeFaults, verdictOf } from './gate-faults.ts';
-import { controlPods, isOnAllPods, measurementsOf, MIN_JUDGED_BAKE_MS } from './measurements.ts';
-import { LISTED_MESSAGE_MAX } from './quarantine.ts';
+import { judgeComparison } from './comparing-gates.ts';
+import { unjudged, verdictOf } from './create-verdict.ts';
+import { judgeFaults } from './gate-faults.ts';
+import { controlPods, isOnAllPods, measurementsOf } from './measurements.ts';
 
 /** Judges each gate in the current bake. Unknown is neither pass nor fail. */
 export function judgeGates(view: View): readonly GateVerdict[] {
@@ -27,32 +23,6 @@ export function judgeGates(view: View): readonly GateVerdict[] {
       return { ...verdict, kind: 'pass', message: `dry run: ${verdict.message}`, isUnjudged: true };
     return verdict;
   });
-}
-
-/** What the gates saw in this bake. Undefined if the wave had no bake of its own. */
-export function sayGates(view: View): string | undefined {
-  const { policy } = view;
-  if (policy.gates.length === 0 || !hadOwnBake(view)) return undefined;
-  const isTooShort = ({ gate, isUnjudged }: GateVerdict) =>
-    isUnjudged &&
-    openBakeMs(view) < MIN_JUDGED_BAKE_MS &&
-    policy.gates.some(({ kind, name }) => kind === 'errors' && name === gate);
-  const verdicts = judgeGates(view).map((it) =>
-    isTooShort(it) ? { ...it, message: 'not judged: the bake is too short' } : it,
-  );
-  return cut(verdicts.map(sayVerdict).join('; '), LISTED_MESSAGE_MAX);
-}
-
-/** A later wave may have measured nothing, or only have continued the bake of the wave before. */
-function hadOwnBake(view: View): boolean {
-  const { policy, rollout, now } = view;
-  if (rollout.wave === 0) return true;
-  const wasMeasured = policy.gates.some(({ name }) => measurementsOf(view, name).length > 0);
-  const openedAt = rollout.waves.at(-1)?.openedAt ?? 0;
-  // A wave that stays open for long enough gets results of its own, even in a continued bake.
-  const continuesBake =
-    (bakingSince(rollout) ?? now) < openedAt && now < openedAt + MIN_JUDGED_BAKE_MS;
-  return wasMeasured && !continuesBake;
 }
 
 function isDryRun(gate: Gate): boolean {

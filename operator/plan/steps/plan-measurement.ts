@@ -2,8 +2,9 @@
 
 import type { Assignment, Measure } from '../../../lib/model/situation.ts';
 import { causeOf } from '../causes.ts';
-import { freshPods } from '../pods/order.ts';
 import type { View } from '../snapshot.ts';
+import { isReportOnly } from '../way-back.ts';
+import { planRecheck } from './before-and-after.ts';
 import { longestComparisonMs } from './comparing-gates.ts';
 import {
   canaryPods,
@@ -12,8 +13,7 @@ import {
   measurementsOf,
   watchedSince,
 } from './measurements.ts';
-import { planRecheck } from './before-and-after.ts';
-import { isReportOnly } from '../way-back.ts';
+import { planSecondTry } from './suspected-edits.ts';
 
 /**
  * Plans the measurement of the open wave, from the start of its bake until the wave closes. Null if
@@ -59,18 +59,4 @@ function gatesToStopMeasuring(view: View): Pick<Measure, 'resting'> {
   };
   const resting = policy.gates.filter(({ kind, name }) => kind === 'errors' && mayRest(name));
   return { resting: resting.map(({ name }) => name) };
-}
-
-/**
- * The second try of a suspected edit has to tell its errors from those of a warm-up. The first wave
- * compares with `fresh` pods on stable, which are warming up too. Later waves look at the `warm`
- * canaries of the first wave.
- */
-function planSecondTry(view: View): Pick<Measure, 'fresh' | 'warm'> {
-  const { rollout } = view;
-  if (!causeOf(rollout).comparesFreshPods) return {};
-  if (rollout.wave === 0) return { fresh: freshPods(view).map(({ uid }) => uid) };
-  const firstWavePassedAt = rollout.waves[0]?.passedAt ?? 0;
-  const warm = canaryPods(view).filter(({ running }) => (running?.at ?? 0) < firstWavePassedAt);
-  return { warm: warm.map(({ uid }) => uid) };
 }

@@ -42,11 +42,11 @@ export function sayWaiting(
  */
 function sayFailingSuccessors(view: View, awaited: readonly TargetPod[]): readonly string[] {
   const ofDetached = view.owners.flatMap((owner) => findAwaitedSuccessors(view, owner));
-  const shrinking = new Set(
-    awaited.filter(({ role }) => role === 'ignored').map(({ owner }) => owner),
-  );
-  const ofReleases = view.pods.filter(({ owner }) => shrinking.has(owner));
-  return [...new Set([...ofDetached, ...ofReleases])]
+  // A pod of a template that was given up is `ignored`. Any pod of its workload may be its successor.
+  const abandoned = awaited.filter(({ role }) => role === 'ignored');
+  const owners = new Set(abandoned.map(({ owner }) => owner));
+  const ofAbandoned = view.pods.filter(({ owner }) => owners.has(owner));
+  return [...new Set([...ofDetached, ...ofAbandoned])]
     .filter((pod) => runsStable(pod, view) && isFailing(pod, view))
     .map(({ name }) => `the rollback waits until ${name} is Ready on stable, or for a fix`);
 }
@@ -59,8 +59,9 @@ export function whyGoingBack(state: State, stable: Revision): readonly Reason[] 
   const reasons = state.reasons.filter(({ reason }) => !TRANSIENT_REASONS.has(reason));
   // Of the reasons that are left, only a fault of the sources has the phase Paused.
   const wereReplacedByFault = phaseOf(reasons) === 'Paused';
-  if (!wereReplacedByFault) return reasons;
-  return sayLastFailure(state) ?? [{ reason: 'GoingBack', revision: stable }];
+  if (wereReplacedByFault)
+    return sayLastFailure(state) ?? [{ reason: 'GoingBack', revision: stable }];
+  return reasons;
 }
 
 export function sayLastFailure(state: State): readonly Reason[] | null {
@@ -69,7 +70,7 @@ export function sayLastFailure(state: State): readonly Reason[] | null {
 }
 
 /** Only a person can take a refused change of `env` or `args` out of a StatefulSet or DaemonSet. */
-export function sayStranded(view: View): readonly string[] {
+export function sayRefusedInlineConfig(view: View): readonly string[] {
   const hasOnlyTemplateFailed = lastFailure(view)?.revision === view.stable;
   if (!hasOnlyTemplateFailed) return [];
   const refused = view.releases

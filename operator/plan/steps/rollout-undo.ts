@@ -8,7 +8,7 @@
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
-import type { ReleaseRecord, StartCause } from '../../../lib/model/situation.ts';
+import type { Millis, ReleaseRecord, Revision, StartCause } from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
 import { findUndoTarget } from '../earlier-targets.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
@@ -22,61 +22,77 @@ import { startRollout } from './start.ts';
 /** `kubectl rollout undo` came during a release. The candidate's content goes back, too. */
 export function cancelUndoneRelease(view: View): State | null {
   if (!hasCandidate(view)) return null;
-  const { state, rollout, source, workloads, candidate } = view;
-  const isBackOnOldTemplate = ({ owner, from }: ReleaseRecord) =>
-    workloads.some(({ name, templates }) => name === owner && templates[0]?.name === from);
-  const undone = recordsOfRollout(view).find((it) => !it.isPassed && isBackOnOldTemplate(it));
-  // The template of a revert may come after its content. It then completes the revert.
-  const isRevertOfSources = rollout.noWaves === 'GoingBack' && liveRevision(source) === candidate;
-  if (undone === undefined || isRevertOfSources || cameWithCandidate(view, undone)) return null;
+  const undone = findUndoneRelease(view);
+  if (undone === undefined) return null;
+  if (completesRevert(view) || cameBackWithEdit(view, undone)) return null;
   const message = sayStart(rollbackByWorkload(undone.owner, undone.from));
-  return failCandidate(view, state, { reason: 'ReleaseUndone', message });
+  return failCandidate(view, view.state, { reason: 'ReleaseUndone', message });
+}
+
+/** An unfinished release of this rollout whose workload has its old template again. */
+function findUndoneRelease(view: ActiveView): ReleaseRecord | undefined {
+  const isBackOnOldTemplate = ({ owner, from }: ReleaseRecord) =>
+    view.workloads.some(({ name, templates }) => name === owner && templates[0]?.name === from);
+  return recordsOfRollout(view).find((it) => !it.isPassed && isBackOnOldTemplate(it));
+}
+
+/** The sources were reverted first, and the old template follows, as in a slow `helm rollback`. */
+function completesRevert({ rollout, source, candidate }: ActiveView): boolean {
+  return rollout.noWaves === 'GoingBack' && liveRevision(source) === candidate;
 }
 
 /**
- * `kubectl rollout undo` came after a release. The content of that time returns with the template.
+ * Whether the old template came back together with the edit that is rolling out. That is no undo,
+ * but a release of the old template with new config.
  */
-export function followRolloutUndo(view: View): State | null {
-  const { state, source, stable, candidate } = view;
-  const returned = waitingReleases(view).find(({ template }) => template.isBack);
-  if (returned === undefined) return null;
-  const target = findUndoTarget(view);
-  if (target === null) return null;
-  // If the sources still have the content that the workload has left, it is marked as undone, so
-  // that it does not roll out again. The same goes for a refused edit. A newer edit is not marked.
-  const live = liveRevision(source);
-  const wasTried = [stable, candidate].includes(live) || isQuarantined(view, live ?? '');
-  const isLeftBehind = live !== target.revision && wasTried;
-  return startRollout(view, state, {
-    revision: target.revision,
-    startedBy: rollbackByWorkload(returned.owner.name, returned.template.name),
-    undone: isLeftBehind ? live : null,
-  });
-}
-
-/**
- * Whether the old template A came back together with the edit, within 2 s of the rollout's start.
- * That is a release of A with new config, and not an undo. But if the abandoned template B also
- * came in that time, the edit belongs to B, and the return of A is an undo.
- */
-function cameWithCandidate(view: ActiveView, { owner, template }: ReleaseRecord): boolean {
+function cameBackWithEdit(view: ActiveView, { owner, template }: ReleaseRecord): boolean {
   const { workloads, rollout, source, candidate, stable } = view;
   const templates = workloads.find(({ name }) => name === owner)?.templates ?? [];
-  const isAtStart = (at = 0) => Math.abs(at - (rollout.startedAt ?? 0)) < PAIR_MS;
-
-  const isEdit = liveRevision(source) === candidate && candidate !== stable;
   const [returned] = templates;
+  const isEdit = liveRevision(source) === candidate && candidate !== stable;
   if (!isEdit || returned === undefined) return false;
 
   // The sources had moved on during the rollout, and have just come back to the candidate.
   const wasEditedBack = (view.edited?.last ?? 0) > (rollout.startedAt ?? 0);
   if (wasEditedBack && cameWithLastEdit(view, returned)) return true;
 
+  // Otherwise the edit belongs to the template that came as the rollout began. If both came then,
+  // it belongs to the abandoned one.
   const abandoned = templates.find(({ name }) => name === template);
-  if (isAtStart(abandoned?.since)) return false;
+  if (isNearRolloutStart(view, abandoned?.since)) return false;
+  if (isNearRolloutStart(view, returned.since)) return true;
   // If Kubernetes has deleted the stable template, the "old" one is the one that began this release.
-  const beganRelease = rollout.startedBy?.kind === 'Release' && isAtStart(returned.createdAt);
-  return beganRelease || isAtStart(returned.since);
+  return rollout.startedBy?.kind === 'Release' && isNearRolloutStart(view, returned.createdAt);
+}
+
+function isNearRolloutStart({ rollout }: ActiveView, time: Millis = 0): boolean {
+  return Math.abs(time - (rollout.startedAt ?? 0)) < PAIR_MS;
+}
+
+/**
+ * `kubectl rollout undo` came after a release. The content of that time returns with the template.
+ */
+export function followRolloutUndo(view: View): State | null {
+  const returned = waitingReleases(view).find(({ template }) => template.isBack);
+  if (returned === undefined) return null;
+  const target = findUndoTarget(view);
+  if (target === null) return null;
+  return startRollout(view, view.state, {
+    revision: target.revision,
+    startedBy: rollbackByWorkload(returned.owner.name, returned.template.name),
+    undone: findRevisionLeftBehind(view, target.revision),
+  });
+}
+
+/**
+ * The sources' revision, if it must not roll out again after the undo: the workload has just left
+ * it, or it was refused. Null for a newer edit, which still gets its rollout.
+ */
+function findRevisionLeftBehind(view: View, restored: Revision): Revision | null {
+  const live = liveRevision(view.source);
+  if (live === null || live === restored) return null;
+  const wasTried = live === view.stable || live === view.candidate || isQuarantined(view, live);
+  return wasTried ? live : null;
 }
 
 /** The cause for `kubectl rollout undo`. The cause `Undo` is for `kubectl reload undo`. */

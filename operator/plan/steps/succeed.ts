@@ -1,49 +1,51 @@
 /** Active → Idle: the candidate becomes stable. */
 
-import type { Quarantined, Source, WaveRecord } from '../../../lib/model/situation.ts';
-import { formatDuration } from '../../../lib/model/words.ts';
+import type { Source } from '../../../lib/model/situation.ts';
 import { causeOf } from '../causes.ts';
-import { isPinnedTo } from '../pods/pod-revision.ts';
-import { openBakeMs } from '../pods/waves.ts';
 import { recordsOfRollout } from '../releases/release-records.ts';
-import { bakingSince, endAs, type State } from '../rollout.ts';
+import { endAs, type State } from '../rollout.ts';
 import type { ActiveView } from '../snapshot.ts';
 import { historyAfterAdvance, historyAfterReturn } from '../target-history.ts';
-import { NO_WAVES } from '../way-back.ts';
-import { findPromoter } from './accepted-actions.ts';
-import { judgeGates } from './measured-gates.ts';
+import { sayChecked } from './success-message.ts';
 import { quarantineUndone } from './undone-changes.ts';
 
 export function succeed(view: ActiveView): State {
   const { state, rollout, candidate, stable, now } = view;
-  const isSameContent = candidate === stable;
-  const since = isSameContent ? (state.stable?.since ?? null) : now;
-  // A record has the sources' revision, so that a later edit can be recognized. After an undo, that
-  // is the revision that was undone.
-  const inSources = rollout.undone ?? candidate;
-  const passed = { revision: inSources, isPassed: true };
-  // Stable's content is in quarantine only if a template has failed with it. With other content as
-  // stable, that entry would wrongly forbid going back.
-  const isObsolete = ({ revision }: Quarantined) => revision === stable && !isSameContent;
-
+  const since = candidate === stable ? (state.stable?.since ?? null) : now;
   return quarantineUndone(view, {
     ...state,
     stable: { ...rollout.candidate, since },
     earlier: historyAfterSuccess(view),
-    quarantined: state.quarantined.filter((entry) => !isObsolete(entry)),
+    quarantined: quarantineAfterSuccess(view),
     rollout: endAs(rollout, { kind: 'Idle', outcome: 'Succeeded' }),
-    releases: state.releases.map((it) =>
-      it.rollout === rollout.number ? { ...it, ...passed } : it,
-    ),
+    releases: markReleasesPassed(view),
     reasons: [{ reason: 'Succeeded', revision: candidate, text: sayChecked(view) }],
   });
+}
+
+/**
+ * The old stable revision is in quarantine only if a template has failed with it. Once another
+ * revision is stable, that entry would wrongly forbid going back, so it is removed.
+ */
+function quarantineAfterSuccess({ state, candidate, stable }: ActiveView): State['quarantined'] {
+  if (candidate === stable) return state.quarantined;
+  return state.quarantined.filter(({ revision }) => revision !== stable);
+}
+
+function markReleasesPassed({ state, rollout, candidate }: ActiveView): State['releases'] {
+  // A record has the sources' revision, so that a later edit can be recognized. After an undo, that
+  // is the revision that was undone.
+  const revision = rollout.undone ?? candidate;
+  return state.releases.map((record) =>
+    record.rollout === rollout.number ? { ...record, revision, isPassed: true } : record,
+  );
 }
 
 function historyAfterSuccess(view: ActiveView): State['earlier'] {
   const { rollout, candidate, releases } = view;
   // After a renewal, the credentials of earlier targets may no longer work. The history is cleared,
   // so that going back to one of them needs waves.
-  if (causeOf(rollout).renews || hasNewSecret(view.source)) return [];
+  if (causeOf(rollout).renews || hasRenewedSource(view.source)) return [];
   if (rollout.noWaves === 'GoingBack') return historyAfterReturn(view, candidate);
   // A workload of this rollout may have its next template already, which is waiting.
   const owners = recordsOfRollout(view).map(({ owner }) => owner);
@@ -52,63 +54,8 @@ function historyAfterSuccess(view: ActiveView): State['earlier'] {
 }
 
 /** A machine has renewed a source, alone or together with an edit. */
-function hasNewSecret(source: Source): boolean {
+function hasRenewedSource(source: Source): boolean {
   return (
     source.kind === 'present' && (source.isRenewal === true || source.includesRenewal === true)
   );
-}
-
-/** Names what was checked, and no more. */
-function sayChecked(view: ActiveView): string {
-  const { rollout, answers, now } = view;
-  const applied = answers.filter(({ answer }) => answer.kind === 'applied').length;
-  const count = applied + countOvertaken(view);
-  const pods = count === 1 ? '1 pod' : `${count} pods`;
-  const promoter = findPromoter(rollout);
-  if (rollout.isAtZero) return 'nothing was checked, since there are no replicas';
-  if (rollout.noWaves !== null)
-    return `${pods} became Ready; no bake and no gate ran, since ${NO_WAVES[rollout.noWaves].words}`;
-  if (promoter !== null)
-    return `${pods} became Ready; ${promoter} skipped the last bake and its gates`;
-  if (rollout.isUrgent)
-    return `${pods} became Ready; bakes were skipped, since the edit was urgent`;
-  if (rollout.isCure)
-    return `${pods} became Ready; bakes were skipped, since pods on stable were failing`;
-
-  const elapsedSeconds = Math.floor((now - (bakingSince(rollout) ?? now)) / 1000);
-  const baked = formatDuration(Math.min(openBakeMs(view), elapsedSeconds * 1000));
-  return [
-    `${pods} stayed Ready for ${baked}`,
-    ...sayGatesOfWaves(rollout.waves),
-    ...sayUnfinishedGates(view),
-  ].join('; ');
-}
-
-/** The next template may end the last bake before its gates have a result: see early-success.ts. */
-function sayUnfinishedGates(view: ActiveView): readonly string[] {
-  const { rollout } = view;
-  if (rollout.kind !== 'Baking') return [];
-  return judgeGates(view)
-    .filter(({ kind }) => kind === 'wait')
-    .map(({ gate }) => `the next change came before gate ${gate} had judged the last wave`);
-}
-
-/**
- * Counts the pods that serve the candidate but are missing from `answers`: they left the wave when
- * their workload got its next template.
- */
-function countOvertaken(view: ActiveView): number {
-  const templates = recordsOfRollout(view).map(({ template }) => template);
-  return view.pods
-    .filter(({ role, template }) => role === 'ignored' && templates.includes(template ?? ''))
-    .filter((pod) => pod.ready && isPinnedTo(pod, view.candidate)).length;
-}
-
-/** Reports two waves at most: the first has the longest bake, and the last has all pods. */
-function sayGatesOfWaves(waves: readonly WaveRecord[]): readonly string[] {
-  const seen = waves.flatMap(({ gates }, i) => (gates === undefined ? [] : { gates, wave: i + 1 }));
-  const [first, last] = [seen[0], seen.at(-1)];
-  if (first === undefined || last === undefined) return [];
-  if (first.gates === last.gates) return [first.gates];
-  return [first, last].map(({ gates, wave }) => `in wave ${wave}, ${gates}`);
 }

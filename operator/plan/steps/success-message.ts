@@ -1,0 +1,67 @@
+/** Gives the message of a rollout that has succeeded. */
+
+import type { WaveRecord } from '../../../lib/model/situation.ts';
+import { formatDuration } from '../../../lib/model/words.ts';
+import { isPinnedTo } from '../pods/pod-revision.ts';
+import { openBakeMs } from '../pods/waves.ts';
+import { recordsOfRollout } from '../releases/release-records.ts';
+import { bakingSince } from '../rollout.ts';
+import type { ActiveView } from '../snapshot.ts';
+import { NO_WAVES } from '../way-back.ts';
+import { findPromoter } from './accepted-actions.ts';
+import { judgeGates } from './measured-gates.ts';
+
+/** Names what was checked, and no more. */
+export function sayChecked(view: ActiveView): string {
+  const { rollout, answers, now } = view;
+  const applied = answers.filter(({ answer }) => answer.kind === 'applied').length;
+  const count = applied + countOvertaken(view);
+  const pods = count === 1 ? '1 pod' : `${count} pods`;
+  const promoter = findPromoter(rollout);
+  if (rollout.isAtZero) return 'nothing was checked, since there are no replicas';
+  if (rollout.noWaves !== null)
+    return `${pods} became Ready; no bake and no gate ran, since ${NO_WAVES[rollout.noWaves].words}`;
+  if (promoter !== null)
+    return `${pods} became Ready; ${promoter} skipped the last bake and its gates`;
+  if (rollout.isUrgent)
+    return `${pods} became Ready; bakes were skipped, since the edit was urgent`;
+  if (rollout.isCure)
+    return `${pods} became Ready; bakes were skipped, since pods on stable were failing`;
+
+  const elapsedSeconds = Math.floor((now - (bakingSince(rollout) ?? now)) / 1000);
+  const baked = formatDuration(Math.min(openBakeMs(view), elapsedSeconds * 1000));
+  return [
+    `${pods} stayed Ready for ${baked}`,
+    ...sayGatesOfWaves(rollout.waves),
+    ...sayUnfinishedGates(view),
+  ].join('; ');
+}
+
+/** The next template may end the last bake before its gates have a result: see early-success.ts. */
+function sayUnfinishedGates(view: ActiveView): readonly string[] {
+  const { rollout } = view;
+  if (rollout.kind !== 'Baking') return [];
+  return judgeGates(view)
+    .filter(({ kind }) => kind === 'wait')
+    .map(({ gate }) => `the next change came before gate ${gate} had judged the last wave`);
+}
+
+/**
+ * Counts the pods that serve the candidate but are missing from `answers`: they left the wave when
+ * their workload got its next template.
+ */
+function countOvertaken(view: ActiveView): number {
+  const templates = recordsOfRollout(view).map(({ template }) => template);
+  return view.pods
+    .filter(({ role, template }) => role === 'ignored' && templates.includes(template ?? ''))
+    .filter((pod) => pod.ready && isPinnedTo(pod, view.candidate)).length;
+}
+
+/** Reports two waves at most: the first has the longest bake, and the last has all pods. */
+function sayGatesOfWaves(waves: readonly WaveRecord[]): readonly string[] {
+  const seen = waves.flatMap(({ gates }, i) => (gates === undefined ? [] : { gates, wave: i + 1 }));
+  const [first, last] = [seen[0], seen.at(-1)];
+  if (first === undefined || last === undefined) return [];
+  if (first.gates === last.gates) return [first.gates];
+  return [first, last].map(({ gates, wave }) => `in wave ${wave}, ${gates}`);
+}
