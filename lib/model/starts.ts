@@ -10,7 +10,7 @@ export type Starts = {
   readonly handle: string;
   readonly workloads: readonly StartingWorkload[];
   /** The policy replaces pods for each edit. Its pods have a pin, and no sidecar. */
-  readonly isPinning: boolean;
+  readonly usesPins: boolean;
   /** When to look again, because the reason for missing pods may be only in an Event. */
   readonly pollAt?: Millis | undefined;
 };

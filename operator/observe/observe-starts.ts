@@ -23,7 +23,7 @@ export function observeStarts(
   { templates, selected, workloadOf }: Workloads,
   context: Pick<ObserveContext, 'isLabelled' | 'now'>,
 ): Starts {
-  const isPinning = alwaysReplacesPods(policy);
+  const usesPins = alwaysReplacesPods(policy);
   const isNamespaceLabelled = context.isLabelled(policy.metadata.namespace);
   const activePods = selected.filter((pod) => isAlive(pod) && pod.isJob !== true);
   let pollAt: number | undefined;
@@ -35,7 +35,7 @@ export function observeStarts(
       // The sidecar depends on the template. A pin is the same for all.
       const isOfTemplate = (pod: Pod) =>
         templateName(owner, pod.templateHash ?? '') === template && !pod.isDetached;
-      const pods = isPinning ? ownerPods : ownerPods.filter(isOfTemplate);
+      const pods = usesPins ? ownerPods : ownerPods.filter(isOfTemplate);
       const workload = workloadOf(owner.key);
       if (workload !== undefined && lacksPods(workload, ownerPods))
         pollAt = context.now() + EVENT_POLL_MS;
@@ -43,7 +43,7 @@ export function observeStarts(
         {
           template,
           pods: pods.map((pod) => startingPod(pod, policy)),
-          refused: readRefusal(workload, isPinning),
+          refused: readRefusal(workload, usesPins),
         },
       ];
     },
@@ -52,20 +52,20 @@ export function observeStarts(
     before: policy.status?.memory?.exemptions ?? [],
     handle: shortHash(JSON.stringify(policy.spec.handle), 8),
     workloads,
-    isPinning,
+    usesPins,
     pollAt,
   };
 }
 
 function readRefusal(
   workload: Workload | undefined,
-  isPinning: boolean,
+  usesPins: boolean,
 ): StartingWorkload['refused'] {
   const { stuck = null, stuckSince = 0 } = workload ?? {};
   if (
     stuck === null ||
     UNRELATED_REFUSALS.test(stuck) ||
-    (isPinning && REFUSALS_UNRELATED_TO_PIN.test(stuck))
+    (usesPins && REFUSALS_UNRELATED_TO_PIN.test(stuck))
   )
     return null;
   return { since: stuckSince, message: stuck };

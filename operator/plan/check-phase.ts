@@ -30,7 +30,7 @@ import { liveRevision } from './snapshot.ts';
 /** A phase, with the reason and the message of its conditions. */
 export type Summary = Pick<Verdict, 'phase' | 'findings' | 'message'> & { readonly reason: string };
 
-/** Rows 1 to 4, and row 8. `lastRead` stands in for sources that cannot be read now. */
+/** `lastRead` stands in for sources that cannot be read now. */
 export function checkPhase(
   situation: Situation,
   progress: Progress,
@@ -42,36 +42,21 @@ export function checkPhase(
   if (revert !== null) return revert;
 
   const { phase: proposed, reasons } = progress;
+  const isInForce = whyInactive(progress).length === 0;
   const isCatchingUp =
-    proposed === 'Healthy' &&
-    whyInactive(progress).length === 0 &&
-    differsFromStable(situation, progress, lastRead);
+    proposed === 'Healthy' && isInForce && differsFromStable(situation, progress, lastRead);
   const isOnlyUnmanaged = proposed === 'Paused' && codeOf(reasons) === 'Unmanaged';
   const claimsAllIsWell = (proposed === 'Healthy' && !isCatchingUp) || isOnlyUnmanaged;
 
-  // `failuresAtRest` finds nothing unless the proposed phase is Healthy or Paused.
+  // Row 2. `failuresAtRest` finds nothing unless the proposed phase is Healthy or Paused.
   const degraded = fromFindings('Degraded', failuresAtRest(situation, progress, health.failing));
   if (degraded !== null) return claimsAllIsWell ? degraded : appendReasons(degraded, reasons);
+  // Rows 3 and 4.
   if (codeOf(reasons) === 'AwaitingNextStart') return fromReasons('Healthy', reasons);
   if (isCatchingUp) return fromReasons('Progressing', reasons);
+  // Rows 5 to 8.
   const objection = claimsAllIsWell ? findObjection(situation, progress, health, gaps) : null;
   return objection ?? fromReasons(proposed, reasons);
-}
-
-/** Rows 5 to 7. Null if all really is well. */
-function findObjection(
-  situation: Situation,
-  progress: Progress,
-  { struggling }: Health,
-  gaps: readonly Gap[],
-): Summary | null {
-  const crashes = mayUndo(progress) ? failuresAtRest(situation, progress, struggling) : [];
-  const { pauses = [], isReported = [] } = Object.groupBy(gaps, (gap) => GAP_EFFECTS[gap.reason]);
-  return (
-    fromFindings('Progressing', crashes) ??
-    fromFindings('Paused', pauses) ??
-    fromFindings(progress.phase, isReported)
-  );
 }
 
 /**
@@ -105,12 +90,31 @@ function differsFromStable(
   lastRead?: Revision,
 ): boolean {
   const { source, pods } = situation;
-  const isOff = (revision: string | null = null) => revision !== null && revision !== stable;
-  if (isOff(liveRevision(source) ?? lastRead)) return true;
+  const differs = (revision: string | null = null) => revision !== null && revision !== stable;
+  if (differs(liveRevision(source) ?? lastRead)) return true;
   // A renewal has just become stable. Only the next reconcile sees the edit that waited behind it.
   if (source.kind === 'present' && source.hidesEdit !== undefined) return true;
   // The last report of a sidecar that is cut off says nothing about its files.
-  return startedPods(pods).some((pod) => isOff(pod.running?.revision) && !isCutOff(situation, pod));
+  return startedPods(pods).some(
+    (pod) => differs(pod.running?.revision) && !isCutOff(situation, pod),
+  );
+}
+
+/** Rows 5 to 7. Null if all really is well. */
+function findObjection(
+  situation: Situation,
+  progress: Progress,
+  { struggling }: Health,
+  gaps: readonly Gap[],
+): Summary | null {
+  const isAfterEdit = mayUndo(progress);
+  const crashes = isAfterEdit ? failuresAtRest(situation, progress, struggling) : [];
+  const { pauses = [], isReported = [] } = Object.groupBy(gaps, (gap) => GAP_EFFECTS[gap.reason]);
+  return (
+    fromFindings('Progressing', crashes) ??
+    fromFindings('Paused', pauses) ??
+    fromFindings(progress.phase, isReported)
+  );
 }
 
 /** Null if there are no findings. */

@@ -26,9 +26,7 @@ export type ContentChoice = {
   readonly stable: ContentParts & Pick<Target, 'specs'>;
   /** The content in quarantine. */
   readonly failed: readonly (ContentParts & Pick<Failure, 'reason'>)[];
-  /**
-   * The live content is the candidate of a rollout that is moving.
-   */
+  /** The live content is the candidate of a rollout that is moving. */
   readonly isLiveRollingOut: boolean;
   /**
    * The rollout of a renewal is not moving, and the edit may be the fix: the edit came after that
@@ -40,50 +38,69 @@ export type ContentChoice = {
 };
 
 /**
- * The first matching row wins. Content that is in quarantine does not roll out when it is returned
- * here. The planner only reports it, and steps/another-try.ts may try it again.
- *
- * | The sources have                                      | Result                     |
- * | ----------------------------------------------------- | -------------------------- |
- * | an edit and a Secret that must not be split           | `live`                     |
- * | a renewal that has not failed                         | `renewal`                  |
- * | an edit that is untried with this Secret, and may try | `live`                     |
- * | a renewal that has failed, and no second try is due   | `renewal`, in quarantine   |
- * | an edit that has failed with this Secret              | `live`, in quarantine      |
- * | an edit that has used up its tries with older Secrets | `spent`: nothing rolls out |
+ * `spent` means that nothing rolls out, because the edit has used up its tries with older Secrets.
  */
-export function chooseContent(choice: ContentChoice): 'renewal' | 'live' | 'spent' {
-  const { live, stable, failed } = choice;
-  const tries = failed.filter(({ written }) => written === live.written);
-  if (mustRollOutTogether(choice, tries.length > 0)) return 'live';
+type Content = 'renewal' | 'live' | 'spent';
 
-  const withLiveSecrets = failed.filter(({ renewed }) => renewed === live.renewed);
-  const renewalFailure = withLiveSecrets.find(({ written }) => written === stable.written);
-  const liveFailure = withLiveSecrets.find(({ written }) => written === live.written);
-  const isRenewed = live.renewed !== stable.renewed;
-  if (isRenewed && renewalFailure === undefined) return 'renewal';
-
-  const hasTryLeft = tries.length < MAX_TRIES && !tries.some(({ reason }) => isByPerson(reason));
-  if (liveFailure === undefined && hasTryLeft) return 'live';
-  // The gate `errors` has only suspected the edit, and tries the same revision once more.
-  const awaitsSecondTry = liveFailure?.reason === 'Suspected';
-  // All has failed. The planner gets the refused renewal, which it tries again if stable breaks.
-  if (isRenewed && !awaitsSecondTry) return 'renewal';
-  const isLiveInQuarantine = liveFailure !== undefined;
-  return isLiveInQuarantine ? 'live' : 'spent';
+export function chooseContent(choice: ContentChoice): Content {
+  if (mustRollOutTogether(choice)) return 'live';
+  if (isRenewed(choice) && !findRenewalFailure(choice)) return 'renewal';
+  if (hasEditTryLeft(choice) && !findLiveFailure(choice)) return 'live';
+  return chooseAmongFailed(choice);
 }
 
-/** Whether the edit and the Secret must not be split. */
-function mustRollOutTogether(choice: ContentChoice, hasEditFailed: boolean): boolean {
+/**
+ * Nothing is left to try. Content in quarantine does not roll out when it is returned here. The
+ * planner only reports it, and steps/another-try.ts may try it again.
+ */
+function chooseAmongFailed(choice: ContentChoice): Content {
+  const liveFailure = findLiveFailure(choice);
+  // The gate `errors` has only suspected the edit, so the same revision gets a second try.
+  if (liveFailure?.reason === 'Suspected') return 'live';
+  // The planner tries a refused renewal again if stable stops working.
+  if (isRenewed(choice)) return 'renewal';
+  return liveFailure === undefined ? 'spent' : 'live';
+}
+
+function isRenewed({ live, stable }: ContentChoice): boolean {
+  return live.renewed !== stable.renewed;
+}
+
+/** The failure of A0 with P1. */
+function findRenewalFailure({ failed, live, stable }: ContentChoice) {
+  return failed.find((it) => it.written === stable.written && it.renewed === live.renewed);
+}
+
+/** The failure of A1 with P1. */
+function findLiveFailure({ failed, live }: ContentChoice) {
+  return failed.find((it) => it.written === live.written && it.renewed === live.renewed);
+}
+
+/** The failures of A1, with any password. */
+function findEditFailures({ failed, live }: ContentChoice): ContentChoice['failed'] {
+  return failed.filter(({ written }) => written === live.written);
+}
+
+function hasEditTryLeft(choice: ContentChoice): boolean {
+  const failures = findEditFailures(choice);
+  const wasStoppedByPerson = failures.some(({ reason }) => isByPerson(reason));
+  return failures.length < MAX_TRIES && !wasStoppedByPerson;
+}
+
+/** Whether the edit and the Secret roll out as one revision, instead of the Secret first. */
+function mustRollOutTogether(choice: ContentChoice): boolean {
   const { workloads, stable, isLiveRollingOut, isEditedWhileStuck, now } = choice;
   if (isLiveRollingOut) return true;
   const hasNewSpec = stable.specs !== undefined && digestSpecs(workloads) !== stable.specs;
-  // A release may need both its edit and its Secret.
   const hasNewRelease = workloads.some((owner) => isJustReleased(owner, now));
-  // A failed edit also needs a new pod spec. `kubectl rollout restart` is not enough.
+  const hasEditFailed = findEditFailures(choice).length > 0;
+
+  // A failed edit may work in a new pod spec. `kubectl rollout restart` does not bring one.
   if (hasEditFailed) return hasNewRelease && hasNewSpec;
-  // The edit may be the fix for what stops the renewal.
-  if (hasNewRelease || isEditedWhileStuck) return true;
+  // A release may need both its edit and its Secret.
+  if (hasNewRelease) return true;
+  // The edit may be the fix for the stuck renewal.
+  if (isEditedWhileStuck) return true;
   // The renewal alone would give the new pod spec the old config. With several workloads, the
   // digest does not tell whose spec is new.
   return hasNewSpec && workloads.length === 1 && !workloads.some(canMakeOldPods);

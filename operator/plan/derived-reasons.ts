@@ -68,23 +68,6 @@ function sayNoWaves({ rollout, candidate, releases }: View): readonly Reason[] {
   return say(why, names);
 }
 
-/**
- * A template rolls out together with the sources' revision. So it keeps waiting while that revision
- * is in quarantine, or is being undone by a rollout that the template blocks.
- */
-function findRefusedRelease(view: View): Release | undefined {
-  const { rollout, quarantined, source } = view;
-  const live = liveRevision(source);
-  const failure = quarantined.find(({ revision }) => revision === live);
-  if (failure === undefined) {
-    // `rollout.undone` is the revision that the sources had when a person went to another one.
-    const isBeingUndone = hasCandidate(view) && live !== null && view.rollout.undone === live;
-    return isBeingUndone ? blockingReleases(view)[0] : undefined;
-  }
-  const isTriedAgain = isUnproved(failure.reason) || hasOtherTemplate(view, failure);
-  return isTriedAgain ? undefined : waitingReleases(view).find((it) => !isUnbounded(it, rollout));
-}
-
 /** Names a workload that is stuck on a refused template. */
 function sayRefusedTemplates(view: View): readonly Reason[] {
   const { pods } = view;
@@ -102,6 +85,24 @@ function sayRefusedTemplates(view: View): readonly Reason[] {
       names: firstNames(stranded.map(({ name }) => name)),
     },
   ];
+}
+
+/** A template rolls out together with the sources' revision, so it is stuck if that revision is. */
+function findRefusedRelease(view: View): Release | undefined {
+  const { rollout, quarantined, source } = view;
+  const failure = quarantined.find(({ revision }) => revision === liveRevision(source));
+  if (failure === undefined) return findReleaseBlockingUndo(view);
+
+  const getsAnotherTry = isUnproved(failure.reason) || hasOtherTemplate(view, failure);
+  if (getsAnotherTry) return undefined;
+  return waitingReleases(view).find((it) => !isUnbounded(it, rollout));
+}
+
+/** A person is undoing the sources' revision, but replaced pods would get a waiting template. */
+function findReleaseBlockingUndo(view: View): Release | undefined {
+  const live = liveRevision(view.source);
+  const isLiveBeingUndone = hasCandidate(view) && live !== null && view.rollout.undone === live;
+  return isLiveBeingUndone ? blockingReleases(view)[0] : undefined;
 }
 
 /**

@@ -43,7 +43,7 @@ type Given = {
   readonly now?: number;
   readonly template?: string;
   readonly handle?: string;
-  readonly isPinning?: boolean;
+  readonly usesPins?: boolean;
   readonly progress?: Partial<Progress>;
   /** The revision of the live objects. */
   readonly live?: string;
@@ -56,7 +56,7 @@ const decide = ({
   now = AT,
   template = 'web-1a',
   handle = 'h1',
-  isPinning = false,
+  usesPins = false,
   ...given
 }: Given) => {
   const workloads = [
@@ -72,7 +72,7 @@ const decide = ({
     before,
     handle,
     workloads,
-    isPinning,
+    usesPins,
     progress,
     source,
     now,
@@ -226,7 +226,7 @@ for (const [given, expected, why] of [
   ],
 ] as const)
   test(`is the pin suspected? ${why}`, () =>
-    assert.deepEqual(decide({ isPinning: true, ...given }), expected));
+    assert.deepEqual(decide({ usesPins: true, ...given }), expected));
 
 test('a workload is exempted while the sidecar image cannot be pulled, even if other pods have it', () => {
   const noImage = aPod({
@@ -249,5 +249,5 @@ test('a workload is exempted while the sidecar image cannot be pulled, even if o
 
 test('a workload that an earlier version exempted for a crash gets its pin back', () => {
   const before = [{ ...exemption, verdict: 'Proved' } as const];
-  assert.deepEqual(decide({ isPinning: true, pods: [aPod()], before }), [null, []]);
+  assert.deepEqual(decide({ usesPins: true, pods: [aPod()], before }), [null, []]);
 });

@@ -31,7 +31,11 @@ const IMAGE_RETRY_MS: Millis = 3_600_000;
 /** A refusal by the API server counts only after this time. */
 const REFUSAL_GRACE_MS: Millis = 10_000;
 
+export const NO_EXEMPTIONS: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
+
 type ExemptionInput = Starts & Pick<Situation, 'source' | 'now'> & { readonly progress: Progress };
+
+type Symptom = Pick<Exemption, 'cause' | 'message'>;
 
 /** `progress` is the result of this plan. */
 export function planExemptions(
@@ -55,29 +59,26 @@ export function decideExemptions(input: ExemptionInput): ExemptionPlan {
 }
 
 function decideForWorkload(workload: StartingWorkload, input: ExemptionInput): ExemptionPlan {
-  const { before, handle, isPinning, now } = input;
-  const { template, pods } = workload;
-  const begin = (finding: Pick<Exemption, 'verdict' | 'cause' | 'message'>) =>
-    planWith({ template, handle, at: now, ...finding }, { wakeAt: now + WEBHOOK_LAG_MS });
-  const exemption = before.find(
+  const { handle, usesPins, now } = input;
+  const { template } = workload;
+  const begin = (verdict: Exemption['verdict'], symptom: Symptom) =>
+    planWith({ template, handle, at: now, verdict, ...symptom }, { wakeAt: now + WEBHOOK_LAG_MS });
+  const exemption = input.before.find(
     (it) => it.template === template && it.handle === handle && !hasExpired(it, now),
   );
 
   // If the sidecar's image cannot be pulled, the cause is known without a trial.
-  const withoutImage = pods.find(
-    ({ noImage, bornAt }) => noImage !== null && now >= bornAt + IMAGE_TIMEOUT_MS,
-  );
-  if (withoutImage !== undefined && exemption?.verdict !== 'Proved') {
-    const message = `the pod did not start: ${withoutImage.noImage}`;
-    return begin({ verdict: 'Proved', cause: 'NoImage', message });
-  }
+  const missingImage = findMissingImage(workload, now);
+  if (missingImage !== null && exemption?.verdict !== 'Proved')
+    return begin('Proved', missingImage);
+
   // Earlier versions of the operator exempted crashing pods from their pin. Such a record is
   // dropped.
-  const isObsolete = isPinning && exemption?.cause === 'NotStarted';
+  const isObsolete = usesPins && exemption?.cause === 'NotStarted';
   if (exemption !== undefined && !isObsolete) return judgeExemption(exemption, workload, now);
 
   const symptom = findRefusedPod(workload, input) ?? findCrashingPod(workload, input);
-  if (symptom !== null) return begin({ verdict: 'Trying', ...symptom });
+  if (symptom !== null) return begin('Trying', symptom);
   return { ...NO_EXEMPTIONS, wakeAt: nextSymptomAt(workload, now) };
 }
 
@@ -90,43 +91,50 @@ function nextSymptomAt({ refused, pods }: StartingWorkload, now: Millis): Millis
   return earliest(times.filter((time) => time > now));
 }
 
-export const NO_EXEMPTIONS: ExemptionPlan = { exemptions: [], remove: [], wakeAt: null };
-
 /** A `NoImage` exemption expires, because the registry may be back. */
 function hasExpired({ cause, at }: Exemption, now: Millis): boolean {
   return cause === 'NoImage' && now >= at + IMAGE_RETRY_MS;
 }
 
-type Symptom = Pick<Exemption, 'cause' | 'message'>;
+function findMissingImage({ pods }: StartingWorkload, now: Millis): Symptom | null {
+  const pod = pods.find(
+    ({ noImage, bornAt }) => noImage !== null && now >= bornAt + IMAGE_TIMEOUT_MS,
+  );
+  if (pod === undefined) return null;
+  return { cause: 'NoImage', message: `the pod did not start: ${pod.noImage}` };
+}
 
 function findRefusedPod(
   { pods, refused }: StartingWorkload,
-  { isPinning, progress, source, now }: ExemptionInput,
+  input: ExemptionInput,
 ): Symptom | null {
+  const { usesPins, now } = input;
   if (refused === null || now < refused.since + REFUSAL_GRACE_MS) return null;
-  const symptom: Symptom = { cause: 'Refused', message: `the pod was refused: ${refused.message}` };
-  // If pods with a sidecar exist, a full quota is the more likely cause.
-  if (!isPinning) return pods.some(({ isManaged }) => isManaged) ? null : symptom;
+  // If the API server has accepted the sidecar before, a full quota is the more likely cause.
+  const hasPodWithSidecar = !usesPins && pods.some(({ isManaged }) => isManaged);
+  if (hasPodWithSidecar) return null;
   // A pod without a pin reads the live objects. It must not get a failed edit while others serve.
-  const hasFailedEdit = source.kind === 'present' && isQuarantined(progress, source.revision);
   const isAnyReady = pods.some(({ readySince }) => readySince !== null);
-  return hasFailedEdit && isAnyReady ? null : symptom;
+  if (usesPins && isFailedEditLive(input) && isAnyReady) return null;
+  return { cause: 'Refused', message: `the pod was refused: ${refused.message}` };
 }
 
-function findCrashingPod(
-  { pods }: StartingWorkload,
-  { isPinning, progress, source, now }: ExemptionInput,
-): Symptom | null {
+function findCrashingPod({ pods }: StartingWorkload, input: ExemptionInput): Symptom | null {
+  const { usesPins, progress, now } = input;
   // A pinned pod reads the same bytes as any other, so its crash says nothing about the pin.
-  if (isPinning) return null;
+  if (usesPins) return null;
   const managed = pods.filter(({ isManaged }) => isManaged);
   if (managed.some((pod) => hasStarted(pod, now))) return null;
   // A bad revision may be the reason why a pod does not start.
   if (loadState(progress).rollout.kind !== 'Idle') return null;
   // If the sources still have a failed edit, the pod may be in its back-off from that edit. A pod
   // without the sidecar would read the edit, too.
-  if (source.kind === 'present' && isQuarantined(progress, source.revision)) return null;
+  if (isFailedEditLive(input)) return null;
   const failed = managed.find(hasFailedToStart);
   if (failed === undefined) return null;
   return { cause: 'NotStarted', message: `the pod did not start: ${failed.trouble}` };
+}
+
+function isFailedEditLive({ source, progress }: ExemptionInput): boolean {
+  return source.kind === 'present' && isQuarantined(progress, source.revision);
 }

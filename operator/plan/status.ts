@@ -4,13 +4,13 @@
  */
 
 import { HARMS } from '../../lib/model/delivery.ts';
-import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
-import type { Progress, Reason, Situation } from '../../lib/model/situation.ts';
+import type { Progress, Situation } from '../../lib/model/situation.ts';
 import type { Condition, Verdict } from '../../lib/model/verdict.ts';
 import { checkPhase, type Summary } from './check-phase.ts';
 import { whyInactive } from './failures-at-rest.ts';
 import { judgeHealth } from './pods/reported-health.ts';
-import { findGaps, sayProtection, type StatusInput, whyAllLive } from './protection-gaps.ts';
+import { sayInactive, sayProtection } from './protected-condition.ts';
+import { findGaps, type StatusInput, whyAllLive } from './protection-gaps.ts';
 
 export function judgeStatus(situation: Situation, progress: Progress, input: StatusInput): Verdict {
   const { pods, now } = situation;
@@ -77,13 +77,4 @@ function conditionsOfPhase({ phase, findings, reason, message }: Summary): reado
     { type: 'Reconciling', ...statusIf(phase === 'Progressing' || phase === 'Paused') },
     { type: 'Stalled', ...statusIf(phase === 'Degraded') },
   ];
-}
-
-function sayInactive(reasons: readonly Reason[]): Condition {
-  return {
-    type: 'Protected',
-    status: 'False',
-    reason: codeOf(reasons),
-    message: sayReasons(reasons),
-  };
 }

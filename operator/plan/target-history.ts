@@ -28,19 +28,30 @@ export function historyAfterAdvance(
   releases: readonly Release[],
 ): State['earlier'] {
   const { state, stable, workloads, now } = snapshot;
-  const isUnchanged = revision === stable && releases.length === 0;
+  const hasEdit = revision !== stable;
+  const isUnchanged = !hasEdit && releases.length === 0;
   if (stable === null || isUnchanged) return state.earlier;
   // The entry describes the time before the releases, so their workloads count with the old
   // templates.
   const heldBack = [...releases, ...snapshot.releases.filter(({ stage }) => stage === 'waiting')];
-  // If an edit comes with an older template, the younger one returns when a pipeline applies it again.
-  // That is no `kubectl rollout undo`, and must not take the edit back.
-  const isEditInOlderTemplate = revision !== stable && releases.every(goesToOlderTemplate);
-  const canBeUndone = releases.length > 0 && !isEditInOlderTemplate;
   // An undo takes back only `releases`, so other workloads count with their newest templates here.
-  const templates = canBeUndone ? digestNames(workloads, releases) : null;
+  const templates = canBeUndone(releases, hasEdit) ? digestNames(workloads, releases) : null;
   const left = { ...targetOf(snapshot, stable, heldBack), templates, leftAt: now };
   return [left, ...state.earlier].slice(0, MAX_EARLIER);
+}
+
+/**
+ * Whether a later return to the old templates counts as `kubectl rollout undo`, which brings their
+ * content back. Suppose that a workload goes from B back to A, together with an edit. If B comes
+ * again, a pipeline has applied it, and the edit has to stay.
+ */
+function canBeUndone(releases: readonly Release[], hasEdit: boolean): boolean {
+  const isEditInOlderTemplate = hasEdit && releases.every(goesToOlderTemplate);
+  return releases.length > 0 && !isEditInOlderTemplate;
+}
+
+function goesToOlderTemplate({ template, from }: Release): boolean {
+  return (template.createdAt ?? 0) < (from.createdAt ?? 0);
 }
 
 /**
@@ -53,8 +64,4 @@ export function historyAfterReturn(facts: Facts, revision: Revision): State['ear
   const isStableAgain = (it: EarlierTarget) =>
     isSameTarget(it, target) && (it.templates === null || it.templates === names);
   return facts.state.earlier.filter((it) => !isStableAgain(it));
-}
-
-function goesToOlderTemplate({ template, from }: Release): boolean {
-  return (template.createdAt ?? 0) < (from.createdAt ?? 0);
 }

@@ -2,11 +2,13 @@
  * Decides whether a failed rollout is rolled back. If not, its pods stay, as they would without us.
  * There is no way back:
  * - from a restart, which does not change the target.
- * - to a stable target on which no pod has served since before the rollout, while other pods serve.
  * - to a certificate that has expired.
  * - to a pod spec that is gone, while only the new one serves.
  * - if the rollback would make a failed release look successful to Helm.
  * - from most rollouts without waves: see `NO_WAVES`.
+ * - to a stable target that was already crashing, if the last serving pods would reload it.
+ *
+ * Even with a way back, weak evidence does not justify a risky rollback: see `isReportOnly`.
  */
 
 import type { Failure, NoWaves, TargetPod } from '../../lib/model/situation.ts';
@@ -35,23 +37,21 @@ export const NO_WAVES = {
   Unbounded: { goesBack: false, words: 'this policy leaves its templates to Kubernetes' },
 } as const satisfies Record<NoWaves, object>;
 
-export function hasWayBack(snapshot: Snapshot): boolean {
-  return canRestoreStable(snapshot) && !wouldCrashAllPods(snapshot);
+/** After this failure, the rollout waits for its pods to recover on the candidate. */
+export function staysOnCandidateAfter(snapshot: Snapshot, failure: Failure | null): boolean {
+  return failure?.reason === 'WorseThanBefore' ? isReportOnly(snapshot) : !hasWayBack(snapshot);
 }
 
 /**
- * Pods that reload all go back at once. That would stop the last ones that serve, if stable was
- * crashing before the rollout and still is. A pod that is replaced waits for its budget instead.
+ * Whether the failure `WorseThanBefore` is only reported, and not rolled back. It compares pods
+ * with their own past (see steps/before-and-after.ts), which is weak evidence.
  */
-function wouldCrashAllPods(snapshot: Snapshot): boolean {
-  const { driver, pods, rollout } = snapshot;
-  if (driver.replacesPods || !pods.some(isServing)) return false;
-  const onStable = startedPods(pods).filter((pod) => runsStable(pod, snapshot));
-  if (onStable.some(isServing)) return false;
-  // A pod that is away, or that the candidate has not cured, may have a problem of its own.
-  return onStable
-    .filter(({ link, isUncured }) => link.kind === 'connected' && !isUncured)
-    .some((pod) => isFailing(pod, snapshot) && wasUnhealthyBefore(pod, rollout.startedAt ?? 0));
+export function isReportOnly(snapshot: Snapshot): boolean {
+  return !hasWayBack(snapshot) || isRollbackRisky(snapshot);
+}
+
+export function hasWayBack(snapshot: Snapshot): boolean {
+  return canRestoreStable(snapshot) && !wouldCrashAllPods(snapshot);
 }
 
 /** Whether the pods can get the stable target again, however well it works now. */
@@ -63,33 +63,6 @@ export function canRestoreStable(snapshot: Snapshot): boolean {
   const open = releases.filter(({ stage }) => stage === 'open');
   if (open.some((release) => wouldLookFinished(snapshot, release))) return false;
   return goesBack(rollout.noWaves) && open.every(canReleaseGoBack);
-}
-
-/**
- * After this failure, the pods stay on the candidate, and the rollout waits for them to recover.
- */
-export function staysOnCandidateAfter(snapshot: Snapshot, failure: Failure | null): boolean {
-  return failure?.reason === 'WorseThanBefore' ? isReportOnly(snapshot) : !hasWayBack(snapshot);
-}
-
-/**
- * Whether the failure `WorseThanBefore` is only reported, and not rolled back. It compares pods
- * with their own past (see steps/before-and-after.ts), which is weak evidence. That does not
- * justify a harmful restart, stopping an only pod that is Ready, or starting an old image on data
- * that may have been migrated.
- */
-export function isReportOnly(snapshot: Snapshot): boolean {
-  const { driver, releases, workloads, harm } = snapshot;
-  if (!hasWayBack(snapshot)) return true;
-  const open = releases.filter(({ stage }) => stage === 'open');
-  const replacesPods = driver.replacesPods || open.length > 0;
-  // We use a surge if there is one. In a release, the controller also uses `maxUnavailable`.
-  const stopsOnlyPod =
-    workloads.some(({ wanted, surge }) => wanted === 1 && surge === 0) ||
-    open.some(({ owner }) => owner.wanted === 1 && owner.unavailable > 0);
-  const startsOldImage = open.some(({ template, from }) => template.images !== from.images);
-  const isRestartHarmful = harm !== undefined;
-  return replacesPods && (isRestartHarmful || stopsOnlyPod || startsOldImage);
 }
 
 /**
@@ -114,6 +87,13 @@ export function isOldSpecLost({
   return changesBoth && !hasOldTemplate && !isUndone;
 }
 
+/** Trying the old content would risk all the pods that still serve. */
+function servesOnlyOnNewSpec({ pods, workloads: [owner] }: Snapshot): boolean {
+  const servesOnOldSpec = (pod: TargetPod) =>
+    isServing(pod) && pod.template !== owner?.templates[0]?.name;
+  return pods.some(isServing) && !pods.some(servesOnOldSpec);
+}
+
 /**
  * The only pod of a StatefulSet or DaemonSet would become Ready on the new template, with the old
  * config. Helm would then report success for a release that has failed. A generated policy must
@@ -121,13 +101,6 @@ export function isOldSpecLost({
  */
 function wouldLookFinished({ isGenerated }: Snapshot, { driver, owner }: Release): boolean {
   return isGenerated === true && !driver.keepsOldTemplate && owner.wanted === 1;
-}
-
-/** Trying the old content would risk all the pods that still serve. */
-function servesOnlyOnNewSpec({ pods, workloads: [owner] }: Snapshot): boolean {
-  const servesOnOldSpec = (pod: TargetPod) =>
-    isServing(pod) && pod.template !== owner?.templates[0]?.name;
-  return pods.some(isServing) && !pods.some(servesOnOldSpec);
 }
 
 /**
@@ -139,4 +112,33 @@ function canReleaseGoBack({ noWaves, isSameSpec }: Release): boolean {
 
 function goesBack(noWaves: NoWaves | null): boolean {
   return noWaves === null || NO_WAVES[noWaves].goesBack;
+}
+
+/**
+ * Pods that reload all go back at once. That would stop the last ones that serve, if stable was
+ * crashing before the rollout and still is. A pod that is replaced waits for its budget instead.
+ */
+function wouldCrashAllPods(snapshot: Snapshot): boolean {
+  const { driver, pods, rollout } = snapshot;
+  if (driver.replacesPods || !pods.some(isServing)) return false;
+  const onStable = startedPods(pods).filter((pod) => runsStable(pod, snapshot));
+  if (onStable.some(isServing)) return false;
+  // A pod that is away, or that the candidate has not cured, may have a problem of its own.
+  return onStable
+    .filter(({ link, isUncured }) => link.kind === 'connected' && !isUncured)
+    .some((pod) => isFailing(pod, snapshot) && wasUnhealthyBefore(pod, rollout.startedAt ?? 0));
+}
+
+/** A rollback would do a harmful restart, stop an only pod, or start an old image. */
+function isRollbackRisky({ driver, releases, workloads, harm }: Snapshot): boolean {
+  const open = releases.filter(({ stage }) => stage === 'open');
+  const replacesPods = driver.replacesPods || open.length > 0;
+  // We use a surge if there is one. In a release, the controller also uses `maxUnavailable`.
+  const stopsOnlyPod =
+    workloads.some(({ wanted, surge }) => wanted === 1 && surge === 0) ||
+    open.some(({ owner }) => owner.wanted === 1 && owner.unavailable > 0);
+  // The new image may have migrated the data.
+  const startsOldImage = open.some(({ template, from }) => template.images !== from.images);
+  const isRestartHarmful = harm !== undefined;
+  return replacesPods && (isRestartHarmful || stopsOnlyPod || startsOldImage);
 }

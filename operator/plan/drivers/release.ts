@@ -24,6 +24,15 @@ import type { Release, View } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 import { abandonedPods, isBlockedByOneOf } from './blocking-pods.ts';
 
+/** The pods that go now: those that the limits allow, and the abandoned ones. */
+export function replaceForReleases(view: View): readonly Replacement[] {
+  const replacements = limitReleaseReplacements(view, nextInReleases(view));
+  const abandoned = abandonedPods(view)
+    .filter((pod) => !replacements.some(({ uid }) => uid === pod.uid))
+    .map(({ uid, name }): Replacement => ({ uid, pod: name, way: 'delete' }));
+  return [...abandoned, ...replacements];
+}
+
 /**
  * The pods that are replaced next for the open releases, whether or not the workload's strategy
  * lets them go now.
@@ -46,17 +55,17 @@ function nextInRelease(
   const wasJustReplaced = (pod: TargetPod) =>
     hasNewTemplate(pod) && wasJustCreatedInWave(view, pod);
   const behind = pods.filter((pod) => pod.isBehind && !wasJustReplaced(pod));
-  const allowed = allowedInRelease(view, release);
 
   const isMovedByController = driver.keepsOldTemplate || isUnbounded(release, view.rollout);
-  if (isMovedByController) {
-    // Only early pods are ours to replace. Each successor gets the candidate, so the ReplicaSet has
-    // to shrink to the wave first.
-    const oldCanaries = isUnbounded(release, view.rollout) ? 0 : countOldCanaries(view, release);
-    const fitsWave = (template.size ?? 0) + oldCanaries <= allowed;
-    return fitsWave ? behind.filter(hasNewTemplate) : [];
-  }
-  return fillWave(view, release, behind, allowed);
+  if (!isMovedByController) return fillWave(view, release, behind);
+  // The successor of each early pod gets the candidate, so the ReplicaSet has to shrink first.
+  const early = behind.filter(hasNewTemplate);
+  return doesNewSetFitWave(view, release) ? early : [];
+}
+
+function doesNewSetFitWave(view: View, release: Release): boolean {
+  const oldCanaries = isUnbounded(release, view.rollout) ? 0 : countOldCanaries(view, release);
+  return (release.template.size ?? 0) + oldCanaries <= allowedInRelease(view, release);
 }
 
 /**
@@ -67,7 +76,6 @@ function fillWave(
   view: View,
   release: Release,
   behind: readonly TargetPod[],
-  allowed: number,
 ): readonly TargetPod[] {
   const { owner } = release;
   // A pod that has not reported to a new leader may have the candidate already.
@@ -75,23 +83,21 @@ function fillWave(
   const released = releasedPods(view, release);
   // Missing pods take slots, unless they cannot come before a failing pod has been replaced.
   const coming = isBlockedByOneOf(view, owner, behind) ? 0 : owner.missing;
-  const free = allowed - released.length - coming;
-  const next = pickNext(view, released, behind, free);
-  // The wave must never have more canaries than it allows. An old canary that is replaced hands its
-  // slot to its successor, so the pick is safe if it includes them all.
-  const staying = [...new Set(view.pods).difference(new Set(next))];
-  if (countOldCanaries(view, release, staying) === 0) return next;
+  const freeSlots = allowedInRelease(view, release) - released.length - coming;
+  const pick = (count: number) => pickNext(view, released, behind, count);
 
-  // A smaller pick may include none of them, so each counts: 3 free slots and 2 old canaries leave
-  // 1.
-  return pickNext(view, released, behind, free - countOldCanaries(view, release));
+  // An old canary that is replaced hands its slot to its successor. If any would stay, we reserve a
+  // slot for each of them, because the smaller pick may replace none.
+  const fullPick = pick(freeSlots);
+  if (replacesAllOldCanaries(view, release, fullPick)) return fullPick;
+  return pick(freeSlots - countOldCanaries(view, release));
 }
 
-/** The pods that go now: those that the limits allow, and the abandoned ones. */
-export function replaceForReleases(view: View): readonly Replacement[] {
-  const replacements = limitReleaseReplacements(view, nextInReleases(view));
-  const abandoned = abandonedPods(view)
-    .filter((pod) => !replacements.some(({ uid }) => uid === pod.uid))
-    .map(({ uid, name }): Replacement => ({ uid, pod: name, way: 'delete' }));
-  return [...abandoned, ...replacements];
+function replacesAllOldCanaries(
+  view: View,
+  release: Release,
+  picked: readonly TargetPod[],
+): boolean {
+  const staying = [...new Set(view.pods).difference(new Set(picked))];
+  return countOldCanaries(view, release, staying) === 0;
 }

@@ -15,8 +15,14 @@ import { isDown, isFailing, isServing } from '../pods/pod-health.ts';
 import { isPinnedTo, runsCandidate } from '../pods/pod-revision.ts';
 import { isSince } from '../pods/state.ts';
 import { missedItsPin, PIN_RETRY_MS, type Unpinned, unpinnedSince } from '../pods/unpinned.ts';
-import { isActive, lastFailure } from '../rollout.ts';
+import { type ActiveRollout, isActive, lastFailure } from '../rollout.ts';
 import { liveRevision, type Snapshot, type View } from '../snapshot.ts';
+
+/** An edit is usually in the sources for a few seconds before its rollout begins. */
+const BEFORE_ROLLOUT_MS: Millis = 60_000;
+
+/** Pods that are replaced one at a time, and when the next one is due. */
+type PodQueue = Pick<Unpinned, 'pods' | 'nextTestAt'>;
 
 /**
  * At most one unpinned pod that fails, or that started on refused content. Its successor is pinned
@@ -26,18 +32,13 @@ export function harmedUnpinnedPod(snapshot: Snapshot): readonly TargetPod[] {
   const { pods, now, stable, isWebhookAway } = snapshot;
   if (stable === null || isWebhookAway) return [];
   const failed = pods.filter((pod) => missedItsPin(pod) && isDown(pod, snapshot));
-  if (failed.length === 0) {
-    const refused = findOnRefusedContent(snapshot);
-    return refused === null ? [] : firstPodIfDue(refused, now);
-  }
+  if (failed.length === 0) return firstPodIfDue(findOnRefusedContent(snapshot), now);
   const wasJustTried = failed.some(({ bornAt }) => now < bornAt + PIN_RETRY_MS);
   return wasJustTried ? [] : failed.slice(0, 1);
 }
 
 /** The pods that started on the content that was refused last, and when to replace the next one. */
-export function findOnRefusedContent(
-  snapshot: Snapshot,
-): Pick<Unpinned, 'pods' | 'nextTestAt'> | null {
+export function findOnRefusedContent(snapshot: Snapshot): PodQueue | null {
   const { source, stable, owners } = snapshot;
   const failure = lastFailure(snapshot);
   if (failure === undefined || failure.revision === stable) return null;
@@ -46,14 +47,11 @@ export function findOnRefusedContent(
   );
   if (pods.length === 0) return null;
 
-  // While stable fails, a pod on the refused content may be the last one that serves.
-  const onStable = snapshot.pods.filter((pod) => isPinnedTo(pod, stable));
-  if (!onStable.some(isServing) && onStable.some((pod) => isFailing(pod, snapshot))) return null;
+  // A pod on the refused content may be the last one that serves.
+  if (isStableDown(snapshot)) return null;
 
-  const outage = unpinnedSince(
-    snapshot.pods,
-    Math.min(failure.at, ...pods.map(({ bornAt }) => bornAt)),
-  );
+  const outageBeganAt = Math.min(failure.at, ...pods.map(({ bornAt }) => bornAt));
+  const outage = unpinnedSince(snapshot.pods, outageBeganAt);
   const isWebhookBack = outage === null;
   // After a revert, even a successor without a pin gets the right content.
   const isReverted = liveRevision(source) === stable;
@@ -64,8 +62,10 @@ export function findOnRefusedContent(
   return { pods: pods.filter(canSurge), nextTestAt: outage.nextTestAt };
 }
 
-/** An edit is usually in the sources for a few seconds before its rollout begins. */
-const BEFORE_ROLLOUT_MS: Millis = 60_000;
+function isStableDown(snapshot: Snapshot): boolean {
+  const onStable = snapshot.pods.filter((pod) => isPinnedTo(pod, snapshot.stable));
+  return !onStable.some(isServing) && onStable.some((pod) => isFailing(pod, snapshot));
+}
 
 /** Whether a pod without a pin started while the sources had the content that then failed. */
 function mayHaveRead(
@@ -73,20 +73,18 @@ function mayHaveRead(
   pod: TargetPod,
   failure: Quarantined,
 ): boolean {
-  const editedAt = Math.max((rollout.startedAt ?? 0) - BEFORE_ROLLOUT_MS, state.stable?.since ?? 0);
-  if (source.kind !== 'present' || pod.bornAt <= editedAt) return false;
-  const predatesLastEdit = pod.pin?.mayBeOlder === true;
-  const isStillLive = source.revision === failure.revision;
-  if (!isStillLive) return predatesLastEdit;
-  return !predatesLastEdit || isSince(pod.bornAt, failure.at);
-}
+  if (source.kind !== 'present') return false;
+  const earliestEditAt = Math.max(
+    (rollout.startedAt ?? 0) - BEFORE_ROLLOUT_MS,
+    state.stable?.since ?? 0,
+  );
+  if (pod.bornAt <= earliestEditAt) return false;
 
-/** The one pod that is replaced now, to see whether its successor has a pin. */
-export function firstPodIfDue(
-  { pods, nextTestAt }: Pick<Unpinned, 'pods' | 'nextTestAt'>,
-  now: Millis,
-): readonly TargetPod[] {
-  return now < nextTestAt ? [] : pods.slice(0, 1);
+  const startedAfterLastEdit = pod.pin?.mayBeOlder !== true;
+  const isStillLive = source.revision === failure.revision;
+  if (isStillLive) return startedAfterLastEdit || isSince(pod.bornAt, failure.at);
+  // The sources have other content by now, and a pod that started after that edit has read it.
+  return !startedAfterLastEdit;
 }
 
 /**
@@ -95,20 +93,24 @@ export function firstPodIfDue(
  * needs no budget.
  */
 export function podToTestWebhook(view: View): readonly TargetPod[] {
-  const { pods, order, now, rollout } = view;
+  const { pods, now, rollout } = view;
   if (!isActive(rollout) || rollout.startedAt === null) return [];
-  const unpinned = unpinnedSince(pods, rollout.startedAt);
-  const due = unpinned === null ? [] : firstPodIfDue(unpinned, now);
-  const isBlocked = due.some(isServing) && limitReplacements(view, due).length === 0;
-  if (!isBlocked) return due;
-  // A missing pod is about to test the webhook anyway, so no pod goes: the caller applies the
-  // limits again, and they remove the blocked pod from `due`.
-  if (countMissing(view) > 0) return due;
+  const due = firstPodIfDue(unpinnedSince(pods, rollout.startedAt), now);
+  const lacksBudget = due.some(isServing) && limitReplacements(view, due).length === 0;
+  // A missing pod is about to test the webhook anyway, so the due pod can wait for its budget.
+  const needsSubstitute = lacksBudget && countMissing(view) === 0;
+  return needsSubstitute ? replaceableFailingPods(view, rollout).slice(0, 1) : due;
+}
 
-  // A failing canary stays until its failure is recorded, or forgiven by a promotion. A restart
-  // keeps the content, so it has no canaries.
+/** A failing canary is evidence. It stays until its failure is recorded or forgiven. */
+function replaceableFailingPods(view: View, rollout: ActiveRollout): readonly TargetPod[] {
+  const failing = view.order.filter((pod) => isFailing(pod, view));
+  // A restart keeps the content, so it has no canaries.
   const isRestart = currentRestart(rollout) !== null;
   const isJudged = rollout.failed !== null || rollout.forgiven > 0;
-  const mayGo = (pod: TargetPod) => isRestart || isJudged || !runsCandidate(pod, view);
-  return order.filter((pod) => mayGo(pod) && isFailing(pod, view)).slice(0, 1);
+  return isRestart || isJudged ? failing : failing.filter((pod) => !runsCandidate(pod, view));
+}
+
+function firstPodIfDue(queue: PodQueue | null, now: Millis): readonly TargetPod[] {
+  return queue === null || now < queue.nextTestAt ? [] : queue.pods.slice(0, 1);
 }

@@ -36,16 +36,21 @@ export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
   if (owner.ownPace === 'Recreate' && isSwitching)
     return [...capped, { set: from, bound: null, size: sizeOf(from) }];
 
-  const isUnschedulable = pods.some(
-    ({ role, pin }) => role === 'released' && pin?.trouble?.isUnschedulable,
-  );
-  // The controller lowers the stable set only when the surge is used up. If a quota or full nodes
-  // prevent that, we lower it ourselves, as far as `maxUnavailable` allows.
-  const evictable = owner.stuck !== null || isUnschedulable ? dispensable : 0;
-  const elsewhere = capped.reduce((sum, { bound }) => sum + (bound?.pods ?? 0), 0);
-  // After a passed wave, the last one keeps no spare pod.
-  const isProved = stage === 'open' && isInProvedLastWave(view.rollout);
-  return [...capped, sizeStableSet(release, { reach, elsewhere, evictable, isProved })];
+  const stableSet = sizeStableSet(release, {
+    reach,
+    inOtherSets: capped.reduce((sum, { bound }) => sum + (bound?.pods ?? 0), 0),
+    // The controller lowers the stable set only when the surge is used up. If new pods are blocked,
+    // we lower it ourselves, as far as `maxUnavailable` allows.
+    evictable: areNewPodsBlocked(release, pods) ? dispensable : 0,
+    mayLookComplete: stage === 'open' && isInProvedLastWave(view.rollout),
+  });
+  return [...capped, stableSet];
+}
+
+/** New pods cannot be created or scheduled, for example because a quota or the nodes are full. */
+function areNewPodsBlocked({ owner }: Release, pods: readonly TargetPod[]): boolean {
+  if (owner.stuck !== null) return true;
+  return pods.some(({ role, pin }) => role === 'released' && pin?.trouble?.isUnschedulable);
 }
 
 /**
@@ -57,6 +62,7 @@ function countReach(view: View, release: Release, pods: readonly TargetPod[]): n
   const { template } = release;
   const allowed = allowedInRelease(view, release);
   const onOtherContent = pods.filter((pod) => pod.template === template.name && pod.isBehind);
-  const canaries = Math.min(allowed, sizeOf(template) - onOtherContent.length);
-  return Math.max(0, canaries, allowed - countOldCanaries(view, release));
+  const existingCanaries = Math.min(allowed, sizeOf(template) - onOtherContent.length);
+  const slotsForNewSet = allowed - countOldCanaries(view, release);
+  return Math.max(0, existingCanaries, slotsForNewSet);
 }

@@ -25,13 +25,13 @@ type PodCounts = {
   /** The pods that the wave gives to the new template. */
   readonly reach: number;
   /** The pods that other sets may have. In a rollback these are more than the reach. */
-  readonly elsewhere: number;
+  readonly inOtherSets: number;
   /**
    * If a quota or full nodes block new pods: how many Ready pods `maxUnavailable` lets go. Else 0.
    */
   readonly evictable: number;
-  /** This is the last wave, and an earlier one has passed. The Deployment may look complete now. */
-  readonly isProved: boolean;
+  /** This is the last wave, and an earlier one has passed. No spare pod is needed any more. */
+  readonly mayLookComplete: boolean;
 };
 
 /**
@@ -41,7 +41,7 @@ type PodCounts = {
 export function sizeStableSet(release: Release, counts: PodCounts): Sized {
   const { owner, from } = release;
   const { wanted, isPaused } = owner;
-  const share = wanted - counts.elsewhere + countExtraPods(release, counts);
+  const share = wanted - counts.inOtherSets + countExtraPods(release, counts);
   const floor = Math.max(0, Math.min(wanted, share));
   // The controller of a paused Deployment fills the surge at each sync, so it would undo a lower
   // size.
@@ -57,19 +57,19 @@ export function sizeStableSet(release: Release, counts: PodCounts): Sized {
 
 function countExtraPods(release: Release, counts: PodCounts): number {
   // The other sets can shrink only when more stable pods are Ready, so those start early.
-  const isRollingBack = counts.elsewhere > counts.reach;
+  const isRollingBack = counts.inOtherSets > counts.reach;
   if (isRollingBack) return release.owner.surge;
   return keepsSpare(release, counts) ? 1 : 0;
 }
 
 /** One old pod more keeps `kubectl rollout status` and Helm waiting until there is a verdict. */
 function keepsSpare({ owner, template, from }: Release, counts: PodCounts): boolean {
-  if (counts.isProved || mustRunAlone(owner)) return false;
+  if (counts.mayLookComplete || mustRunAlone(owner)) return false;
   const hasRoom = owner.surge > 0 && counts.evictable === 0;
   if (!hasRoom) return false;
   // A spare that has made room for a canary must not be started again.
   const hasCanaries = sizeOf(template) > 0;
-  const isSpareStillThere = sizeOf(from) + counts.elsewhere > owner.wanted;
+  const isSpareStillThere = sizeOf(from) + counts.inOtherSets > owner.wanted;
   return !hasCanaries || isSpareStillThere;
 }
 

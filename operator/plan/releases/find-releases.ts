@@ -26,6 +26,13 @@ import type { Facts, Release, Snapshot } from '../snapshot.ts';
 import { needsRollout, type NewRelease, type WorkloadPast } from './needs-rollout.ts';
 import { countReady, findStableTemplate, isCapped } from './stable-template.ts';
 
+/** A workload that has more than one template. */
+type Workload = WorkloadPast & {
+  readonly owner: Owner;
+  /** The record of its last release. Until that has passed, `unfinished` is the same record. */
+  readonly record: ReleaseRecord | undefined;
+};
+
 export function findReleases(facts: Facts): readonly Release[] {
   const { workloads, state } = facts;
   const changed = workloads.filter(({ templates }) => templates.length > 1);
@@ -36,12 +43,12 @@ export function findReleases(facts: Facts): readonly Release[] {
   return changed.flatMap((owner) => {
     const record = records.get(owner.name);
     const unfinished = record?.isPassed === false ? record : undefined;
-    return findRelease(facts, owner, record, { pods: podsOf(owner), unfinished, undoTarget }) ?? [];
+    return findRelease(facts, { owner, record, pods: podsOf(owner), unfinished, undoTarget }) ?? [];
   });
 }
 
 /**
- * The first matching row wins. `past.unfinished` is the record if its release has not passed.
+ * The first matching row wins.
  *
  * | The newest template                        | Result                                |
  * | ------------------------------------------ | ------------------------------------- |
@@ -51,63 +58,65 @@ export function findReleases(facts: Facts): readonly Release[] {
  * | is new, or older templates still have pods | `passed`                              |
  * | any other                                  | no release, and the record is dropped |
  */
-function findRelease(
-  facts: Facts,
-  owner: Owner,
-  record: ReleaseRecord | undefined,
-  past: WorkloadPast,
-): Release | null {
-  const { pods, unfinished } = past;
-  const [template, ...older] = owner.templates;
+function findRelease(facts: Facts, workload: Workload): Release | null {
+  const { owner, record, unfinished } = workload;
+  const [template] = owner.templates;
   if (template === undefined) return null;
-  const hasOlderPods = older.some(({ hasPods }) => hasPods);
-  // A template counts as new while we cap it, or until one of its pods is Ready. An edit in that
-  // time rolls out together with it.
-  const hasServed = countReady(pods, template) > 0 && !wasOnlyDrained(facts, owner, record, pods);
-  const isNew = isCapped(template) || (hasOlderPods && !hasServed);
+  const isNew = isNewTemplate(facts, workload, template);
   if (record === undefined && !isNew) return null;
 
-  const release = describeRelease(facts, owner, template, { ...past, record });
+  const release = describeRelease(facts, workload, template);
   if (unfinished && isInRollout(unfinished, template, facts.rollout)) {
     return { ...release, stage: 'open', noWaves: unfinished.noWaves };
   }
-  // While a template is new, each edit of the sources reopens the decision. Afterwards, the
-  // template is undecided only if the workload's last release has not passed.
-  const isUndecided = isNew
-    ? !hasPassedWith(facts.source, template, record)
-    : unfinished !== undefined;
-  if (hasTwoTemplates(release) && isUndecided && needsRollout(facts, release, past) !== 'no') {
+  // While a template is new, each edit of the sources reopens the decision.
+  const isDecided = isNew
+    ? hasPassedWith(facts.source, template, record)
+    : unfinished === undefined;
+  const canBeHeld = !isDecided && hasTwoTemplates(release);
+  if (canBeHeld && needsRollout(facts, release, workload) !== 'no') {
     return { ...release, stage: 'waiting' };
   }
-  return isNew || hasOlderPods ? { ...release, stage: 'passed' } : null;
+  return isNew || hasOlderPods(owner) ? { ...release, stage: 'passed' } : null;
+}
+
+/**
+ * A template counts as new while we cap it, or until one of its pods is Ready. An edit in that time
+ * rolls out together with it.
+ */
+function isNewTemplate(facts: Facts, workload: Workload, template: Template): boolean {
+  if (isCapped(template)) return true;
+  if (!hasOlderPods(workload.owner)) return false;
+  return (
+    countReady(workload.pods, template) === 0 || mayHavePodsFromDrain(facts, workload, template)
+  );
+}
+
+function hasOlderPods({ templates }: Owner): boolean {
+  return templates.slice(1).some(({ hasPods }) => hasPods);
 }
 
 /**
  * A StatefulSet or DaemonSet has no cap. While we hold its template, a drain can still give that
  * template a Ready pod, which starts on stable. That must not let the template through.
  */
-function wasOnlyDrained(
+function mayHavePodsFromDrain(
   facts: Facts,
-  owner: Owner,
-  record: ReleaseRecord | undefined,
-  pods: readonly TargetPod[],
+  { owner, record, pods }: Workload,
+  { name }: Template,
 ): boolean {
-  const newest = owner.templates[0]?.name;
-  const isDecided = record?.template === newest;
-  if (isDecided || facts.driverOfRelease(owner).keepsOldTemplate) return false;
+  const isRecorded = record?.template === name;
+  if (isRecorded || facts.driverOfRelease(owner).keepsOldTemplate) return false;
   const hasStable = (pod: TargetPod) =>
     pod.managed && pod.pin?.isPinned !== false && mayRunStable(pod, facts);
-  return pods.filter(({ template }) => template === newest).every(hasStable);
+  return pods.filter(({ template }) => template === name).every(hasStable);
 }
 
-function describeRelease(
-  facts: Facts,
-  owner: Owner,
-  template: Template,
-  { pods, unfinished, record }: WorkloadPast & { readonly record: ReleaseRecord | undefined },
-): NewRelease {
+function describeRelease(facts: Facts, workload: Workload, template: Template): NewRelease {
+  const { owner, pods, record, unfinished } = workload;
   const from = findStableTemplate(facts, owner, pods, record);
-  // The last release may have replaced all failing pods. Stable still does not serve.
+  // The last release may have replaced all failing pods of stable. The outage then no longer shows
+  // in those pods, so it is taken from the record.
   const wasDown =
     unfinished?.noWaves === 'Unhealthy' && unfinished.rollout === facts.rollout.number;
   const isStillDown = wasDown && from !== undefined && countReady(pods, from) === 0;

@@ -1,0 +1,54 @@
+/** Writes the condition `Protected`. It is True if the policy is in force and has no gap. */
+
+import { DELIVERY_REASONS } from '../../lib/model/delivery.ts';
+import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
+import type { Reason } from '../../lib/model/situation.ts';
+import type { Condition } from '../../lib/model/verdict.ts';
+import { firstThree, type Gap, isUnprotected, type StatusInput } from './protection-gaps.ts';
+
+export function sayProtection(gaps: readonly Gap[], input: StatusInput): Condition {
+  const [gap] = gaps;
+  const notes = sideNotes(input);
+  if (gap !== undefined) {
+    const message = [...gaps.map(({ text }) => text), ...notes].join('; ');
+    return { type: 'Protected', status: 'False', reason: gap.reason, message };
+  }
+  const allIsWell = 'every pod is pinned or has the sidecar, and the operator sees the sources';
+  const message = [allIsWell, ...notes].join('; ');
+  return { type: 'Protected', status: 'True', reason: 'Protected', message };
+}
+
+/** What is worth saying, although it is no gap. */
+function sideNotes({
+  jobs,
+  restless,
+  warnings = [],
+  deliveries = [],
+  hasSources,
+}: StatusInput): readonly string[] {
+  const notes: string[] = [];
+  const certificate = deliveries.find(({ reason }) => reason === 'Certificate');
+  // If the policy follows no source, the gap `ReadsLive` already reports an unprotected one.
+  const unprotected = hasSources ? deliveries.find(isUnprotected) : undefined;
+  const live = unprotected ?? certificate;
+  if (live) notes.push(`${live.source} is read live, because ${DELIVERY_REASONS[live.reason]}`);
+  if (jobs > 0) {
+    const podsTake = jobs === 1 ? '1 pod of a Job takes' : `${jobs} pods of Jobs take`;
+    notes.push(`${podsTake} no part: Job pods are never reloaded`);
+  }
+  if (restless.length > 0) {
+    const remedy = 'let the policy name its sources without it, or set trigger.minInterval';
+    notes.push(`${firstThree(restless)} changed more than 20 times within an hour: ${remedy}`);
+  }
+  return [...notes, ...warnings.slice(0, 1)];
+}
+
+/** For a policy that looks after no pod, for example because it only observes. */
+export function sayInactive(reasons: readonly Reason[]): Condition {
+  return {
+    type: 'Protected',
+    status: 'False',
+    reason: codeOf(reasons),
+    message: sayReasons(reasons),
+  };
+}
