@@ -12,5 +12,7 @@ if [ "${PROFILES:-}" = none ]; then
   empty=$(basename -s .yaml profiles/*.yaml | sed 's/.*/{name: &}/' | paste -sd, -)
   "$KUBECTL" patch reloadclass default --type=merge -p "spec: {profiles: [$empty]}"
 fi
-node test/third-party/apps/main.ts
-[ -n "${ONLY:-}${PROFILES:-}" ] || node test/third-party/apps/on-call.ts
+failed=0
+node test/third-party/apps/main.ts || failed=1
+[ -n "${ONLY:-}${PROFILES:-}" ] || node test/third-party/apps/on-call.ts || failed=1
+exit $failed
