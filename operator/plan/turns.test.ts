@@ -13,4 +13,8 @@ test('an edit whose failure is waiting for a person is not tried by other polici
     containsEdit: (revision) => revision === 'r2',
   };
   assert.deepEqual(whoseTurn([other], 3_600_000), { kind: 'refused', policy: 'api' });
+
+  const firstWave = { upTo: 1, openedAt: 0, passedAt: 60_000, pods: 1, approvedBy: null };
+  const failedLater = { ...other, progress: { ...other.progress, waves: [firstWave] } };
+  assert.deepEqual(whoseTurn([failedLater], 3_600_000), { kind: 'refused', policy: 'api' });
 });

@@ -59,10 +59,10 @@ function editState(other: OtherPolicy, now: Millis): EditState {
 }
 
 function stateInRollout({ progress, hasPods }: OtherPolicy, now: Millis): EditState {
-  const [firstWave] = progress.waves;
-  if (firstWave?.passedAt != null) return 'passed';
   // With `onFailure: Pause`, a failed edit stays the candidate until a person decides.
   if (progress.failed !== null) return 'refused';
+  const [firstWave] = progress.waves;
+  if (firstWave?.passedAt != null) return 'passed';
 
   if (progress.reasons.some(({ reason }) => reason === 'AwaitingNextStart')) return 'away';
   // A held pod that has the edit may still start, for example when a node becomes available.
