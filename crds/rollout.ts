@@ -26,8 +26,8 @@ const Acknowledged = z.object({
     .describe('Why the operator refused the action. Absent if it was accepted.'),
 });
 
-/** The result of each action. The list has at most one entry for each action. */
-export const AcknowledgedActions = z.array(Acknowledged).max(4);
+/** The result of each action. Each action has at most two entries: an accepted one, and a later refused one. */
+export const AcknowledgedActions = z.array(Acknowledged).max(8);
 
 const HEX_16 = /^[0-9a-f]{16}$/;
 

@@ -43,7 +43,7 @@ export type Progress = {
   readonly failed: Failure | null;
   /** The number of pod failures that a person accepted by `promote`. */
   readonly forgiven: number;
-  /** The acknowledged actions of the rollout's Reload, at most one of each kind. */
+  /** The acknowledged actions of the rollout. Each kind has at most an accepted one, and a later refused one. */
   readonly actions: readonly Acknowledged[];
   /** The revision that the sources had when a person went to another one. It does not roll out until the sources change. */
   readonly undone: Revision | null;

@@ -32,7 +32,7 @@ export type Situation = {
   /** `pods` shows all changes that the previous leader made. If this is absent, its last changes may still appear. */
   readonly isCaughtUp?: boolean;
   readonly now: Millis;
-  /** The actions on the Reload of the current rollout. Null if that Reload was not seen yet. Then no action counts as new or as withdrawn. */
+  /** The actions on the current rollout. Null if no request for it is open. Then no action counts as new or as withdrawn. */
   readonly actions: Actions | null;
   /** Requests for a revision that have no answer yet, oldest first. */
   readonly requests: readonly RevisionRequest[];

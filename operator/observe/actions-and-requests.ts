@@ -153,7 +153,7 @@ function readAction(
   requests: readonly ReloadRequest[],
   progress: Progress | null,
 ) {
-  const recorded = progress?.actions.find(({ verb }) => verb === action) ?? null;
+  const recorded = progress?.actions.findLast(({ verb }) => verb === action) ?? null;
   const request = requests.find(({ spec }) => EFFECTS[spec.action].on === action);
   if (request === undefined) return recorded;
   if (EFFECTS[request.spec.action].withdraws) return null;

@@ -453,7 +453,7 @@ spec:
                 actions:
                   description: The results of abort, pause, promote and approve actions during the rollout.
                   type: array
-                  maxItems: 4
+                  maxItems: 8
                   items:
                     type: object
                     required:

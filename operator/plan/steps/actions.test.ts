@@ -59,3 +59,18 @@ test('withdrawing a pause resets the progress deadline, but withdrawing an appro
     null,
   );
 });
+
+test('a refused approval leaves the accepted one in force, until approvals are withdrawn', () => {
+  const fleet = fleetWithActions({ approve: { by: 'alice', reason: null, wave: 2 } });
+  const recorded = () =>
+    fleet.reconcile().progress.actions.map(({ by, refused }) => [by, refused === null]);
+  for (const by of ['bob', 'carol', 'carol']) {
+    fleet.say({ approve: { by, reason: null, wave: 3 } });
+    assert.deepEqual(recorded(), [
+      ['alice', true],
+      [by, false],
+    ]);
+  }
+  fleet.say({ approve: null });
+  assert.deepEqual(recorded(), []);
+});

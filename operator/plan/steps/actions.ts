@@ -29,7 +29,7 @@ export function acknowledgeAction(view: View): State | null {
   if (actions === null) return null;
   for (const action of ACTIONS_BY_PRIORITY) {
     const given = actions[action];
-    const last = rollout.actions.find(({ verb }) => verb === action);
+    const last = rollout.actions.findLast(({ verb }) => verb === action);
     if (given === null && last !== undefined)
       return { ...state, rollout: withdrawAction(rollout, last, now) };
     if (given !== null && !isAlreadyRecorded(given, last)) return applyAction(view, action, given);
@@ -63,7 +63,7 @@ function isRecordedAs(recorded: string | null, given: string | null): boolean {
  * effects.
  */
 function withdrawAction(rollout: Rollout, last: Acknowledged, now: number): Rollout {
-  const actions = rollout.actions.filter((entry) => entry !== last);
+  const actions = rollout.actions.filter(({ verb }) => verb !== last.verb);
   const isResumed = last.verb === 'pause' && isActive(rollout);
   return isResumed ? { ...rollout, actions, progressedAt: now } : { ...rollout, actions };
 }
@@ -77,7 +77,9 @@ function applyAction(
   const { by, reason, id } = given;
   const wave = 'wave' in given ? given.wave : null;
   const refused = whyRefused(view, verb, wave);
-  const others = rollout.actions.filter((it) => it.verb !== verb);
+  // A refused action has no effect, so it does not replace an accepted one.
+  const staysInForce = (it: Acknowledged) => refused !== null && it.refused === null;
+  const others = rollout.actions.filter((it) => it.verb !== verb || staysInForce(it));
   const actions = [...others, { verb, by, reason, wave, at: now, refused, ...(id && { id }) }];
   const acknowledged = { ...state, rollout: { ...rollout, actions } };
   if (refused !== null || !hasCandidate(view)) return acknowledged;
