@@ -21,11 +21,13 @@ export function nextUnhealthy(
   deleted: readonly TargetPod[],
 ): readonly TargetPod[] {
   const { pods } = snapshot;
+  const duePods = new Set(due);
+  const deletedPods = new Set(deleted);
   const unhealthy = due.filter(
-    (pod) => !isServing(pod) && !deleted.includes(pod) && cannotRecover(snapshot, pod),
+    (pod) => !isServing(pod) && !deletedPods.has(pod) && cannotRecover(snapshot, pod),
   );
   const isStarting = (pod: TargetPod) =>
-    !isServing(pod) && !due.includes(pod) && !cannotRecover(snapshot, pod);
+    !isServing(pod) && !duePods.has(pod) && !cannotRecover(snapshot, pod);
   if (owner.kind === 'StatefulSet')
     return nextInStatefulSet(snapshot, owner, unhealthy, isStarting);
 
