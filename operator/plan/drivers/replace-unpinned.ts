@@ -97,7 +97,8 @@ export function podToTestWebhook(view: View): readonly TargetPod[] {
   if (!isActive(rollout) || rollout.startedAt === null) return [];
   const due = firstPodIfDue(unpinnedSince(pods, rollout.startedAt), now);
   const lacksBudget = due.some(isServing) && limitReplacements(view, due).length === 0;
-  // A missing pod is about to test the webhook anyway, so the due pod can wait for its budget.
+  // A missing pod is about to test the webhook anyway, so it needs no substitute. The caller
+  // applies the limits again, so a due pod without budget is not replaced.
   const needsSubstitute = lacksBudget && countMissing(view) === 0;
   return needsSubstitute ? replaceableFailingPods(view, rollout).slice(0, 1) : due;
 }

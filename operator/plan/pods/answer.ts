@@ -20,7 +20,7 @@ type ReplacedPod = TargetPod & { readonly pin: Pin };
  */
 const MAX_FAILED_STARTS = 3;
 
-/** Without a way back, a restart counts against a Ready pod only for this long. */
+/** If stable cannot be restored, a restart counts against a Ready pod only for this long. */
 const FORGET_RESTART_MS: Millis = 300_000;
 
 /** The time for a pod of a new template to pull its image. A registry may be down for a moment. */

@@ -42,7 +42,7 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
   return { kind: kindInDoubt(snapshot), failure: appendToMessage(failure, `but only ${health}`) };
 }
 
-/** No pod is left on stable, as in the last wave or with a single replica. */
+/** There is no comparable pod on stable, as in the last wave or with a single replica. */
 function weighWithoutPeers(
   snapshot: Snapshot,
   failure: Failure,

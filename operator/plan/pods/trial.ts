@@ -18,7 +18,10 @@ import { isInWaves, isSince, reloadsInPlace, startedPods, timeoutMs } from './st
 
 const NONE_ON_STABLE = { onStable: new Set<Uid>(), stableWanted: 0, restart: [] };
 
-/** Returns the verdict of the trial and its next step, or null if no trial is running. */
+/**
+ * Returns the verdict of the trial and its next step, or null if no trial is running. The step says
+ * which pods belong `onStable`, and which ones `restart` on the candidate.
+ */
 export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]): Trial | null {
   const { rollout, stable, policy, now } = snapshot;
   if (rollout.kind !== 'Comparing' || stable === null) return null;
@@ -28,13 +31,15 @@ export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]):
   const hasRestartHelped = pods.restarted.some(({ ready }) => ready);
   if (hasRestartHelped) return { ...NONE_ON_STABLE, verdict: 'keep', restart: pods.unhealthy };
 
-  // The wave then replaces the pod of step 1, and its successor serves as the pod of step 2.
+  // No pod is kept on stable any more, so the pod of step 1 is replaced like any pod of the wave.
+  // Its successor is a new pod on the candidate, and so gives the verdict of step 3.
   if (isNoPodLeftToRestart(pods)) return { ...NONE_ON_STABLE, verdict: 'wait' };
 
   if (pods.haveAllFailedOnStable && !pods.isAnyMissing)
     return { ...nextStep(pods, pods.onStable.length), verdict: 'undecided' };
 
-  // A single pod would go back and forth for ever.
+  // The app was scaled down during the trial, so the two versions cannot run side by side. The
+  // candidate has failed twice, and further tries would send the only pod back and forth for ever.
   const hasShrunkToOnePod = snapshot.pods.length === 1;
   if (pods.hasFailedAgain && hasShrunkToOnePod) return { ...NONE_ON_STABLE, verdict: 'refuse' };
 

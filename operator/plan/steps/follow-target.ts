@@ -64,7 +64,9 @@ function mayInterruptRollback(view: View, revision: Revision): boolean {
   // The rollback's new pods may be unable to start on the old password.
   const hasUntriedRenewal =
     isRenewal(view) && view.driver.replacesPods && !isQuarantined(view, revision);
-  return hasUntriedTemplate || hasUntriedRenewal || isNextStart(view) || mayCureStable(view);
+  // Where we may not replace pods, the rollback lasts until a person deletes them.
+  const awaitsPerson = isNextStart(view);
+  return hasUntriedTemplate || hasUntriedRenewal || awaitsPerson || mayCureStable(view);
 }
 
 /** The waiting edit may be the fix for what blocks the rollback. */

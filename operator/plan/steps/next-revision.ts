@@ -17,16 +17,30 @@ export function newerRevision(snapshot: ActiveSnapshot): Revision | null {
   return live === snapshot.candidate || live === snapshot.rollout.undone ? null : live;
 }
 
-/** Whether the rollout ends before the next edit begins. */
+/**
+ * Whether the next edit waits for the end of the rollout, instead of superseding it. The policy's
+ * `onNewRevision` decides that, with four exceptions.
+ */
 export function finishesFirst(snapshot: ActiveSnapshot): boolean {
-  const { policy, rollout, candidate, stable, broughtBack } = snapshot;
-  const { restart, bypassesSources } = causeOf(rollout);
-  if (hasWorkloadMovedOn(snapshot) || restart !== null) return false;
-  // An edit that still has the undone change must not end the undo.
-  if (bypassesSources && broughtBack !== undefined) return true;
-  // The rollout is for a template alone. After its first wave, an edit counts as a separate change.
-  const isProvedTemplate = candidate === stable && openedWaves(rollout) > 1;
-  return policy.onNewRevision === 'Finish' || isProvedTemplate;
+  const { policy, rollout } = snapshot;
+  if (hasWorkloadMovedOn(snapshot)) return false;
+  // A restart tests no new content, and the edit would replace the same pods a second time.
+  if (causeOf(rollout).restart !== null) return false;
+  if (wouldReverseUndo(snapshot) || isProvedTemplate(snapshot)) return true;
+  return policy.onNewRevision === 'Finish';
+}
+
+/** The rollout is an undo, and the new edit still has the change that is being undone. */
+function wouldReverseUndo({ rollout, broughtBack }: ActiveSnapshot): boolean {
+  return causeOf(rollout).bypassesSources && broughtBack !== undefined;
+}
+
+/**
+ * The rollout has a new template but no new config, and is past its first wave. If the edit joined
+ * it now and failed, a template that works would be rolled back too.
+ */
+function isProvedTemplate({ rollout, candidate, stable }: ActiveSnapshot): boolean {
+  return candidate === stable && openedWaves(rollout) > 1;
 }
 
 /** A workload has gone on to another template, so its release cannot finish. */
