@@ -71,6 +71,7 @@ const WAVES = [
  * - 740000315, 740000788: a failing pod blocked the rollout after an outage of the webhook.
  * - 740000479: a gate was measured during an outage of all pods.
  * - 775000367: the crashing pod of a failed edit blocked the test of the webhook.
+ * - 775001211: the longest known story, with two rollouts and two rollbacks of slow pods.
  * - 775001451: a stuck renewal and an edit superseded each other for ever.
  */
 const REGRESSIONS = [

@@ -99,7 +99,7 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   },
   // A superseded set and the stable set never lose their pods at the same time.
   'three-releases': { story: 'replicas=1 minReady=3 bake=15 : rename+image 5 release+image' },
-  // We evict no pod while the controller is beginning its own rolling update.
+  // We evict no pod while the controller is beginning its own rolling update. A short race remains: see known-failures.ts.
   'restart-while-leaving': {
     story: 'kind=DaemonSet reads=env : edit unlabel 1 restart 5 label rest apply',
     copies: 6,
