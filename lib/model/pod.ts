@@ -24,6 +24,8 @@ export type TargetPod = {
   readonly readySince?: Millis | undefined;
   /** The observed start times of the app's containers. For a pod that is replaced, the first start is left out. */
   readonly startedAt: readonly Millis[];
+  /** For a pod that reloads and has several containers: how many of `startedAt` are first starts. */
+  readonly firstStarts?: number;
   /** The end times of app containers that ran before and do not run now. */
   readonly endedAt: readonly Millis[];
   /** The node labels that a wave's `spread` names. Empty without `spread`. */

@@ -135,3 +135,9 @@ test('a budget lists the pods that it covers, and is dropped if it covers none',
     { name: 'web', left: 1, uids: new Set(['a', 'b']) },
   ]);
 });
+
+test('each container that has run has one first start', () => {
+  const containers = [app, dying, { ...dying, starts: [] }];
+  const pod = { uid: 'u', name: 'web-1', phase: 'Running', containers } as unknown as Pod;
+  assert.equal(sidecarPod(pod, true, undefined, {}, () => undefined, undefined).firstStarts, 2);
+});

@@ -97,6 +97,7 @@ export function sidecarPod(
     unreadySince: pod.unreadySince,
     readySince: pod.readySince,
     startedAt: startTimes(containers),
+    ...(containers.length > 1 && { firstStarts: containers.filter(hasStarted).length }),
     endedAt: containers.some(hasEnded) ? containers.flatMap(({ endedAt }) => endedAt ?? []) : NONE,
     topology,
     link: report?.link ?? UNREPORTED,
@@ -130,6 +131,10 @@ const UNREPORTED: TargetPod['link'] = { kind: 'unreported' };
 
 function isReady({ ready }: Container): boolean {
   return ready;
+}
+
+function hasStarted({ starts }: Container): boolean {
+  return starts.length > 0;
 }
 
 function hasEnded({ endedAt }: Container): boolean {

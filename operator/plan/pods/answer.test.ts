@@ -94,3 +94,19 @@ test('a replaced pod in a crash loop fails 30 s after its first crash', async ()
   );
   assert.deepEqual(kinds, ['awaited', 'failed']);
 });
+
+test('the first starts of three containers are no crash loop, so a slow start is awaited', async () => {
+  const fleet = await aRestartingFleet(1, 'good 1', 'Deployment');
+  const [replaced] = fleet.situation().pods;
+  assert.ok(replaced && fleet.progress);
+  const { pin: _, ...pod } = replaced;
+  const view = viewOf({ ...fleet.situation(), now: T + 200_000 }, fleet.progress);
+  const booting = {
+    ...pod,
+    ready: false,
+    running: { revision: 'r2', at: T, proof: 'Booted' },
+    startedAt: [T, T + 1_000, T + 2_000],
+  } as const;
+  assert.equal(readAnswer(view, { ...booting, firstStarts: 3 }, 'r2').kind, 'awaited');
+  assert.equal(readAnswer(view, booting, 'r2').kind, 'failed');
+});

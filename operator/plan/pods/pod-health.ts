@@ -67,10 +67,10 @@ export function isDown(pod: TargetPod, { policy, now }: Pick<Snapshot, 'policy' 
 
 /** The pod fails in a way that other config may cure. */
 export function isFailing(pod: TargetPod, snapshot: Pick<Snapshot, 'policy' | 'now'>): boolean {
-  const { pin, ready, endedAt, startedAt } = pod;
+  const { pin, ready, endedAt } = pod;
   // An unready pod that reloads may be a standby, so only a crash loop counts: a container is down
-  // now, and there was more than one start.
-  if (reloadsInPlace(pod)) return !ready && endedAt.length > 0 && startedAt.length > 1;
+  // now, and there was a restart before.
+  if (reloadsInPlace(pod)) return !ready && endedAt.length > 0 && countRestarts(pod) > 0;
   return isDown(pod, snapshot) && pin?.trouble?.cause !== 'outside';
 }
 
@@ -88,4 +88,9 @@ export function graceEndsAt(pod: TargetPod, policy: Policy): Millis {
   return hasLostReadiness(pod)
     ? (unreadySince ?? 0) + UNREADY_MS
     : (pin?.begunAt ?? bornAt) + timeoutMs(policy, pin);
+}
+
+/** The observed restarts of a pod that reloads. The first start of each container is not one. */
+export function countRestarts({ startedAt, firstStarts = 1 }: TargetPod): number {
+  return Math.max(0, startedAt.length - firstStarts);
 }

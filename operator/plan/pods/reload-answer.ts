@@ -12,12 +12,13 @@ import type {
 } from '../../../lib/model/situation.ts';
 import type { PodAnswer, Snapshot } from '../snapshot.ts';
 import { isExhausted, retryWaitsUntil } from './attempts.ts';
+import { countRestarts } from './pod-health.ts';
 import { awaySince } from './sidecar-reports.ts';
 import { timeoutMs } from './state.ts';
 
 /**
  * Kubernetes reports starts in whole seconds. A start in the second of the ack may have been before
- * or after the ack.
+ * or after the ack. So it explains an unready pod, but is not counted against a Ready one.
  */
 const SECOND_MS: Millis = 1_000;
 
@@ -84,8 +85,10 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
   const wasReadyWhenBakeBegan = rollout.kind === 'Baking' && appliedAt <= rollout.since;
   if (wasReadyWhenBakeBegan) return failedAnswer('PodNotReady', `${notReady} any more`);
   // The policy's timeout is for a reload. A start may take much longer, unless the app crashes.
-  const isInCrashLoop = pod.startedAt.length > 2;
-  const isStarting = running.proof === 'Booted' && snapshot.workloads.length > 0 && !isInCrashLoop;
+  const isInCrashLoop = countRestarts(pod) > 1;
+  // Only the release of a workload starts new pods as its canaries.
+  const canRelease = snapshot.workloads.length > 0;
+  const isStarting = running.proof === 'Booted' && canRelease && !isInCrashLoop;
   return failAfterTimeout(
     snapshot,
     appliedAt + (isStarting ? START_MS : 0),
@@ -106,7 +109,8 @@ function failAfterTimeout(
 }
 
 /**
- * An app that boots starts after its files are in place: only a start after a reload is a restart.
+ * The restarts after a reload. A pod that booted on the revision is judged by its readiness instead,
+ * because many apps restart until their database is available.
  */
 function restartsSince({ startedAt, running }: TargetPod, since: Millis): readonly Millis[] {
   // `Booted` and `Adopted` mean that the app has had these files from its start.

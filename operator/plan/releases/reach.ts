@@ -47,7 +47,7 @@ export function allowedInRelease(snapshot: Snapshot, release: Release): number {
   if (currentHold(snapshot) !== null || unreportedPods(snapshot).length > 0)
     return Math.min(reach, released.length);
   // A wave that a person has promoted proves nothing, and gets no `passedAt`. If that promotion
-  // forgave failed pods, later waves prove nothing either.
+  // forgave failed pods, a later wave can pass with only failed pods, so it proves nothing either.
   const isForgiven = isActive(rollout) && rollout.forgiven > 0;
   const hasWavePassed = !isForgiven && rollout.waves.some(({ passedAt }) => passedAt !== null);
   const isProved = hasWavePassed || released.some(wasEverReady);
@@ -56,7 +56,8 @@ export function allowedInRelease(snapshot: Snapshot, release: Release): number {
 
 /**
  * Counts the pods of older templates that got the candidate before the new template came. They use
- * up slots of the wave until they are back on stable, or gone.
+ * up slots of the wave until they are back on stable, or gone. A caller passes `pods` to leave
+ * out those that it is about to replace.
  */
 export function countOldCanaries(
   snapshot: Snapshot,
