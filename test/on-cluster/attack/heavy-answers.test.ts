@@ -54,11 +54,18 @@ attack(
       async () => (await tenant.policy('db'))?.status?.stableRevision !== undefined,
       60_000,
     );
-    const stable = async () => (await tenant.policy('db'))?.status?.stableRevision;
-    const first = await stable();
+    // The edit needs a rollout only if the leader saw the pod together with the new workload.
+    const newestRevision = async () => {
+      const status = (await tenant.policy('db'))?.status;
+      return status?.candidateRevision ?? status?.stableRevision;
+    };
+    const first = await newestRevision();
     await tenant.edit('db-config', { a: '2' });
-    // The workload has never had a pod, so the edit becomes stable without a rollout.
-    await until('the leader has seen the edit', async () => (await stable()) !== first, 60_000);
+    await until(
+      'the leader has seen the edit',
+      async () => (await newestRevision()) !== first,
+      60_000,
+    );
     const grown = (await residentMb(operator)) - before;
     assert.ok(grown < GROWTH_MB, `the leader has ${Math.round(grown)} MB more`);
   },
