@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { until } from '../../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 
@@ -8,6 +9,9 @@ const LAUGHS = [
   `a: &a ${nine('x')}`,
   ...'bcdefghi'.split('').map((key, i) => `${key}: &${key} ${nine(`*${'abcdefgh'[i]}`)}`),
 ].join('\n');
+
+/** Pads a document, so that the size checks do not block an edit before its schema is evaluated. */
+const pad = (text: string) => text.padEnd(20_000);
 
 const DOCUMENTS = {
   json: { key: 'a.json', text: DEEP, schema: { items: { $ref: '#' } } },
@@ -24,9 +28,8 @@ attack(
         maxGrowth: '99999%',
         jsonSchema: [{ source: `${name}-config`, key, schema }],
       };
-      // Pad the file to the size of the edit. Otherwise the growth check would hold the edit.
       await tenant.create(
-        aSource(`${name}-config`, { [key]: `[]${' '.repeat(20_000)}` }),
+        aSource(`${name}-config`, { [key]: pad('[]') }),
         aPolicy(name, { preflight }),
       );
     }
@@ -37,12 +40,12 @@ attack(
         60_000,
       );
     for (const [name, { key, text }] of Object.entries(DOCUMENTS))
-      await tenant.edit(`${name}-config`, { [key]: text });
+      await tenant.edit(`${name}-config`, { [key]: pad(text) });
     for (const name of Object.keys(DOCUMENTS)) {
-      const isHeld = async () =>
-        (await tenant.policy(name))?.status?.message?.includes('preflight blocked the edit') ===
-        true;
+      const message = async () => (await tenant.policy(name))?.status?.message ?? '';
+      const isHeld = async () => (await message()).includes('preflight blocked the edit');
       await until(`policy ${name} holds the edit`, isHeld, 120_000);
+      assert.doesNotMatch(await message(), /maxShrink|maxGrowth/);
     }
   },
 );
