@@ -5,7 +5,7 @@ import { aPolicy, aSource, attack } from './attack.ts';
 import { aTargetPod, injects, review } from './pods.ts';
 
 /** By its many values it counts as nearly 4 MiB, and the webhook has memory for four of that size. */
-const HEAVY = Array.from({ length: 62_000 }, () => 0);
+const HEAVY = Array.from({ length: 65_000 }, () => 0);
 
 attack(
   'somebody without a token sends heavy reviews that wait for a policy: other pods get their sidecar meanwhile',
@@ -16,14 +16,15 @@ attack(
     for (let round = 0; round < 5; round++) {
       const sent: Promise<unknown>[] = [];
       for (let i = 0; i < 4; i++) {
+        // Only a pod that reads config waits for a policy. Without labels, no policy selects it.
         const object = {
+          ...aTargetPod('web'),
           metadata: { name: `made-up-${round}-${i}`, HEAVY },
-          spec: { containers: [] },
         };
         sent.push(
           ...hosts.map((host) => review(host, aReview({ namespace: tenant.namespace, object }))),
         );
-        // The attacker's pace: each is read before the next one comes, and waits for 3 s if it may.
+        // The attacker's pace: each is read before the next one comes, and waits for 2 s if it may.
         await setTimeout(400);
       }
       const object = { ...aTargetPod('web'), padding: HEAVY.slice(0, 10_000) };
