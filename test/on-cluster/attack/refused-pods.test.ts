@@ -20,7 +20,9 @@ attack(
       60_000,
     );
     const before = await residentMb(operator);
-    const pod = aTargetPod('web') as { readonly metadata: object };
+    const pod = aTargetPod('web');
+    // The webhook asks the leader for a slot only if this hash ties the pod to a Deployment.
+    const labels = { app: 'web', 'pod-template-hash': '5d9c7b' };
     const ownerReferences = [
       { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web-5d9c7b', uid: 'a', controller: true },
     ];
@@ -28,7 +30,7 @@ attack(
       const annotations = { 'fleetreload.dev/slot': `${i}${'x'.repeat(2_800_000)}` };
       const body = JSON.stringify({
         ...pod,
-        metadata: { ...pod.metadata, name: 'Not_A_Name', ownerReferences, annotations },
+        metadata: { name: 'Not_A_Name', labels, ownerReferences, annotations },
       });
       await assert.rejects(
         tenant.kubectl(['create', '--validate=false', '-f', '-'], body),
