@@ -20,9 +20,15 @@
 
 import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
-import { type Facts, pendingEdit, type Release, type Snapshot } from '../snapshot.ts';
+import { pendingEdit, type Release, type Snapshot } from '../snapshot.ts';
 import { isFailing, isServing } from './pod-health.ts';
-import { isOnSuperseded, isPinnedTo, runsCandidate, runsStable } from './pod-revision.ts';
+import {
+  isOnSuperseded,
+  isPinnedTo,
+  runsCandidate,
+  runsStable,
+  runsUndoneRelease,
+} from './pod-revision.ts';
 import { bootsFromSidecar, reportsDeadline } from './sidecar-reports.ts';
 import { mustRunAlone } from './spare.ts';
 import { isSince, reloadsInPlace } from './state.ts';
@@ -145,11 +151,4 @@ function withPassedRole(
 /** Makes the rest of the planner treat the pod as running that revision. */
 function countAs(pod: TargetPod, revision: Revision | null): TargetPod {
   return { ...pod, running: pod.running && { ...pod.running, revision } };
-}
-
-/** The pod has the content of a release that `kubectl rollout undo` has taken back. */
-function runsUndoneRelease({ running }: TargetPod, { quarantined }: Facts): boolean {
-  return quarantined.some(
-    (it) => it.revision === running?.revision && it.reason === 'ReleaseUndone',
-  );
 }

@@ -1,6 +1,7 @@
 /** Finds the template that a release starts from: the one that serves on stable. */
 
 import type { Owner, ReleaseRecord, TargetPod, Template } from '../../../lib/model/situation.ts';
+import { runsUndoneRelease } from '../pods/pod-revision.ts';
 import { servingDetached } from '../pods/state.ts';
 import type { Facts } from '../snapshot.ts';
 
@@ -29,8 +30,10 @@ function busiestOlderTemplate(
   pods: readonly TargetPod[],
 ): Template | undefined {
   const detached = servingDetached(facts, owner);
+  // An undo may still be under way when the next template comes.
+  const wanted = pods.filter((pod) => !runsUndoneRelease(pod, facts));
   const countServing = (template: Template) =>
-    countReady(pods, template) + detached.filter((pod) => pod.template === template.name).length;
+    countReady(wanted, template) + detached.filter((pod) => pod.template === template.name).length;
   const busiestFirst = (a: Template, b: Template) =>
     countServing(b) - countServing(a) || Number(isCapped(a)) - Number(isCapped(b));
   return owner.templates.slice(1).toSorted(busiestFirst)[0];
