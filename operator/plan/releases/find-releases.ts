@@ -119,7 +119,7 @@ function describeRelease(facts: Facts, workload: Workload, template: Template): 
   // in those pods, so it is taken from the record.
   const wasDown =
     unfinished?.noWaves === 'Unhealthy' && unfinished.rollout === facts.rollout.number;
-  const isStillDown = wasDown && from !== undefined && countReady(pods, from) === 0;
+  const isStillDown = wasDown && from !== undefined && !servesOnStable(facts, workload, from);
   return {
     owner,
     driver: facts.driverOfRelease(owner),
@@ -130,6 +130,13 @@ function describeRelease(facts: Facts, workload: Workload, template: Template): 
     noWaves: owner.ownPace ?? (isStillDown ? 'Unhealthy' : whyNothingToProtect(facts, owner, pods)),
     triedWith: unfinished?.template === template.name ? unfinished.revision : null,
   };
+}
+
+/** A StatefulSet or DaemonSet is rolled back to stable's content, but keeps its newest template. */
+function servesOnStable(facts: Facts, { owner, pods }: Workload, from: Template): boolean {
+  if (countReady(pods, from) > 0) return true;
+  if (facts.driverOfRelease(owner).keepsOldTemplate) return false;
+  return pods.some((pod) => pod.ready && mayRunStable(pod, facts));
 }
 
 /** The template has passed, and the sources were not edited since. */
