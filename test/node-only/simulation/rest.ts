@@ -78,9 +78,9 @@ function deadlineIn({ api }: Context): number | null {
 }
 
 /** A rollout that is waiting for its window is not at rest. Null if there is none. */
-function windowOpensIn({ api, time }: Context): number | null {
+function windowOpensIn({ api, wall }: Context): number | null {
   const progress = progressOf(policyIn(api)?.status);
   const closed = progress?.reasons.find((it) => it.reason === 'WindowClosed');
   if (progress?.candidate == null || closed === undefined) return null;
-  return Math.max(QUIET_MS, Date.parse(closed.at) - time.now());
+  return Math.max(QUIET_MS, Date.parse(closed.at) - wall());
 }
