@@ -8,6 +8,7 @@ import { countReady } from '../releases/stable-template.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { countTolerated } from './broken-pods.ts';
 import { servingDetached } from './state.ts';
+import { missedItsPin } from './unpinned.ts';
 
 /** Negative if the workload lacks pods. `pods` are those that are still in its ReplicaSets. */
 export function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
@@ -34,7 +35,8 @@ function isNextPodRolledBack(snapshot: Snapshot, owner: Owner): boolean {
 }
 
 function countBroken(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
-  const unready = pods.filter(({ ready }) => !ready);
+  // A pod that missed its pin fails on the live objects, and its successor may well serve.
+  const unready = pods.filter((pod) => !pod.ready && !missedItsPin(pod));
   // After a scale-down, the ReplicaSet is about to delete its extra pods, the broken ones first.
   const extra = Math.max(0, pods.length - owner.wanted);
   return Math.max(0, countTolerated(snapshot, owner, unready) - extra);

@@ -73,10 +73,11 @@ const WAVES = [
  * - 775000367: the crashing pod of a failed edit blocked the test of the webhook.
  * - 775001211: the longest known story, with two rollouts and two rollbacks of slow pods.
  * - 775001451: a stuck renewal and an edit superseded each other for ever.
+ * - 783001106: detached pods that served were deleted while most pods failed without a pin.
  */
 const REGRESSIONS = [
   66, 95, 70023, 70024, 70041, 9101022, 9120009, 9100122, 740000014, 740000015, 740000315,
-  740000479, 740000775, 740000788, 775000367, 775001211, 775001451,
+  740000479, 740000775, 740000788, 775000367, 775001211, 775001451, 783001106,
 ];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
