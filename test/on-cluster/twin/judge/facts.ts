@@ -83,7 +83,7 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
   const unstarted = ours.pods.filter(({ value }) => value === '?').map(({ uid }) => uid);
   return {
     ...facts,
-    isOnePodPromised: facts.isOnePodPromised && !hadGap && !meetsLimit(action, moment),
+    isOnePodPromised: facts.isOnePodPromised && !hadGap && !meetsLimit(facts, action, moment),
     hadGap,
     wasAlwaysKept: facts.wasAlwaysKept && mustKeepItsPods(git),
     followsGit: facts.followsGit && verb !== 'undo' && verb !== 'pause',
@@ -143,14 +143,18 @@ function noteImage({ imagesSinceZero, followsGit }: Facts, { git, ours }: Moment
 }
 
 /** The limits of docs/guides/releases.md: a first template, and a mostly unhealthy workload. */
-function meetsLimit({ verb, changes }: Action, moment: Moment): boolean {
+function meetsLimit({ podsOfDeleted }: Facts, { verb, changes }: Action, moment: Moment): boolean {
   const { git, ours } = moment;
   if (!canHaveWaves(git)) return true;
   if (isBad(git.image) || isMismatch(git)) return true;
+  // An undo can bring a template that names bad config, whatever Git has.
+  if (verb === 'undo' && git.replicas === 0) return true;
   if (isGood(git)) return false;
   if (RECREATING.includes(verb) || git.replicas === 0) return true;
   if (isBoundToBadConfig(verb, moment)) return true;
-  const isMostlyUnhealthy = readyPods(ours).length < git.replicas / 2;
+  // Just after a workload was created again, the pods of the deleted one may still be Ready.
+  const serving = readyPods(ours).filter(({ uid }) => !podsOfDeleted?.includes(uid));
+  const isMostlyUnhealthy = serving.length < git.replicas / 2;
   return changes.length > 0 && isMostlyUnhealthy;
 }
 
