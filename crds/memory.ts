@@ -25,6 +25,7 @@ const noWaves = z
     'Unhealthy',
     'NoPods',
     'Recreate',
+    'NodeSurge',
     'Driven',
     'Unbounded',
   ])

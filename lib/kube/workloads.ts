@@ -62,6 +62,8 @@ export type Workload = Pick<
   readonly isPaused?: true;
   /** The workload cannot go in waves: its strategy is Recreate, or Flagger or Kruise drives it. */
   readonly ownPace?: 'Recreate' | 'Driven';
+  /** A DaemonSet with `maxSurge`. It starts new pods beside the old ones, so refused deletes do not pace it. */
+  readonly surgesOnNodes?: true;
   /** With Recreate: the `digest` of the template that it wants. */
   readonly digest?: string;
   /** Somebody wrote the sidecar into its template, by hand or by `kubectl reload inject`. */
@@ -160,12 +162,18 @@ function readPodTemplate(
 function readPace(
   metadata: RawWorkload['metadata'],
   spec: RawWorkload['spec'],
-): Pick<Workload, 'isOnDelete' | 'deadlineSeconds' | 'isPaused' | 'ownPace' | 'digest'> {
+): Pick<
+  Workload,
+  'isOnDelete' | 'deadlineSeconds' | 'isPaused' | 'ownPace' | 'surgesOnNodes' | 'digest'
+> {
   const isOnDelete = spec?.updateStrategy?.type === 'OnDelete';
   const isRecreate = spec?.strategy?.type === 'Recreate';
   const deadlineSeconds = spec?.progressDeadlineSeconds;
+  const { maxSurge = 0 } = spec?.updateStrategy?.rollingUpdate ?? {};
+  const surgesOnNodes = !isOnDelete && Number.parseFloat(String(maxSurge)) > 0;
   return {
     ...(isOnDelete && { isOnDelete }),
+    ...(surgesOnNodes && { surgesOnNodes }),
     ...(deadlineSeconds !== undefined && { deadlineSeconds }),
     ...(spec?.paused === true && { isPaused: true }),
     ...(isRecreate && { ownPace: 'Recreate', digest: digestTemplate(spec.template) }),

@@ -155,6 +155,7 @@ export type NoWaves =
   | 'Unhealthy'
   | 'NoPods'
   | 'Recreate'
+  | 'NodeSurge'
   | 'Driven'
   | 'Unbounded';
 

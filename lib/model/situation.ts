@@ -91,6 +91,8 @@ export type Owner = {
   readonly templates: readonly Template[];
   /** Why the workload's releases cannot go in waves. `Unbounded`: another policy holds them to waves, or none does. */
   readonly ownPace?: 'Recreate' | 'Driven' | 'Unbounded' | undefined;
+  /** A DaemonSet with `maxSurge`. It starts new pods beside the old ones, so refused deletes do not pace it. */
+  readonly surgesOnNodes?: true | undefined;
   readonly isPaused?: boolean | undefined;
   readonly createdAt?: Millis;
   /** Its author allows two pods side by side, even if it wants only one. */

@@ -168,6 +168,7 @@ export function observeOwners(
       stuck = null,
       keepsPods,
       ownPace,
+      surgesOnNodes,
       isPaused,
       createdAt,
     } = workload ?? {};
@@ -186,6 +187,7 @@ export function observeOwners(
         hasPods: withPods.has(template.name),
       })),
       ownPace: isUnbounded ? 'Unbounded' : ownPace,
+      surgesOnNodes,
       wanted,
       surge,
       unavailable,

@@ -33,6 +33,7 @@ export const NO_WAVES = {
   Unhealthy: { goesBack: false, words: 'most pods were already unhealthy' },
   NoPods: { goesBack: false, words: 'it had no pods' },
   Recreate: { goesBack: false, words: 'its strategy is Recreate' },
+  NodeSurge: { goesBack: true, words: 'it is a DaemonSet with maxSurge' },
   Driven: { goesBack: false, words: 'Flagger or Kruise drives it' },
   Unbounded: { goesBack: false, words: 'this policy leaves its templates to Kubernetes' },
 } as const satisfies Record<NoWaves, object>;

@@ -120,6 +120,7 @@ function describeRelease(facts: Facts, workload: Workload, template: Template): 
   const wasDown =
     unfinished?.noWaves === 'Unhealthy' && unfinished.rollout === facts.rollout.number;
   const isStillDown = wasDown && from !== undefined && !servesOnStable(facts, workload, from);
+  const nothingToProtect = isStillDown ? 'Unhealthy' : whyNothingToProtect(facts, owner, pods);
   return {
     owner,
     driver: facts.driverOfRelease(owner),
@@ -127,7 +128,7 @@ function describeRelease(facts: Facts, workload: Workload, template: Template): 
     // Without the old template there is nothing to hold the pods on: see `hasTwoTemplates`.
     from: from ?? template,
     isSameSpec: from?.spec === template.spec,
-    noWaves: owner.ownPace ?? (isStillDown ? 'Unhealthy' : whyNothingToProtect(facts, owner, pods)),
+    noWaves: owner.ownPace ?? nothingToProtect ?? (owner.surgesOnNodes ? 'NodeSurge' : null),
     triedWith: unfinished?.template === template.name ? unfinished.revision : null,
   };
 }

@@ -83,6 +83,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'kind=DaemonSet replicas=4 strategy=surge1 history=1 reads=env prune=0 : edit rest revert 8 delete=oldest bad-release 2 revert',
   },
+  // We delete no serving pod for the release of a DaemonSet that surges.
+  'surging-daemon-set': {
+    story:
+      'kind=DaemonSet replicas=4 strategy=surge1 history=0 pdb=min1 reads=env bad=crash : image revert 1 rename+image 5 edit 12 bad-edit bad-release 8 unlabel 3 label 3 revert',
+  },
 
   // One replica does not run twice through a bake.
   'one-replica-release': { story: 'replicas=1 bake=30 : release+image' },
