@@ -57,9 +57,9 @@ function cameBackWithEdit(view: ActiveView, { owner, template }: ReleaseRecord):
   if (wasEditedBack && cameWithLastEdit(view, returned)) return true;
 
   // Otherwise the edit belongs to the template that came as the rollout began. If both came then,
-  // it belongs to the abandoned one.
+  // it belongs to the abandoned one, unless that came by an undo, which brings no edit.
   const abandoned = templates.find(({ name }) => name === template);
-  if (isNearRolloutStart(view, abandoned?.since)) return false;
+  if (!abandoned?.isBack && isNearRolloutStart(view, abandoned?.since)) return false;
   if (isNearRolloutStart(view, returned.since)) return true;
   // If Kubernetes has deleted the stable template, the "old" one is the one that began this release.
   return rollout.startedBy?.kind === 'Release' && isNearRolloutStart(view, returned.createdAt);
