@@ -35,7 +35,8 @@ function isNextPodRolledBack(snapshot: Snapshot, owner: Owner): boolean {
 }
 
 function countBroken(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
-  // A pod that missed its pin fails on the live objects, and its successor may well serve.
+  // A pod that missed its pin fails on the live objects, and its successor may well serve. So the
+  // rollback does wait for such a pod, even until the webhook is back.
   const unready = pods.filter((pod) => !pod.ready && !missedItsPin(pod));
   // After a scale-down, the ReplicaSet is about to delete its extra pods, the broken ones first.
   const extra = Math.max(0, pods.length - owner.wanted);
