@@ -15,6 +15,8 @@ export type Facts = {
   /** Pods may have started without protection, so an edit need not reach them. */
   readonly hadGap: boolean;
   readonly wasAlwaysKept: boolean;
+  /** Git has had a bad commit, which an undo may bring back. */
+  readonly hadBadCommit: boolean;
   /** No `undo` or `pause` has made the cluster differ from Git. */
   readonly followsGit: boolean;
   readonly isPaused: boolean;
@@ -55,6 +57,7 @@ export function beginFacts(git: Commit): Facts {
     isOnePodPromised: isGood(git) && canHaveWaves(git) && !hadGap,
     hadGap,
     wasAlwaysKept: mustKeepItsPods(git),
+    hadBadCommit: !isGood(git),
     followsGit: true,
     isPaused: false,
     isInstalled: true,
@@ -86,6 +89,7 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
     isOnePodPromised: facts.isOnePodPromised && !hadGap && !meetsLimit(facts, action, moment),
     hadGap,
     wasAlwaysKept: facts.wasAlwaysKept && mustKeepItsPods(git),
+    hadBadCommit: facts.hadBadCommit || !isGood(git),
     followsGit: facts.followsGit && verb !== 'undo' && verb !== 'pause',
     isPaused: verb === 'pause' || (facts.isPaused && verb !== 'resume'),
     unevenRemovals: facts.unevenRemovals + countUnevenRemovals(verb, moment),
@@ -143,12 +147,16 @@ function noteImage({ imagesSinceZero, followsGit }: Facts, { git, ours }: Moment
 }
 
 /** The limits of docs/guides/releases.md: a first template, and a mostly unhealthy workload. */
-function meetsLimit({ podsOfDeleted }: Facts, { verb, changes }: Action, moment: Moment): boolean {
+function meetsLimit(
+  { podsOfDeleted, hadBadCommit }: Facts,
+  { verb, changes }: Action,
+  moment: Moment,
+): boolean {
   const { git, ours } = moment;
   if (!canHaveWaves(git)) return true;
   if (isBad(git.image) || isMismatch(git)) return true;
   // An undo can bring a template that names bad config, whatever Git has.
-  if (verb === 'undo' && git.replicas === 0) return true;
+  if (verb === 'undo' && git.replicas === 0 && hadBadCommit) return true;
   if (isGood(git)) return false;
   if (RECREATING.includes(verb) || git.replicas === 0) return true;
   if (isBoundToBadConfig(verb, moment)) return true;
