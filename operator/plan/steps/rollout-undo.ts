@@ -57,16 +57,24 @@ function cameBackWithEdit(view: ActiveView, { owner, template }: ReleaseRecord):
   if (wasEditedBack && cameWithLastEdit(view, returned)) return true;
 
   // Otherwise the edit belongs to the template that came as the rollout began. If both came then,
-  // it belongs to the abandoned one, unless that came by an undo, which brings no edit.
+  // it belongs to the abandoned one. But that may itself have come by an undo, just before a
+  // revert.
   const abandoned = templates.find(({ name }) => name === template);
-  if (!abandoned?.isBack && isNearRolloutStart(view, abandoned?.since)) return false;
+  const followsUndo =
+    abandoned?.isBack === true &&
+    msFromRolloutStart(view, returned.since) < msFromRolloutStart(view, abandoned.since);
+  if (isNearRolloutStart(view, abandoned?.since) && !followsUndo) return false;
   if (isNearRolloutStart(view, returned.since)) return true;
   // If Kubernetes has deleted the stable template, the "old" one is the one that began this release.
   return rollout.startedBy?.kind === 'Release' && isNearRolloutStart(view, returned.createdAt);
 }
 
-function isNearRolloutStart({ rollout }: ActiveView, time: Millis = 0): boolean {
-  return Math.abs(time - (rollout.startedAt ?? 0)) < PAIR_MS;
+function isNearRolloutStart(view: ActiveView, time: Millis = 0): boolean {
+  return msFromRolloutStart(view, time) < PAIR_MS;
+}
+
+function msFromRolloutStart({ rollout }: ActiveView, time: Millis): Millis {
+  return Math.abs(time - (rollout.startedAt ?? 0));
 }
 
 /**
