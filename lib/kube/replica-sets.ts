@@ -34,9 +34,18 @@ export function isFloor({ role }: Bound): boolean {
   return role === 'stable' || role === 'rest';
 }
 
-/** The size that the bound allows in place of `size`. `desired`: the Deployment's replicas. */
-export function boundedSize(bound: Bound, size: number, desired: number): number {
-  return isFloor(bound) ? Math.max(size, desired - bound.pods) : Math.min(size, bound.pods);
+/**
+ * The size that the bound allows in place of `size`. `desired`: the Deployment's replicas. `sizeBefore`: the set's present size.
+ * A cap only stops growth. A set can outgrow it while the webhook is away, and its pods may then be the only ones that serve.
+ */
+export function boundedSize(
+  bound: Bound,
+  size: number,
+  desired: number,
+  sizeBefore: number,
+): number {
+  if (isFloor(bound)) return Math.max(size, desired - bound.pods);
+  return Math.min(size, Math.max(bound.pods, sizeBefore));
 }
 
 /** Bounds that nobody looks after end after this time. */

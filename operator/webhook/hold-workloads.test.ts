@@ -113,6 +113,22 @@ for (const [leader, before, written, stored, siblings, why] of [
   ],
   [
     false,
+    '2 4 candidate.1',
+    '2 3 candidate.1',
+    '2 3 candidate.1',
+    [],
+    'a set that outgrew its cap while the webhook was away keeps its pods',
+  ],
+  [
+    false,
+    '2 3 candidate.1',
+    '2 4 candidate.1',
+    '2 3 candidate.1',
+    [],
+    'such a set grows no further',
+  ],
+  [
+    false,
     '1 3 stable.1',
     '1 2 stable.1',
     '1 3 stable.1',

@@ -148,6 +148,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     const set = stripTemplate(raw);
     const { size = 0, desired = 0 } = set;
     const before = oldObject == null ? null : stripTemplate(oldObject as unknown as RawTemplate);
+    const sizeWithin = (bound: Bound) => boundedSize(bound, size, desired, before?.size ?? 0);
     const withBound = (bound: Bound | null) => {
       const { [BOUND_LABEL]: _, ...labels } = raw.metadata.labels ?? {};
       return {
@@ -156,7 +157,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
           ...raw.metadata,
           labels: bound === null ? labels : { ...labels, [BOUND_LABEL]: formatBound(bound) },
         },
-        spec: { ...raw.spec, replicas: bound === null ? size : boundedSize(bound, size, desired) },
+        spec: { ...raw.spec, replicas: bound === null ? size : sizeWithin(bound) },
       };
     };
     if (set.owner?.kind !== 'Deployment') return raw;
@@ -167,9 +168,9 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     if (isNewTemplate)
       return withBound(await boundOfNewTemplate(policy, set, before, dryRun === true));
     if (set.bound === undefined) return raw;
-    const isWithinBound = boundedSize(set.bound, size, desired) === size;
-    if (isWithinBound) return raw;
-    return withBound((await isEnforced(policy, set, set.bound)) ? set.bound : null);
+    const allowedSize = sizeWithin(set.bound);
+    if (allowedSize === size) return raw;
+    return withBound((await isEnforced(policy, set, allowedSize)) ? set.bound : null);
   }
 
   /** Without a leader the set gets no bound, and the other sets of its Deployment lose theirs. */
@@ -189,12 +190,16 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     return null;
   }
 
-  /** Whether the bound holds against a size that breaks it. */
-  async function isEnforced(policy: ReloadPolicy, set: Template, bound: Bound): Promise<boolean> {
+  /** Whether the set's bound holds against a size that breaks it. */
+  async function isEnforced(
+    policy: ReloadPolicy,
+    set: Template,
+    allowedSize: number,
+  ): Promise<boolean> {
     const { size = 0, desired = 0 } = set;
-    const isAtRest = bound.role === 'rest';
+    const isAtRest = set.bound?.role === 'rest';
     // After a scale from zero, the controller writes only to the newest set.
-    const mayBlockAllPods = boundedSize(bound, size, desired) <= 0 && size >= desired;
+    const mayBlockAllPods = allowedSize <= 0 && size >= desired;
     const needsLeader = isAtRest || mayBlockAllPods;
     if (!needsLeader || (await isAttended(policy))) return true;
     if (isAtRest) return false;

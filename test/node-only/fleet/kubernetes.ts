@@ -81,7 +81,7 @@ export function writeSet(
       bound === undefined
         ? wish
         : isCap
-          ? Math.min(wish, bound.pods)
+          ? Math.min(wish, Math.max(bound.pods, sizeOf(before)))
           : Math.max(wish, wanted - bound.pods);
     return { ...set, size, desired: wanted };
   });
