@@ -111,9 +111,9 @@ function podsToReplace(
       !runsCandidate(pod, view) &&
       !wasJustCreatedInWave(view, pod),
   );
-  const toStable = pods.filter(
-    ({ uid, running }) => assigned.get(uid) === stable && running?.revision !== stable,
-  );
+  const toStable = pods
+    .filter(({ uid, running }) => assigned.get(uid) === stable && running?.revision !== stable)
+    .filter((pod) => !needsNewObservation(view, pod));
   const due = new Set([
     ...harmedUnpinnedPod(view),
     // The workload reads its sources live by now, so no fix would reach this pinned pod.
@@ -125,6 +125,11 @@ function podsToReplace(
     ...toCandidate.slice(0, freeSlots),
   ]);
   return [...due];
+}
+
+/** A pod without a pin counts as running stable. If stable has just changed, it only seems behind. */
+function needsNewObservation({ stable, situation }: View, { pin }: TargetPod): boolean {
+  return pin?.isPinned === false && stable !== situation.progress?.stable;
 }
 
 /**
