@@ -44,7 +44,10 @@ export function adoptUnheldRelease(view: View): State | null {
   if (isEditHidden(view)) return null;
   const delivered = targetOf(view, live);
   const hasNewSpec = delivered.specs !== stable.specs;
-  if (!hasNewSpec || !haveAllWorkloadsMoved(view)) return null;
+  // With the same spec, waves can still test the content. But they need pods that we may replace.
+  const isRolloutStuck = hasCandidate(view) && view.harm !== undefined;
+  const cannotUseWaves = hasNewSpec || isRolloutStuck;
+  if (!cannotUseWaves || !haveAllWorkloadsMoved(view)) return null;
 
   if (hasCandidate(view)) {
     const isSameRelease = isSameTarget(view.rollout.candidate, delivered);

@@ -88,6 +88,14 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'kind=DaemonSet replicas=4 strategy=surge1 history=0 pdb=min1 reads=env bad=crash : image revert 1 rename+image 5 edit 12 bad-edit bad-release 8 unlabel 3 label 3 revert',
   },
+  // A cap that a ReplicaSet outgrew without the webhook takes no pods away afterwards.
+  'outgrown-cap': {
+    story: 'replicas=4 strategy=surge0 history=0 : webhook=0 3 rename 30 webhook=2 2 rename+image',
+  },
+  // The release of an only pod that missed its pin comes to an end.
+  'only-pod-misses-its-pin': {
+    story: 'kind=StatefulSet replicas=1 reads=env : webhook=0 3 release 30 webhook=2',
+  },
 
   // One replica does not run twice through a bake.
   'one-replica-release': { story: 'replicas=1 bake=30 : release+image' },
