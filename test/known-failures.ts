@@ -27,6 +27,13 @@ export const TWIN: readonly KnownFailure[] = [
     fault: 'We evict a pod in the instant in which a DaemonSet without the label begins to roll.',
     isRace: true,
   },
+  {
+    name: 'two-restarts-in-quota',
+    breaks: ['wedge'],
+    fault:
+      'While we hold a new template, an older ReplicaSet takes the only pod that a quota allows.',
+    isRace: true,
+  },
 ];
 
 /** Seeds and stories of `test/node-only/simulation`. */

@@ -18,6 +18,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   // A revert leaves no detached pod, also if the quota has refused its successor.
   'revert-in-full-quota': { story: 'replicas=2 quota=2 : edit 10 revert' },
   'release-in-full-quota': { story: 'replicas=1 quota=1 : edit 10 release+image' },
+  // Two ReplicaSets compete for the only pod that the quota allows: see known-failures.ts.
+  'two-restarts-in-quota': {
+    story:
+      'replicas=1 policy=sidecar pdb=min1 hpa=1 quota=1 prune=0 bake=15 : recreate restart restart 1 delete=newest 8 apply',
+  },
   // A crashing pod gets the fix at once.
   'fix-for-crash': {
     story: 'kind=StatefulSet replicas=1 policy=restart reads=env : picky-image 25 edit',
