@@ -6,8 +6,7 @@
  * of the whole policy.
  */
 
-import type { Millis } from '../../../lib/model/policy.ts';
-import type { NoWaves, Owner, TargetPod } from '../../../lib/model/situation.ts';
+import type { Millis, NoWaves, Owner, TargetPod } from '../../../lib/model/situation.ts';
 import type { ActiveView, Facts, View } from '../snapshot.ts';
 import {
   hasLostReadiness,
@@ -17,6 +16,7 @@ import {
   wasEverReady,
 } from './pod-health.ts';
 import { isPinnedTo, mayRunStable } from './pod-revision.ts';
+import { hasUnknownFiles } from './sidecar-reports.ts';
 import { startedPods } from './state.ts';
 
 /** A workload counts as being installed for this long after its creation. */
@@ -49,14 +49,21 @@ function areMostFailing(facts: Facts, owner: Owner, pods: readonly TargetPod[]):
   // instead.
   const isCanary = (pod: TargetPod) => isPinnedTo(pod, candidate) && !isPinnedTo(pod, stable);
   const withoutCanary = pods.filter((pod) => !isCanary(pod));
+  const isAnyServing = pods.some(isServing);
   // Nor are the pods of earlier candidates, as long as some pod serves.
-  const others = pods.some(isServing)
+  const others = isAnyServing
     ? withoutCanary.filter((pod) => mayRunStable(pod, facts))
     : withoutCanary;
+  // A failing pod whose sidecar has yet to report to a new leader may be such a pod.
+  const witnesses = isAnyServing ? others.filter(hasReported) : others;
   const failingDetached = owner.detached.length - owner.detachedReady;
-  const failing = others.filter((pod) => isFailing(pod, facts)).length + failingDetached;
+  const failing = witnesses.filter((pod) => isFailing(pod, facts)).length + failingDetached;
   const total = others.length + owner.detached.length;
   return failing > total / 2;
+}
+
+function hasReported(pod: TargetPod): boolean {
+  return pod.link.kind !== 'unreported' && !hasUnknownFiles(pod);
 }
 
 /**
