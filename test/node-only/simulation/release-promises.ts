@@ -47,7 +47,11 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
       const replaced = predecessors.of(pod);
       const hadText = replaced !== undefined && fleet.textOf(replaced) === text;
       // Canaries of an earlier pod spec are on another target, and only a sidecar takes them back.
-      const leavesCanaries = (onNewSpec.includes(pod) || hadText) && !fleet.onlyReloads;
+      const areOthersOnNewSpec = withText
+        .filter((it) => it.templateHash !== pod.templateHash)
+        .every((it) => isOnNewSpecOfStatefulSet(fleet, it));
+      const leavesCanaries =
+        (onNewSpec.includes(pod) || areOthersOnNewSpec || hadText) && !fleet.onlyReloads;
       const count = withText.filter(
         (it) => !leavesCanaries || it.templateHash === pod.templateHash,
       ).length;
@@ -91,7 +95,7 @@ function trackPredecessors(fleet: Fleet) {
 
 export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => void {
   let before = fleet.serving;
-  /** By uid: the replicas that the workload wanted when the pod's ReplicaSet was scaled to zero. */
+  /** By uid: the replicas that the workload wanted when the pod's ReplicaSet was scaled below its Ready pods. */
   let wantedAtRemoval = new Map<string, number>();
   const checkReloads = trackFailedReloads(fleet, promise);
   return () => {
@@ -120,7 +124,8 @@ export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => v
       'no Ready pod is taken while too few serve (I15)',
       `taken: ${taken.map(({ name }) => name).join(', ')}`,
     );
-    wantedAtRemoval = new Map(serving.filter(isUnwanted).map(({ uid }) => [uid, workload.wanted]));
+    const shrinking = serving.filter((pod) => isInShrinkingSet(fleet, pod));
+    wantedAtRemoval = new Map(shrinking.map(({ uid }) => [uid, workload.wanted]));
   };
 }
 
@@ -145,6 +150,13 @@ function trackFailedReloads(fleet: Fleet, promise: AssertPromise) {
       `down: ${down.map(({ name }) => name).join(', ')}`,
     );
   };
+}
+
+function isInShrinkingSet({ serving, templates }: Fleet, pod: Pod): boolean {
+  const name = templateOfPod(pod);
+  const ready = serving.filter((it) => !it.isDetached && templateOfPod(it) === name);
+  const size = templates.find((it) => it.name === name)?.size ?? Infinity;
+  return ready.includes(pod) && ready.length > size;
 }
 
 function isCrashing({ pods }: Fleet, { uid }: Pod): boolean {
