@@ -55,9 +55,10 @@ function areMostFailing(facts: Facts, owner: Owner, pods: readonly TargetPod[]):
     ? withoutCanary.filter((pod) => mayRunStable(pod, facts))
     : withoutCanary;
   // A failing pod whose sidecar has yet to report to a new leader may be such a pod.
-  const witnesses = isAnyServing ? others.filter(hasReported) : others;
+  const failsOnStable = (pod: TargetPod) =>
+    isFailing(pod, facts) && (hasReported(pod) || !isAnyServing);
   const failingDetached = owner.detached.length - owner.detachedReady;
-  const failing = witnesses.filter((pod) => isFailing(pod, facts)).length + failingDetached;
+  const failing = others.filter(failsOnStable).length + failingDetached;
   const total = others.length + owner.detached.length;
   return failing > total / 2;
 }

@@ -120,7 +120,6 @@ function describeRelease(facts: Facts, workload: Workload, template: Template): 
   const wasDown =
     unfinished?.noWaves === 'Unhealthy' && unfinished.rollout === facts.rollout.number;
   const isStillDown = wasDown && from !== undefined && !servesOnStable(facts, workload, from);
-  const nothingToProtect = isStillDown ? 'Unhealthy' : whyNothingToProtect(facts, owner, pods);
   return {
     owner,
     driver: facts.driverOfRelease(owner),
@@ -128,9 +127,19 @@ function describeRelease(facts: Facts, workload: Workload, template: Template): 
     // Without the old template there is nothing to hold the pods on: see `hasTwoTemplates`.
     from: from ?? template,
     isSameSpec: from?.spec === template.spec,
-    noWaves: owner.ownPace ?? nothingToProtect ?? (owner.surgesOnNodes ? 'NodeSurge' : null),
+    noWaves: whyNoWaves(facts, workload, isStillDown),
     triedWith: unfinished?.template === template.name ? unfinished.revision : null,
   };
+}
+
+function whyNoWaves(
+  facts: Facts,
+  { owner, pods }: Workload,
+  isStillDown: boolean,
+): Release['noWaves'] {
+  if (owner.ownPace !== undefined) return owner.ownPace;
+  if (isStillDown) return 'Unhealthy';
+  return whyNothingToProtect(facts, owner, pods) ?? (owner.surgesOnNodes ? 'NodeSurge' : null);
 }
 
 /** A StatefulSet or DaemonSet is rolled back to stable's content, but keeps its newest template. */
