@@ -18,7 +18,7 @@ import { deleteLostPods } from '../pods/lost.ts';
 import { countMissing, MAX_MISSING } from '../pods/missing.ts';
 import { noRoomTimes } from '../pods/no-room.ts';
 import { graceEndsAt, isFailing } from '../pods/pod-health.ts';
-import { runsCandidate } from '../pods/pod-revision.ts';
+import { isOnSuperseded, runsCandidate } from '../pods/pod-revision.ts';
 import { bootsFromSidecar, hasUnknownFiles, reportsDeadline } from '../pods/sidecar-reports.ts';
 import { MIN_POD_AGE_MS, wasJustCreatedInWave } from '../pods/waves.ts';
 import type { Driver, Snapshot, View } from '../snapshot.ts';
@@ -105,11 +105,12 @@ function podsToReplace(
 ): readonly TargetPod[] {
   const { pods, reached, trial, candidate, stable } = view;
   const assigned = new Map(assignments.map(({ uid, revision }) => [uid, revision]));
+  // The canary of an earlier edit may seem new if the API server's clock is ahead.
+  const justMissedCandidate = (pod: TargetPod) =>
+    wasJustCreatedInWave(view, pod) && !isOnSuperseded(pod, view);
   const toCandidate = reached.filter(
     (pod) =>
-      assigned.get(pod.uid) === candidate &&
-      !runsCandidate(pod, view) &&
-      !wasJustCreatedInWave(view, pod),
+      assigned.get(pod.uid) === candidate && !runsCandidate(pod, view) && !justMissedCandidate(pod),
   );
   const toStable = pods
     .filter(({ uid, running }) => assigned.get(uid) === stable && running?.revision !== stable)
