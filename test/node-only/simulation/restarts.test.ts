@@ -74,10 +74,12 @@ const WAVES = [
  * - 775001211: the longest known story, with two rollouts and two rollbacks of slow pods.
  * - 775001451: a stuck renewal and an edit superseded each other for ever.
  * - 783001106: detached pods that served were deleted while most pods failed without a pin.
+ * - 786000237: a fast clock made a superseded canary seem new, so a second pod got its Secret.
+ * - 786000336: stable began to serve during a rollout without waves, which still had no way back.
  */
 const REGRESSIONS = [
   66, 95, 70023, 70024, 70041, 9101022, 9120009, 9100122, 740000014, 740000015, 740000315,
-  740000479, 740000775, 740000788, 775000367, 775001211, 775001451, 783001106,
+  740000479, 740000775, 740000788, 775000367, 775001211, 775001451, 783001106, 786000237, 786000336,
 ];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
