@@ -243,7 +243,7 @@ function elect(context: Context, isStale: boolean): void {
   const operator = createOperator(context, ++context.transitions);
   if (before !== null) {
     if (isStale) operator.watches = copyWatches(before.watches);
-    before.leads = false;
+    before.deposedAt = context.time.now();
     context.old = before;
   }
   context.leader = operator;

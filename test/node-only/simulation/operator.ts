@@ -37,8 +37,8 @@ export type Operator = {
   readonly calls: Call[];
   /** Measurements under way. */
   readonly asking: Asking[];
-  /** False: another has the Lease, and this one has not noticed; `hasNoticed`: it has. */
-  leads: boolean;
+  /** When another process took the Lease, by the monotonic clock. This one may not have noticed. */
+  deposedAt: number | null;
   hasNoticed: boolean;
   isTouched: boolean;
   /** By the machine's monotonic clock, as timers are. */
@@ -87,7 +87,7 @@ export function createOperator(context: Context, epoch: number): Operator {
     watches: createWatches(context.api),
     calls: [],
     asking: [],
-    leads: true,
+    deposedAt: null,
     hasNoticed: false,
     isTouched: true,
     wakeAt: null,
@@ -138,9 +138,16 @@ export function isReconcileDue(
   );
 }
 
-/** Revisions that nothing names any more go, in a loop of its own. */
+/** Without a renewal, a leader stops by its own clock after this time: see lib/kube/lease.ts. */
+const RENEW_DEADLINE_MS = 10_000;
+
+/**
+ * Deletes unused revisions. A deposed leader may reconcile for any length of time here, because its
+ * writes are fenced. Only the Lease guards a deletion, so the renew deadline applies.
+ */
 export function collect(context: Context, operator: Operator): void {
-  if (operator.isCollecting) return;
+  const hasLeaseExpired = context.time.now() > (operator.deposedAt ?? Infinity) + RENEW_DEADLINE_MS;
+  if (operator.isCollecting || hasLeaseExpired) return;
   operator.isCollecting = true;
   void collectRevisions(operator.context)
     .catch((error: unknown) => {

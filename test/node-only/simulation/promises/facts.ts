@@ -69,8 +69,8 @@ export function frameOf(
   };
 }
 
-export function isLate({ leads, isPublishing, isPassing, isTouched }: Operator): boolean {
-  return !leads || (!isPublishing && (isPassing || isTouched));
+export function isLate({ deposedAt, isPublishing, isPassing, isTouched }: Operator): boolean {
+  return deposedAt !== null || (!isPublishing && (isPassing || isTouched));
 }
 
 function isForward(
