@@ -63,16 +63,7 @@ export function canRestoreStable(snapshot: Snapshot): boolean {
   if (isOldSpecLost(snapshot) && servesOnlyOnNewSpec(snapshot)) return false;
   const open = releases.filter(({ stage }) => stage === 'open');
   if (open.some((release) => wouldLookFinished(snapshot, release))) return false;
-  return canRolloutGoBack(snapshot) && open.every(canReleaseGoBack);
-}
-
-/** A stable target that had never served may begin to, for example when its database is back. */
-function canRolloutGoBack(snapshot: Snapshot): boolean {
-  const { rollout, pods } = snapshot;
-  // A pod without a pin counts as running stable, but it may have read the edit.
-  const servesOnStable = (pod: TargetPod) =>
-    pod.ready && pod.pin?.isPinned === true && runsStable(pod, snapshot);
-  return rollout.noWaves === 'NeverReady' ? pods.some(servesOnStable) : goesBack(rollout.noWaves);
+  return goesBack(rollout.noWaves) && open.every(canReleaseGoBack);
 }
 
 /**

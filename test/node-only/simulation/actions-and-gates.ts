@@ -131,8 +131,10 @@ export function playActionsAndGates(
       // The person does only what the status asks for (I14).
       if (hasReason(progress, 'RolloutPaused')) act('resume');
       if (hasReason(progress, 'AwaitingApproval')) act('approve');
+      // A detached pod serves in place of a canary that does not.
+      const attached = fleet.serving.filter(({ isDetached }) => !isDetached);
       const arePodsWell =
-        fleet.serving.length >= fleet.workload.wanted || /\bgate \w+:/.test(fleet.message);
+        attached.length >= fleet.workload.wanted || /\bgate \w+:/.test(fleet.message);
       if (hasReason(progress, 'NoWayBack') && arePodsWell) act('promote fully');
       if (hasReason(progress, 'AwaitingDecision')) act('abort');
     } else {

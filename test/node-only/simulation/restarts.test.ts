@@ -75,7 +75,7 @@ const WAVES = [
  * - 775001451: a stuck renewal and an edit superseded each other for ever.
  * - 783001106: detached pods that served were deleted while most pods failed without a pin.
  * - 786000237: a fast clock made a superseded canary seem new, so a second pod got its Secret.
- * - 786000336: stable began to serve during a rollout without waves, which still had no way back.
+ * - 786000336: a rollout without a way back needs a fix, although enough pods serve.
  */
 const REGRESSIONS = [
   66, 95, 70023, 70024, 70041, 9101022, 9120009, 9100122, 740000014, 740000015, 740000315,
