@@ -58,11 +58,22 @@ test('a pod that disconnects after its assignment fails one timeout after the di
 });
 
 for (const proof of ['Booted', 'Adopted'] as const) {
-  test(`an app that starts after its files were ${proof} has not restarted`, () => {
-    const startedAt = [T + 1_000, T + 2_000, T + 3_000];
-    assert.deepEqual(
-      answerAt(T + 4_000, { running: { revision: 'r2', at: T, proof }, ready: true, startedAt }),
-      { kind: 'applied' },
+  test(`only restarts during the bake count for an app whose files were ${proof}`, () => {
+    const answerAfter = (filesAt: number, startedAt: readonly number[]) =>
+      answerAt(T + 9_000, {
+        running: { revision: 'r2', at: filesAt, proof },
+        ready: true,
+        startedAt,
+      }).kind;
+    const beforeBake = [T + 100, T + 200, T + 300, T + 400];
+    const inBake = [T + 3_000, T + 4_000, T + 5_000];
+    assert.equal(answerAfter(T, beforeBake), 'applied');
+    assert.equal(answerAfter(T, [...beforeBake, ...inBake]), 'failed');
+    assert.equal(answerAfter(T, inBake), 'applied', 'the first start is no restart');
+    assert.equal(
+      answerAfter(T + 2_000, [...inBake, T + 6_000]),
+      'applied',
+      'it joined the bake late',
     );
   });
 }

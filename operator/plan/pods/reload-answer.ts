@@ -57,7 +57,7 @@ export function readSidecarAnswer(
     const until = retryWaitsUntil(snapshot, pod);
     return { kind: 'awaited', until, message: `${name} is yet to be asked` };
   }
-  if (restartsSince(pod, running.at).length > policy.restarts)
+  if (countCrashes(snapshot, pod, running) > policy.restarts)
     return failedAnswer('PodRestarted', `${name} restarted after it applied ${revision}`);
   return pod.ready ? { kind: 'applied' } : judgeUnreadyPod(snapshot, pod, running);
 }
@@ -109,13 +109,25 @@ function failAfterTimeout(
 }
 
 /**
- * The restarts after a reload. A pod that booted on the revision is judged by its readiness instead,
- * because many apps restart until their database is available.
+ * The restarts that count against the revision. Many apps restart until their database is
+ * available, so for a pod that booted on the revision, only those during the bake count.
  */
-function restartsSince({ startedAt, running }: TargetPod, since: Millis): readonly Millis[] {
-  // `Booted` and `Adopted` mean that the app has had these files from its start.
-  const hasReloaded = running?.proof !== 'Booted' && running?.proof !== 'Adopted';
-  return hasReloaded ? startedAt.filter((start) => start > since) : [];
+function countCrashes({ rollout }: Snapshot, pod: TargetPod, running: Running): number {
+  if (hasReloaded(pod)) return restartsSince(pod, running.at).length;
+  if (rollout.kind !== 'Baking' || running.at > rollout.since) return 0;
+  const startsInBake = pod.startedAt.filter((start) => start > rollout.since);
+  // If the node's clock is ahead, even a first start seems to be in the bake.
+  return Math.min(startsInBake.length, countRestarts(pod));
+}
+
+/** The restarts after a reload. */
+function restartsSince(pod: TargetPod, since: Millis): readonly Millis[] {
+  return hasReloaded(pod) ? pod.startedAt.filter((start) => start > since) : [];
+}
+
+/** `Booted` and `Adopted` mean that the app has had these files from its start. */
+function hasReloaded({ running }: TargetPod): boolean {
+  return running?.proof !== 'Booted' && running?.proof !== 'Adopted';
 }
 
 export function failedAnswer(reason: Failure['reason'], message: string): PodAnswer {
