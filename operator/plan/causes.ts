@@ -16,6 +16,8 @@ export type Cause = {
   readonly waitsForFinish: boolean;
   /** Pod templates that wait for a rollout join this one. */
   readonly takesTemplates: boolean;
+  /** A new pod template began the rollout, and not a change of the sources or a request. */
+  readonly isStartedByTemplate: boolean;
   readonly skipsWaves: 'never' | 'ifStableBefore' | 'always';
   /** A candidate that only the gate `errors` has refused is tried once more. */
   readonly getsSecondTry: boolean;
@@ -57,6 +59,7 @@ const USUAL: Cause = {
   waitsForApproval: true,
   waitsForFinish: true,
   takesTemplates: true,
+  isStartedByTemplate: false,
   skipsWaves: 'never',
   getsSecondTry: false,
   isLastTry: false,
@@ -79,7 +82,7 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   /** The sources changed. */
   Edit: { ...USUAL, getsSecondTry: true },
   /** A workload has a new pod template. Its own controller is held to the waves. */
-  Release: USUAL,
+  Release: { ...USUAL, isStartedByTemplate: true },
   /** A machine renewed a source, such as a certificate: see renewals.ts. */
   Renewal: { ...WITHOUT_WAITING, renews: true },
   /** The first try proved nothing: pods on stable were unhealthy too, or the canary was cold. */

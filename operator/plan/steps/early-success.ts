@@ -15,7 +15,7 @@
  */
 
 import type { GateVerdict, TargetPod } from '../../../lib/model/situation.ts';
-import { currentRestart } from '../causes.ts';
+import { causeOf, currentRestart } from '../causes.ts';
 import { countMissing } from '../pods/missing.ts';
 import { isPinnedTo } from '../pods/pod-revision.ts';
 import { mustRunAlone } from '../pods/spare.ts';
@@ -73,7 +73,7 @@ export function hasOutlivedOldTemplate(view: ActiveView): boolean {
   const { state, rollout, workloads } = view;
   const hasNewSpec = workloads.length === 1 && rollout.candidate.specs !== state.stable?.specs;
   // The same pod spec could still take the old config, so such a release needs a passed wave.
-  const isProvedRelease = rollout.startedBy?.kind === 'Release' && isInProvedLastWave(rollout);
+  const isProvedRelease = causeOf(rollout).isStartedByTemplate && isInProvedLastWave(rollout);
   const isRelease = hasNewSpec || isProvedRelease;
   const hasLostItsRecord = isRelease && recordsOfRollout(view).length === 0;
   if (!hasLostItsRecord) return false;

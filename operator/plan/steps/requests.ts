@@ -11,6 +11,7 @@ import type {
   StartCause,
 } from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
+import { causeOf } from '../causes.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { isActive, type State } from '../rollout.ts';
 import { hasCandidate, liveRevision, type View } from '../snapshot.ts';
@@ -56,7 +57,8 @@ export function takeRequest(view: View): RequestResult {
  */
 function isRollbackOvertaken(view: View): boolean {
   if (view.rollout.kind !== 'Returning') return false;
-  return followTarget(view)?.rollout.startedBy?.kind === 'Release';
+  const next = followTarget(view);
+  return next !== null && causeOf(next.rollout).isStartedByTemplate;
 }
 
 /**

@@ -10,6 +10,7 @@
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { Millis, ReleaseRecord, Revision, StartCause } from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
+import { causeOf } from '../causes.ts';
 import { findUndoTarget } from '../earlier-targets.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { cameWithLastEdit, PAIR_MS } from '../releases/pairing.ts';
@@ -66,7 +67,7 @@ function cameBackWithEdit(view: ActiveView, { owner, template }: ReleaseRecord):
   if (isNearRolloutStart(view, abandoned?.since) && !followsUndo) return false;
   if (isNearRolloutStart(view, returned.since)) return true;
   // If Kubernetes has deleted the stable template, the "old" one is the one that began this release.
-  return rollout.startedBy?.kind === 'Release' && isNearRolloutStart(view, returned.createdAt);
+  return causeOf(rollout).isStartedByTemplate && isNearRolloutStart(view, returned.createdAt);
 }
 
 function isNearRolloutStart(view: ActiveView, time: Millis = 0): boolean {
