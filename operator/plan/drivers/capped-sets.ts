@@ -13,7 +13,7 @@
  */
 
 import type { Bound, TargetPod, Template } from '../../../lib/model/situation.ts';
-import { hasLostReadiness, isFullyReady } from '../pods/pod-health.ts';
+import { hasLostReadiness, isFullyReady, isServing } from '../pods/pod-health.ts';
 import type { Release } from '../snapshot.ts';
 import { floorOf, type Sized, sizeOf } from './stable-set.ts';
 
@@ -48,9 +48,9 @@ function capOfOlderSet(
   const available = countAvailable(pods, set);
   const isAwaitingRollout = release.triedWith === null;
   // Until its rollout begins, the newest set may have no pods. So if 2 pods are lacking and B has 2
-  // that are starting, B keeps them.
-  const starting = isAwaitingRollout ? countStarting(pods, set) : 0;
-  const neededNow = Math.min(available + starting, shortfall, sizeOf(set));
+  // that are starting, B keeps them. Later it keeps only those that serve, within `minReadySeconds`.
+  const starting = findStarting(pods, set).filter((pod) => isAwaitingRollout || isServing(pod));
+  const neededNow = Math.min(available + starting.length, shortfall, sizeOf(set));
   // Only a Ready pod can stand in for a stable pod that may go at any moment.
   const neededSoon = Math.min(available, shortfall + countStableAtRisk(release, pods));
   return Math.max(0, neededNow, neededSoon);
@@ -83,8 +83,7 @@ function countAvailable(pods: readonly TargetPod[], set: Template): number {
   return Math.min(sizeOf(set), available.length);
 }
 
-function countStarting(pods: readonly TargetPod[], set: Template): number {
+function findStarting(pods: readonly TargetPod[], set: Template): readonly TargetPod[] {
   const own = pods.filter(({ template }) => template === set.name);
-  return own.filter((pod) => !pod.ready && pod.pin?.trouble === null && !hasLostReadiness(pod))
-    .length;
+  return own.filter((pod) => !pod.ready && pod.pin?.trouble === null && !hasLostReadiness(pod));
 }
