@@ -88,6 +88,8 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'kind=DaemonSet replicas=4 strategy=surge1 history=1 reads=env prune=0 : edit rest revert 8 delete=oldest bad-release 2 revert',
   },
+  // An edit goes back with the image that joined its rollout: see known-failures.ts.
+  'revert-of-image-alone': { story: 'bake=30 : edit 6 bad-image 6 revert' },
   // We delete no serving pod for the release of a DaemonSet that surges.
   'surging-daemon-set': {
     story:
