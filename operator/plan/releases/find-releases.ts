@@ -69,9 +69,8 @@ function findRelease(facts: Facts, workload: Workload): Release | null {
   if (unfinished && isInRollout(unfinished, template, facts.rollout)) {
     return { ...release, stage: 'open', noWaves: unfinished.noWaves };
   }
-  // While a template is new, each edit of the sources reopens the decision.
   const isDecided = isNew
-    ? hasPassedWith(facts.source, template, record)
+    ? staysPassed(facts.source, template, workload)
     : unfinished === undefined;
   const canBeHeld = !isDecided && hasTwoTemplates(release);
   if (canBeHeld && needsRollout(facts, release, workload) !== 'no') {
@@ -149,13 +148,13 @@ function servesOnStable(facts: Facts, { owner, pods }: Workload, from: Template)
   return pods.some((pod) => pod.ready && mayRunStable(pod, facts));
 }
 
-/** The template has passed, and the sources were not edited since. */
-function hasPassedWith(
-  source: Source,
-  { name }: Template,
-  record: ReleaseRecord | undefined,
-): boolean {
-  if (record?.template !== name || !record.isPassed) return false;
+/**
+ * The template has passed. An edit of the sources reopens that decision, but only until the
+ * template serves: it is still capped in the reconcile in which its rollout succeeds.
+ */
+function staysPassed(source: Source, template: Template, { record, pods }: Workload): boolean {
+  if (record?.template !== template.name || !record.isPassed) return false;
+  if (countReady(pods, template) > 0) return true;
   return source.kind !== 'present' || source.revision === record.revision;
 }
 
