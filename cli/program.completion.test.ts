@@ -4,7 +4,7 @@ import { createProgram, completions } from './program.ts';
 
 const names = async (argument: string) => (argument === 'name' ? ['web', 'checkout'] : null);
 
-for (const [words, says, message] of [
+for (const [words, expected, why] of [
   [['ap'], ['approve'], 'a command that is begun'],
   [['get', ''], ['web', 'checkout'], 'the policies that there are'],
   [['get', 'w'], ['web'], 'one that is begun'],
@@ -15,5 +15,5 @@ for (const [words, says, message] of [
   [['lint', ''], [], 'a command without an argument'],
   [['nothing', ''], [], 'a command that is not there'],
 ] as const)
-  test(`${words.join(' ')}| is completed by ${says.join(', ') || 'nothing'}: ${message}`, async () =>
-    assert.deepEqual(await completions(createProgram(), words, names), says));
+  test(`${words.join(' ')}| is completed by ${expected.join(', ') || 'nothing'}: ${why}`, async () =>
+    assert.deepEqual(await completions(createProgram(), words, names), expected));

@@ -1,4 +1,7 @@
-/** Every command works with every policy that the API server lets in, as the API server gives it. */
+/**
+ * Runs every command against a policy of each handle, with only the defaults that the API server
+ * fills in.
+ */
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -31,9 +34,9 @@ after(() => rmSync(FOLDER, { recursive: true }));
 const FILE = join(FOLDER, 'policy.yaml');
 const LINT_SUMMARY = /^1 policy: (no problems found\s*$|1 warning\n.*set handle\.verify)/;
 
-const at = '2026-11-02T10:44:00Z';
+const TIME = '2026-11-02T10:44:00Z';
 const sources = [{ kind: 'ConfigMap' as const, name: 'web-config', digest: STABLE }];
-const known: ReloadPolicyStatus = {
+const commonStatus: ReloadPolicyStatus = {
   observedGeneration: 1,
   observedSources: [{ kind: 'ConfigMap', name: 'web-config', resourceVersion: '1' }],
   revisions: [STABLE, CANDIDATE].map((name) => ({ name, sources })),
@@ -43,18 +46,18 @@ const ready = {
   status: 'True',
   reason: 'Healthy',
   message: '',
-  lastTransitionTime: at,
+  lastTransitionTime: TIME,
 } as const;
-/** Its apps were told, and proved nothing. */
+/** No rollout is running. The apps were told to reload, but none has confirmed it. */
 const atRest: ReloadPolicyStatus = {
   ...healthy,
-  ...known,
+  ...commonStatus,
   conditions: [ready],
   pods: { ...counts, confirmed: 0 },
   quarantined: [
     {
       revision: CANDIDATE,
-      failureTime: at,
+      failureTime: TIME,
       reason: 'PodRefused',
       message: 'it was refused',
       rollout: 6,
@@ -63,7 +66,7 @@ const atRest: ReloadPolicyStatus = {
 };
 const underWay: ReloadPolicyStatus = {
   ...rolling,
-  ...known,
+  ...commonStatus,
   ...remembering({
     actions: [
       anAction('approve', { wave: 3 }),
@@ -74,12 +77,12 @@ const underWay: ReloadPolicyStatus = {
   }),
 };
 
-/** A command line, the status that the policy has then, and what is said; then what is said of a policy that no operator has seen. */
-const LINES: readonly (readonly [
+/** Each command line runs with `status`, and also on a policy that has no status yet. */
+const CASES: readonly (readonly [
   line: string,
   status: ReloadPolicyStatus,
-  says: RegExp,
-  ofUnseen: RegExp,
+  expected: RegExp,
+  expectedWithoutStatus: RegExp,
 ])[] = [
   ['get -o wide', underWay, /^NAME .*\nweb +Progressing .* 2\/3 /, /^NAME .*\nweb /],
   ['get web', underWay, /^web +Progressing/, /^web +not reconciled yet/],
@@ -95,7 +98,7 @@ const LINES: readonly (readonly [
     /Gates, in each bake:/,
     /^web: its sources are not known yet|Gates, in each bake:/,
   ],
-  // The file has the policy as the cluster has it: no difference of the two is shown.
+  // The file has the same policy as the cluster, so the output has no diff of the spec.
   [
     `plan -f ${FILE}`,
     atRest,
@@ -150,22 +153,22 @@ const LINES: readonly (readonly [
 ];
 
 const targets = { selector: { matchLabels: { app: 'web' } } };
-const handled = (handle: object) => ({
+const specWithHandle = (handle: object) => ({
   sources: [{ configMap: { name: 'web-config' } }],
   targets,
   handle,
 });
 const SPECS = {
   'the smallest one': { targets },
-  restart: handled({ restart: {} }),
-  signal: handled({ signal: { process: 'nginx' } }),
-  http: handled({ http: { port: 8080, path: '/-/reload' } }),
-  fileWatch: handled({ fileWatch: {} }),
-  model: handled({ model: { server: 'Triton', port: 8000 } }),
+  restart: specWithHandle({ restart: {} }),
+  signal: specWithHandle({ signal: { process: 'nginx' } }),
+  http: specWithHandle({ http: { port: 8080, path: '/-/reload' } }),
+  fileWatch: specWithHandle({ fileWatch: {} }),
+  model: specWithHandle({ model: { server: 'Triton', port: 8000 } }),
 };
 
 test('every command is tried', () => {
-  const tried = new Set(LINES.map(([line]) => line.split(' ')[0]));
+  const tried = new Set(CASES.map(([line]) => line.split(' ')[0]));
   assert.deepEqual(
     commands.map(({ help }) => help.usage.split(' ')[0]).filter((name) => !tried.has(name)),
     [],
@@ -174,20 +177,25 @@ test('every command is tried', () => {
 
 for (const [title, spec] of Object.entries(SPECS)) {
   test(`every command works with a policy: ${title}`, async () => {
-    for (const [line, status, says] of LINES)
-      assert.match(await said(line, spec, status), says, line);
+    for (const [line, status, expected] of CASES)
+      assert.match(await runCommand(line, spec, status), expected, line);
   });
   test(`and before an operator has seen it: ${title}`, async () => {
-    for (const [line, , , says] of LINES) assert.match(await said(line, spec), says, line);
+    for (const [line, , , expected] of CASES)
+      assert.match(await runCommand(line, spec), expected, line);
   });
 }
 
 test('each command answers the same for a policy, its workload, and the name of that workload', async () => {
   const spec = { targets: { workload: { kind: 'Deployment', name: 'store' } } };
   const namesPolicy = /^(?!wait)(\w+) web( |$)/;
-  for (const [line, status, says] of LINES.filter(([line]) => namesPolicy.test(line)))
+  for (const [line, status, expected] of CASES.filter(([line]) => namesPolicy.test(line)))
     for (const name of ['store', 'deployment/store'])
-      assert.match(await said(line.replace(' web', ` ${name}`), spec, status), says, line);
+      assert.match(
+        await runCommand(line.replace(' web', ` ${name}`), spec, status),
+        expected,
+        line,
+      );
 });
 
 const POD = {
@@ -196,7 +204,7 @@ const POD = {
     namespace: 'shop',
     uid: 'web-1',
     labels: { app: 'web' },
-    creationTimestamp: at,
+    creationTimestamp: TIME,
   },
   spec: {
     securityContext: { runAsUser: 101 },
@@ -208,8 +216,12 @@ const POD = {
   status: { phase: 'Running' },
 };
 
-/** What the command says, on stdout and stderr. */
-async function said(line: string, spec: object, status?: ReloadPolicyStatus): Promise<string> {
+/** Returns stdout, followed by stderr. */
+async function runCommand(
+  line: string,
+  spec: object,
+  status?: ReloadPolicyStatus,
+): Promise<string> {
   const written = {
     apiVersion: API_VERSION,
     kind: 'ReloadPolicy',
@@ -226,7 +238,7 @@ async function said(line: string, spec: object, status?: ReloadPolicyStatus): Pr
     uid: 'web',
     resourceVersion: '1',
     generation: 1,
-    creationTimestamp: at,
+    creationTimestamp: TIME,
   };
   const policy = {
     ...written,
@@ -235,7 +247,7 @@ async function said(line: string, spec: object, status?: ReloadPolicyStatus): Pr
     ...(status && { status }),
   };
   const outcomes: Outcome[] = [];
-  const open = async () => ({ namespace: 'shop', kube: apiOf(policy) });
+  const open = async () => ({ namespace: 'shop', kube: anApiServer(policy) });
   await createProgram({ open, end: (outcome) => outcomes.push(outcome) }).parseAsync(
     line.split(' '),
     { from: 'user' },
@@ -243,7 +255,7 @@ async function said(line: string, spec: object, status?: ReloadPolicyStatus): Pr
   return outcomes.map((outcome) => outcome.stdout + outcome.stderr.join('\n')).join('');
 }
 
-/** As the API server fills in the defaults of the definition. */
+/** Fills in the CRD's defaults, as the API server does. */
 function withDefaults(schema: Structural, value: unknown): unknown {
   if (Array.isArray(value)) return value.map((item) => withDefaults(schema.items ?? {}, item));
   if (typeof value !== 'object' || value === null) return value;
@@ -254,15 +266,18 @@ function withDefaults(schema: Structural, value: unknown): unknown {
   return { ...value, ...Object.fromEntries(fields) };
 }
 
-/** An API server that has this policy, a pod and a source of it, and a rollout. Its operator does at once what it is told. */
-function apiOf(policy: object): Kube {
-  let present = policy;
+/**
+ * A fake API server with this policy, a pod, a source and a Reload. Each ReloadRequest is accepted
+ * at once, and `mode: Leave` completes at once.
+ */
+function anApiServer(policy: object): Kube {
+  let currentPolicy = policy;
   const reload = aReload(7);
-  const found = (path: string): object | null => {
-    if (/\/reloadpolicies(\/web)?$/.test(path)) return present;
+  const objectAt = (path: string): object | null => {
+    if (/\/reloadpolicies(\/web)?$/.test(path)) return currentPolicy;
     if (path.includes('/reloadrequests')) return anAnswer();
     if (path.includes('/reloads')) return reload;
-    // The live one has an edit; those that are kept are alike.
+    // The live ConfigMap has an edit. All immutable copies have the same content.
     if (path.includes('/configmaps'))
       return {
         metadata: { resourceVersion: '1' },
@@ -272,10 +287,10 @@ function apiOf(policy: object): Kube {
     return path === '/api/v1/namespaces/shop' ? { metadata: {} } : null;
   };
   const kube: Partial<Kube> = {
-    get: async <T>(path: string) => found(path) as T | null,
+    get: async <T>(path: string) => objectAt(path) as T | null,
     list: async <T>(path: string) => ({
       metadata: { resourceVersion: '1' },
-      items: [found(path) ?? []].flat() as T[],
+      items: [objectAt(path) ?? []].flat() as T[],
     }),
     create: async <T>(path: string, body: object) =>
       (path.endsWith('/reloadrequests')
@@ -284,9 +299,9 @@ function apiOf(policy: object): Kube {
     patch: async <T>(_path: string, body: object) => {
       const mode = (body as { spec?: { mode?: string } }).spec?.mode;
       if (mode)
-        present = {
-          ...present,
-          spec: { ...(present as { spec: object }).spec, mode },
+        currentPolicy = {
+          ...currentPolicy,
+          spec: { ...(currentPolicy as { spec: object }).spec, mode },
           ...(mode === 'Leave' && { status: { reasons: [{ reason: 'Left' }] } }),
         };
       return {} as T;

@@ -118,15 +118,15 @@ async function listNames(argument: string, flags: ClusterFlags): Promise<readonl
 }
 
 function parseFlags(typed: readonly string[]): ClusterFlags {
+  // `--context=eu` becomes two words.
   const words = typed.flatMap((word) => /^(-[-a-z]+)=(.*)$/.exec(word)?.slice(1) ?? word);
-  // If the flag is absent, the index is past the end, and the value is undefined.
-  const valueAfter = (...flags: readonly string[]) =>
-    words[words.findIndex((word) => flags.includes(word)) + 1 || words.length];
-  const [namespace, context, kubeconfig] = [
-    valueAfter('-n', '--namespace'),
-    valueAfter('--context'),
-    valueAfter('--kubeconfig'),
-  ];
+  const valueAfter = (...flags: readonly string[]) => {
+    const index = words.findIndex((word) => flags.includes(word));
+    return index === -1 ? undefined : words[index + 1];
+  };
+  const namespace = valueAfter('-n', '--namespace');
+  const context = valueAfter('--context');
+  const kubeconfig = valueAfter('--kubeconfig');
   return {
     ...(namespace && { namespace }),
     ...(context && { context }),

@@ -1,4 +1,4 @@
-/** What `kubectl reload uninstall` takes away, in which order, and what pods still need. */
+/** Tests what `kubectl reload uninstall` deletes, in which order, and what it keeps for pods. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -7,26 +7,31 @@ import { KubeError } from '../../lib/kube/errors.ts';
 import type { Outcome } from '../terminal/outcome.ts';
 import { createProgram } from '../program.ts';
 
-const OURS = {
+const CHART_LABELS = {
   'app.kubernetes.io/name': 'fleet-reload',
   'app.kubernetes.io/instance': 'fleet-reload',
 };
 const SYSTEM = 'fleet-reload-system';
 const configMaps = '/api/v1/namespaces/shop/configmaps';
 
-/** By path. A pod is pinned, one waits for a wave, and one was let go for a successor. */
+/**
+ * The objects of the cluster, by API path. The pod web-1 is detached, and is pinned to one of the
+ * two immutable copies of the ConfigMap web.
+ */
 const CLUSTER: Readonly<Record<string, object>> = {
   '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/fleet-reload': {
-    metadata: { labels: OURS },
+    metadata: { labels: CHART_LABELS },
   },
   '/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies/fleet-reload-kept': {
-    metadata: { labels: OURS },
+    metadata: { labels: CHART_LABELS },
   },
   [`/apis/apps/v1/namespaces/${SYSTEM}/deployments/fleet-reload`]: {
-    metadata: { labels: OURS },
+    metadata: { labels: CHART_LABELS },
     spec: { template: { spec: {} } },
   },
-  [`/api/v1/namespaces/${SYSTEM}/serviceaccounts/fleet-reload`]: { metadata: { labels: OURS } },
+  [`/api/v1/namespaces/${SYSTEM}/serviceaccounts/fleet-reload`]: {
+    metadata: { labels: CHART_LABELS },
+  },
   [`/api/v1/namespaces/${SYSTEM}/secrets/fleet-reload-ca`]: { metadata: {} },
   '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/reloadpolicies.fleetreload.dev': {
     metadata: {},
@@ -61,47 +66,52 @@ const CLUSTER: Readonly<Record<string, object>> = {
   [`${configMaps}/web`]: { metadata: {} },
 };
 
+/** Captures the API root, the namespace if there is one, and the plural. */
+const LIST_PATH = /^(\/apis?\/(?:[^/]+\/)?v[^/]+)(?:\/namespaces\/([^/]+))?\/([^/]+)$/;
+/** Captures the same as LIST_PATH, and then the object's name. */
+const OBJECT_PATH =
+  /^(\/apis?\/(?:[^/]+\/)?v[^/]+)(?:\/namespaces\/([^/]+)(?=\/))?\/([^/]+)\/([^/]+)$/;
+
+type Selectors = { labelSelector?: string; fieldSelector?: string };
+
+/** Supports only the selectors `key` and `key=value`. */
+function matchesLabel(labels: Readonly<Record<string, string>>, selector: string): boolean {
+  const [key = '', value] = selector.split('=');
+  return labels[key] !== undefined && (value === undefined || labels[key] === value);
+}
+
+/** Answers a list request. Each object gets its name and namespace from its path. */
+function listObjects(
+  objects: ReadonlyMap<string, object>,
+  listPath: string,
+  { labelSelector = '', fieldSelector = '' }: Selectors,
+) {
+  const [, listRoot = '', listNamespace, listPlural = ''] = LIST_PATH.exec(listPath) ?? [];
+  return [...objects].flatMap(([path, object]) => {
+    const [, root, namespace, plural, name] = OBJECT_PATH.exec(path) ?? [];
+    const { metadata } = object as { metadata: { labels?: Record<string, string> } };
+    const hasKind = root === listRoot && plural === listPlural;
+    const isInNamespace = listNamespace === undefined || namespace === listNamespace;
+    const hasName =
+      !fieldSelector.startsWith('metadata.name=') || fieldSelector === `metadata.name=${name}`;
+    const hasLabel = labelSelector === '' || matchesLabel(metadata.labels ?? {}, labelSelector);
+    if (!hasKind || !isInNamespace || !hasName || !hasLabel) return [];
+    return [
+      { ...object, metadata: { ...metadata, name, ...(namespace !== undefined && { namespace }) } },
+    ];
+  });
+}
+
+/** Runs the command on a copy of CLUSTER. `writes` has the patched and deleted paths, in order. */
 async function uninstall(...flags: readonly string[]) {
   const objects = new Map(Object.entries(CLUSTER));
   const writes: string[] = [];
   const patches = new Map<string, object>();
-  const isGiven = (labels: Readonly<Record<string, string>>, selector: string) => {
-    const [key = '', value] = selector.split('=');
-    return labels[key] !== undefined && (value === undefined || labels[key] === value);
-  };
   const kube: Partial<Kube> = {
     list: async <T>(path: string, { query = {} } = {}) => {
       if (path.includes('monitoring.coreos.com'))
         throw new KubeError('no such kind', { status: 404, reason: 'NotFound' });
-      const { labelSelector = '', fieldSelector = '' } = query as {
-        labelSelector?: string;
-        fieldSelector?: string;
-      };
-      const [, root = '', namespace, plural = ''] =
-        /^(\/apis?\/(?:[^/]+\/)?v[^/]+)(?:\/namespaces\/([^/]+))?\/([^/]+)$/.exec(path) ?? [];
-      const items = [...objects].flatMap(([at, object]) => {
-        const [, its, of, kind, name] =
-          /^(\/apis?\/(?:[^/]+\/)?v[^/]+)(?:\/namespaces\/([^/]+)(?=\/))?\/([^/]+)\/([^/]+)$/.exec(
-            at,
-          ) ?? [];
-        const { metadata } = object as { metadata: { labels?: Record<string, string> } };
-        const isIt =
-          its === root && kind === plural && (namespace === undefined || of === namespace);
-        const isNamed =
-          !fieldSelector.startsWith('metadata.name=') || fieldSelector === `metadata.name=${name}`;
-        if (
-          !isIt ||
-          !isNamed ||
-          (labelSelector !== '' && !isGiven(metadata.labels ?? {}, labelSelector))
-        )
-          return [];
-        return [
-          {
-            ...object,
-            metadata: { ...metadata, name, ...(of !== undefined && { namespace: of }) },
-          },
-        ];
-      });
+      const items = listObjects(objects, path, query as Selectors);
       return { metadata: { resourceVersion: '1' }, items: items as T[] };
     },
     patch: async <T>(path: string, body: object) => {
@@ -112,7 +122,7 @@ async function uninstall(...flags: readonly string[]) {
     remove: async (path: string) => {
       if (!objects.has(path)) return true;
       writes.push(path);
-      // The API server deletes the objects of a definition first.
+      // A CRD disappears with a delay, because the API server deletes its objects first.
       if (path.includes('/customresourcedefinitions/')) setTimeout(() => objects.delete(path), 100);
       else objects.delete(path);
       return true;

@@ -1,3 +1,5 @@
+/** Tests how the plugin creates a ReloadRequest and reports the answer of the operator. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
@@ -14,11 +16,14 @@ import {
 import { requestAction, describeRemainingHolds, previousStable } from './request.ts';
 import { API_VERSION } from '../../crds/kind.ts';
 
-/** An API server on which every request looks like `answered`. `username` is null if the server does not tell users their name. */
-function cluster(answered: object, username: string | null = 'alice') {
+/**
+ * A fake API server that records new ReloadRequests, and returns `storedRequest` for each read.
+ * `username` is null if the server does not tell users their name.
+ */
+function aCluster(storedRequest: object, username: string | null = 'alice') {
   const writes: unknown[] = [];
   const kube: Pick<Kube, 'get' | 'create'> = {
-    get: async <T>() => answered as T,
+    get: async <T>() => storedRequest as T,
     create: async <T>(path: string, ...rest: readonly unknown[]) => {
       if (path.endsWith('/reloadrequests')) {
         writes.push([path, ...rest]);
@@ -31,11 +36,17 @@ function cluster(answered: object, username: string | null = 'alice') {
   return { writes, cluster: { kube: kube as Kube, namespace: 'shop' } satisfies Cluster };
 }
 
-const SAID = { wave: 3, reason: 'it looks good' };
+const APPROVAL = { wave: 3, reason: 'it looks good' };
 
 test('an action is requested in our own name, and succeeds once it is accepted', async () => {
-  const { writes, cluster: of } = cluster(anAnswer());
-  const outcome = await requestAction(of, aPolicy(rolling), 'Approve', SAID, 'may open wave 3');
+  const { writes, cluster } = aCluster(anAnswer());
+  const outcome = await requestAction(
+    cluster,
+    aPolicy(rolling),
+    'Approve',
+    APPROVAL,
+    'may open wave 3',
+  );
   assert.deepEqual(outcome, { exitCode: 0, stdout: 'web-7 may open wave 3\n', stderr: [] });
   assert.deepEqual(writes, [
     [
@@ -54,7 +65,7 @@ test('an action is requested in our own name, and succeeds once it is accepted',
             },
           ],
         },
-        spec: { policy: 'web', action: 'Approve', rollout: 7, ...SAID, by: 'alice' },
+        spec: { policy: 'web', action: 'Approve', rollout: 7, ...APPROVAL, by: 'alice' },
       },
       { query: { fieldManager: 'kubectl-reload' } },
     ],
@@ -62,21 +73,37 @@ test('an action is requested in our own name, and succeeds once it is accepted',
 });
 
 test('who is not told who they are says it without a name', async () => {
-  const { writes, cluster: of } = cluster(anAnswer(), null);
-  assert.equal((await requestAction(of, aPolicy(rolling), 'Approve', SAID, 'may')).exitCode, 0);
+  const { writes, cluster } = aCluster(anAnswer(), null);
+  assert.equal(
+    (await requestAction(cluster, aPolicy(rolling), 'Approve', APPROVAL, 'may')).exitCode,
+    0,
+  );
   assert.deepEqual(JSON.stringify(writes).includes('"by"'), false);
 });
 
 test('what the operator refuses is refused, with its words', async () => {
-  const { cluster: of } = cluster(anAnswer({ refused: 'wave 2 comes before wave 3' }));
-  const { exitCode, stderr } = await requestAction(of, aPolicy(rolling), 'Approve', SAID, 'may');
+  const { cluster } = aCluster(anAnswer({ refused: 'wave 2 comes before wave 3' }));
+  const { exitCode, stderr } = await requestAction(
+    cluster,
+    aPolicy(rolling),
+    'Approve',
+    APPROVAL,
+    'may',
+  );
   assert.equal(exitCode, 1);
   assert.match(stderr[0] ?? '', /^cannot approve web-7: wave 2 comes before wave 3/);
 });
 
 test('what nobody takes up is said to be so, and is no success', async () => {
-  const { cluster: of } = cluster({});
-  const { exitCode, stderr } = await requestAction(of, aPolicy(rolling), 'Approve', SAID, 'may', 0);
+  const { cluster } = aCluster({});
+  const { exitCode, stderr } = await requestAction(
+    cluster,
+    aPolicy(rolling),
+    'Approve',
+    APPROVAL,
+    'may',
+    0,
+  );
   assert.deepEqual(
     [exitCode, stderr],
     [
@@ -88,7 +115,7 @@ test('what nobody takes up is said to be so, and is no success', async () => {
   );
 });
 
-for (const [status, says, message] of [
+for (const [status, expected, why] of [
   [
     { ...rolling, outcome: 'Succeeded' },
     'no rollout of web is under way: web-7 ended Succeeded',
@@ -96,12 +123,12 @@ for (const [status, says, message] of [
   ],
   [{ rollout: 0 }, 'web has had no rollout yet', 'there was none'],
 ] as const)
-  test(`nothing is written where nobody would hear it: ${message}`, async () => {
-    const { writes, cluster: of } = cluster({});
-    assert.deepEqual(await requestAction(of, aPolicy(status), 'Abort', {}, 'is'), {
+  test(`nothing is written where nobody would hear it: ${why}`, async () => {
+    const { writes, cluster } = aCluster({});
+    assert.deepEqual(await requestAction(cluster, aPolicy(status), 'Abort', {}, 'is'), {
       exitCode: 1,
       stdout: '',
-      stderr: [says],
+      stderr: [expected],
     });
     assert.deepEqual(writes, []);
   });
@@ -124,7 +151,7 @@ const policy = aPolicy({ ...healthy, stableRevision: CANDIDATE });
 const ended = (outcome: 'Succeeded' | 'RolledBack', spec: object = {}) =>
   aReload(7, spec, { outcome });
 
-for (const [reloads, revision, message] of [
+for (const [reloads, revision, why] of [
   [[ended('Succeeded')], STABLE, 'the rollout that brought stable names where it came from'],
   [[], null, 'an adopted fleet has no record'],
   [[ended('RolledBack')], null, 'one that failed brought nothing'],
@@ -135,5 +162,5 @@ for (const [reloads, revision, message] of [
     'of two that brought it, the last one counts',
   ],
 ] as const)
-  test(`before stable there was ${revision}: ${message}`, () =>
+  test(`before stable there was ${revision}: ${why}`, () =>
     assert.equal(previousStable(policy, reloads), revision));

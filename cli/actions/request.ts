@@ -138,7 +138,10 @@ export function previousStable(
   return rolloutOfStable?.spec.from ?? null;
 }
 
-/** A pin or a leave: pods were replaced, and both the revision and the pod templates stayed the same. */
+/**
+ * Whether the rollout only replaced pods, as `kubectl reload pin` and `leave` do. Both the revision
+ * and the pod templates stayed the same.
+ */
 function isRestart({ spec, status }: Reload): boolean {
   return spec.revision === spec.from && status?.templates === undefined;
 }
@@ -155,6 +158,7 @@ export function whyNothingToUndo(
     current !== undefined && isRestart(current)
       ? rollouts.findLast((it) => !isRestart(it))
       : current;
+  // The policy's status describes the current rollout. A Reload describes an earlier one.
   const { rollout = 0, outcome } =
     last === current ? status : { rollout: last?.spec.rollout, outcome: last?.status?.outcome };
   if (rollout === 0) return null;

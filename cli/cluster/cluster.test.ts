@@ -26,7 +26,7 @@ contexts:
 `,
 );
 
-for (const [title, args, status, says] of [
+for (const [title, args, status, expected] of [
   [
     'an API server that is away',
     ['get'],
@@ -59,12 +59,12 @@ for (const [title, args, status, says] of [
   ],
 ] as const)
   test(`${title} is said in a sentence, and ends with ${status}`, () => {
-    const ended = spawnSync(process.execPath, ['cli/main.ts', ...args], {
+    const result = spawnSync(process.execPath, ['cli/main.ts', ...args], {
       env: { ...process.env, KUBECONFIG },
       encoding: 'utf8',
     });
-    assert.deepEqual({ status: ended.status, stdout: ended.stdout }, { status, stdout: '' });
-    assert.match(ended.stderr, says);
+    assert.deepEqual({ status: result.status, stdout: result.stdout }, { status, stdout: '' });
+    assert.match(result.stderr, expected);
   });
 
 const outage = new KubeError('GET /api/v1/pods: 503 ServiceUnavailable', {
@@ -76,27 +76,27 @@ const refusal = new KubeError('GET /api/v1/pods: 403 Forbidden', {
   reason: 'Forbidden',
 });
 
-/** Answers one after another; an error is thrown. The last is repeated. */
-function answering(...answers: readonly (string | null | Error)[]): () => Promise<string | null> {
-  let asked = 0;
+/** Each call returns the next answer, or rejects if it is an Error. The last answer repeats. */
+function aReader(...answers: readonly (string | null | Error)[]): () => Promise<string | null> {
+  let calls = 0;
   return () => {
-    const answer = answers[Math.min(asked++, answers.length - 1)] ?? null;
+    const answer = answers[Math.min(calls++, answers.length - 1)] ?? null;
     return answer instanceof Error ? Promise.reject(answer) : Promise.resolve(answer);
   };
 }
 
 test('an outage is no answer yet: it is asked again', async () => {
-  assert.equal(await poll(answering(null, outage, outage, 'there'), 60_000, 1), 'there');
+  assert.equal(await poll(aReader(null, outage, outage, 'there'), 60_000, 1), 'there');
 });
 
 test('an outage that lasts is told when the time is over', async () => {
-  await assert.rejects(poll(answering(outage), 200, 1), outage);
+  await assert.rejects(poll(aReader(outage), 200, 1), outage);
 });
 
 test('where it is still not so in time, the answer is null, whatever outage there was before', async () => {
-  assert.equal(await poll(answering(outage, null), 200, 1), null);
+  assert.equal(await poll(aReader(outage, null), 200, 1), null);
 });
 
 test('a refusal ends it at once', async () => {
-  await assert.rejects(poll(answering(refusal, 'there'), 60_000, 1), refusal);
+  await assert.rejects(poll(aReader(refusal, 'there'), 60_000, 1), refusal);
 });

@@ -27,7 +27,10 @@ export type Failure = {
   readonly nextStep: string;
 };
 
-/** Null unless an edit has failed or pods are failing or cannot mount their config. What the user may not read is left out. */
+/**
+ * Returns null unless an edit has failed, pods are failing, or a pod cannot mount its config.
+ * Details that the user has no right to read are left out.
+ */
 export async function readFailure(cluster: Cluster, policy: ReloadPolicy): Promise<Failure | null> {
   const { phase, conditions = [] } = policy.status ?? {};
   if (phase === undefined || phase === 'Healthy') return null;
@@ -61,6 +64,10 @@ function findFailedRollout({ status = {} }: ReloadPolicy): number | null {
   return failure.rollout ?? null;
 }
 
+/**
+ * Prefers the encrypted log that the operator kept in the Reload. Without it, reads the log of a
+ * pod that has started and is not Ready.
+ */
 async function readAppLog(
   { kube, namespace }: Cluster,
   kept: AppLog | undefined,
@@ -75,13 +82,17 @@ type PodEvent = ApiJson<Required<Pick<CoreV1Event, 'message' | 'lastTimestamp'>>
   readonly involvedObject: { readonly name: string };
 };
 
-/** A pod's status does not have this error. Its Event stays for an hour, also after the pod is gone. */
+/**
+ * Searches the Events, because a pod's status does not show mount errors. An Event is kept for an
+ * hour, even after its pod is gone.
+ */
 async function findMountError(
   { kube, namespace }: Cluster,
   { status = {} }: ReloadPolicy,
   pods: readonly Pod[],
 ): Promise<string | null> {
   const waiting = pods.filter(({ begunAt }) => begunAt === undefined).map(({ name }) => name);
+  // The failed pod may be gone, so each word of the status message counts as a possible pod name.
   const wordsOfFailure = status.phase === 'Degraded' ? status.message?.split(/[ ():;,]/) : [];
   const names = new Set([...waiting, ...(wordsOfFailure ?? [])]);
   if (names.size === 0) return null;
@@ -90,6 +101,7 @@ async function findMountError(
     query: { fieldSelector: 'reason=FailedMount' },
   });
   // A StatefulSet reuses the names of its pods, so Events of earlier rollouts are left out.
+  // The start time is rounded down, because Events have timestamps in whole seconds.
   const since = Math.floor(Date.parse(status.startTime ?? '') / 1000) * 1000 || 0;
   const messages = items
     .filter((it) => names.has(it.involvedObject.name) && Date.parse(it.lastTimestamp) >= since)
@@ -97,10 +109,12 @@ async function findMountError(
   return messages.findLast((message) => /non-existent|not found/.test(message)) ?? null;
 }
 
+/** If an admission policy denied the request, only that policy's own message is kept. */
 function explainMissingLog(error: unknown): Problem {
   return new Problem(describeError(error).replace(/^.* denied request: /, ''));
 }
 
+/** The last change of the sources or of the pod template, and the tool that made it. */
 export type Change = {
   readonly namespace: string;
   /** The field manager that made the change. */
@@ -111,7 +125,10 @@ export type Change = {
   readonly policy: string;
 };
 
-/** A GitOps tool would apply the change again after any other way back. `helm-controller` belongs to Flux. */
+/**
+ * A GitOps tool applies the change again unless it is reverted in Git. `helm-controller` belongs to
+ * Flux.
+ */
 const GITOPS_MANAGER = /^(argocd|kustomize-controller|helm-controller)/;
 
 export function adviseRevert({
@@ -143,10 +160,11 @@ async function readChange(
   reload: Reload | null,
   pods: readonly Pod[],
 ): Promise<Change> {
-  const unfinished = rememberedIn(policy.status).releases.find(({ isPassed }) => !isPassed);
-  const released = unfinished?.owner.toLowerCase().replace(' ', '/');
+  // A release is a new pod template. Its owner, such as `Deployment web`, becomes `deployment/web`.
+  const openRelease = rememberedIn(policy.status).releases.find(({ isPassed }) => !isPassed);
+  const releasedWorkload = openRelease?.owner.toLowerCase().replace(' ', '/');
   const owner = policy.spec.targets.workload ?? pods[0]?.owner;
-  const workload = released ?? (owner ? formatWorkload(owner.kind, owner.name) : undefined);
+  const workload = releasedWorkload ?? (owner ? formatWorkload(owner.kind, owner.name) : undefined);
   const objects = await readChangeableObjects(cluster, policy, workload);
   const edits = listEdits(objects);
   const last = edits.at(-1);
@@ -156,9 +174,9 @@ async function readChange(
     namespace: cluster.namespace,
     policy: policy.metadata.name,
     manager: isRecorded ? reload.spec.changedBy : last?.manager,
-    // A source may belong to another release, such as that of a database.
+    // A source may belong to another Helm release, such as that of a database.
     helmRelease: edits.findLast(({ manager }) => manager === 'helm')?.helmRelease,
-    workload: !isRecorded && last?.isTemplate ? workload : released,
+    workload: !isRecorded && last?.isTemplate ? workload : releasedWorkload,
   };
 }
 

@@ -1,3 +1,5 @@
+/** Tests how the plugin finds a pod's revision: from its pin, or from the log of its sidecar. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
@@ -58,7 +60,7 @@ test('of pods that restart in waves, each is shown with the revision that it is 
   );
 });
 
-for (const [state, failure, message] of [
+for (const [state, failure, why] of [
   [
     { waiting: { reason: 'CrashLoopBackOff' } },
     'container app ended with exit code 1',
@@ -70,7 +72,7 @@ for (const [state, failure, message] of [
     'the config is not the cause of a missing image',
   ],
 ] as const)
-  test(`a pod that is not Ready has ${failure ? 'a' : 'no'} failure: ${message}`, async () => {
+  test(`a pod that is not Ready has ${failure ? 'a' : 'no'} failure: ${why}`, async () => {
     const containerStatuses = [
       {
         name: 'app',
@@ -89,20 +91,25 @@ for (const [state, failure, message] of [
 
 const log = (...lines: readonly object[]) =>
   lines.map((line) => `${JSON.stringify(line)}\n`).join('');
-const ASKED = { ts: '2026-11-02T10:43:00.250Z', event: 'Assigned', revision: 'r2', attempt: '7.1' };
+const ASSIGNED = {
+  ts: '2026-11-02T10:43:00.250Z',
+  event: 'Assigned',
+  revision: 'r2',
+  attempt: '7.1',
+};
 const REFUSED = {
   event: 'Refused',
   revision: 'r2',
   attempt: '7.1',
   message: 'nginx kept its workers',
 };
-const BACK = [
+const ROLLED_BACK = [
   { ts: '2026-11-02T10:43:05.000Z', event: 'Assigned', revision: 'r1', attempt: '7.r1' },
   { event: 'Applied', revision: 'r1', attempt: '7.r1', proof: 'Confirmed' },
 ];
 
 test('a pod that refused and went back runs stable, and what it refused is still known', () => {
-  const report = parseSidecarLog(log(ASKED, REFUSED, ...BACK));
+  const report = parseSidecarLog(log(ASSIGNED, REFUSED, ...ROLLED_BACK));
   assert.deepEqual(report.running, { revision: 'r1', proof: 'Confirmed' });
   assert.deepEqual(report.refused, {
     attempt: '7.1',
@@ -118,12 +125,14 @@ test('a refusal is read from the log of an older sidecar', () => {
 });
 
 test('one that was asked and has not answered is on it', () => {
-  assert.equal(parseSidecarLog(log(...BACK, ASKED)).isAcknowledged, false);
+  assert.equal(parseSidecarLog(log(...ROLLED_BACK, ASSIGNED)).isAcknowledged, false);
 });
 
 test('what is stated again to a pod that answered is no new question', () => {
-  const report = parseSidecarLog(log(ASKED, REFUSED, { ...ASKED, ts: '2026-11-02T11:00:00.000Z' }));
-  assert.deepEqual([report.isAcknowledged, report.assignment?.at], [true, Date.parse(ASKED.ts)]);
+  const report = parseSidecarLog(
+    log(ASSIGNED, REFUSED, { ...ASSIGNED, ts: '2026-11-02T11:00:00.000Z' }),
+  );
+  assert.deepEqual([report.isAcknowledged, report.assignment?.at], [true, Date.parse(ASSIGNED.ts)]);
 });
 
 test('a trouble is over when it is connected again', () => {
@@ -133,9 +142,9 @@ test('a trouble is over when it is connected again', () => {
 });
 
 test('half a line, what is no JSON and an event of another kind say nothing', () => {
-  assert.equal(parseSidecarLog(log({ ...ASKED, event: 'Forgotten' })).assignment, null);
+  assert.equal(parseSidecarLog(log({ ...ASSIGNED, event: 'Forgotten' })).assignment, null);
   assert.equal(
-    parseSidecarLog(`led","revision":"r9"}\nSegmentation fault\n42\n${log(...BACK)}`).running
+    parseSidecarLog(`led","revision":"r9"}\nSegmentation fault\n42\n${log(...ROLLED_BACK)}`).running
       ?.revision,
     'r1',
   );

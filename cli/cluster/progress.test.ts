@@ -1,3 +1,8 @@
+/**
+ * Tests how the plugin decides that an edit has rolled out. The result is `unseen` while the status
+ * describes an older spec or older sources.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -6,7 +11,8 @@ import type { Cluster } from './cluster.ts';
 import { aPolicy, counts, healthy } from '../testing/objects.ts';
 import { judgeProgress, readSourceVersions } from './progress.ts';
 
-const SEEN = new Map([['ConfigMap/web-config', '8']]);
+/** The resourceVersion of each source in the cluster. */
+const LIVE_VERSIONS = new Map([['ConfigMap/web-config', '8']]);
 const condition = (
   type: 'Ready' | 'Reconciling' | 'Stalled',
   status: 'True' | 'False' = 'True',
@@ -20,20 +26,25 @@ const condition = (
 const observed = (resourceVersion: string) => [
   { kind: 'ConfigMap' as const, name: 'web-config', resourceVersion },
 ];
-const at = (status: object) =>
+const policyWith = (status: object) =>
   aPolicy({ ...healthy, observedGeneration: 1, observedSources: observed('8'), ...status });
 
-for (const [status, versions, kind, message] of [
-  [{ conditions: [condition('Ready')] }, SEEN, 'succeeded', 'the whole fleet is on the sources'],
+for (const [status, versions, kind, why] of [
+  [
+    { conditions: [condition('Ready')] },
+    LIVE_VERSIONS,
+    'succeeded',
+    'the whole fleet is on the sources',
+  ],
   [
     { conditions: [condition('Ready')], observedSources: observed('7') },
-    SEEN,
+    LIVE_VERSIONS,
     'unseen',
     'what was said of an older edit is not believed',
   ],
   [
     { conditions: [condition('Ready')], observedGeneration: 0 },
-    SEEN,
+    LIVE_VERSIONS,
     'unseen',
     'nor what was said of an older spec',
   ],
@@ -45,25 +56,26 @@ for (const [status, versions, kind, message] of [
   ],
   [
     { conditions: [condition('Ready', 'False'), condition('Stalled')] },
-    SEEN,
+    LIVE_VERSIONS,
     'failed',
     'a person must look: to wait on helps nobody',
   ],
   [
     { conditions: [condition('Ready', 'False'), condition('Reconciling')] },
-    SEEN,
+    LIVE_VERSIONS,
     'waits',
     'it is under way',
   ],
-  [{}, SEEN, 'waits', 'nobody has said anything yet'],
+  [{}, LIVE_VERSIONS, 'waits', 'nobody has said anything yet'],
   [
     { conditions: [condition('Ready')] },
-    new Map([...SEEN, ['Secret/web-tls', '9']]),
+    new Map([...LIVE_VERSIONS, ['Secret/web-tls', '9']]),
     'unseen',
     'a source that came since, such as an optional one, is an edit that nobody has seen',
   ],
 ] as const)
-  test(`${kind}: ${message}`, () => assert.equal(judgeProgress(at(status), versions).kind, kind));
+  test(`${kind}: ${why}`, () =>
+    assert.equal(judgeProgress(policyWith(status), versions).kind, kind));
 
 const applied = { ...counts, applied: 3, confirmed: 0 };
 
@@ -76,7 +88,7 @@ test('apps that were told and proved nothing are counted, unless a gate asks the
     pods: applied,
   };
   const unproved = (spec: object) => {
-    const progress = judgeProgress(aPolicy(ready, 'web', spec), SEEN);
+    const progress = judgeProgress(aPolicy(ready, 'web', spec), LIVE_VERSIONS);
     return progress.kind === 'succeeded' ? progress.unproved : progress.kind;
   };
   assert.equal(unproved({}), '3 told, 0 proved: set handle.verify');
@@ -96,7 +108,7 @@ test('a fleet that an undo holds back does not run what the sources say', () => 
     conditions: [condition('Ready')],
     reasons: [{ reason: 'HeldByUndo', revision: 'r2', text: 'undone by alice' }],
   };
-  assert.equal(judgeProgress(at(status), SEEN).kind, 'failed');
+  assert.equal(judgeProgress(policyWith(status), LIVE_VERSIONS).kind, 'failed');
 });
 
 const cluster: Cluster = {

@@ -1,11 +1,18 @@
+/** Tests how the progress of a Helm release follows from its workloads and their policies. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Kube } from '../../lib/kube/client.ts';
 import { aPolicy, remembering, STABLE } from '../testing/objects.ts';
 import { judgeRelease } from './release.ts';
 
-const FINISHED = { observedGeneration: 2, replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
-const TRIED = {
+const FINISHED_STATUS = {
+  observedGeneration: 2,
+  replicas: 1,
+  updatedReplicas: 1,
+  availableReplicas: 1,
+};
+const RECORDED_RELEASE = {
   owner: 'Deployment web',
   template: 'web-2',
   from: 'web-1',
@@ -28,6 +35,8 @@ function failingPod(hash: string): object {
   };
 }
 
+// `type` and `reason` are the policy's condition. `state` changes the finished Deployment, and
+// `template` names its ReplicaSet. One pod always fails: by default, one of the old template web-1.
 for (const [type, reason, state, template, expected, why] of [
   ['Ready', 'Succeeded', {}, 'web-2', 'succeeded', 'both have finished'],
   ['Ready', 'Succeeded', { observedGeneration: 1 }, 'web-2', 'unseen', 'its controller is behind'],
@@ -35,7 +44,14 @@ for (const [type, reason, state, template, expected, why] of [
   ['Stalled', 'GateFailed', { replicas: 2 }, 'web-2', 'failed', 'its template has failed'],
   ['Stalled', 'GateFailed', {}, 'web-3', 'unseen', 'the template before has failed'],
   ['Stalled', 'PodsFailing', { replicas: 2 }, 'web-2', 'waits', 'failing pods are being replaced'],
-  ['Stalled', 'PodsFailing', { replicas: 2, failing: '2' }, 'web-2', 'failed', 'a new pod fails'],
+  [
+    'Stalled',
+    'PodsFailing',
+    { replicas: 2, failingHash: '2' },
+    'web-2',
+    'failed',
+    'a new pod fails',
+  ],
   [
     'Ready',
     'Succeeded',
@@ -46,7 +62,7 @@ for (const [type, reason, state, template, expected, why] of [
   ],
 ] as const)
   test(`a workload with a ${type} policy counts as "${expected}" if ${why}`, async () => {
-    const { paused, failing, ...status } = { paused: false, failing: '1', ...state };
+    const { paused, failingHash, ...status } = { paused: false, failingHash: '1', ...state };
     const conditions = [
       {
         type,
@@ -60,16 +76,20 @@ for (const [type, reason, state, template, expected, why] of [
     const ownerReferences = [{ kind: 'Deployment', name: 'web', uid: 'web', controller: true }];
     const objects: Readonly<Record<string, readonly object[]>> = {
       reloadpolicies: [
-        aPolicy({ observedGeneration: 1, conditions, ...remembering({ releases: [TRIED] }) }),
+        aPolicy({
+          observedGeneration: 1,
+          conditions,
+          ...remembering({ releases: [RECORDED_RELEASE] }),
+        }),
       ],
       replicasets: [{ metadata: { name: template, ownerReferences } }],
-      pods: [failingPod(failing)],
+      pods: [failingPod(failingHash)],
       daemonsets: [{ metadata: { name: 'of-no-release' } }],
       deployments: [
         {
           metadata: { name: 'web', uid: 'web', generation: 2, annotations },
           spec: { paused, template: { metadata: { labels: { app: 'web' } } } },
-          status: { ...FINISHED, ...status },
+          status: { ...FINISHED_STATUS, ...status },
         },
       ],
     };

@@ -47,6 +47,7 @@ export async function judgeRelease(
   return await Promise.all(entries);
 }
 
+/** Takes the policy's verdict, unless the workload shows that it is premature or out of date. */
 async function judgeWithPolicy(
   cluster: Cluster,
   workload: NamedWorkload,
@@ -69,6 +70,7 @@ async function judgeWithPolicy(
   return isAtFault ? progress : { ...progress, kind: 'waits' };
 }
 
+/** Whether a pod of the newest template is failing. Unscheduled pods do not count. */
 async function hasFailingNewPod(
   cluster: Cluster,
   workload: NamedWorkload,
@@ -101,6 +103,7 @@ function findUnfinished(workload: NamedWorkload): Progress | null {
   if (isChanging) return { kind: 'unseen', message: 'its controller has not seen the change yet' };
   const { updated, available, total } = countPods(workload);
   const partition = workload.spec?.updateStrategy?.rollingUpdate?.partition ?? 0;
+  // A StatefulSet does not update pods below its partition. `total` includes old surplus pods.
   const isUpdated = updated >= Math.max(wanted, total) - partition;
   if (isUpdated && available >= wanted) return null;
   const message = `${updated} of ${wanted} pods are updated, and ${available} are available`;
@@ -119,6 +122,7 @@ function findUnfinished(workload: NamedWorkload): Progress | null {
     : { kind: 'waits', message };
 }
 
+/** A DaemonSet names its counts differently from a Deployment or StatefulSet. */
 function countPods({ status = {} }: NamedWorkload) {
   return {
     updated: status.updatedReplicas ?? status.updatedNumberScheduled ?? 0,

@@ -51,6 +51,8 @@ export type CommandEntry = {
 };
 
 const EXIT_CODES = '0 done; 1 failed or refused; 2 the command line is wrong.';
+/** The command has succeeded, but has a warning. */
+const EXIT_WITH_WARNING = 3;
 const CLUSTER_FLAGS = [
   new Option(
     '-n, --namespace <name>',
@@ -167,9 +169,11 @@ export async function runInEach<O>(
       return exitCode;
     }),
   );
-  // Exit code 3 is a success with a warning.
-  const failures = exitCodes.filter((code) => code !== 0 && code !== 3).toSorted((a, b) => a - b);
-  if (failures.length === 0) return { ...done(''), exitCode: exitCodes.includes(3) ? 3 : 0 };
+  const failures = exitCodes
+    .filter((code) => code !== 0 && code !== EXIT_WITH_WARNING)
+    .toSorted((a, b) => a - b);
+  const hasWarning = exitCodes.includes(EXIT_WITH_WARNING);
+  if (failures.length === 0) return { ...done(''), exitCode: hasWarning ? EXIT_WITH_WARNING : 0 };
   const failed = clusters
     .filter((_, i) => failures.some((code) => code === exitCodes[i]))
     .map(({ context }) => context);

@@ -116,18 +116,19 @@ export const status = filesOrClusterCommand<
     if (manifests.length === 0) throw new Misuse('these files contain no manifest');
     const rows = selectRows(previewProtection(manifests), name);
     const hasOneNamespace = new Set(rows.map(({ namespace }) => namespace)).size <= 1;
-    return showProtection(rows, output, ' in these files', [
-      ...(hasOneNamespace ? ['NAMESPACE'] : []),
-      'POLICY',
-      'PROTECTED',
-    ]);
+    const hiddenColumns = [...(hasOneNamespace ? ['NAMESPACE'] : []), 'POLICY', 'PROTECTED'];
+    return showProtection(rows, { output, where: ' in these files', hiddenColumns });
   },
   async ({ cluster, args: [name], options: { allNamespaces: everywhere = false, output } }) => {
     const rows = selectRows(await readProtection(cluster, everywhere), name);
     if (rows.length === 0 && !everywhere) await requireNamespace(cluster);
     return everywhere
-      ? showProtection(rows, output, '', [])
-      : showProtection(rows, output, ` in ${cluster.namespace}`, ['NAMESPACE']);
+      ? showProtection(rows, { output, where: '', hiddenColumns: [] })
+      : showProtection(rows, {
+          output,
+          where: ` in ${cluster.namespace}`,
+          hiddenColumns: ['NAMESPACE'],
+        });
   },
 );
 
@@ -160,12 +161,17 @@ function renderProblems(rows: readonly ProtectionRow[]): readonly string[] {
     );
 }
 
-/** After the problems, one table has the workloads, and a second one their sources. */
+type ProtectionLayout = {
+  readonly output: Format | undefined;
+  /** Where the workloads were searched for, such as ` in shop`. Printed if none was found. */
+  readonly where: string;
+  readonly hiddenColumns: readonly string[];
+};
+
+/** Prints the problems, then a table of the workloads, then a table of their sources. */
 function showProtection(
   rows: readonly ProtectionRow[],
-  output: Format | undefined,
-  where: string,
-  hiddenColumns: readonly string[],
+  { output, where, hiddenColumns }: ProtectionLayout,
 ): Outcome {
   const structured = renderStructured(rows, output);
   if (structured != null) return done(structured);

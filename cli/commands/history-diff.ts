@@ -26,6 +26,8 @@ import {
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { timeOf } from '../../crds/kind.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Reload } from '../../crds/reload.ts';
 
 export const history = clusterCommand<{
   readonly output?: Format;
@@ -53,36 +55,11 @@ export const history = clusterCommand<{
   async ({ cluster, args: [typed = ''], options: { output, observed, audit } }) => {
     const policy = await getPolicy(cluster, typed);
     const { name } = policy.metadata;
-    if (observed) {
-      const { edits } = rememberedIn(policy.status);
-      if (edits.length === 0)
-        return done('', `${name} has observed no edit: set spec.mode to Observe`);
-      const withTimes = edits.map((it) => ({ ...it, at: timeOf(it.at) }));
-      return done(renderStructured(withTimes, output) ?? renderObservedEdits(edits, Date.now()));
-    }
+    if (observed) return showObservedEdits(policy, output);
     const rollouts = rolloutsOf(name, await listReloads(cluster)).toSorted(
       (a, b) => a.spec.rollout - b.spec.rollout,
     );
-    if (audit) {
-      const { rollout = 0, outcome } = policy.status ?? {};
-      const lastEndedRollout = outcome === undefined ? rollout - 1 : rollout;
-      const { records, problems } = auditReloads(
-        rollouts,
-        policy.spec.revisionHistoryLimit,
-        lastEndedRollout,
-      );
-      const report = {
-        namespace: policy.metadata.namespace,
-        policy: policy.metadata.name,
-        records,
-        problems,
-      };
-      return {
-        exitCode: problems.length === 0 ? 0 : 1,
-        stdout: renderStructured(report, output) ?? auditTable(records),
-        stderr: problems,
-      };
-    }
+    if (audit) return showAudit(policy, rollouts, output);
     const text = renderStructured(asList(rollouts), output);
     if (text !== null) return done(text);
     if (rollouts.length > 0)
@@ -90,6 +67,39 @@ export const history = clusterCommand<{
     return done('', `no rollouts of ${name} are recorded`);
   },
 );
+
+function showObservedEdits(policy: ReloadPolicy, output: Format | undefined): Outcome {
+  const { name } = policy.metadata;
+  const { edits } = rememberedIn(policy.status);
+  if (edits.length === 0) return done('', `${name} has observed no edit: set spec.mode to Observe`);
+  const withTimes = edits.map((it) => ({ ...it, at: timeOf(it.at) }));
+  return done(renderStructured(withTimes, output) ?? renderObservedEdits(edits, Date.now()));
+}
+
+function showAudit(
+  policy: ReloadPolicy,
+  rollouts: readonly Reload[],
+  output: Format | undefined,
+): Outcome {
+  const { rollout = 0, outcome } = policy.status ?? {};
+  const lastEndedRollout = outcome === undefined ? rollout - 1 : rollout;
+  const { records, problems } = auditReloads(
+    rollouts,
+    policy.spec.revisionHistoryLimit,
+    lastEndedRollout,
+  );
+  const report = {
+    namespace: policy.metadata.namespace,
+    policy: policy.metadata.name,
+    records,
+    problems,
+  };
+  return {
+    exitCode: problems.length === 0 ? 0 : 1,
+    stdout: renderStructured(report, output) ?? auditTable(records),
+    stderr: problems,
+  };
+}
 
 export const diff = clusterCommand(
   {
@@ -126,18 +136,18 @@ async function diffLastEdit(cluster: Cluster, typed: string, { paint }: Screen):
     sourceRevision,
     candidateRevision = sourceRevision,
   } = policy.status ?? {};
+  const hasPendingEdit = candidateRevision !== stableRevision;
   const release = rememberedIn(policy.status).releases.find(({ isPassed }) => !isPassed);
-  // An older edit would look like the cause.
-  if (release !== undefined && candidateRevision === stableRevision) {
+  // If only the pod template has changed, the diff of an older edit would mislead the user.
+  if (release !== undefined && !hasPendingEdit) {
     const history = `kubectl rollout history ${release.owner.toLowerCase()} -n ${cluster.namespace}`;
     return done(`${name}: only the pod template has changed. See ${history} --revision=NUMBER`);
   }
   const rollouts = rolloutsOf(name, await listReloads(cluster));
   const last = rollouts.findLast(({ spec }) => spec.from !== spec.revision)?.spec;
-  const [from, to] =
-    candidateRevision === stableRevision
-      ? [last?.from, last?.revision]
-      : [stableRevision, candidateRevision];
+  const [from, to] = hasPendingEdit
+    ? [stableRevision, candidateRevision]
+    : [last?.from, last?.revision];
   if (from === undefined) return done('', `no edit of ${name} is recorded`);
 
   const revisions = indexRevisions([policy], rollouts);

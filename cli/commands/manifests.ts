@@ -102,7 +102,12 @@ export const init = filesOrClusterCommand<InitOptions>(
   },
 );
 
-/** The policy as YAML. It is what the label would generate, if the workload asked for Reload where that is possible. */
+const MAX_NAME_LENGTH = 63;
+
+/**
+ * Prints the policy that the operator would generate in a namespace with the label
+ * `fleetreload.dev/protect=true`, but prefers reloading the app to restarting it.
+ */
 export function proposePolicy(
   kind: WorkloadRef['kind'],
   raw: RawWorkload,
@@ -111,7 +116,7 @@ export function proposePolicy(
   const { name, namespace } = raw.metadata;
   const byLabel = previewLabel(kind, raw, surroundings);
   const print = (fields: object, ...notes: readonly string[]): Outcome => {
-    const metadata = { name: name.slice(0, 63).replace(/[-.]+$/, ''), namespace };
+    const metadata = { name: name.slice(0, MAX_NAME_LENGTH).replace(/[-.]+$/, ''), namespace };
     const spec = { targets: { workload: { kind, name } }, className: byLabel.className, ...fields };
     return {
       ...done(stringify({ apiVersion: API_VERSION, kind: 'ReloadPolicy', metadata, spec })),
@@ -119,6 +124,7 @@ export function proposePolicy(
     };
   };
 
+  // A second preview asks for the delivery Reload, unless the workload has made its own choice.
   const annotations = { [DELIVERY_ANNOTATION]: 'Reload', ...raw.metadata.annotations };
   const reloading = previewLabel(
     kind,
@@ -128,8 +134,8 @@ export function proposePolicy(
   const rereadsByItself = byLabel.deliveries.sources.some(
     ({ reason }) => reason === 'ProgramWatches' || reason === 'ReloaderContainer',
   );
-  const { deliveries, fields, sidecarRefusal } =
-    rereadsByItself || reloading.deliveries.reloaded === null ? byLabel : reloading;
+  const shouldReload = !rereadsByItself && reloading.deliveries.reloaded !== null;
+  const { deliveries, fields, sidecarRefusal } = shouldReload ? reloading : byLabel;
 
   if (fields.handle !== undefined && sidecarRefusal === null)
     return print(
@@ -137,6 +143,7 @@ export function proposePolicy(
       ...deliveries.sources.map(({ source, delivery }) => `${source}: ${delivery}`),
     );
 
+  // A policy without a `handle` restarts the pods.
   const notes =
     sidecarRefusal === null
       ? []

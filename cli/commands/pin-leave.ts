@@ -60,13 +60,8 @@ export const pin = clusterCommand<Options>(
     let stdout = '';
     for (const policy of policies) {
       const { metadata } = policy;
-      const harm = policy.status?.memory?.harm;
-      if (readsLive(policy) || harm !== undefined) {
-        const why =
-          harm === undefined
-            ? whyUnprotected(policy)
-            : `a restart could do harm, because ${sayDeliveryReason(harm)}`;
-        const message = `${metadata.name} pins no pod: ${why}`;
+      const message = explainNoPins(policy);
+      if (message !== null) {
         if (!all) return refused(message);
         stdout += `${message}\n`;
         continue;
@@ -84,7 +79,21 @@ function isEnforcing({ spec: { mode } }: ReloadPolicy): boolean {
   return mode !== 'Observe' && mode !== 'Leave';
 }
 
-/** Returns null when all pods have a pin, or a message after the timeout. */
+/** Says why the policy will pin no pod. Returns null if nothing prevents the pins. */
+function explainNoPins(policy: ReloadPolicy): string | null {
+  const harm = policy.status?.memory?.harm;
+  if (!readsLive(policy) && harm === undefined) return null;
+  const why =
+    harm === undefined
+      ? whyUnprotected(policy)
+      : `a restart could do harm, because ${sayDeliveryReason(harm)}`;
+  return `${policy.metadata.name} pins no pod: ${why}`;
+}
+
+/**
+ * Sets `mode: Pin`, waits until all pods have a pin, and resets the mode. Returns null on success,
+ * or else an error message.
+ */
 async function pinPods(cluster: Cluster, name: string, timeout: string): Promise<string | null> {
   const path = policiesAt(cluster.namespace, name);
   const earlierMode = (await cluster.kube.get<ReloadPolicy>(path))?.spec.mode;
@@ -98,15 +107,16 @@ async function pinPods(cluster: Cluster, name: string, timeout: string): Promise
     if (progressOf(currentStatus)?.phase === 'Healthy') return true;
     // A policy whose sources have a refused edit does not become Healthy.
     const { pods, candidateRevision } = currentStatus ?? {};
-    return pods !== undefined && pods.protected === pods.managed && candidateRevision === undefined
-      ? true
-      : null;
+    const areAllProtected = pods !== undefined && pods.protected === pods.managed;
+    return areAllProtected && candidateRevision === undefined ? true : null;
   }, millis(timeout));
   if (!isPinned) return `${name} has pods without a pin after ${timeout}: ${message}`;
   const policy = await getPolicy(cluster, name);
   if (policy.spec.mode !== 'Pin')
     return `the mode of ${name} was changed while its pods were being pinned`;
-  // After a timeout, the earlier mode is unknown. Pinned pods must not inherit Observe: they would get no edits.
+  // A null mode removes the field, so the policy inherits the mode of its class. It must not
+  // inherit Observe: pinned pods would get no edits. `earlierMode` is not enough to decide, because
+  // it is Pin if an earlier run timed out.
   const classMode = classModeOf(policy.spec, await readClasses(cluster.kube, [policy]));
   const mode = earlierMode === 'Enforce' || classMode === 'Observe' ? 'Enforce' : null;
   await cluster.kube.patch(path, { spec: { mode } }, 'merge');
@@ -215,10 +225,13 @@ export const uninstall = clusterCommand<{ readonly yes?: boolean }>(
     for (const phase of phases) {
       const steps = (await phase(cluster.kube).catch(recordError)) ?? [];
       for (const { description, run } of steps) {
-        if (run === undefined) todo.push(`To do: ${description}`);
+        if (run === undefined) {
+          todo.push(`To do: ${description}`);
+          continue;
+        }
         // Without --yes, the step is only counted.
-        else if (!yes || (await run().then(() => true, recordError)))
-          counts.set(description, (counts.get(description) ?? 0) + 1);
+        const shouldCount = !yes || (await run().then(() => true, recordError));
+        if (shouldCount) counts.set(description, (counts.get(description) ?? 0) + 1);
       }
     }
     const summary = [...counts].map(

@@ -1,3 +1,5 @@
+/** Tests the text that `kubectl reload plan` prints before an edit is applied. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Command } from 'commander';
@@ -7,7 +9,7 @@ import { aPolicy, healthy, NOW, rolling } from '../testing/objects.ts';
 import { plan } from './plan.ts';
 import { renderPlan, type PlanFacts } from './render-plan.ts';
 
-const ASKED: PlanFacts = {
+const FACTS: PlanFacts = {
   policy: aPolicy(healthy),
   specDiff: '',
   pods: { total: 10, managed: 10, unready: [] },
@@ -36,17 +38,17 @@ Gates, in each bake:
 `;
 
 test('a plan has what changes, whom each wave reaches, how long it takes, and its gates', () => {
-  assert.equal(renderPlan(ASKED), `${ASKED.sourceDiff}${WAVES}`);
+  assert.equal(renderPlan(FACTS), `${FACTS.sourceDiff}${WAVES}`);
 });
 
 test('where nothing changes there is no plan', () => {
-  assert.match(renderPlan({ ...ASKED, sourceDiff: '' }), /^web: nothing would be rolled out/);
+  assert.match(renderPlan({ ...FACTS, sourceDiff: '' }), /^web: nothing would be rolled out/);
 });
 
 test('of a policy that is not there yet everything is shown but what changes', () => {
   const text =
     'web is not in the cluster yet: pods that already have these files are adopted, and the others are updated as follows:\n';
-  assert.equal(renderPlan({ ...ASKED, specDiff: null }), `${text}${WAVES}`);
+  assert.equal(renderPlan({ ...FACTS, specDiff: null }), `${text}${WAVES}`);
 });
 
 test('of a policy that is edited it is shown how the next edit of its sources would go', () => {
@@ -54,15 +56,15 @@ test('of a policy that is edited it is shown how the next edit of its sources wo
   const nothing =
     'web: nothing would be rolled out: the sources match the stable revision\nThe next edit would roll out as follows:\n';
   assert.equal(
-    renderPlan({ ...ASKED, specDiff: edited, sourceDiff: '' }),
+    renderPlan({ ...FACTS, specDiff: edited, sourceDiff: '' }),
     `${edited}\n${nothing}${WAVES}`,
   );
 });
 
 test('what may not be read is no change, and no sameness', () => {
-  const unread = new Map([['Secret web-tls', 'secrets "web-tls" is forbidden']]);
+  const forbidden = new Map([['Secret web-tls', 'secrets "web-tls" is forbidden']]);
   assert.equal(
-    renderPlan({ ...ASKED, sourceDiff: '', forbiddenSources: unread }),
+    renderPlan({ ...FACTS, sourceDiff: '', forbiddenSources: forbidden }),
     `Whether Secret web-tls changed is not known: secrets "web-tls" is forbidden\n${WAVES}`,
   );
 });
@@ -72,7 +74,7 @@ const pods = (total: number, managed: number, unready: readonly string[] = []) =
   pods: { total, managed, unready },
 });
 
-for (const [asked, says, message] of [
+for (const [overrides, expected, why] of [
   [
     { quarantineMessage: 'web-b refused it' },
     'It would be skipped: it is in quarantine, web-b refused it.',
@@ -141,9 +143,9 @@ for (const [asked, says, message] of [
     'a gate that is measured now, in a line',
   ],
 ] as const)
-  test(`what stands in the way, or will be asked, is said: ${message}`, () => {
-    const lines = renderPlan({ ...ASKED, ...asked }).split('\n');
-    assert.ok(lines.includes(says), lines.join('\n'));
+  test(`what stands in the way, or will be asked, is said: ${why}`, () => {
+    const lines = renderPlan({ ...FACTS, ...overrides }).split('\n');
+    assert.ok(lines.includes(expected), lines.join('\n'));
   });
 
 /** A Ready pod of the Deployment web. `label` is the value of its label pod-template-hash. */
@@ -163,14 +165,14 @@ function aPod(name: string, hash: string, label = hash) {
   };
 }
 
-for (const [surge, message] of [
+for (const [surge, why] of [
   [
     aPod('web-c', 'v1', `${DETACHED_PREFIX}v1`),
     'a detached pod serves until its successor is Ready',
   ],
   [aPod('web-c', 'v2'), 'a release has made a pod of the new template'],
 ] as const)
-  test(`the plan for 2 replicas has 2 pods: ${message}`, async () => {
+  test(`the plan for 2 replicas has 2 pods: ${why}`, async () => {
     const objects: Readonly<Record<string, object>> = {
       'reloadpolicies/web': aPolicy(healthy, 'web', { handle: { restart: {} } }),
       'configmaps/web-config': { data: { workers: '2' } },

@@ -10,7 +10,7 @@ const baking = {
   message: '',
   lastTransitionTime: '2026-11-02T10:43:00Z',
 } as const;
-const found = [
+const policies = [
   aPolicy(healthy, 'checkout'),
   aPolicy({ ...rolling, conditions: [baking] }),
   { ...aPolicy({}, 'new'), status: undefined },
@@ -18,7 +18,7 @@ const found = [
 
 test('policies stand in a line each: a wave only while one rolls, and a - for what is not known yet', () => {
   assert.equal(
-    renderPolicies(found, { everywhere: false, wide: false, now: NOW }),
+    renderPolicies(policies, { everywhere: false, wide: false, now: NOW }),
     `
 NAME       PHASE         REASON   STABLE             CANDIDATE          WAVE   UP-TO-DATE   PROTECTED   AGE
 checkout   Healthy       -        3f2a9c01d2e4b6a8   -                  -      4/5          4/5         3h
@@ -30,7 +30,7 @@ new        -             -        -                  -                  -      -
 
 test('of all namespaces, and wide, they say where they are and why', () => {
   assert.equal(
-    renderPolicies(found.slice(1, 2), { everywhere: true, wide: true, now: NOW }),
+    renderPolicies(policies.slice(1, 2), { everywhere: true, wide: true, now: NOW }),
     `
 NAMESPACE   NAME   PHASE         REASON   STABLE             CANDIDATE          WAVE   UP-TO-DATE   PROTECTED   AGE   MESSAGE
 shop        web    Progressing   Baking   3f2a9c01d2e4b6a8   9c01d2e4b6a83f2a   2/3    1/5          -           3h    wave 2 of 3 is baking
@@ -39,14 +39,14 @@ shop        web    Progressing   Baking   3f2a9c01d2e4b6a8   9c01d2e4b6a83f2a   
 });
 
 test('what somebody wrote into a reason stays in its line, and steers no terminal', () => {
-  const mean = aPolicy({ ...healthy, message: 'all\n\u001b[2Jgone\u202e' });
+  const withControlCharacters = aPolicy({ ...healthy, message: 'all\n\u001b[2Jgone\u202e' });
   assert.match(
-    renderPolicies([mean], { everywhere: false, wide: true, now: NOW }),
+    renderPolicies([withControlCharacters], { everywhere: false, wide: true, now: NOW }),
     /all \[2Jgone\n$/,
   );
 });
 
-for (const [status, says, message] of [
+for (const [status, expected, why] of [
   [
     healthy,
     'web Healthy, 4 of 5 applied: every pod is on stable\n',
@@ -59,4 +59,4 @@ for (const [status, says, message] of [
   ],
   [{}, 'web has not been reconciled yet\n', 'a new policy knows nothing'],
 ] as const)
-  test(`a policy in a line: ${message}`, () => assert.equal(renderSummary(aPolicy(status)), says));
+  test(`a policy in a line: ${why}`, () => assert.equal(renderSummary(aPolicy(status)), expected));

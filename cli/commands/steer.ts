@@ -239,10 +239,10 @@ export const undo = clusterCommand<WithReason & { readonly to?: string; readonly
     const to =
       typedRevision && expandRevision(typedRevision, (await readRevisions(cluster)).keys());
     const progress = progressOf(policy.status);
-    // A pin or a leave changes no content, so undo looks at the rollout before it.
+    // A rollout for `pin` or `leave` changes no content, so undo looks at the rollout before it.
     const candidate = progress === null || causeOf(progress).restart ? null : progress.candidate;
     const isGoingBack = progress?.startedBy?.kind === 'Undo' || progress?.noWaves === 'GoingBack';
-    // The way back to this revision is rolling out already. --now speeds it up.
+    // The pods are already returning to this revision. --now speeds that up.
     if (candidate !== null && isGoingBack && (to ?? candidate) === candidate) {
       const message = `${name}-${progress.rollout} is already returning to ${candidate}`;
       if (!hasWaves(policy)) return done(`${message}, without waves`);
@@ -296,7 +296,10 @@ async function goBack(
   return { ...outcome, stderr: [`${message} ${nowHint(name)}`] };
 }
 
-/** A rollout is under way, and waits for bakes. The way back to a recent stable revision does not. */
+/**
+ * Whether a rollout is under way and goes in waves. A return to a recent stable revision has no
+ * waves.
+ */
 function hasWaves({ status }: ReloadPolicy): boolean {
   return status?.candidateRevision !== undefined && rememberedIn(status).noWaves === null;
 }
@@ -331,17 +334,19 @@ export const retry = clusterCommand<RetryOptions>(
     ],
   },
   async ({ cluster, args: [typed = ''], options: { reason, policy: typedPolicy } }) => {
+    // The argument names a policy or a workload. If neither matches, it is taken as a revision.
     const named = await resolvePolicy(cluster, typed);
     const revision = named === null ? typed : retryableRevisions(named.status).at(-1)?.revision;
     if (revision === undefined) return refused(`${typed} has no revision in quarantine`);
-    const policy = (typedPolicy ? await getPolicy(cluster, typedPolicy) : named)?.metadata.name;
+    const policyName = (typedPolicy ? await getPolicy(cluster, typedPolicy) : named)?.metadata.name;
     const failures = (await listPolicies(cluster)).flatMap((owner) => {
       const { name } = owner.metadata;
       const retryable = retryableRevisions(owner.status);
       const revisions = retryable.map((it) => it.revision);
       const fullRevision = expandRevision(revision, revisions);
       const rollout = retryable.findLast((it) => it.revision === fullRevision)?.rollout;
-      return rollout !== undefined && (policy ?? name) === name ? [{ owner, rollout }] : [];
+      const isSelected = policyName === undefined || policyName === name;
+      return rollout !== undefined && isSelected ? [{ owner, rollout }] : [];
     });
     const reloadNames = failures.map(({ owner, rollout }) => `${owner.metadata.name}-${rollout}`);
     const [failure, another] = failures;

@@ -1,4 +1,4 @@
-/** What an engineer types in an outage: one command, whatever the policy is doing. */
+/** Tests `kubectl reload undo`, which must do the right thing in every state of a policy. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -18,14 +18,17 @@ import {
 } from '../testing/objects.ts';
 import type { ReloadRequest } from '../../crds/reload-request.ts';
 
-const at = '2026-11-02T10:44:00Z';
+const FAILURE_TIME = '2026-11-02T10:44:00Z';
 const goingBack = {
   ...rolling,
   ...remembering({ startedBy: { kind: 'Undo', by: 'alice', reason: null } }),
 };
 const succeeded = aReload(6, { revision: STABLE, from: CANDIDATE }, { outcome: 'Succeeded' });
 
-/** What it says, and which action or request it writes. The policy is `after` as soon as a request was made. */
+/**
+ * Runs `undo web`, and returns its output and the ReloadRequests that it created. The policy has
+ * the status `before` until the first request, and `after` from then on.
+ */
 async function undo(
   flags: string,
   before: ReloadPolicyStatus,
@@ -58,35 +61,35 @@ async function undo(
   });
   return {
     writes,
-    says: outcomes.map(({ stdout, stderr }) => stdout + stderr.join('\n')).join(''),
+    output: outcomes.map(({ stdout, stderr }) => stdout + stderr.join('\n')).join(''),
   };
 }
 
 test('at rest it says how long the waves take, and offers the quick way', async () => {
-  const { writes, says } = await undo(`--to ${CANDIDATE}`, healthy, goingBack);
+  const { writes, output } = await undo(`--to ${CANDIDATE}`, healthy, goingBack);
   assert.deepEqual(writes, [`a request for ${CANDIDATE}`]);
   assert.match(
-    says,
+    output,
     /^web-undo-1 was accepted: rollout 8\nIt takes .*If that is too slow: kubectl reload undo web --now$/,
   );
 });
 
 test('with --now it waits for no wave', async () => {
-  const { writes, says } = await undo(`--to ${CANDIDATE} --now`, healthy, goingBack);
+  const { writes, output } = await undo(`--to ${CANDIDATE} --now`, healthy, goingBack);
   assert.deepEqual(writes, [`a request for ${CANDIDATE}`, 'Promote']);
-  assert.match(says, new RegExp(`^web-7 goes back to ${CANDIDATE} without waiting for waves`));
+  assert.match(output, new RegExp(`^web-7 goes back to ${CANDIDATE} without waiting for waves`));
 });
 
 test('in the middle of a rollout it takes the pods back to stable', async () => {
-  const { writes, says } = await undo('', rolling);
+  const { writes, output } = await undo('', rolling);
   assert.deepEqual(writes, ['Abort']);
-  assert.match(says, /^web-7 is aborted: its pods are returning to stable/);
+  assert.match(output, /^web-7 is aborted: its pods are returning to stable/);
 });
 
 test('said twice, it does not take the fleet to the bad revision again', async () => {
   assert.deepEqual(await undo('', goingBack), {
     writes: [],
-    says: `web-7 is already returning to ${CANDIDATE}. If that is too slow: kubectl reload undo web --now\n`,
+    output: `web-7 is already returning to ${CANDIDATE}. If that is too slow: kubectl reload undo web --now\n`,
   });
   assert.deepEqual((await undo('--now', goingBack)).writes, ['Promote']);
 });
@@ -94,10 +97,10 @@ test('said twice, it does not take the fleet to the bad revision again', async (
 test('during and after a rollback it does not take back the good edit before, unless --to says so', async () => {
   const { candidateRevision: _, ...rollingBack } = rolling;
   for (const status of [rollingBack, { ...rollingBack, outcome: 'RolledBack' } as const]) {
-    const { writes, says } = await undo('--now', status);
+    const { writes, output } = await undo('--now', status);
     assert.deepEqual(writes, []);
     assert.match(
-      says,
+      output,
       /^web-7 did not succeed, so its revision never became stable: undo changes nothing without --to/,
     );
     assert.deepEqual((await undo(`--to ${CANDIDATE}`, status, goingBack)).writes, [
@@ -115,16 +118,16 @@ test('a second undo does not advise to bring the undone edit back', async () => 
     rollout: 5,
     reason: 'Undone',
     message: 'undone by alice',
-    failureTime: at,
+    failureTime: FAILURE_TIME,
   } as const;
-  const { writes, says } = await undo('', {
+  const { writes, output } = await undo('', {
     ...healthy,
     outcome: 'Succeeded',
     quarantined: [undone],
   });
   assert.deepEqual(writes, []);
-  assert.match(says, /^web is already undone: /);
-  assert.doesNotMatch(says, /retry/);
+  assert.match(output, /^web is already undone: /);
+  assert.doesNotMatch(output, /retry/);
 });
 
 test('--to takes the short revision that the dashboard shows', async () => {
@@ -138,17 +141,17 @@ test('--to takes the short revision that the dashboard shows', async () => {
 
 test('the way back to the previous revision has no waves, so nothing is promoted, and a second undo aborts nothing', async () => {
   for (const kind of ['Undo', 'Rollback'] as const) {
-    const quick = {
+    const withoutWaves = {
       ...rolling,
       ...remembering({ startedBy: { kind, by: 'alice', reason: null }, noWaves: 'GoingBack' }),
     };
-    assert.deepEqual(await undo('--now', healthy, quick), {
+    assert.deepEqual(await undo('--now', healthy, withoutWaves), {
       writes: [`a request for ${CANDIDATE}`],
-      says: 'web-undo-1 was accepted: rollout 8\n',
+      output: 'web-undo-1 was accepted: rollout 8\n',
     });
-    assert.deepEqual(await undo('--now', quick), {
+    assert.deepEqual(await undo('--now', withoutWaves), {
       writes: [],
-      says: `web-7 is already returning to ${CANDIDATE}, without waves\n`,
+      output: `web-7 is already returning to ${CANDIDATE}, without waves\n`,
     });
   }
 });
@@ -170,7 +173,7 @@ test('it skips a pin, also one that still runs, and looks at the edit before', a
       `a request for ${CANDIDATE}`,
     ]);
     assert.match(
-      (await undo('', status, goingBack, [...afterFailure, pin])).says,
+      (await undo('', status, goingBack, [...afterFailure, pin])).output,
       /^web-6 did not succeed/,
     );
   }
@@ -182,12 +185,12 @@ test('after a release that changed no content, it takes no edit back', async () 
     { revision: STABLE },
     { outcome: 'Succeeded', templates: [{ name: 'web-1' }] },
   );
-  const { writes, says } = await undo(
+  const { writes, output } = await undo(
     '',
     { ...healthy, rollout: 7, outcome: 'Succeeded' },
     goingBack,
     [succeeded, release],
   );
   assert.deepEqual(writes, []);
-  assert.match(says, /^web-7 changed only a pod template/);
+  assert.match(output, /^web-7 changed only a pod template/);
 });

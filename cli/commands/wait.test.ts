@@ -7,11 +7,11 @@ import { createProgram } from '../program.ts';
 import type { Outcome } from '../terminal/outcome.ts';
 import { aPolicy, CANDIDATE, healthy } from '../testing/objects.ts';
 
-/** A policy at `change`, whose status is about `judged`. */
-function at(
+/** A policy with `spec.change` and a true condition `type`. Its status is about `statusChange`. */
+function policyAt(
   change: string,
   type: 'Ready' | 'Stalled' | 'Reconciling',
-  judged = change,
+  statusChange = change,
 ): ReloadPolicy {
   const conditions = [
     {
@@ -22,41 +22,44 @@ function at(
       lastTransitionTime: '2026-11-02T10:42:00Z',
     },
   ];
-  return aPolicy({ ...healthy, observedGeneration: 1, change: judged, conditions }, 'web', {
+  return aPolicy({ ...healthy, observedGeneration: 1, change: statusChange, conditions }, 'web', {
     change,
     handle: { restart: {} },
   });
 }
 
-/** For each context, the policy at each poll. The last one stays. */
+/**
+ * For each kubeconfig context, the policy at each poll. The last entry repeats. Null means that the
+ * policy does not exist, and `silent` that the API server does not answer.
+ */
 type Contexts = Readonly<Record<string, readonly (ReloadPolicy | null | 'silent')[]>>;
 
-const DONE = at('c2', 'Ready');
+const DONE = policyAt('c2', 'Ready');
 
-for (const [contexts, timeout, exitCode, says, why] of [
+for (const [contexts, timeout, exitCode, expected, why] of [
   [
-    { a: [DONE], b: [null, at('c1', 'Stalled'), DONE] },
+    { a: [DONE], b: [null, policyAt('c1', 'Stalled'), DONE] },
     '1m',
     0,
     /^a: .*\nb: /,
     'waits for a change that is on its way',
   ],
   [
-    { a: [DONE], b: [at('c1', 'Ready')] },
+    { a: [DONE], b: [policyAt('c1', 'Ready')] },
     '1s',
     6,
     /b: .* its spec.change is c1/,
     'takes no success of the change before',
   ],
   [
-    { a: [at('c2', 'Ready', 'c1')] },
+    { a: [policyAt('c2', 'Ready', 'c1')] },
     '1s',
     6,
     /annotation fleetreload.dev\/change/,
     'takes no status of the change before',
   ],
   [
-    { a: [at('c2', 'Reconciling'), at('c3', 'Ready')] },
+    { a: [policyAt('c2', 'Reconciling'), policyAt('c3', 'Ready')] },
     '1m',
     4,
     /a later edit/,
@@ -70,7 +73,7 @@ for (const [contexts, timeout, exitCode, says, why] of [
     'is not held up by a silent cluster, and fails',
   ],
   [
-    { a: [at('c2', 'Stalled')], b: [at('c1', 'Ready')] },
+    { a: [policyAt('c2', 'Stalled')], b: [policyAt('c1', 'Ready')] },
     '1h',
     1,
     /b: web is no longer being watched/,
@@ -78,14 +81,17 @@ for (const [contexts, timeout, exitCode, says, why] of [
   ],
 ] as const satisfies readonly (readonly [Contexts, string, number, RegExp, string])[])
   test(`wait --change ${why}`, async () => {
-    const outcomes = await waitIn(contexts, timeout);
-    assert.match(outcomes.map(({ stdout, stderr }) => stdout + stderr.join('\n')).join(''), says);
+    const outcomes = await waitInContexts(contexts, timeout);
+    assert.match(
+      outcomes.map(({ stdout, stderr }) => stdout + stderr.join('\n')).join(''),
+      expected,
+    );
     assert.equal(outcomes.at(-1)?.exitCode, exitCode);
   });
 
 const PREFLIGHT_FAILED = aPolicy(
   {
-    ...at('c2', 'Stalled').status,
+    ...policyAt('c2', 'Stalled').status,
     phase: 'Degraded',
     conditions: (['Stalled', 'Ready'] as const).map((type) => ({
       type,
@@ -106,15 +112,15 @@ for (const [policy, nextStep, when] of [
     'fix the change, or revert the edit that this command shows: kubectl reload diff web -n shop',
     'after a bad edit',
   ],
-  [at('c2', 'Stalled'), SEE_DETAILS, 'after any other failure'],
-  [at('c2', 'Reconciling'), SEE_DETAILS, 'after its timeout'],
+  [policyAt('c2', 'Stalled'), SEE_DETAILS, 'after any other failure'],
+  [policyAt('c2', 'Reconciling'), SEE_DETAILS, 'after its timeout'],
 ] as const)
   test(`wait gives a next step ${when}`, async () => {
-    const [outcome] = await waitIn({ a: [policy] }, '0s');
+    const [outcome] = await waitInContexts({ a: [policy] }, '0s');
     assert.equal(outcome?.stderr.at(-1), `a: Next step: ${nextStep}`);
   });
 
-for (const [second, exitCode, what] of [
+for (const [laterContent, exitCode, what] of [
   ['workers 1', 0, 'an annotation'],
   ['workers 2', 4, 'the content'],
 ] as const)
@@ -125,13 +131,13 @@ for (const [second, exitCode, what] of [
       if (path.includes('/configmaps/'))
         return {
           metadata: { resourceVersion: `${polls}` },
-          data: { conf: polls === 1 ? 'workers 1' : second },
+          data: { conf: polls === 1 ? 'workers 1' : laterContent },
         };
       polls++;
       const seen = polls > 1 && { observedSources, sourceRevision: CANDIDATE };
       return { ...DONE, status: { ...DONE.status, ...seen } };
     };
-    const outcome = await waitWith({ get }, 'web');
+    const outcome = await waitWithClient({ get }, 'web');
     assert.deepEqual([outcome?.exitCode, polls], [exitCode, 2]);
   });
 
@@ -146,12 +152,12 @@ test('wait --release reports a failure even if its details cannot be read', asyn
     if (path.endsWith('/deployments')) return { items: [deployment] };
     return { items: path.endsWith('/reloadpolicies') ? [PREFLIGHT_FAILED] : [] };
   };
-  const outcome = await waitWith({ get: async () => null, list }, '--release=shop');
+  const outcome = await waitWithClient({ get: async () => null, list }, '--release=shop');
   assert.match(outcome?.stderr.join() ?? '', /web failed: /);
   assert.equal(outcome?.exitCode, 1);
 });
 
-async function waitWith(calls: object, target: string): Promise<Outcome | undefined> {
+async function waitWithClient(calls: object, target: string): Promise<Outcome | undefined> {
   const outcomes: Outcome[] = [];
   const kube = { ...calls, close: async () => {} } as Kube;
   await createProgram({
@@ -161,7 +167,7 @@ async function waitWith(calls: object, target: string): Promise<Outcome | undefi
   return outcomes[0];
 }
 
-async function waitIn(contexts: Contexts, timeout: string): Promise<readonly Outcome[]> {
+async function waitInContexts(contexts: Contexts, timeout: string): Promise<readonly Outcome[]> {
   const outcomes: Outcome[] = [];
   const open = async ({ context = '' }) => {
     const policies = [...(contexts[context] ?? [])];

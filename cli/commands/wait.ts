@@ -66,7 +66,11 @@ async function waitInCluster(
 }
 
 const RELEASE_POLL_MS = 1000;
-/** The exit code after --timeout. */
+
+// Exit codes. The help text above explains them.
+const UNVERIFIED = 3;
+const SUPERSEDED = 4;
+const UNPROTECTED = 5;
 const TIMED_OUT = 6;
 
 /** Ends at the first failure, or when no workload is left to wait for. */
@@ -105,7 +109,10 @@ async function waitForRelease(
   };
 }
 
-/** The output of a pipeline often has more readers than the cluster, so it gets no log of the app. */
+/**
+ * Leaves out the app's log: people without access to the cluster can often read a pipeline's
+ * output.
+ */
 async function explainFailure(
   cluster: Cluster,
   { name, policy, progress }: WorkloadProgress,
@@ -153,7 +160,7 @@ async function waitForPolicy(
   if (isSuperseded)
     return refused(
       `${name}: a later edit has replaced the one that was waited for: ${progress.message}`,
-      4,
+      SUPERSEDED,
     );
 
   const outcome = toOutcome(name, progress, timeout, failure);
@@ -227,12 +234,12 @@ function toOutcome(
           `${name} has up-to-date files: ${progress.message}`,
           `${name}: ${progress.unproved}`,
         ),
-        exitCode: 3,
+        exitCode: UNVERIFIED,
       };
     case 'failed':
       return refused(`${name} failed: ${progress.message}`);
     case 'unprotected':
-      return refused(`${name} is not protected: ${progress.message}`, 5);
+      return refused(`${name} is not protected: ${progress.message}`, UNPROTECTED);
     case 'unseen':
     case 'waits':
       if (failure.signal.aborted)

@@ -85,8 +85,9 @@ export function createActions(kube: Kube, caches: Pick<Live, 'policies' | 'reloa
 }
 
 /**
- * The client of one command. Its first read of the policy gives the policy that was checked, so the command writes to the Reload of that rollout,
- * also if a newer rollout has just begun. Later reads go to the API server: they wait for the operator's answer.
+ * A client whose first read of the policy returns the version that was just checked. So the command
+ * acts on the rollout that the user confirmed, even if a newer one has begun since. Later reads go
+ * to the API server. `close` does nothing, because the dashboard shares the connection.
  */
 function withFirstPolicyRead(policy: ReloadPolicy, kube: Kube): Kube {
   const pathsNotYetRead = new Set([policiesAt(policy.metadata.namespace, policy.metadata.name)]);

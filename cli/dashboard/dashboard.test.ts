@@ -1,4 +1,4 @@
-/** The page's own way to a cluster, and the ways that are closed to everybody else. */
+/** Tests the dashboard's HTTP server: live updates, actions, and access control. */
 
 import assert from 'node:assert/strict';
 import { request } from 'node:http';
@@ -15,12 +15,12 @@ import type { ReloadRequest } from '../../crds/reload-request.ts';
 
 const POLICY = '/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloadpolicies/web';
 
-const secret = (revision: string) => [
+const sourcesAt = (revision: string) => [
   { kind: 'Secret' as const, name: 'web-tls', digest: revision },
   { kind: 'ConfigMap' as const, name: 'web-config', digest: revision },
 ];
-const revisions = [STABLE, CANDIDATE].map((name) => ({ name, sources: secret(name) }));
-const kept = (plural: string, name: string, text: string) => [
+const revisions = [STABLE, CANDIDATE].map((name) => ({ name, sources: sourcesAt(name) }));
+const anImmutableCopy = (plural: string, name: string, text: string) => [
   `/api/v1/namespaces/shop/${plural}/${name}`,
   {
     metadata: { name },
@@ -28,14 +28,14 @@ const kept = (plural: string, name: string, text: string) => [
   },
 ];
 const found = Object.fromEntries([
-  kept('secrets', `web-tls-${STABLE}`, 'hunter2'),
-  kept('secrets', `web-tls-${CANDIDATE}`, 'correct horse'),
-  kept('configmaps', `web-config-${STABLE}`, 'workers 1'),
-  kept('configmaps', `web-config-${CANDIDATE}`, 'workers 2'),
+  anImmutableCopy('secrets', `web-tls-${STABLE}`, 'hunter2'),
+  anImmutableCopy('secrets', `web-tls-${CANDIDATE}`, 'correct horse'),
+  anImmutableCopy('configmaps', `web-config-${STABLE}`, 'workers 1'),
+  anImmutableCopy('configmaps', `web-config-${CANDIDATE}`, 'workers 2'),
   ['/api/v1/namespaces/shop', { metadata: { name: 'shop' } }],
 ]) as Readonly<Record<string, object>>;
 
-async function open(t: TestContext, api: Api, canAct = false) {
+async function startDashboard(t: TestContext, api: Api, { canAct = false } = {}) {
   const ended = new AbortController();
   t.after(() => ended.abort());
   const { url, port } = await createDashboard(api, 'shop', {
@@ -44,7 +44,7 @@ async function open(t: TestContext, api: Api, canAct = false) {
     signal: ended.signal,
   });
   const authorization = `Bearer ${new URLSearchParams(new URL(url).hash.slice(1)).get('token')}`;
-  return { port, authorization, at: `http://127.0.0.1:${port}` };
+  return { port, authorization, baseUrl: `http://127.0.0.1:${port}` };
 }
 
 const shop = () =>
@@ -60,15 +60,15 @@ const shop = () =>
     },
   );
 
-/** What the page hears, line by line. */
-async function* linesOf({
-  at,
+/** Yields the updates that the page receives from /live, which sends one line of JSON for each. */
+async function* streamUpdates({
+  baseUrl,
   authorization,
 }: {
-  readonly at: string;
+  readonly baseUrl: string;
   readonly authorization: string;
 }): AsyncGenerator<PageUpdate> {
-  const { body } = await fetch(`${at}/live`, { headers: { authorization } });
+  const { body } = await fetch(`${baseUrl}/live`, { headers: { authorization } });
   assert.ok(body);
   let rest = '';
   for await (const text of body.pipeThrough(new TextDecoderStream())) {
@@ -79,7 +79,7 @@ async function* linesOf({
 }
 
 test('the page hears which revision each pod runs', async (t) => {
-  for await (const { policies } of linesOf(await open(t, shop()))) {
+  for await (const { policies } of streamUpdates(await startDashboard(t, shop()))) {
     const pods = policies[0]?.pods ?? [];
     if (
       typeof pods !== 'string' &&
@@ -93,7 +93,7 @@ test('the page hears which revision each pod runs', async (t) => {
 test('the page hears of 3,000 pods without a pause between their logs', {
   timeout: 30_000,
 }, async (t) => {
-  for await (const { policies } of linesOf(await open(t, aBakingShop(3000)))) {
+  for await (const { policies } of streamUpdates(await startDashboard(t, aBakingShop(3000)))) {
     const pods = policies.find(({ name }) => name === 'web')?.pods ?? '';
     if (typeof pods !== 'string' && pods.filter(({ revision }) => revision !== '').length === 3000)
       return;
@@ -103,23 +103,23 @@ test('the page hears of 3,000 pods without a pause between their logs', {
 
 test('a change in the cluster reaches the page without a question', async (t) => {
   const api = shop();
-  let isTold = false;
-  for await (const { policies } of linesOf(await open(t, api))) {
+  let hasChanged = false;
+  for await (const { policies } of streamUpdates(await startDashboard(t, api))) {
     if (policies[0]?.message === 'alice paused it') return;
-    if (policies.length === 0 || isTold) continue;
+    if (policies.length === 0 || hasChanged) continue;
     const { metadata, ...rest } = aPolicy({ ...rolling, message: 'alice paused it' });
     api.change('reloadpolicies', { ...rest, metadata: { ...metadata, resourceVersion: '6' } });
-    isTold = true;
+    hasChanged = true;
   }
   assert.fail('the stream has ended');
 });
 
 test('of a Secret only its name and sizes reach the page', async (t) => {
-  const { at, authorization } = await open(t, shop());
-  const diff = `${at}/diff?namespace=shop&from=${STABLE}&to=${CANDIDATE}`;
+  const { baseUrl, authorization } = await startDashboard(t, shop());
+  const diff = `${baseUrl}/diff?namespace=shop&from=${STABLE}&to=${CANDIDATE}`;
   const answer = async () => await (await fetch(diff, { headers: { authorization } })).text();
   let text = await answer();
-  // The first list may be on its way.
+  // The dashboard may not have listed the policies yet.
   while (text.includes('no longer kept')) text = await answer();
   assert.match(text, /Secret web-tls, key: changed, 7 → 13 bytes/);
   assert.match(text, /{"kind":"green","text":"\+ workers 2"}/);
@@ -128,24 +128,27 @@ test('of a Secret only its name and sizes reach the page', async (t) => {
 
 test('a diff from a deleted revision to an unknown one leaves no unhandled rejection', async (t) => {
   const reloadpolicies = [aPolicy({ ...rolling, revisions })];
-  const { at, authorization } = await open(t, apiWith({ reloadpolicies, reloads: [], pods: [] }));
-  const diff = `${at}/diff?namespace=shop&from=${STABLE}&to=unknown`;
+  const { baseUrl, authorization } = await startDashboard(
+    t,
+    apiWith({ reloadpolicies, reloads: [], pods: [] }),
+  );
+  const diff = `${baseUrl}/diff?namespace=shop&from=${STABLE}&to=unknown`;
   await until('the unknown revision is named', async () => {
     const response = await fetch(diff, { headers: { authorization } });
     return (await response.text()).includes('revision unknown is no longer kept');
   });
 });
 
-/** The action as the page shows it, and its button. */
-async function offered(
-  { at, authorization }: { readonly at: string; readonly authorization: string },
+/** Waits until the action `name` is available, and returns a function that presses its button. */
+async function waitForButton(
+  { baseUrl, authorization }: { readonly baseUrl: string; readonly authorization: string },
   name: string,
 ) {
   const headers = { authorization };
   let action: OfferedAction | undefined;
   await until(`${name} is offered`, async () => {
     const actions = (await (
-      await fetch(`${at}/actions?namespace=shop&policy=web`, { headers })
+      await fetch(`${baseUrl}/actions?namespace=shop&policy=web`, { headers })
     ).json()) as readonly OfferedAction[];
     action = actions.find((it) => it.name === name && it.whyUnavailable === null);
     return action !== undefined;
@@ -158,13 +161,15 @@ async function offered(
       why: '',
       ...changed,
     });
-    return (await (await fetch(`${at}/act`, { method: 'POST', headers, body })).json()) as Outcome;
+    return (await (
+      await fetch(`${baseUrl}/act`, { method: 'POST', headers, body })
+    ).json()) as Outcome;
   };
 }
 
 test('what a person agreed to is done, and nothing else', async (t) => {
   const api = shop();
-  const press = await offered(await open(t, api, true), 'freeze');
+  const press = await waitForButton(await startDashboard(t, api, { canAct: true }), 'freeze');
   assert.match(
     (await press({ effect: 'Wave 2 opens.' })).stderr.join(),
     /Nothing was done: check it and try again/,
@@ -191,7 +196,7 @@ for (const name of ['approve', 'promote', 'pause', 'abort'])
         { reloadpolicies: [aPolicy(waiting)], reloads: [aReload(7)], pods: [] },
         { found: { [POLICY]: aPolicy({ ...waiting, ...next }) } },
       );
-      const press = await offered(await open(t, api, true), name);
+      const press = await waitForButton(await startDashboard(t, api, { canAct: true }), name);
       const { stderr } = await press();
       assert.deepEqual(api.writes, []);
       assert.match(stderr.join(), /Nothing was done: check it and try again/);
@@ -209,14 +214,14 @@ test('a rollout that begins between the check and the command is not promoted', 
     { reloadpolicies: [aPolicy(waiting)], reloads: [aReload(7)], pods: [] },
     { found: moving },
   );
-  await (await offered(await open(t, api, true), 'promote'))();
+  await (await waitForButton(await startDashboard(t, api, { canAct: true }), 'promote'))();
   assert.deepEqual(
     api.writes.map(([, body]) => (body as ReloadRequest).spec.rollout),
     [7],
   );
 });
 
-for (const [name, says] of [
+for (const [name, expected] of [
   ['resume', /^web-7 is resumed/],
   ['unfreeze', /^shop is no longer frozen/],
 ] as const)
@@ -231,14 +236,17 @@ for (const [name, says] of [
         found: { [POLICY]: paused, '/api/v1/namespaces/shop': frozen },
       },
     );
-    const outcome = await (await offered(await open(t, api, true), name))({ why: 'all is well' });
-    assert.match(outcome.stdout, says);
+    const outcome = await (
+      await waitForButton(await startDashboard(t, api, { canAct: true }), name)
+    )({ why: 'all is well' });
+    assert.match(outcome.stdout, expected);
   });
 
 test('without --actions there is no way to act', async (t) => {
-  const { at, authorization } = await open(t, shop());
+  const { baseUrl, authorization } = await startDashboard(t, shop());
   assert.equal(
-    (await fetch(`${at}/act`, { method: 'POST', headers: { authorization }, body: '{}' })).status,
+    (await fetch(`${baseUrl}/act`, { method: 'POST', headers: { authorization }, body: '{}' }))
+      .status,
     404,
   );
 });
@@ -253,7 +261,7 @@ for (const [title, headers, status] of [
   ['a website whose name points to this machine', { host: 'evil.example:PORT' }, 403],
 ] as const)
   test(`${title} gets ${status}`, async (t) => {
-    const { port, authorization } = await open(t, shop());
+    const { port, authorization } = await startDashboard(t, shop());
     const withPort = Object.fromEntries(
       Object.entries(headers).map(([name, value]) => [name, value.replace('PORT', String(port))]),
     );
@@ -272,14 +280,14 @@ for (const [title, headers, status] of [
   });
 
 test('the page loads nothing from elsewhere, and no other page may show it', async (t) => {
-  const { at } = await open(t, shop());
-  const page = await fetch(at);
+  const { baseUrl } = await startDashboard(t, shop());
+  const page = await fetch(baseUrl);
   assert.match(
     page.headers.get('content-security-policy') ?? '',
     /default-src 'none'.*frame-ancestors 'none'/,
   );
   for (const [, path = ''] of (await page.text()).matchAll(/(?:src|href)="([^"#]+)"/g)) {
     assert.match(path, /^\/\w+\.\w+$/);
-    assert.equal((await fetch(at + path)).status, 200, path);
+    assert.equal((await fetch(baseUrl + path)).status, 200, path);
   }
 });

@@ -1,3 +1,8 @@
+/**
+ * Tests the lines that the dashboard charts for metrics gates. Their points come from Prometheus,
+ * through the API server's proxy.
+ */
+
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
@@ -8,7 +13,7 @@ import { aLog } from './testing/api.ts';
 import { parseSidecarLog } from '../cluster/sidecar-log.ts';
 
 const NOW = Date.parse('2026-11-02T10:45:00Z');
-const errors = (prometheus: object) => ({
+const withErrorsGate = (prometheus: object) => ({
   gates: { metrics: [{ name: 'errors', max: '0.01', prometheus }] },
 });
 const query = 'max(errors{pod=~"{{canary}}"}) - max(errors{pod=~"{{control}}"})';
@@ -17,13 +22,13 @@ const pods = [
   { name: 'web-b', ready: true, managed: true, report: parseSidecarLog(aLog(STABLE, '6.1')) },
 ];
 
-function prometheus(answer: () => Readable) {
-  const asked: URL[] = [];
+function aPrometheus(answer: () => Readable) {
+  const requests: URL[] = [];
   const watch = async (path: string) => {
-    asked.push(new URL(path, 'https://shop.example'));
+    requests.push(new URL(path, 'https://shop.example'));
     return answer();
   };
-  return { asked, lines: createGateLines({ watch } as unknown as Kube) };
+  return { requests, lines: createGateLines({ watch } as unknown as Kube) };
 }
 
 test('while a rollout runs, the values of a gate are asked for since a minute before it; of several series the worst counts', async () => {
@@ -41,13 +46,13 @@ test('while a rollout runs, the values of a gate are asked for since a minute be
       ],
     },
   ];
-  const { asked, lines } = prometheus(() =>
+  const { requests, lines } = aPrometheus(() =>
     Readable.from([Buffer.from(JSON.stringify({ status: 'success', data: { result } }))]),
   );
   const policy = aPolicy(
     rolling,
     'web',
-    errors({ address: 'http://prometheus.monitoring:9090', query }),
+    withErrorsGate({ address: 'http://prometheus.monitoring:9090', query }),
   );
   assert.equal(await lines.read([{ policy, pods }], NOW), true);
   assert.equal(
@@ -63,12 +68,12 @@ test('while a rollout runs, the values of a gate are asked for since a minute be
       [20_000, 0.002],
     ],
   });
-  assert.equal(asked.length, 1);
+  assert.equal(requests.length, 1);
   assert.match(
-    asked[0]?.pathname ?? '',
+    requests[0]?.pathname ?? '',
     /\/monitoring\/services\/prometheus:9090\/proxy\/api\/v1\/query_range$/,
   );
-  const { searchParams } = asked[0] ?? new URL('');
+  const { searchParams } = requests[0] ?? new URL('');
   assert.equal(
     searchParams.get('query'),
     'max(errors{pod=~"(?:web-a)"}) - max(errors{pod=~"(?:web-b)"})',
@@ -76,7 +81,7 @@ test('while a rollout runs, the values of a gate are asked for since a minute be
   assert.equal(Number(searchParams.get('start')) * 1000, Date.parse('2026-11-02T10:41:00Z'));
 });
 
-for (const [title, status, at] of [
+for (const [title, status, server] of [
   ['outside of the cluster', rolling, { address: 'https://prometheus.shop.example' }],
   [
     'with a token',
@@ -89,20 +94,20 @@ for (const [title, status, at] of [
   ['between rollouts', healthy, { address: 'http://prometheus.monitoring:9090' }],
 ] as const)
   test(`a Prometheus ${title} is not asked`, async () => {
-    const { asked, lines } = prometheus(() => Readable.from([]));
-    const policy = aPolicy(status, 'web', errors({ ...at, query }));
+    const { requests, lines } = aPrometheus(() => Readable.from([]));
+    const policy = aPolicy(status, 'web', withErrorsGate({ ...server, query }));
     assert.equal(await lines.read([{ policy, pods }], NOW), false);
-    assert.deepEqual([asked.length, lines.of(policy).size], [0, 0]);
+    assert.deepEqual([requests.length, lines.of(policy).size], [0, 0]);
   });
 
 test('who may not ask Prometheus has no line', async () => {
-  const { lines } = prometheus(() => {
+  const { lines } = aPrometheus(() => {
     throw new Error('services/proxy is forbidden');
   });
   const policy = aPolicy(
     rolling,
     'web',
-    errors({ address: 'http://prometheus.monitoring:9090', query }),
+    withErrorsGate({ address: 'http://prometheus.monitoring:9090', query }),
   );
   assert.equal(await lines.read([{ policy, pods }], NOW), false);
 });

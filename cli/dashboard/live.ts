@@ -151,19 +151,51 @@ const MAX_LOGS_AT_ONCE = 50;
 /** Outdated logs are read without a pause. The page is updated after each batch of this size. */
 const MAX_OUTDATED_LOGS = 1000;
 
-/** `turn` is the number of the batch that read the log. `version` and `stage` describe the policy at that time. */
 type CachedReport = {
   readonly report: PodReport | Problem;
+  /** The number of the batch that read the log. */
   readonly turn: number;
+  /** The policy's resourceVersion at that time. */
   readonly version: string;
+  /** The rollout, its candidate and the number of updated pods at that time, as one string. */
   readonly stage: string;
 };
+
+function keyOf(policy: ReloadPolicy, pod: Pod): string {
+  return `${policy.metadata.uid} ${pod.uid}`;
+}
+
+/**
+ * The logs to read for one policy. A log is outdated if the rollout has moved on since the last
+ * read, and the pod did not run the target revision then.
+ */
+function listDueLogs({ policy, pods }: PolicyPods, cache: ReadonlyMap<string, CachedReport>) {
+  // No log is needed if the pods have no sidecar, or if the status says that all pods run stable.
+  if (alwaysReplacesPods(policy) || stableIfAllPodsRunIt(policy.status ?? {}) !== null) return [];
+  const sidecarIn = sidecarOf(policy);
+  const version = policy.metadata.resourceVersion;
+  const { rollout, candidateRevision, stableRevision, pods: counts } = policy.status ?? {};
+  const stage = `${rollout} ${candidateRevision} ${counts?.applied}`;
+  return pods.flatMap((pod) => {
+    const key = keyOf(policy, pod);
+    const last = cache.get(key);
+    const sidecar = sidecarIn(pod);
+    // During a rollout, a log is always due. Otherwise it is due only after the policy has changed.
+    const isDue = candidateRevision !== undefined || last?.version !== version;
+    if (sidecar === null || !isDue) return [];
+    const runsTarget =
+      last !== undefined &&
+      !(last.report instanceof Problem) &&
+      last.report.running?.revision === (candidateRevision ?? stableRevision);
+    const isOutdated = last?.stage !== stage && !runsTarget;
+    return [{ key, pod, sidecar, version, stage, isOutdated, turn: last?.turn ?? 0 }];
+  });
+}
 
 /** A cache of the pods' reports. */
 function createReportCache(kube: Kube) {
   let cache = new Map<string, CachedReport>();
   let turn = 0;
-  const keyOf = (policy: ReloadPolicy, pod: Pod) => `${policy.metadata.uid} ${pod.uid}`;
 
   return {
     pods: ({ policy, pods }: PolicyPods) =>
@@ -171,41 +203,7 @@ function createReportCache(kube: Kube) {
     /** Reads the next batch of logs. `hasOutdated`: more logs are outdated, so the next batch should follow at once. */
     read: async (targets: readonly PolicyPods[]) => {
       turn += 1;
-      const due = targets.flatMap(({ policy, pods }) => {
-        // No log is needed if the pods have no sidecar, or if the status says that all pods run stable.
-        if (alwaysReplacesPods(policy) || stableIfAllPodsRunIt(policy.status ?? {}) !== null)
-          return [];
-        const [sidecarIn, version] = [sidecarOf(policy), policy.metadata.resourceVersion];
-        const { rollout, candidateRevision, stableRevision, pods: counts } = policy.status ?? {};
-        const stage = `${rollout} ${candidateRevision} ${counts?.applied}`;
-        return pods.flatMap((pod) => {
-          const key = keyOf(policy, pod);
-          const last = cache.get(key);
-          // During a rollout, a log is always due. Between rollouts, it is due only after the policy has changed.
-          const isDue =
-            sidecarIn(pod) !== null &&
-            (candidateRevision !== undefined || last?.version !== version);
-          // The status says that pods have moved, and this pod may be one of them.
-          const hasArrived =
-            last !== undefined &&
-            !(last.report instanceof Problem) &&
-            last.report.running?.revision === (candidateRevision ?? stableRevision);
-          const isOutdated = last?.stage !== stage && !hasArrived;
-          return isDue
-            ? [
-                {
-                  key,
-                  pod,
-                  sidecar: sidecarIn(pod),
-                  version,
-                  stage,
-                  isOutdated,
-                  turn: last?.turn ?? 0,
-                },
-              ]
-            : [];
-        });
-      });
+      const due = targets.flatMap((target) => listDueLogs(target, cache));
       // Outdated logs come first, then those that were read longest ago.
       const outdated = due.filter(({ isOutdated }) => isOutdated).length;
       const batch = due

@@ -13,15 +13,18 @@ import {
 } from '../testing/objects.ts';
 import { offeredActions, type Right } from './offered-actions.ts';
 
-const ALL: readonly Right[] = ['create reloadrequests', 'patch namespaces'];
+const ALL_RIGHTS: readonly Right[] = ['create reloadrequests', 'patch namespaces'];
 const atRest: ReloadPolicyStatus = { ...healthy, rollout: 7, outcome: 'Succeeded' };
 const waiting: ReloadPolicyStatus = {
   ...rolling,
   reasons: [{ reason: 'AwaitingApproval', wave: 3, waves: 3 }],
 };
 
-/** What can be done: the commands without their reasons. */
-function offered(status: ReloadPolicyStatus, { rights = ALL, isFrozen = false, spec = {} } = {}) {
+/** Returns the command line of each action that is available. */
+function offered(
+  status: ReloadPolicyStatus,
+  { rights = ALL_RIGHTS, isFrozen = false, spec = {} } = {},
+) {
   const reloads = [
     aReload(7, { revision: STABLE, from: CANDIDATE, ...spec }, { outcome: 'Succeeded' }),
   ];

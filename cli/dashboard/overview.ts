@@ -7,7 +7,7 @@ import { type ContextPolicies, listPoliciesIn } from '../cluster/objects.ts';
 import { createSite } from './dashboard.ts';
 import { type Dashboard, serve, type ServeOptions, type Site } from './server.ts';
 
-/** What needs attention comes first. A cluster that does not answer is Unknown. */
+/** The phases, most urgent first. A cluster that does not answer is Unknown. */
 const URGENCY = ['Degraded', 'Unknown', 'Paused', 'Progressing', 'Healthy'] as const;
 
 type Cell = {
@@ -67,20 +67,23 @@ function cellOf({ metadata, spec, status = {} }: ReloadPolicy): Cell {
 /** An older answer is not shown, so a cluster that falls silent does not stay Healthy. */
 const MAX_AGE_MS = 8000;
 
-/** Serves the overview. The page asks again and again, and gets the last answer of each cluster at once. So no cluster holds up another. */
+/**
+ * Serves the overview. Each poll of the page gets the cached answer of every cluster, and starts a
+ * refresh in the background. So a slow cluster does not delay the others.
+ */
 export function createOverview(
   clusters: readonly ContextCluster[],
   everywhere: boolean,
   options: ServeOptions,
 ): Promise<Dashboard> {
   const answers = new Map<string, { readonly at: number; readonly answer: ContextPolicies }>();
-  const asked = new Set<string>();
+  const refreshing = new Set<string>();
   const lastAnswer = (cluster: ContextCluster): ContextPolicies => {
     const { context } = cluster;
-    if (!asked.has(context)) {
-      asked.add(context);
+    if (!refreshing.has(context)) {
+      refreshing.add(context);
       void listPoliciesIn(cluster, everywhere).then((answer) => {
-        asked.delete(context);
+        refreshing.delete(context);
         return answers.set(context, { at: Date.now(), answer });
       });
     }

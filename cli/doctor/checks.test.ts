@@ -6,7 +6,7 @@ import { aPolicy, counts, healthy, rolling } from '../testing/objects.ts';
 import { checkPolicy, findOtherRestarts } from './checks.ts';
 import type { AnnotatedObject } from '../migrate/migrate.ts';
 
-const all = { ...counts, total: 4 };
+const allPods = { ...counts, total: 4 };
 const unprotected = (reason: string, message: string) => [
   {
     type: 'Protected' as const,
@@ -17,9 +17,9 @@ const unprotected = (reason: string, message: string) => [
   },
 ];
 
-for (const [status, says, unknown, title] of [
-  [{ ...healthy, pods: all }, null, undefined, 'one at rest'],
-  [{ ...rolling, pods: all }, null, undefined, 'one that rolls out'],
+for (const [status, expected, expectedUnknown, why] of [
+  [{ ...healthy, pods: allPods }, null, undefined, 'one at rest'],
+  [{ ...rolling, pods: allPods }, null, undefined, 'one that rolls out'],
   [{}, /^it has not been reconciled yet$/, true, 'one that is new'],
   [
     { ...healthy, phase: 'Degraded', message: 'web-1 refused it' },
@@ -51,23 +51,23 @@ for (const [status, says, unknown, title] of [
     'one that is held for that reason says it once',
   ],
   [
-    { ...healthy, pods: { ...all, connected: 2 } },
+    { ...healthy, pods: { ...allPods, connected: 2 } },
     /^2 of 4 sidecars are not connected: to list them, run kubectl reload get web$/,
     true,
     'one with pods that are away',
   ],
 ] as const satisfies readonly (readonly [
-  ReloadPolicyStatus,
-  RegExp | null,
-  true | undefined,
-  string,
+  status: ReloadPolicyStatus,
+  problem: RegExp | null,
+  isUnknown: true | undefined,
+  why: string,
 ])[])
-  test(`of a policy is said whether it is well: ${title}`, () => {
+  test(`of a policy is said whether it is well: ${why}`, () => {
     const { title, problem, unknown: isUnknown } = checkPolicy(aPolicy(status));
     assert.equal(title, 'policy web');
-    if (says === null) assert.equal(problem, null);
-    else assert.match(problem ?? '', says);
-    assert.equal(isUnknown, unknown);
+    if (expected === null) assert.equal(problem, null);
+    else assert.match(problem ?? '', expected);
+    assert.equal(isUnknown, expectedUnknown);
   });
 
 const workload = (
@@ -78,16 +78,20 @@ const workload = (
   metadata: { name: 'web', annotations },
   spec: { template: { metadata: { labels } } },
 });
-const WAVE = { 'wave.pusher.com/update-on-config-change': 'true' };
+/** Wave is another tool that restarts pods after an edit. It is unrelated to a rollout's waves. */
+const WAVE_ANNOTATIONS = { 'wave.pusher.com/update-on-config-change': 'true' };
 
 test('a workload that another tool restarts, too, is named with what to do', () => {
   const { matchLabels = {} } = aPolicy({}).spec.targets.selector ?? {};
   assert.match(
-    findOtherRestarts([aPolicy({})], [workload(matchLabels, WAVE)]) ?? '',
+    findOtherRestarts([aPolicy({})], [workload(matchLabels, WAVE_ANNOTATIONS)]) ?? '',
     /^wave restarts those of Deployment web: remove its annotations/,
   );
   assert.equal(findOtherRestarts([aPolicy({})], [workload(matchLabels, {})]), null);
-  assert.equal(findOtherRestarts([aPolicy({})], [workload({ app: 'other' }, WAVE)]), null);
+  assert.equal(
+    findOtherRestarts([aPolicy({})], [workload({ app: 'other' }, WAVE_ANNOTATIONS)]),
+    null,
+  );
 });
 
 test("Reloader's annotation is no fault under the label, where it chooses the delivery", () => {

@@ -109,17 +109,14 @@ export function checkPolicy({ metadata: { name }, status = {} }: ReloadPolicy): 
     phase === 'Paused' &&
     (unprotected === undefined ||
       unprotected.reason !== toPublicReason(status.reasons?.[0]?.reason ?? ''));
-  const problems = [
-    ...(hasOwnPause
-      ? [`it is Paused, ${message}: for details, run kubectl reload get ${name}`]
-      : []),
-    ...(unprotected ? [`it is not protected: ${unprotected.message}`] : []),
-    ...(connected < managed
-      ? [
-          `${managed - connected} of ${managed} sidecars are not connected: to list them, run kubectl reload get ${name}`,
-        ]
-      : []),
-  ];
+  const problems: string[] = [];
+  if (hasOwnPause)
+    problems.push(`it is Paused, ${message}: for details, run kubectl reload get ${name}`);
+  if (unprotected) problems.push(`it is not protected: ${unprotected.message}`);
+  if (connected < managed)
+    problems.push(
+      `${managed - connected} of ${managed} sidecars are not connected: to list them, run kubectl reload get ${name}`,
+    );
   return problems.length === 0
     ? { title, problem: null }
     : { title, problem: problems.join('; '), unknown: true };
@@ -154,7 +151,8 @@ export function findOtherRestarts(
     };
     const selecting = policies.filter(({ spec }) => selects(spec.targets, pods));
     if (selecting.length === 0) return [];
-    // Under the label, Reloader's annotation chooses the delivery, and its restart goes in waves.
+    // A generated policy works with Reloader: the annotation chooses the delivery, and Reloader's
+    // restart goes in waves.
     const allowsReloader = selecting.every(isGenerated);
     return findToolSetups(workload, objects)
       .filter(({ tool }) => !(allowsReloader && tool === STAKATER_RELOADER))

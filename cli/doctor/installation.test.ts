@@ -1,3 +1,5 @@
+/** Tests doctor's checks of the installation. A check returns its problem as text, or null. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -20,7 +22,7 @@ const lease = (renewTime: string) => ({
   spec: { holderIdentity: 'fleet-reload-x', renewTime, leaseDurationSeconds: 15 },
 });
 
-for (const [found, says, message] of [
+for (const [found, expected, why] of [
   [lease('2026-11-02T10:44:50Z'), null, 'it was renewed just now'],
   [
     lease('2026-11-02T10:44:00Z'),
@@ -34,10 +36,10 @@ for (const [found, says, message] of [
     'there never was one',
   ],
 ] as const)
-  test(`an operator leads or not: ${message}`, () => {
+  test(`an operator leads or not: ${why}`, () => {
     const problem = leaderMissing(found, anOperator(), NOW);
-    if (says === null) assert.equal(problem, null);
-    else assert.match(problem ?? '', says);
+    if (expected === null) assert.equal(problem, null);
+    else assert.match(problem ?? '', expected);
   });
 
 test('a webhook that is not there, or that nobody can trust, gives no pod its sidecar', () => {
@@ -45,11 +47,11 @@ test('a webhook that is not there, or that nobody can trust, gives no pod its si
     webhookMissing({ webhooks: [{ clientConfig: { caBundle: 'LS0t' } }] }, anOperator()),
     null,
   );
-  const away = webhookMissing(
+  const unreadyProblem = webhookMissing(
     { webhooks: [{ clientConfig: { caBundle: 'LS0t' } }] },
     anOperator({ webhookReady: 0 }),
   );
-  assert.match(away ?? '', /^none of its replicas is Ready/);
+  assert.match(unreadyProblem ?? '', /^none of its replicas is Ready/);
   assert.match(
     webhookMissing({ webhooks: [{ clientConfig: {} }] }, anOperator()) ?? '',
     /^it has no caBundle yet/,
@@ -73,13 +75,13 @@ test('replicas that are not Ready are counted', () => {
 });
 
 test('a namespace that no operator looks at is said to be none', () => {
-  const some = anOperator({ namespaces: ['blog', 'web'] });
+  const limitedOperator = anOperator({ namespaces: ['blog', 'web'] });
   assert.equal(
-    namespaceUnwatched('shop', [some]),
+    namespaceUnwatched('shop', [limitedOperator]),
     'my-fleet-reload in system watches blog, web only: add shop to the value namespaces of its chart',
   );
-  assert.equal(namespaceUnwatched('blog', [some]), null);
-  assert.equal(namespaceUnwatched('shop', [some, anOperator()]), null);
+  assert.equal(namespaceUnwatched('blog', [limitedOperator]), null);
+  assert.equal(namespaceUnwatched('shop', [limitedOperator, anOperator()]), null);
 });
 
 test('policies that name Secrets where the operator reads none are told what to set', () => {
@@ -113,7 +115,7 @@ const definition = (version?: string) => ({
   },
 });
 
-for (const [found, says, message] of [
+for (const [found, expected, why] of [
   [[definition('0.2.0')], null, 'they came with the operator'],
   [[definition()], null, 'somebody applied them by hand, and nobody can tell'],
   [
@@ -122,8 +124,8 @@ for (const [found, says, message] of [
     'one of them was left out of an upgrade',
   ],
 ] as const)
-  test(`definitions are the operator's or not: ${message}`, () =>
-    assert.equal(crdSkew(found, [OPERATOR]), says));
+  test(`definitions are the operator's or not: ${why}`, () =>
+    assert.equal(crdSkew(found, [OPERATOR]), expected));
 
 type WithImages = Parameters<typeof sidecarSkew>[0][number];
 
@@ -138,7 +140,7 @@ function pod(image: string, kind: 'initContainers' | 'containers' = 'initContain
   };
 }
 
-for (const [pods, says, message] of [
+for (const [pods, expected, why] of [
   [[pod('sidecar:2'), pod('sidecar:2', 'containers')], null, 'all are of now'],
   [[{ metadata: { name: 'app', uid: '2', resourceVersion: '1' } }], null, 'none has one'],
   [
@@ -147,8 +149,8 @@ for (const [pods, says, message] of [
     'some are from before the upgrade',
   ],
 ] as const)
-  test(`sidecars are what pods get now or not: ${message}`, () =>
-    assert.equal(sidecarSkew(pods, [OPERATOR]), says));
+  test(`sidecars are what pods get now or not: ${why}`, () =>
+    assert.equal(sidecarSkew(pods, [OPERATOR]), expected));
 
 test("without an operator, doctor advises the README's install command", async () => {
   const kube = { get: async () => null, list: async () => ({ items: [] }) } as unknown as Kube;

@@ -1,3 +1,5 @@
+/** Tests `kubectl reload doctor POD`. A report is what the plugin reads from the sidecar's log. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
@@ -7,7 +9,7 @@ import type { PodReport } from '../cluster/sidecar-log.ts';
 import { Problem } from '../../lib/text/problem.ts';
 
 const POLICY = aPolicy(healthy);
-const WORDS: PodReport = {
+const HEALTHY_REPORT: PodReport = {
   running: { revision: STABLE, proof: 'Confirmed' },
   assignment: null,
   isAcknowledged: true,
@@ -27,19 +29,22 @@ const POD: PodManifest = {
 };
 const REFUSED = { attempt: '7.1', revision: CANDIDATE, message: 'nginx kept its workers' };
 
-const wrongOf = (pod: PodManifest, policies = [POLICY], report: PodReport | Problem = WORDS) =>
-  checkPod(pod, policies, () => report).flatMap(({ problem }) => problem ?? []);
+const findProblems = (
+  pod: PodManifest,
+  policies = [POLICY],
+  report: PodReport | Problem = HEALTHY_REPORT,
+) => checkPod(pod, policies, () => report).flatMap(({ problem }) => problem ?? []);
 const withSpec = (spec: object): PodManifest => ({ ...POD, spec: { ...POD.spec, ...spec } });
 
 test('of a pod that is well nothing is wrong', () => {
-  assert.deepEqual(wrongOf(POD), []);
+  assert.deepEqual(findProblems(POD), []);
 });
 
 const signalsProxy = aPolicy(healthy, 'web', {
   handle: { signal: { process: 'envoy', container: 'proxy' } },
 });
-/** With a native sidecar of its own. */
-const proxied = (runAsUser: number) =>
+/** A pod that has a proxy as a native sidecar, beside our sidecar. */
+const podWithProxy = (runAsUser: number) =>
   withSpec({
     initContainers: [
       SIDECAR,
@@ -48,135 +53,139 @@ const proxied = (runAsUser: number) =>
   });
 
 test('of a pod that was asked for nothing yet is not said that it applied it', () => {
-  const held = { ...WORDS, running: null, trouble: 'the pod is held: web-config has no files' };
-  const whats = checkPod(POD, [POLICY], () => held).map(({ title }) => title);
-  assert.ok(!whats.includes('it applied its latest assignment'));
+  const held = {
+    ...HEALTHY_REPORT,
+    running: null,
+    trouble: 'the pod is held: web-config has no files',
+  };
+  const titles = checkPod(POD, [POLICY], () => held).map(({ title }) => title);
+  assert.ok(!titles.includes('it applied its latest assignment'));
 });
 
 test('nor of one whose native sidecar is signalled, and runs as the user of ours', () => {
-  assert.deepEqual(wrongOf(proxied(101), [signalsProxy]), []);
+  assert.deepEqual(findProblems(podWithProxy(101), [signalsProxy]), []);
 });
 
-for (const [pod, policies, report, says, message] of [
+for (const [pod, policies, report, expected, why] of [
   [
     { ...POD, metadata: {} },
     [POLICY],
-    WORDS,
+    HEALTHY_REPORT,
     /^none does: see spec.targets/,
     'no policy selects it',
   ],
   [
     POD,
     [POLICY, aPolicy(healthy, 'too')],
-    WORDS,
+    HEALTHY_REPORT,
     /has ConfigMap web-config in a volume that belongs to the older policy too/,
     'two have one source',
   ],
   [
     withSpec({ initContainers: [] }),
     [POLICY],
-    WORDS,
+    HEALTHY_REPORT,
     /^nothing prevents it: label the namespace/,
     'it was made without the sidecar',
   ],
   [
     withSpec({ initContainers: [], volumes: [] }),
     [POLICY],
-    WORDS,
+    HEALTHY_REPORT,
     /no volume/,
     'the webhook refuses it',
   ],
   [
     withSpec({ shareProcessNamespace: false }),
     [POLICY],
-    WORDS,
+    HEALTHY_REPORT,
     /set spec\.shareProcessNamespace: true/,
     'the sidecar does not see the app',
   ],
   [
     withSpec({ initContainers: [{ ...SIDECAR, securityContext: { runAsUser: 65532 } }] }),
     [POLICY],
-    WORDS,
+    HEALTHY_REPORT,
     /^the sidecar runs as 65532, the app as 101: set one runAsUser/,
     'it may not signal it',
   ],
   [
-    proxied(1000),
+    podWithProxy(1000),
     [signalsProxy],
-    WORDS,
+    HEALTHY_REPORT,
     /^the sidecar runs as 101, the app as 1000: set one runAsUser/,
     'it may not signal a native sidecar of another user',
   ],
   [
     withSpec({ securityContext: {} }),
     [POLICY],
-    WORDS,
+    HEALTHY_REPORT,
     /^only the app's image says which that is: set runAsUser/,
     'nobody can tell whether the sidecar may signal it',
   ],
   [
     { ...withSpec({ initContainers: [SIDECAR, { name: 'proxy', restartPolicy: 'Always' }] }) },
     [aPolicy(healthy, 'web', { handle: { signal: { process: 'envoy', container: 'envoy' } } })],
-    WORDS,
+    HEALTHY_REPORT,
     /^it has nginx, proxy: set spec\.handle\.signal\.container to one of them$/,
     'the container that is signalled is not there',
   ],
   [
     POD,
     [POLICY],
-    { ...WORDS, running: { revision: CANDIDATE, proof: 'Confirmed' } },
+    { ...HEALTHY_REPORT, running: { revision: CANDIDATE, proof: 'Confirmed' } },
     /^they are 9c01d2e4b6a83f2a, and stable is 3f2a9c01d2e4b6a8; it has no assignment yet: for details, run kubectl reload get web$/,
     'it runs what nobody assigns',
   ],
   [
     POD,
     [POLICY],
-    { ...WORDS, running: null, assignment: { ...REFUSED, at: 0 } },
+    { ...HEALTHY_REPORT, running: null, assignment: { ...REFUSED, at: 0 } },
     /^the end of its log does not say which they are/,
     'its log is too long',
   ],
   [
     POD,
     [POLICY],
-    { ...WORDS, running: null },
+    { ...HEALTHY_REPORT, running: null },
     /^its sidecar has logged nothing recently: check that it is running/,
     'it was never started',
   ],
   [
     POD,
     [POLICY],
-    { ...WORDS, trouble: 'not connected to the operator: ECONNREFUSED' },
+    { ...HEALTHY_REPORT, trouble: 'not connected to the operator: ECONNREFUSED' },
     /ECONNREFUSED/,
     'nobody answers it',
   ],
   [
     POD,
     [POLICY],
-    { ...WORDS, assignment: { ...REFUSED, at: 0 }, refused: REFUSED },
+    { ...HEALTHY_REPORT, assignment: { ...REFUSED, at: 0 }, refused: REFUSED },
     /^it refused 9c01d2e4b6a83f2a: nginx kept/,
     'its app refused',
   ],
   [POD, [POLICY], new Problem('pods "web" is forbidden'), /forbidden/, 'its log may not be read'],
 ] as const)
-  test(`something is wrong with a pod: ${message}`, () => {
-    const [problem = '', ...more] = wrongOf(pod, [...policies], report);
+  test(`something is wrong with a pod: ${why}`, () => {
+    const [problem = '', ...more] = findProblems(pod, [...policies], report);
     assert.deepEqual(more, []);
-    assert.match(problem, says);
+    assert.match(problem, expected);
   });
 
 test('what it refused before is told where it is well again', () => {
   const report = {
-    ...WORDS,
+    ...HEALTHY_REPORT,
     assignment: { attempt: '7.r1', revision: STABLE, at: 0 },
     refused: REFUSED,
   };
-  const told = checkPod(POD, [POLICY], () => report).map(({ title }) => title);
+  const titles = checkPod(POD, [POLICY], () => report).map(({ title }) => title);
   assert.ok(
-    told.includes(
+    titles.includes(
       'it applied its latest assignment; before that it refused 9c01d2e4b6a83f2a: nginx kept its workers',
     ),
   );
-  assert.ok(told.includes(`it has the expected files: ${STABLE}, which is stable`));
+  assert.ok(titles.includes(`it has the expected files: ${STABLE}, which is stable`));
 });
 
 test('who says the user of the app by an annotation is believed', () => {
@@ -187,10 +196,10 @@ test('who says the user of the app by an annotation is believed', () => {
       initContainers: [{ ...SIDECAR, securityContext: { runAsUser: 1000 } }],
     }),
   };
-  assert.deepEqual(wrongOf({ ...pod, metadata: { ...POD.metadata, annotations } }), []);
+  assert.deepEqual(findProblems({ ...pod, metadata: { ...POD.metadata, annotations } }), []);
 });
 
-const restarts = aPolicy(healthy, 'web', { handle: { restart: {} } });
+const restartingPolicy = aPolicy(healthy, 'web', { handle: { restart: {} } });
 const byDeployment = {
   ownerReferences: [{ kind: 'ReplicaSet', name: 'web-5d9c7b', controller: true }],
 };
@@ -198,7 +207,7 @@ const HASH = { 'pod-template-hash': '5d9c7b' };
 const PINNED = { 'fleetreload.dev/slot': 'p-1', 'fleetreload.dev/revision': STABLE };
 const byRollout = { ownerReferences: [{ kind: 'ReplicaSet', name: 'web-77', controller: true }] };
 
-for (const [metadata, isLabelled, says, message] of [
+for (const [metadata, isNamespaceLabelled, expected, why] of [
   [{ ...byDeployment, labels: HASH, annotations: PINNED }, false, [], 'it is pinned'],
   [
     { ...byDeployment, labels: HASH },
@@ -257,7 +266,7 @@ for (const [metadata, isLabelled, says, message] of [
     'a Rollout is not known',
   ],
 ] as const)
-  test(`a pod that restarts needs no sidecar: ${message}`, () => {
+  test(`a pod that restarts needs no sidecar: ${why}`, () => {
     const pod = {
       ...withSpec({ initContainers: [] }),
       metadata: {
@@ -268,12 +277,12 @@ for (const [metadata, isLabelled, says, message] of [
     };
     const problem = checkPod(
       pod,
-      [restarts],
+      [restartingPolicy],
       () => new Problem('no container fleet-reload'),
-      isLabelled,
+      isNamespaceLabelled,
     ).flatMap((it) => it.problem ?? []);
-    assert.equal(problem.length, says.length, problem.join());
-    for (const [i, text] of says.entries()) assert.match(problem[i] ?? '', text);
+    assert.equal(problem.length, expected.length, problem.join());
+    for (const [i, text] of expected.entries()) assert.match(problem[i] ?? '', text);
   });
 
 test('a pod of a labelled namespace that is older than its policy only needs a restart', () => {

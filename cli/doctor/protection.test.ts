@@ -1,3 +1,8 @@
+/**
+ * Tests the report of each workload's protection. A gap says why a workload is not fully protected,
+ * and has the command to run next.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -49,7 +54,7 @@ function policyOf(
   });
 }
 
-const whole: WorkloadState = {
+const fullyProtected: WorkloadState = {
   namespace: 'shop',
   namespaceLabels: { 'fleetreload.dev/protect': 'true' },
   workload,
@@ -112,18 +117,18 @@ const CASES: readonly (readonly [
 for (const [state, command, why] of CASES)
   test(`the command that closes the gap: ${why}`, () =>
     assert.equal(
-      describeWorkload({ ...whole, ...state }).gap?.command.replace('kubectl ', ''),
+      describeWorkload({ ...fullyProtected, ...state }).gap?.command.replace('kubectl ', ''),
       command,
     ));
 
 test('a row says what would judge an edit', () => {
-  assert.deepEqual(describeWorkload(whole).judgedBy, ['readiness', 'errors in logs']);
+  assert.deepEqual(describeWorkload(fullyProtected).judgedBy, ['readiness', 'errors in logs']);
   const scraped = {
     metadata: { annotations: { 'prometheus.io/port': '9090' } },
     spec: { containers: [{ name: 'app' }] },
   };
   const policies = [policyOf({ gates: { http: [{ name: 'health', port: 80, path: '/' }] } })];
-  assert.deepEqual(describeWorkload({ ...whole, template: scraped, policies }).judgedBy, [
+  assert.deepEqual(describeWorkload({ ...fullyProtected, template: scraped, policies }).judgedBy, [
     'crashes',
     'errors in metrics',
     'http gate',

@@ -1,6 +1,10 @@
 /**
  * A workload is protected if a bad edit of its config would be stopped before it reaches all pods. This file makes one row for each
  * workload that reads config or is broken. `kubectl reload status` prints the rows, and `doctor` sums them up.
+ *
+ * "The label" is `fleetreload.dev/protect=true` on a Namespace: the operator then generates a
+ * policy for each workload. A "gap" is the reason why a workload is not protected. A source with
+ * the delivery Live is read directly, so its edits bypass the waves.
  */
 
 import { z } from 'zod';
@@ -48,7 +52,10 @@ import {
 import { Misuse } from '../terminal/outcome.ts';
 import { type Finding, runCheck } from './checks.ts';
 
-/** `gap` says what is missing, and the command that adds it. A gap with `isChosen` is somebody's decision, and no fault. */
+/**
+ * `gap` says what is missing, and has the command that fixes it. `isChosen` marks a deliberate gap,
+ * such as an opt-out.
+ */
 export type ProtectionRow = {
   readonly namespace: string;
   /** As kubectl names it: `deployment/web`. */
@@ -91,6 +98,8 @@ export type WorkloadState = {
   readonly preview?: LabelPreview | undefined;
 };
 
+const PAGE_SIZE = 500;
+
 /** Leaves out kube-system and the operator's namespace, where no pod can be protected. */
 export async function readProtection(
   cluster: Cluster,
@@ -102,11 +111,8 @@ export async function readProtection(
     strip: (raw: Raw) => T,
   ): Promise<readonly T[]> => {
     const all: T[] = [];
-    for await (const { items } of listInPages<Raw>(
-      kube,
-      pathIn(resource, everywhere ? null : cluster.namespace),
-      500,
-    ))
+    const path = pathIn(resource, everywhere ? null : cluster.namespace);
+    for await (const { items } of listInPages<Raw>(kube, path, PAGE_SIZE))
       all.push(...items.map((item) => strip(item)));
     return all;
   };
@@ -270,7 +276,7 @@ function findProblem(
   const isDown = wanted > 0 && ready === 0;
   const degraded = policies.find(({ status }) => status?.phase === 'Degraded');
   const cause = degraded?.status?.message ?? pods.find((it) => it.trouble)?.trouble?.message;
-  // A rolling update takes a few pods away, too.
+  // A few unready pods are normal during a rolling update.
   const areMostUnready = ready < wanted / 2;
   if (!areMostUnready && cause === undefined) return null;
   const state = `is ${isDown ? 'down' : 'degraded'} (${ready} of ${wanted} pods are Ready)`;
@@ -293,14 +299,14 @@ function describeDeliveries({ preview, policies }: WorkloadState): ProtectionRow
     policies
       .flatMap(({ status }) => status?.deliveries ?? [])
       .map((it) => ({ ...it, source: keyOfSource(it) }));
-  const written = policies.filter((it) => !isGenerated(it) && !takesNoPods(it));
+  const handWritten = policies.filter((it) => !isGenerated(it) && !takesNoPods(it));
   return [
     ...chosen.map(({ source, delivery, reason }) =>
       preview?.sidecarRefusal
         ? { source, delivery: 'Live', why: preview.sidecarRefusal }
         : { source, delivery, why: sayDeliveryReason(reason) },
     ),
-    ...written.flatMap((policy) =>
+    ...handWritten.flatMap((policy) =>
       sourcesOfPolicy(policy).map((source) => ({
         source: keyOfSource(source),
         delivery: deliveryByHandle(policy, source),
@@ -316,14 +322,17 @@ function deliveryByHandle({ spec: { handle } }: ReloadPolicy, source: Source): D
   return handle.fileWatch ? 'Watch' : 'Reload';
 }
 
-/** Without a readiness probe, only a crash makes a pod unready. */
+/**
+ * The checks that would detect a bad edit. Without a readiness probe, only a crash makes a pod
+ * unready.
+ */
 function judgesOf(
   { spec: { gates, handle } }: ReloadPolicy,
   { template, wanted }: WorkloadState,
 ): readonly string[] {
   const { mode = 'Enforce', counter, pattern } = gates.errors ?? {};
   const comparesErrors = mode === 'Enforce';
-  // An only pod may have nothing but its own past to be compared with.
+  // A single replica may have no peer, and is then compared only with its own earlier errors.
   const errors = wanted === 1 ? 'gross errors' : 'errors';
   const hasCounters = pattern === undefined && sourcesIn(template, counter).page !== null;
   return [

@@ -8,7 +8,7 @@ import { injectInto } from './inject.ts';
 
 const GOLDEN = new URL('golden/', import.meta.url);
 
-// UPDATE=1 writes what comes out: read the diff before you commit it.
+// UPDATE=1 rewrites the golden files: read the diff before you commit it.
 for (const file of readdirSync(GOLDEN).filter((name) => name.endsWith('.in.yaml'))) {
   test(`${file} comes out as its golden file, and that one as it is`, () => {
     const given = { name: file, text: readFileSync(new URL(file, GOLDEN), 'utf8') };
@@ -27,7 +27,7 @@ for (const file of readdirSync(GOLDEN).filter((name) => name.endsWith('.in.yaml'
   });
 }
 
-// However it is written: what is read from the edited text is what the webhook would make of the pod.
+// In every YAML style, the output must parse to the same pod that the webhook would produce.
 for (const [style, write] of Object.entries({
   'in block style': (value: unknown) => stringify(value),
   'with lists as deep as their keys': (value: unknown) => stringify(value, { indentSeq: false }),
@@ -77,12 +77,15 @@ spec:
     metadata: { labels: { app: web } }
     spec: { containers: [{ name: app, image: app }], volumes: ${volumes} }
 `;
-const GOOD = '[{ name: conf, configMap: { name: web-config } }]';
+const CONFIG_VOLUMES = '[{ name: conf, configMap: { name: web-config } }]';
 
 for (const [title, files, exitCode, stderr] of [
   [
     'a refusal says file, document and object, and nothing is written',
-    [POLICY, `${deployment(GOOD)}---${deployment('[]')}---${deployment(GOOD, 'other')}`],
+    [
+      POLICY,
+      `${deployment(CONFIG_VOLUMES)}---${deployment('[]')}---${deployment(CONFIG_VOLUMES, 'other')}`,
+    ],
     1,
     [
       '2.yaml, document 2: Deployment web is refused by policy web: no volume of the pod contains a source of its policy (ConfigMap web-config): mount one, or exclude the pod from the policy',
@@ -90,13 +93,13 @@ for (const [title, files, exitCode, stderr] of [
   ],
   [
     'a pod of another namespace is not selected, and is said to stay',
-    [POLICY, deployment(GOOD, 'other')],
+    [POLICY, deployment(CONFIG_VOLUMES, 'other')],
     0,
     ['2.yaml, document 1: Deployment web stays as it is: no ReloadPolicy selects the pod'],
   ],
   [
     'no policy at all',
-    [deployment(GOOD)],
+    [deployment(CONFIG_VOLUMES)],
     2,
     ['there is no ReloadPolicy in the files: name a file that has it with --policy'],
   ],
@@ -144,7 +147,8 @@ for (const [title, files, exitCode, stderr] of [
   });
 }
 
-const shared = (first: string, second: string) => `
+/** Two pods with these `app` labels. The volumes of the second are a YAML alias of the first. */
+const podsSharingVolumes = (first: string, second: string) => `
 kind: List
 items:
   - { kind: Pod, metadata: { name: one, labels: { app: ${first} } }, spec: { containers: [{ name: app }], volumes: &v [{ name: conf, configMap: { name: web-config } }] } }
@@ -152,7 +156,7 @@ items:
 `;
 
 test('a policy without a namespace is for pods of any', () => {
-  const files = [POLICY.replace(', namespace: shop', ''), deployment(GOOD, 'other')].map(
+  const files = [POLICY.replace(', namespace: shop', ''), deployment(CONFIG_VOLUMES, 'other')].map(
     (text) => ({ name: 'f', text }),
   );
   assert.deepEqual(injectInto(files, [], OPTIONS).stderr, []);
@@ -160,7 +164,7 @@ test('a policy without a namespace is for pods of any', () => {
 
 test('documents without a pod to change stay byte for byte, between others that change', () => {
   const odd = '---   # odd\nkind:   ConfigMap\n\n\n# why\ndata: {a:   "1",}\n...\n';
-  const text = `${deployment(GOOD)}${odd}---${deployment(GOOD)}${odd}`;
+  const text = `${deployment(CONFIG_VOLUMES)}${odd}---${deployment(CONFIG_VOLUMES)}${odd}`;
   const { stdout } = injectInto([{ name: 'f', text }], [{ name: 'policy', text: POLICY }], OPTIONS);
   assert.equal(stdout.split(odd).length, 3);
   assert.equal(stdout.match(/name: fleet-reload,/g)?.length, 2);
@@ -169,16 +173,24 @@ test('documents without a pod to change stay byte for byte, between others that 
 test('an alias is written out where only one of it and its anchor changes, and stays where both do', () => {
   const volumes = /volumes: (&v |\*v)?/g;
   const out = (first: string, second: string) =>
-    injectInto([{ name: 'f', text: POLICY + '---' + shared(first, second) }], [], OPTIONS);
+    injectInto(
+      [{ name: 'f', text: POLICY + '---' + podsSharingVolumes(first, second) }],
+      [],
+      OPTIONS,
+    );
   assert.deepEqual(out('other', 'web').stdout.match(volumes), ['volumes: &v ', 'volumes: ']);
   assert.deepEqual(out('web', 'web').stdout.match(volumes), ['volumes: &v ', 'volumes: *v']);
   assert.deepEqual(out('web', 'other').stdout.match(volumes), ['volumes: &v ', 'volumes: ']);
 
-  const inside = shared('web', 'other')
+  const withNestedAnchor = podsSharingVolumes('web', 'other')
     .replace('&v ', '')
     .replace('configMap: {', 'configMap: &c {')
     .replace('*v', '[{ name: conf, configMap: *c }]');
-  const { stdout } = injectInto([{ name: 'f', text: `${POLICY}---${inside}` }], [], OPTIONS);
+  const { stdout } = injectInto(
+    [{ name: 'f', text: `${POLICY}---${withNestedAnchor}` }],
+    [],
+    OPTIONS,
+  );
   assert.match(
     stdout,
     /name: two.*configMap: \{ name: web-config \}/,

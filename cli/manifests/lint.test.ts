@@ -1,3 +1,8 @@
+/**
+ * Tests `kubectl reload lint`. It exits with 1 for errors, 2 for unusable input, and 3 for
+ * warnings.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lintFiles } from './lint.ts';
@@ -25,11 +30,11 @@ spec:
   volumes: [{ name: config, configMap: { name: web-config, items: [{ key: app.conf, path: app.conf }] } }]
 `;
 
-const linted = (...texts: readonly string[]) =>
+const lint = (...texts: readonly string[]) =>
   lintFiles([{ name: 'all.yaml', text: texts.join('---') }]);
 
 test('what is right is said to be so', () => {
-  assert.deepEqual(linted(POLICY, CONFIG, POD), {
+  assert.deepEqual(lint(POLICY, CONFIG, POD), {
     exitCode: 0,
     stdout: '1 policy: no problems found\n',
     stderr: [],
@@ -46,14 +51,14 @@ spec:
 `;
   const policy = POLICY.replace('upTo: 1 ', 'upTo: 1, bake: 10m ');
   assert.match(
-    linted(policy, deployment).stdout,
+    lint(policy, deployment).stdout,
     /Deployment web looks failed .* set its progressDeadlineSeconds to 660/,
   );
-  assert.equal(linted(policy, deployment.replace('600', '660')).exitCode, 0);
+  assert.equal(lint(policy, deployment.replace('600', '660')).exitCode, 0);
 });
 
 test('a policy that the API server lets in, and the operator finds too large, is named', () => {
-  const { exitCode, stderr } = linted(
+  const { exitCode, stderr } = lint(
     POLICY.replace('path: /-/reload', `path: /-/reload, host: ${'x'.repeat(70_000)}`),
   );
   assert.equal(exitCode, 1);
@@ -64,7 +69,7 @@ test('a policy that the API server lets in, and the operator finds too large, is
 });
 
 test('an expression that the API server would refuse is named', () => {
-  const { stderr } = linted(
+  const { stderr } = lint(
     POLICY.replace('path: /-/reload', 'path: /-/reload, expect: { matches: "(ok" }'),
   );
   assert.match(
@@ -74,7 +79,7 @@ test('an expression that the API server would refuse is named', () => {
 });
 
 test('where nothing proves that an app took its edit, that is said, and has an exit code of its own', () => {
-  const { exitCode, stdout } = linted(POLICY.replace(/, verify:.*/, ' }'));
+  const { exitCode, stdout } = lint(POLICY.replace(/, verify:.*/, ' }'));
   assert.equal(exitCode, 3);
   assert.match(
     stdout,
@@ -84,8 +89,8 @@ test('where nothing proves that an app took its edit, that is said, and has an e
 
 test('where pods are replaced, lint warns only if no gate can stop an edit', () => {
   const restarting = POLICY.replace(/ {2}handle:.*\n/, '');
-  assert.equal(linted(restarting).exitCode, 0);
-  const { exitCode, stdout } = linted(`${restarting}  gates: { errors: { mode: Observe } }\n`);
+  assert.equal(lint(restarting).exitCode, 0);
+  const { exitCode, stdout } = lint(`${restarting}  gates: { errors: { mode: Observe } }\n`);
   assert.equal(exitCode, 3);
   assert.match(
     stdout,
@@ -99,7 +104,7 @@ test('an HTTP gate that repeats the readiness probe is named', () => {
     'name: app, readinessProbe: { httpGet: { path: /healthz, port: 8080 } },',
   );
   const gated = (fields: string) =>
-    linted(`${POLICY}  gates: { http: [{ name: health, port: 8080, ${fields} }] }\n`, pod);
+    lint(`${POLICY}  gates: { http: [{ name: health, port: 8080, ${fields} }] }\n`, pod);
   assert.match(
     gated('path: /healthz').stdout,
     /ReloadPolicy web: gate health asks \/healthz, as the readiness probe does/,
@@ -116,7 +121,7 @@ for (const [sources, which] of [
 ] as const)
   test(`keys are checked if two objects differ only in their hash, and the policy names ${which}`, () => {
     const entries = sources.map((name) => ({ configMap: { name, keys: ['app.conf'] } }));
-    const { stderr } = linted(
+    const { stderr } = lint(
       POLICY.replace(/sources: .*/, `sources: ${JSON.stringify(entries)}`),
       `${CONFIG.replace('web-config', 'web-bk4t27c8d9')}immutable: true\n`,
       CONFIG.replace('web-config', 'web-7c8d9bk4t2').replace('app.conf', 'nginx.conf'),
@@ -126,10 +131,10 @@ for (const [sources, which] of [
   });
 
 test('what is in none of the files may be elsewhere', () => {
-  assert.equal(linted(POLICY).exitCode, 0);
+  assert.equal(lint(POLICY).exitCode, 0);
 });
 
-for (const [texts, says, message] of [
+for (const [texts, expected, why] of [
   [
     [POLICY.replace('100%', '50%')],
     /^all\.yaml, document 1: ReloadPolicy web: spec\.waves: the last wave must reach 100%$/,
@@ -195,26 +200,23 @@ for (const [texts, says, message] of [
     'a zone that there is not',
   ],
 ] as const)
-  test(`there is something to mend: ${message}`, () => {
-    const { exitCode, stdout, stderr } = linted(...texts);
+  test(`there is something to mend: ${why}`, () => {
+    const { exitCode, stdout, stderr } = lint(...texts);
     assert.deepEqual([exitCode, stdout, stderr.length], [1, '', 1]);
-    assert.match(stderr[0] ?? '', says);
+    assert.match(stderr[0] ?? '', expected);
   });
 
 test('files without a policy, and what is no YAML, are no files to lint', () => {
-  assert.deepEqual(linted(CONFIG), {
+  assert.deepEqual(lint(CONFIG), {
     exitCode: 2,
     stdout: '',
     stderr: ['there is no ReloadPolicy in the files'],
   });
-  const { exitCode, stderr } = linted('a: [');
+  const { exitCode, stderr } = lint('a: [');
   assert.equal(exitCode, 2);
   assert.match(stderr.join(), /^all\.yaml: .* at line 1, column \d+$/);
 });
 
 test('a kind with the name of a property of all objects is a kind like any other', () => {
-  assert.deepEqual(
-    linted(POLICY, CONFIG, POD, '\nkind: constructor\n'),
-    linted(POLICY, CONFIG, POD),
-  );
+  assert.deepEqual(lint(POLICY, CONFIG, POD, '\nkind: constructor\n'), lint(POLICY, CONFIG, POD));
 });

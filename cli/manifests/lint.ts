@@ -107,12 +107,15 @@ function findWeakChecks(
       ];
 }
 
+/** Kubernetes' default for a Deployment's `progressDeadlineSeconds`. */
+const DEFAULT_DEADLINE_SECONDS = 600;
+
 function findShortDeadlines(
   { spec }: ReloadPolicy,
   templates: readonly PodTemplateRef[],
 ): readonly string[] {
   const deployments = templates.filter(({ owner }) => owner.kind === 'Deployment');
-  return deployments.flatMap(({ owner, deadlineSeconds = 600 }) =>
+  return deployments.flatMap(({ owner, deadlineSeconds = DEFAULT_DEADLINE_SECONDS }) =>
     warnOfDeadline(spec, owner.key, deadlineSeconds),
   );
 }

@@ -1,3 +1,8 @@
+/**
+ * Tests how the annotations of other reload tools become ReloadPolicies. The tools are Stakater
+ * Reloader, wave, and the Spring Cloud Kubernetes Configuration Watcher.
+ */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -11,13 +16,14 @@ const migrated = (text: string) =>
     parseObjects([{ name: 'all.yaml', text }]).map(({ value }) => value as AnnotatedObject),
   );
 
-type Written = {
+type PrintedPolicy = {
   readonly metadata: { readonly name: string };
   readonly spec: { readonly sources: readonly object[] } & Readonly<Record<string, unknown>>;
 };
-const policiesIn = (text: string) => parseAllDocuments(text).map((it) => it.toJS() as Written);
+const policiesIn = (text: string) =>
+  parseAllDocuments(text).map((it) => it.toJS() as PrintedPolicy);
 
-const web = (annotations: string, kind = 'Deployment') => `
+const aWorkload = (annotations: string, kind = 'Deployment') => `
 kind: ${kind}
 metadata: { name: web, namespace: shop, annotations: { ${annotations} } }
 spec:
@@ -35,7 +41,7 @@ const CONFIG = { configMap: { name: 'web-config' } };
 const MORE = { configMap: { name: 'web-more' } };
 const LOGIN = { secret: { name: 'web-login' } };
 
-for (const [annotations, sources, message] of [
+for (const [annotations, sources, why] of [
   ['reloader.stakater.com/auto: "true"', null, 'all that its pods refer to'],
   ['configmap.reloader.stakater.com/auto: "true"', [CONFIG, MORE], 'ConfigMaps alone'],
   ['secret.reloader.stakater.com/auto: "true"', [LOGIN], 'Secrets alone'],
@@ -57,10 +63,10 @@ for (const [annotations, sources, message] of [
     'wave restarts for all that its pods refer to',
   ],
 ] as const)
-  test(`${annotations} is a policy that names ${sources === null ? 'its targets alone' : `${sources.length} sources`}: ${message}`, () => {
+  test(`${annotations} is a policy that names ${sources === null ? 'its targets alone' : `${sources.length} sources`}: ${why}`, () => {
     const marked =
       'kind: ConfigMap\nmetadata: { name: web-more, annotations: { reloader.stakater.com/match: "true" } }\n';
-    const { exitCode, stdout } = migrated(`${web(annotations)}---\n${marked}`);
+    const { exitCode, stdout } = migrated(`${aWorkload(annotations)}---\n${marked}`);
     assert.equal(exitCode, 0);
     assert.deepEqual(policiesIn(stdout)[0]?.spec, {
       ...(sources === null ? {} : { sources, handle: { restart: {} } }),
@@ -71,14 +77,16 @@ for (const [annotations, sources, message] of [
 
 test('a pause after each reload is the least time between two rollouts', () => {
   const { stdout } = migrated(
-    web('reloader.stakater.com/auto: "true", deployment.reloader.stakater.com/pause-period: "5m"'),
+    aWorkload(
+      'reloader.stakater.com/auto: "true", deployment.reloader.stakater.com/pause-period: "5m"',
+    ),
   );
   assert.deepEqual(policiesIn(stdout)[0]?.spec['trigger'], { minInterval: '5m' });
 });
 
 test('what the pods do not refer to is said, and so is a workload that has no equivalent', () => {
   const other = migrated(
-    web(
+    aWorkload(
       'wave.pusher.com/update-on-config-change: "true", wave.pusher.com/extra-secrets: "ops/key"',
     ),
   );
@@ -86,9 +94,9 @@ test('what the pods do not refer to is said, and so is a workload that has no eq
     other.stderr[0] ?? '',
     /^Deployment web \(wave\): it restarts for Secret ops\/key, which its pods neither mount nor take variables from/,
   );
-  const cron = migrated(web('reloader.stakater.com/auto: "true"', 'Job'));
-  assert.equal(cron.stdout, '');
-  assert.deepEqual(cron.stderr, [
+  const job = migrated(aWorkload('reloader.stakater.com/auto: "true"', 'Job'));
+  assert.equal(job.stdout, '');
+  assert.deepEqual(job.stderr, [
     'Job web (Stakater Reloader): no policy: each pod of a Job reads its config as it starts',
   ]);
 });
@@ -98,11 +106,11 @@ kind: Service
 metadata: { name: web }
 spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
 `;
-const TOLD =
+const SPRING_CONFIG_MAP =
   'kind: ConfigMap\nmetadata: { name: web-config, annotations: { spring.cloud.kubernetes.configmap.apps: "web, other" } }\n';
 
 test('the Spring watcher asks the apps of a Service to refresh: so does an HTTP handle, at the port that the Service leads to', () => {
-  const { stdout, stderr } = migrated([web(''), SERVICE, TOLD].join('---\n'));
+  const { stdout, stderr } = migrated([aWorkload(''), SERVICE, SPRING_CONFIG_MAP].join('---\n'));
   const [policy] = policiesIn(stdout);
   assert.deepEqual(stderr, []);
   assert.deepEqual(policy?.spec.sources, [CONFIG]);
@@ -114,13 +122,15 @@ test('its actuator may be elsewhere', () => {
     'name: web',
     'name: web, annotations: { boot.spring.io/actuator: "http://:9090/manage" }',
   );
-  const [policy] = policiesIn(migrated([web(''), service, TOLD].join('---\n')).stdout);
+  const [policy] = policiesIn(
+    migrated([aWorkload(''), service, SPRING_CONFIG_MAP].join('---\n')).stdout,
+  );
   assert.deepEqual(policy?.spec['handle'], { http: { port: 9090, path: '/manage/refresh' } });
 });
 
 test('an app that reads its config through the API is told to mount it', () => {
   const { stdout, stderr } = migrated(
-    [web(''), SERVICE, TOLD.replace('web-config', 'web-remote')].join('---\n'),
+    [aWorkload(''), SERVICE, SPRING_CONFIG_MAP.replace('web-config', 'web-remote')].join('---\n'),
   );
   assert.equal(stdout, '');
   assert.match(stderr[0] ?? '', /its app reads ConfigMap web-remote through the API: mount it/);
@@ -128,8 +138,8 @@ test('an app that reads its config through the API is told to mount it', () => {
 
 test('two workloads of one name get policies of two names', () => {
   const both = [
-    web('reloader.stakater.com/auto: "true"'),
-    web('reloader.stakater.com/auto: "true"', 'StatefulSet'),
+    aWorkload('reloader.stakater.com/auto: "true"'),
+    aWorkload('reloader.stakater.com/auto: "true"', 'StatefulSet'),
   ].join('---\n');
   assert.deepEqual(
     policiesIn(migrated(both).stdout).map(({ metadata }) => metadata.name),
@@ -138,7 +148,7 @@ test('two workloads of one name get policies of two names', () => {
 });
 
 test('where no other tool is asked for anything, that is said', () => {
-  assert.deepEqual([migrated(web('')).exitCode, migrated(web('')).stdout], [1, '']);
+  assert.deepEqual([migrated(aWorkload('')).exitCode, migrated(aWorkload('')).stdout], [1, '']);
 });
 
 test('docs/guides/migrate.md has a section for each tool', () => {

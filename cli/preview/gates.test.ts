@@ -1,3 +1,5 @@
+/** Tests how the plugin measures gates before a rollout, through the API server's proxy. */
+
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
@@ -22,7 +24,10 @@ const vector = (...values: readonly string[]) =>
     data: { resultType: 'vector', result: values.map((value) => ({ value: [0, value] })) },
   });
 
-/** An API server that gives these answers, by path; what it has none for it forbids. */
+/**
+ * A fake API server that answers by path. A string is the body, and a number is an error status.
+ * Any other path is forbidden.
+ */
 function api(answers: Readonly<Record<string, string | number>>): Kube {
   const watch: Kube['watch'] = async (path) => {
     const answer = answers[path];
@@ -42,7 +47,7 @@ function api(answers: Readonly<Record<string, string | number>>): Kube {
 
 const QUERY = 'proxy/api/v1/query?query=e&timeout=10s';
 
-for (const [gates, answers, says, message] of [
+for (const [gates, answers, expected, why] of [
   [
     { http: [health] },
     { [`${PODS}/a:8080/proxy/healthz?full`]: 'ok\n', [`${PODS}/b:8080/proxy/healthz?full`]: 'ok' },
@@ -113,7 +118,7 @@ for (const [gates, answers, says, message] of [
     'a Job is run in bakes only',
   ],
 ] as const)
-  test(`a gate ${says}: ${message}`, async () => {
+  test(`a gate ${expected}: ${why}`, async () => {
     const policy = aPolicy(
       { ...healthy, gates: [{ name: 'errors', verdict: 'Pass', message: 'holds' }] },
       'web',
@@ -126,7 +131,7 @@ for (const [gates, answers, says, message] of [
     ]);
     assert.deepEqual(
       [gate?.result, more.map(({ result }) => result)],
-      [says, ['pods with the edit must not fail more requests than pods on stable']],
+      [expected, ['pods with the edit must not fail more requests than pods on stable']],
     );
   });
 

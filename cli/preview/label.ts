@@ -1,4 +1,7 @@
-/** Says what the label would do to a workload. It needs neither the label nor the operator. */
+/**
+ * Previews the policy that the operator would generate for a workload if its Namespace had the
+ * label `fleetreload.dev/protect=true`. The preview needs neither the label nor the operator.
+ */
 
 import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
 import {
@@ -27,7 +30,9 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { getNamespace } from '../cluster/operators.ts';
 import { DRY_RUN_INJECTION, parsePolicy } from '../manifests/files.ts';
 
+/** Everything outside the workload that affects its generated policy. */
 export type Surroundings = {
+  /** The category of each ConfigMap and Secret, such as `certificate`, by `kind/name`. */
   readonly categories: ReadonlyMap<string, SourceState>;
   readonly classOf: ClassLookup;
   /** The class that the Namespace names. */
@@ -36,7 +41,9 @@ export type Surroundings = {
 
 export type LabelPreview = {
   readonly className: string;
+  /** How an edit of each source would reach the pods. */
   readonly deliveries: Deliveries;
+  /** The same deliveries, as fields of a policy's spec. */
   readonly fields: DeliveryFields;
   /** The policy that the operator would generate, with the fields of its class. */
   readonly policy: ReloadPolicy | null;
@@ -87,7 +94,10 @@ export function previewLabel(
   };
 }
 
-/** Reads only metadata. What the user may not list counts as ordinary config. */
+/**
+ * Reads the surroundings from the cluster. Only the metadata of ConfigMaps and Secrets is fetched.
+ * Those that the user may not list count as ordinary config.
+ */
 export async function readSurroundings(cluster: Cluster, namespace: string): Promise<Surroundings> {
   const { kube } = cluster;
   const list = async (path: string, options: object) =>
@@ -104,6 +114,7 @@ export async function readSurroundings(cluster: Cluster, namespace: string): Pro
     ...classes.map((item) => ({ ...item, kind: 'ReloadClass' })),
     ...(await listSources('ConfigMap')),
     ...(await listSources('Secret')),
+    // Metadata lacks a Secret's type, so TLS Secrets are listed again. The later entry wins.
     ...(await listSources('Secret', 'kubernetes.io/tls')),
   ]);
   const namespaceObject = await getNamespace(cluster, namespace).catch(nullIf('Forbidden'));

@@ -1,3 +1,5 @@
+/** A proposal is the policy and the edited sources that `kubectl reload plan` previews. */
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,14 +14,14 @@ import { readProposal } from './proposal.ts';
 const FOLDER = mkdtempSync(join(tmpdir(), 'proposed-'));
 after(() => rmSync(FOLDER, { recursive: true }));
 
-/** A file of these documents. */
+/** Writes these YAML documents to a temporary file, and returns its path. */
 function file(name: string, ...documents: readonly string[]): string {
   const path = join(FOLDER, name);
   writeFileSync(path, documents.join('---\n'));
   return path;
 }
 
-/** That has the policy web in shop, and nothing else. */
+/** A cluster whose only object is the policy shop/web. */
 const cluster: Cluster = {
   namespace: 'shop',
   kube: {
@@ -43,12 +45,8 @@ const config = (name: string, data = '{ a: b }') =>
   `kind: ConfigMap\nmetadata: { name: ${name} }\ndata: ${data}\n`;
 
 test('a name means the policy that the cluster has', async () => {
-  const {
-    policy: it,
-    policyInCluster: present,
-    edits,
-  } = await readProposal(cluster, { name: 'web' });
-  assert.deepEqual([it.spec.paused, present === it, edits], [false, true, []]);
+  const { policy: proposed, policyInCluster, edits } = await readProposal(cluster, { name: 'web' });
+  assert.deepEqual([proposed.spec.paused, policyInCluster === proposed, edits], [false, true, []]);
 });
 
 test('a file may have another source of a policy that names none: one that its pods refer to', async () => {
@@ -86,12 +84,12 @@ test('a file means the policy in it, with the status that the cluster has of it,
     'kind: Deployment\n',
   );
   const {
-    policy: it,
-    policyInCluster: present,
+    policy: proposed,
+    policyInCluster,
     edits,
   } = await readProposal(cluster, { name: undefined, filename: [both] });
   assert.deepEqual(
-    [it.spec.paused, it.status?.stableRevision, present?.spec.paused],
+    [proposed.spec.paused, proposed.status?.stableRevision, policyInCluster?.spec.paused],
     [true, STABLE, false],
   );
   assert.deepEqual(
@@ -101,20 +99,23 @@ test('a file means the policy in it, with the status that the cluster has of it,
 });
 
 test('a policy that is not in the cluster yet has no status, whatever its file says', async () => {
-  const { policy: it, policyInCluster: present } = await readProposal(cluster, {
+  const { policy: proposed, policyInCluster } = await readProposal(cluster, {
     name: undefined,
     filename: [file('new.yaml', `${policy('new')}status: { phase: Healthy }\n`)],
   });
-  assert.deepEqual([it.metadata.namespace, it.status, present], ['shop', undefined, null]);
+  assert.deepEqual(
+    [proposed.metadata.namespace, proposed.status, policyInCluster],
+    ['shop', undefined, null],
+  );
 });
 
 test('of several policies in a file one is named, and a file names its namespace itself', async () => {
   const two = file('two.yaml', policy('a'), policy('b', 'elsewhere'));
-  const { policy: it } = await readProposal(cluster, { name: 'b', filename: [two] });
-  assert.equal(it.metadata.namespace, 'elsewhere');
+  const { policy: proposed } = await readProposal(cluster, { name: 'b', filename: [two] });
+  assert.equal(proposed.metadata.namespace, 'elsewhere');
 });
 
-for (const [asked, says, message] of [
+for (const [options, expected, why] of [
   [{ name: undefined }, /^specify a policy by name, or a file with -f/, 'nothing is named'],
   [
     { name: undefined, filename: [file('two-more.yaml', policy('a'), policy('b'))] },
@@ -171,10 +172,10 @@ for (const [asked, says, message] of [
     'a value is no text',
   ],
 ] as const)
-  test(`it is a mistake, and said to be one: ${message}`, () =>
+  test(`it is a mistake, and said to be one: ${why}`, () =>
     assert.rejects(
-      readProposal(cluster, asked),
-      (error: Error) => error instanceof Misuse && says.test(error.message),
+      readProposal(cluster, options),
+      (error: Error) => error instanceof Misuse && expected.test(error.message),
     ));
 
 test('a name that is nearly right is told the right one', () =>

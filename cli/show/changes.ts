@@ -65,21 +65,18 @@ function diffLines(
   if (a === null || b === null) return ['  no text'];
   if (a.length + b.length > MAX_LINES)
     return [`  ${a.length} → ${b.length} lines: too many to compare`];
+  // Each entry is [sign, line]. The sign is 1 for a removed line, -1 for an added line, else 0.
   const all = util.diff(a, b);
-  // The sign is 1 for a removed line, and -1 for an added line.
+  const isNearChange = (index: number) =>
+    all
+      .slice(Math.max(0, index - CONTEXT_LINES), index + CONTEXT_LINES + 1)
+      .some(([sign]) => sign !== 0);
   return all.flatMap(([sign, line], i) => {
     if (sign < 0) return [paint('green', `+ ${sanitizeLine(line)}`)];
     if (sign > 0) return [paint('red', `- ${sanitizeLine(line)}`)];
     // An unchanged line is shown only near a change. Each run of omitted lines becomes one `…`.
-    const isNearChange = all
-      .slice(Math.max(0, i - CONTEXT_LINES), i + CONTEXT_LINES + 1)
-      .some(([other]) => other !== 0);
-    if (isNearChange) return [`  ${sanitizeLine(line)}`];
-    const startsOmittedRun =
-      i === 0 ||
-      all
-        .slice(Math.max(0, i - 1 - CONTEXT_LINES), i + CONTEXT_LINES)
-        .some(([other]) => other !== 0);
+    if (isNearChange(i)) return [`  ${sanitizeLine(line)}`];
+    const startsOmittedRun = i === 0 || isNearChange(i - 1);
     return startsOmittedRun ? [paint('dim', '  …')] : [];
   });
 }

@@ -1,3 +1,8 @@
+/**
+ * Tests how an audit finds changed and deleted Reloads. A finished Reload is sealed with a digest
+ * and names the digest of its predecessor, so the records form a chain.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Reload, ReloadStatus } from '../../crds/reload.ts';
@@ -30,14 +35,19 @@ const changed = (reload: Reload, status: ReloadStatus): Reload => ({
   ...reload,
   status: { ...reload.status, ...status },
 });
-/** With a digest that fits what it says now. */
+/** Recomputes the digest, as somebody who hides a change would. */
 const resealed = (reload: Reload): Reload =>
   changed(reload, { digest: sealOf(reload, reload.status ?? {}) });
 const without = (reload: Reload, ...fields: readonly (keyof ReloadStatus)[]): Reload =>
   changed(reload, Object.fromEntries(fields.map((field) => [field, undefined])));
 const [first, second, third, fourth] = chain(4) as [Reload, Reload, Reload, Reload];
 
-const cases: readonly [string, readonly Reload[], number, readonly RegExp[]][] = [
+const cases: readonly [
+  title: string,
+  reloads: readonly Reload[],
+  historyLimit: number,
+  problems: readonly RegExp[],
+][] = [
   ['whole records have no problem', [first, second, third, fourth], 10, []],
   ['nor have they where the oldest were collected', [third, fourth], 2, []],
   [

@@ -64,14 +64,14 @@ test('of an observed edit is said what it did, as far as that is known', () => {
   );
 });
 
-/** 1 for 2s, 50% for 30s after an approval, 100% for 30s. */
+/** Up to 1 pod with a 2s bake, then 50% (after an approval) and 100%, with 30s bakes. */
 const { waves } = toPlannerPolicy(aPolicy(healthy).spec);
-const unapproved = waves.map((wave) => ({ ...wave, approval: false }));
+const wavesWithoutApproval = waves.map((wave) => ({ ...wave, approval: false }));
 
 type Wave = NonNullable<NonNullable<Reload['status']>['waves']>[number];
 
-/** A rollout whose waves took so many seconds. */
-function took(
+/** `seconds` is the duration of each wave, by its `upTo`. `approved` lists the approved waves. */
+function aRolloutTaking(
   seconds: Readonly<Record<string, number>>,
   approved: readonly string[] = [],
   outcome = 'Succeeded' as const,
@@ -90,10 +90,10 @@ function took(
   return aReload(1, {}, { outcome, waves: records });
 }
 
-const slow = took({ 1: 9000, '50%': 9000, '100%': 9000 });
-const quick = took({ 1: 12, '50%': 50, '100%': 60 });
+const slow = aRolloutTaking({ 1: 9000, '50%': 9000, '100%': 9000 });
+const quick = aRolloutTaking({ 1: 12, '50%': 50, '100%': 60 });
 
-for (const [reloads, seconds, says, message] of [
+for (const [reloads, seconds, expected, why] of [
   [
     [],
     62,
@@ -101,7 +101,7 @@ for (const [reloads, seconds, says, message] of [
     'nothing was rolled out yet',
   ],
   [
-    [took({ 1: 12 }, [], 'RolledBack' as 'Succeeded')],
+    [aRolloutTaking({ 1: 12 }, [], 'RolledBack' as 'Succeeded')],
     62,
     'It takes 62s of bakes at least: there is no successful rollout yet to estimate the rest from.',
     'what failed tells nothing',
@@ -119,14 +119,17 @@ for (const [reloads, seconds, says, message] of [
     'one that was held for hours makes no other one longer',
   ],
   [
-    [took({ 1: 4000, '50%': 40, '100%': 40 }, ['50%'])],
+    [aRolloutTaking({ 1: 4000, '50%': 40, '100%': 40 }, ['50%'])],
     92,
     'It takes about 92s: 62s of bakes, and the rest as in the last rollout that succeeded.',
     'the first wave waited for a person, and is taken to be as the others',
   ],
 ] as const)
-  test(`a rollout takes ${seconds}s: ${message}`, () =>
-    assert.deepEqual(estimateRollout(unapproved, reloads), { ms: seconds * 1000, message: says }));
+  test(`a rollout takes ${seconds}s: ${why}`, () =>
+    assert.deepEqual(estimateRollout(wavesWithoutApproval, reloads), {
+      ms: seconds * 1000,
+      message: expected,
+    }));
 
 test('who approves is not counted, and it is said', () => {
   assert.match(

@@ -14,15 +14,12 @@ export function renderRollouts(
   const heads = ['ROLLOUT', 'REVISION', 'OUTCOME', 'TOOK', 'APPLIED', 'AGE', 'WHY'];
   const rows = reloads.toReversed().map(({ metadata, spec, status = {} }) => {
     const { outcome = 'under way', startTime, completionTime, podCounts, message = '' } = status;
+    const endMs = completionTime ? Date.parse(completionTime) : now;
     return [
       String(spec.rollout),
       spec.revision,
       status.undoneIn === undefined ? outcome : `Undone in ${status.undoneIn}`,
-      startTime
-        ? formatDuration(
-            (completionTime ? Date.parse(completionTime) : now) - Date.parse(startTime),
-          )
-        : '',
+      startTime ? formatDuration(endMs - Date.parse(startTime)) : '',
       podCounts ? `${podCounts.applied}/${podCounts.assigned}` : '',
       metadata.creationTimestamp
         ? formatDuration(now - Date.parse(metadata.creationTimestamp))
@@ -219,35 +216,24 @@ export function auditTable(records: readonly AuditRecord[]): string {
     'OUTCOME',
     'RECORD',
   ];
-  const rows = records
-    .toReversed()
-    .map(
-      ({
-        rollout,
-        revision,
-        changedBy = '',
-        approvals,
-        pods,
-        completionTime = '',
-        outcome,
-        seal,
-      }) => {
-        const approvers = [...new Set(approvals.map(({ by }) => by))].join(', ');
-        const podCount =
-          pods === undefined
-            ? ''
-            : String(pods.applied.length + pods.refused.length + (pods.others ?? 0));
-        return [
-          String(rollout),
-          revision,
-          changedBy,
-          approvers,
-          podCount,
-          completionTime,
-          outcome ?? 'under way',
-          seal,
-        ];
-      },
-    );
-  return renderTable(heads, rows);
+  return renderTable(heads, records.toReversed().map(toAuditRow));
+}
+
+function toAuditRow(record: AuditRecord): string[] {
+  const { approvals, pods } = record;
+  const approvers = [...new Set(approvals.map(({ by }) => by))].join(', ');
+  const podCount =
+    pods === undefined
+      ? ''
+      : String(pods.applied.length + pods.refused.length + (pods.others ?? 0));
+  return [
+    String(record.rollout),
+    record.revision,
+    record.changedBy ?? '',
+    approvers,
+    podCount,
+    record.completionTime ?? '',
+    record.outcome ?? 'under way',
+    record.seal,
+  ];
 }

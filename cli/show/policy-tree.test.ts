@@ -1,3 +1,5 @@
+/** Tests the tree of waves and pods that `kubectl reload get NAME` prints. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ObservedPod } from '../cluster/pods.ts';
@@ -15,7 +17,7 @@ import { buildPolicyTree } from './policy-tree.ts';
 import { plain, renderTree } from './screen.ts';
 import { Problem } from '../../lib/text/problem.ts';
 
-const WORDS: PodReport = {
+const STABLE_REPORT: PodReport = {
   running: { revision: STABLE, proof: 'Confirmed' },
   assignment: null,
   isAcknowledged: true,
@@ -26,20 +28,26 @@ const WORDS: PodReport = {
 function pod(
   name: string,
   report: Partial<PodReport>,
-  more: Partial<ObservedPod> = {},
+  overrides: Partial<ObservedPod> = {},
 ): ObservedPod {
-  return { name, ready: true, managed: true, report: { ...WORDS, ...report }, ...more };
+  return {
+    name,
+    ready: true,
+    managed: true,
+    report: { ...STABLE_REPORT, ...report },
+    ...overrides,
+  };
 }
 
-const asked = (at: string) => ({ attempt: '7.1', revision: CANDIDATE, at: Date.parse(at) });
+const assignedAt = (at: string) => ({ attempt: '7.1', revision: CANDIDATE, at: Date.parse(at) });
 
 const PODS = [
   pod('web-a', {
     running: { revision: CANDIDATE, proof: 'Confirmed' },
-    assignment: asked('2026-11-02T10:42:01Z'),
+    assignment: assignedAt('2026-11-02T10:42:01Z'),
   }),
   pod('web-b', {
-    assignment: asked('2026-11-02T10:43:01Z'),
+    assignment: assignedAt('2026-11-02T10:43:01Z'),
     refused: {
       attempt: '7.1',
       revision: CANDIDATE,
@@ -84,11 +92,11 @@ web  Progressing
 });
 
 test('who was born in a rollout and told to run stable was not asked in it', () => {
-  const born = pod('web-e', {
+  const newPod = pod('web-e', {
     assignment: { attempt: '7.1', revision: STABLE, at: Date.parse('2026-11-02T10:43:01Z') },
   });
   const shown = renderTree(
-    buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: [born] }),
+    buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: [newPod] }),
     {
       columns: null,
       paint: plain,
@@ -195,7 +203,7 @@ test('a renewal counts the pods that it has replaced, and a rollout without wave
       paint: plain,
     });
   const replaced = pod('web-a', {
-    assignment: { ...asked('2026-11-02T10:42:01Z'), revision: STABLE },
+    assignment: { ...assignedAt('2026-11-02T10:42:01Z'), revision: STABLE },
   });
   const renewal = show({ ...rolling, candidateRevision: STABLE }, [replaced, pod('web-b', {})]);
   assert.match(renewal, /1 of 2 replaced/);

@@ -2,35 +2,40 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRedrawer, createLineWriter, formatDuration } from './screen.ts';
 
-function written(
-  draw: (write: (text: string) => void) => (text: string) => void,
+function collectWrites(
+  createWriter: (write: (text: string) => void) => (text: string) => void,
   ...texts: readonly string[]
 ): readonly string[] {
-  const all: string[] = [];
-  const onto = draw((text) => void all.push(text));
-  texts.forEach(onto);
-  return all;
+  const writes: string[] = [];
+  const show = createWriter((text) => void writes.push(text));
+  texts.forEach(show);
+  return writes;
 }
 
+// ESC[nA moves the cursor up n lines, and ESC[J clears the screen from there on.
 test('on a terminal each text takes the place of the one before, and what is left of that is cleared', () => {
   assert.deepEqual(
-    written((write) => createRedrawer(write, 24), 'a\nb\n', 'a\n', 'c\n'),
+    collectWrites((write) => createRedrawer(write, 24), 'a\nb\n', 'a\n', 'c\n'),
     ['\u001b[Ja\nb\n', '\u001b[2A\u001b[Ja\n', '\u001b[1A\u001b[Jc\n'],
   );
 });
 
 test('what does not fit on a terminal is left out at its end', () => {
   assert.deepEqual(
-    written((write) => createRedrawer(write, 4), 'a\nb\nc\n', 'a\nb\nc\nd\n'),
+    collectWrites((write) => createRedrawer(write, 4), 'a\nb\nc\n', 'a\nb\nc\nd\n'),
     ['\u001b[Ja\nb\nc\n', '\u001b[3A\u001b[Ja\nb\n…\n'],
   );
 });
 
 test('elsewhere only what is new is written', () => {
-  assert.deepEqual(written(createLineWriter, 'a\n', 'a\n', 'b\n', 'a\n'), ['a\n', 'b\n', 'a\n']);
+  assert.deepEqual(collectWrites(createLineWriter, 'a\n', 'a\n', 'b\n', 'a\n'), [
+    'a\n',
+    'b\n',
+    'a\n',
+  ]);
 });
 
-for (const [ms, says, message] of [
+for (const [ms, expected, why] of [
   [0, '0s', 'nothing has passed'],
   [-5000, '0s', 'the clocks of two machines differ'],
   [59_000, '59s', 'seconds below two minutes'],
@@ -40,4 +45,4 @@ for (const [ms, says, message] of [
   [3 * 3_600_000, '3h', 'hours below two days'],
   [50 * 3_600_000, '2d', 'days from then on'],
 ] as const)
-  test(`${ms} ms are ${says}: ${message}`, () => assert.equal(formatDuration(ms), says));
+  test(`${ms} ms are ${expected}: ${why}`, () => assert.equal(formatDuration(ms), expected));

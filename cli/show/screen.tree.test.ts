@@ -52,12 +52,12 @@ test('a word that is longer than a line is broken where the line ends', () => {
   );
 });
 
-const shown = (count: number, of: number) =>
-  progressBar(count, of)
+const barText = (count: number, total: number) =>
+  progressBar(count, total)
     .map((piece) => (typeof piece === 'string' ? piece : piece[1]))
     .join('');
 
-for (const [count, of, says, message] of [
+for (const [count, total, expected, why] of [
   [0, 4, '[░░░░░░░░░░░░░░░░░░░░] 0 of 4', 'nobody'],
   [1, 1000, '[█░░░░░░░░░░░░░░░░░░░] 1 of 1000', 'one of many is seen'],
   [2, 4, '[██████████░░░░░░░░░░] 2 of 4', 'half'],
@@ -65,4 +65,4 @@ for (const [count, of, says, message] of [
   [4, 4, '[████████████████████] 4 of 4', 'all'],
   [0, 0, '[░░░░░░░░░░░░░░░░░░░░] 0 of 0', 'a fleet of nobody'],
 ] as const)
-  test(`${count} of ${of}: ${message}`, () => assert.equal(shown(count, of), says));
+  test(`${count} of ${total}: ${why}`, () => assert.equal(barText(count, total), expected));

@@ -13,7 +13,7 @@ const status = (code: number, reason: string, message: string) => ({
   details: { name: 'web-7' },
 });
 
-for (const [error, says, message] of [
+for (const [error, expected, why] of [
   [
     refusalOf(
       PATCH,
@@ -43,9 +43,9 @@ for (const [error, says, message] of [
     'it is a sentence already',
   ],
 ] as const)
-  test(`${says}: ${message}`, () => assert.equal(describeError(error), says));
+  test(`${expected}: ${why}`, () => assert.equal(describeError(error), expected));
 
-for (const [typed, names, says, message] of [
+for (const [typed, names, expected, why] of [
   ['wbe', ['api', 'web'], ': did you mean web?', 'two letters are swapped'],
   [
     'chekout',
@@ -63,5 +63,5 @@ for (const [typed, names, says, message] of [
   ['a', ['xyz'], '', 'a name of one letter is near to nothing longer'],
   ['web', [], '', 'there is none'],
 ] as const)
-  test(`${typed}${says || ' is near to none'}: ${message}`, () =>
-    assert.equal(suggestName(typed, names), says));
+  test(`${typed}${expected || ' is near to none'}: ${why}`, () =>
+    assert.equal(suggestName(typed, names), expected));

@@ -1,3 +1,5 @@
+/** Test fixtures for the CLI: policies, their statuses, and Reloads (the records of rollouts). */
+
 import type { Reload } from '../../crds/reload.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
@@ -102,7 +104,7 @@ export function aReload(
   };
 }
 
-/** The memory of a status. */
+/** A partial status that sets only `memory.progress`, the operator's internal rollout state. */
 export function remembering(progress: Partial<Progress>): ReloadPolicyStatus {
   return { memory: { progress } };
 }

@@ -1,3 +1,5 @@
+/** A fake API server for the dashboard's tests, and builders for pods and sidecar logs. */
+
 import { PassThrough, Readable } from 'node:stream';
 import type { CallOptions, Kube } from '../../../lib/kube/client.ts';
 import { anAnswer } from '../../testing/objects.ts';
@@ -10,21 +12,25 @@ type Objects = {
 
 export type Api = {
   readonly kube: Kube;
+  /** The created ReloadRequests and all patches, in order. */
   readonly writes: readonly (readonly [path: string, body: object])[];
-  /** Tells the watches that an object is another one now. */
+  /** Sends a MODIFIED event to the open watches of this resource. */
   readonly change: (plural: keyof Objects, object: object) => void;
 };
 
-type Said = {
+type Responses = {
+  /** The objects that `get` returns, by path. */
   readonly found?: Readonly<Record<string, object>>;
+  /** The log of a pod's sidecar. */
   readonly logs?: (pod: string) => string;
+  /** The response to every range query. */
   readonly prometheus?: object;
 };
 
-/** An API server with these objects. `found`: other objects by path. `logs`: what the sidecar of a pod has said. `prometheus`: what a query over time answers. */
+/** Each watch starts with the `objects` of its resource. The user is alice, who has all rights. */
 export function apiWith(
   objects: Objects,
-  { found = {}, logs = () => '', prometheus = {} }: Said = {},
+  { found = {}, logs = () => '', prometheus = {} }: Responses = {},
 ): Api {
   const writes: [string, object][] = [];
   const watches = new Map<string, PassThrough[]>();
@@ -97,7 +103,7 @@ export function aPod(name: string, { isReady = true } = {}): object {
   };
 }
 
-/** As its sidecar writes it: what it was asked, and what came of it. */
+/** A sidecar's log of one assignment. The sidecar applies it, unless `refusal` is given. */
 export function aLog(revision: string, attempt: string, refusal?: string): string {
   const ts = '2026-11-02T10:43:10Z';
   const end =

@@ -1,4 +1,7 @@
-/** Made-up clusters for the page: its tests and the pictures of the docs show them. */
+/**
+ * Fake clusters for the dashboard's tests and for the screenshots in the docs. Each has the policy
+ * `web` in the namespace `shop`. `size` is the number of its pods.
+ */
 
 import { createHash } from 'node:crypto';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
@@ -8,6 +11,7 @@ import { aLog, aPod, type Api, apiWith } from './api.ts';
 
 const BEFORE = 'aa01d2e4b6a83f2a';
 const REFUSED = 'bb01d2e4b6a83f2a';
+/** In seconds, the unit of `ago`. */
 const MINUTE = 60;
 
 const revisions = [STABLE, CANDIDATE].map((name) => ({
@@ -16,7 +20,7 @@ const revisions = [STABLE, CANDIDATE].map((name) => ({
 }));
 const health = { name: 'health', port: 8080, path: '/healthz' };
 
-/** Rollout 7 bakes in its second wave: half of the pods run the edit. */
+/** Wave 2 of rollout 7 is baking: half of the pods run the edit. */
 export function aBakingShop(size: number): Api {
   const reach = Math.ceil(size / 2);
   const status: ReloadPolicyStatus = {
@@ -52,6 +56,7 @@ export function aBakingShop(size: number): Api {
       ],
     },
   });
+  // Seven minutes of [time in seconds, error rate]. The rate wobbles well below the maximum.
   const errors = Array.from({ length: 60 }, (_, i) => [
     Date.now() / 1000 - (59 - i) * 7,
     String(0.002 + 0.0012 * Math.sin(i / 3) + 0.0006 * Math.sin(i * 1.7)),
@@ -149,16 +154,21 @@ export function aCrashingShop(status: ReloadPolicyStatus): Api {
   });
 }
 
-/** Pod names, each with its turn in the rollout. The turns do not follow the alphabet, as in a real rollout. */
+/**
+ * Maps each pod's name to its position in the rollout. As in a real rollout, that order is not
+ * alphabetical.
+ */
 function rankPods(size: number): ReadonlyMap<string, number> {
   const scatter = (rank: number) =>
     createHash('sha256').update(`pod ${rank}`).digest().readUInt32BE().toString(36).slice(-2);
+  // Five characters, as in real pod names. The offset gives the unique part three base-36 digits.
   const suffix = (rank: number) => scatter(rank) + (rank + 30_000).toString(36);
   return new Map(
     Array.from({ length: size }, (_, rank) => [`web-6d5f7c9b84-${suffix(rank)}`, rank]),
   );
 }
 
+/** A second, healthy policy in the same namespace. */
 function aNeighbour(): object {
   return aPolicy({ ...healthy, revisions }, 'api', {
     targets: { selector: { matchLabels: { app: 'api' } } },
@@ -186,6 +196,7 @@ function earlierReloads(): readonly object[] {
   ];
 }
 
+/** The operator's copy of `web-config` for one revision, keyed by its API path. */
 function aCopy(
   revision: string,
   upstream: string,

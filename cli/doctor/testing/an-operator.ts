@@ -1,7 +1,7 @@
 import type { Operator } from '../../cluster/operators.ts';
 
-/** Two replicas that are Ready, in the namespace system. */
-export function anOperator(its: Partial<Operator> = {}): Operator {
+/** A healthy operator for tests: two Ready replicas in the namespace `system`. */
+export function anOperator(overrides: Partial<Operator> = {}): Operator {
   return {
     namespace: 'system',
     name: 'my-fleet-reload',
@@ -15,6 +15,6 @@ export function anOperator(its: Partial<Operator> = {}): Operator {
     ready: 2,
     replicas: 2,
     webhookReady: 2,
-    ...its,
+    ...overrides,
   };
 }
