@@ -1,6 +1,7 @@
 /**
- * The schema of `status.memory`. The API server stores that field unchecked, so its readers check
- * it, and its writers bound its size. Times are in ms since 1970.
+ * The schema of `status.memory`: the operator's internal state for one ReloadPolicy, which must
+ * survive a restart. The API server does not validate this field, so readers validate it and
+ * writers limit its size. Times are in milliseconds since 1970.
  */
 
 import { z } from 'zod';
@@ -17,6 +18,7 @@ const millis = z.number();
 const listOf = <Shape extends z.ZodRawShape>(shape: Shape) => z.array(z.object(shape));
 
 const attribution = { by: text, reason: text.nullable() };
+/** Why a change is not rolled out in waves. */
 const noWaves = z
   .enum([
     'GoingBack',
@@ -31,7 +33,10 @@ const noWaves = z
   ])
   .nullable();
 
-/** The fields of the planner's `Progress` that are not public. That type describes them. */
+/**
+ * The fields of the planner's `Progress` that are not in the public status. They are documented in
+ * lib/model/progress.ts.
+ */
 const PROGRESS_FIELDS = {
   stableSince: millis.nullable(),
   stableSpecs: text.nullable(),
@@ -103,7 +108,10 @@ const PROGRESS_FIELDS = {
     message: text.nullable(),
   }),
   request: text.nullable(),
-  /** These two are stored here only while a finding changes the public ones. */
+  /**
+   * The planner's own phase and reasons. They are stored only while the public ones differ, because
+   * of a problem outside the rollout, such as failing pods.
+   */
   phase: z.enum(['Healthy', 'Progressing', 'Paused', 'Degraded']),
   reasons: listOf({ reason: text }),
 };
@@ -115,21 +123,24 @@ const bounds = z.object({ min: bound, max: bound, ratio: bound }).optional();
 const FIELDS = {
   /** A memory without a version has version 1. */
   version: z.int().min(1).max(MEMORY_VERSION, 'a newer operator wrote it'),
-  /** The Lease's transitions at this write. An older leader never overwrites a newer one. */
+  /** The leader Lease's transition count, so that an old leader cannot overwrite a newer one. */
   epoch: z.number(),
-  /** Counts the writes of the status. Each write tests it, so none overwrites one that it has not seen. */
+  /** Counts status writes. Each write is conditional on this count, which prevents lost updates. */
   writes: z.number(),
   /** A fingerprint of the key that named the revisions. */
   digestKey: text,
   /** The objects of each source whose name changes. See lib/sources/names.ts. */
   names: z.record(text, texts),
-  /** Files of the largest revision in use, if more than FEW_FILES. It sizes new pods' volumes. */
+  /**
+   * The number of files in the largest revision in use, for sizing the volumes of new pods. Only
+   * set above FEW_FILES (lib/sources/content.ts).
+   */
   files: z.number(),
   /** Sources that change all the time, such as `ConfigMap leader`. */
   restless: texts,
   /** Why no serving pod is replaced for an edit: a code of lib/model/delivery.ts. */
   harm: text,
-  /** The workloads to which stable belongs, and a digest of their pod specs. */
+  /** The workloads that the stable revision belongs to, and a digest of their pod specs. */
   workloads: z.object({ uids: texts, specs: text }),
   /** Sources that machines renew, such as `Secret/db`. Without a leader, new pods read them live. */
   renewed: texts,
@@ -160,7 +171,7 @@ type Stored<Fields> = { readonly [Name in keyof Fields]?: DeepReadonly<z.output<
 
 export type StoredProgress = Stored<typeof PROGRESS_FIELDS>;
 export type Memory = Stored<Omit<typeof FIELDS, 'progress'>> & {
-  /** Read it with `progressOf`. */
+  /** Read it with `progressOf` in lib/policy/policy-status.ts. */
   readonly progress?: StoredProgress;
 };
 
@@ -176,7 +187,10 @@ export type CheckedMemory = {
   readonly fault: string | null;
 };
 
-/** Checks each field by itself: new pods need the valid ones, even if no rollout can go on. */
+/**
+ * Validates each field separately. An invalid field stops rollouts, but new pods still need the
+ * valid fields.
+ */
 export function readMemory(stored: object): CheckedMemory {
   const outer = checkFields(FIELDS, stored, []);
   const inner = checkFields(PROGRESS_FIELDS, outer.valid['progress'] ?? {}, ['progress']);

@@ -25,15 +25,15 @@ export function checkExpressions(
   context: z.RefinementCtx,
   path: readonly (string | number)[] = [],
 ): void {
-  if (
-    typeof value === 'string' &&
-    ['expect.matches', 'errors.pattern'].includes(path.slice(-2).join('.')) &&
-    !isRe2(value)
-  )
+  if (typeof value === 'string' && isExpressionField(path) && !isRe2(value))
     context.addIssue({ code: 'custom', path: [...path], message: `${path.at(-1)} ${MUST_BE_RE2}` });
   if (typeof value !== 'object' || value === null) return;
   for (const [key, inner] of Array.isArray(value) ? value.entries() : Object.entries(value))
     checkExpressions(inner, context, [...path, key]);
+}
+
+function isExpressionField(path: readonly (string | number)[]): boolean {
+  return ['expect.matches', 'errors.pattern'].includes(path.slice(-2).join('.'));
 }
 
 /** Two things make RE2 slow to compile: counts such as `{1000}`, and large character classes that ignore case. */
@@ -53,26 +53,21 @@ export function isSlowToCompile(text: string): boolean {
 }
 
 /**
- * One token of an expression. Flags such as `(?i)` have no length: a count behind them repeats the token before them.
- * In a class, each character fits only one alternative. Otherwise a class without an end would take exponential time.
+ * Matches one token of an expression. The alternatives are, in order:
+ * - `nothing`: an empty quote, or flags such as `(?i)`. A count after it repeats the token before.
+ * - `least` and `most`: a count, such as `{2,5}`.
+ * - `quoted`: literal text between `\Q` and `\E`.
+ * - An escape, such as `\p{Greek}` or `\d`.
+ * - A character class. Its alternatives must not overlap, or an unclosed class would take
+ *   exponential time.
+ * - Any other character.
  */
 const TOKEN =
   /(?<nothing>\\Q\\E|\(\?[a-zA-Z-]*\))|\{(?<least>\d+)(?:,(?<most>\d*))?\}|(?<quoted>\\Q.*?(?:\\E|$))|\\[pPx]\{[^}]*\}|\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|(?!\[:\^?[a-z]+:\])[^\]\\])*\]|./gsu;
 
 /** An upper bound for the number of letters, classes and operators, with all counts written out. */
 function expandedLength(text: string): number {
-  // In `[+-[:alpha:]`, the second `[` ends a range. TOKEN would miss the end of that class, so assume that each count repeats everything.
-  // A dash that is first in its class makes no range.
-  if (
-    (text.match(TOKEN) ?? [])
-      .map((token) => token.replace(/^\[\^?-/, ''))
-      .join('')
-      .includes('-[:')
-  )
-    return [...text.matchAll(/\{(\d+)(?:,(\d*))?\}/g)].reduce(
-      (product, [, least, max]) => product * repeatCount(least, max),
-      text.length,
-    );
+  if (hasAmbiguousClass(text)) return worstCaseLength(text);
   const lengthAtOpenGroups: number[] = [];
   let length = 0;
   /** The length of the token or group that a count would repeat. */
@@ -91,6 +86,21 @@ function expandedLength(text: string): number {
     else repeatableLength = '*+?'.includes(token) ? repeatableLength + 1 : 1;
   }
   return length;
+}
+
+/** In `[+-[:alpha:]`, the second `[` ends a range. TOKEN would miss the end of such a class. */
+function hasAmbiguousClass(text: string): boolean {
+  // A dash at the start of a class is a literal, not a range.
+  const tokens = (text.match(TOKEN) ?? []).map((token) => token.replace(/^\[\^?-/, ''));
+  return tokens.join('').includes('-[:');
+}
+
+/** The expanded length if every count repeated the whole expression. */
+function worstCaseLength(text: string): number {
+  return [...text.matchAll(/\{(\d+)(?:,(\d*))?\}/g)].reduce(
+    (product, [, least, max]) => product * repeatCount(least, max),
+    text.length,
+  );
 }
 
 function repeatCount(least = '1', max = '0'): number {

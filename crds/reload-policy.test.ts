@@ -1,3 +1,8 @@
+/**
+ * Checks that zod refuses a bad policy as the API server does. In BAD_POLICIES, `says` has the API
+ * server's error lines.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
@@ -6,11 +11,11 @@ import { ReloadPolicy, ReloadPolicySpec } from './reload-policy.ts';
 import { sourcesOf } from './source.ts';
 import { checkExpressions } from './re2.ts';
 
-const Written = ReloadPolicySpec.superRefine(checkExpressions);
+const CheckedSpec = ReloadPolicySpec.superRefine(checkExpressions);
 
 for (const { title, spec, says } of BAD_POLICIES) {
   test(`zod refuses at the same field as the API server: ${title}`, () => {
-    const refused = Written.safeParse({ ...parse(GOOD_SPEC), ...parse(spec) });
+    const refused = CheckedSpec.safeParse({ ...parse(GOOD_SPEC), ...parse(spec) });
     const [line = ''] = says;
     const path = line.slice(0, line.indexOf(':'));
     const found = refused.error?.issues.map((issue) => pathOf(issue.path)) ?? [];
@@ -21,10 +26,10 @@ for (const { title, spec, says } of BAD_POLICIES) {
     );
   });
 
-  const sentence = sentenceOf(says);
+  const sentence = findRuleMessage(says);
   if (sentence)
     test(`zod says the same sentence as the API server: ${title}`, () => {
-      const refused = Written.safeParse({ ...parse(GOOD_SPEC), ...parse(spec) });
+      const refused = CheckedSpec.safeParse({ ...parse(GOOD_SPEC), ...parse(spec) });
       assert.deepEqual(
         refused.error?.issues.map(({ message }) => message),
         [sentence],
@@ -74,11 +79,11 @@ function pathOf(path: readonly PropertyKey[]): string {
 }
 
 /** The message of one of our own rules, or null for a built-in message of the API server. */
-function sentenceOf([line = '', ...more]: readonly string[]): string | null {
+function findRuleMessage([line = '', ...more]: readonly string[]): string | null {
   if (more.length > 0) return null;
-  const [, said = ''] =
+  const [, message = ''] =
     /^[^:]+: Invalid value: (?:"(?:[^"\\]|\\.)*": |-?[0-9]+: )?(?:error .* evaluating rule: )?(.*)$/.exec(
       line,
     ) ?? [];
-  return said === '' || said.includes(' in body ') ? null : said;
+  return message === '' || message.includes(' in body ') ? null : message;
 }

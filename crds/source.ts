@@ -49,7 +49,7 @@ const SourceEntry = z.object({
 export type Source = {
   readonly kind: 'ConfigMap' | 'Secret';
   readonly name: string;
-  /** The name in the policy, if that has kustomize's hash. `name` is without the hash. */
+  /** The name as written in the policy. Only set if kustomize's hash was removed from `name`. */
   readonly object?: string | undefined;
   /** Null means all keys. */
   readonly keys: readonly string[] | null;
@@ -84,7 +84,10 @@ export function withoutHash(name: string): string {
   return name.replace(/-[24-9b-df-hkmt]{10}$/, '');
 }
 
-/** Converts the entries of `spec.sources`, and keeps their order. A name loses kustomize's hash, unless that makes two sources one. */
+/**
+ * Converts the entries of `spec.sources`, in order. Removes kustomize's hash from each name, unless
+ * two sources would then have the same name.
+ */
 export function sourcesOf(entries: z.output<typeof Sources>): readonly Source[] {
   const sources = entries.flatMap(({ configMap, secret }) => [
     ...(configMap

@@ -1,3 +1,5 @@
+/** The schema of `spec.gates.errors`, which compares the errors of updated and stable pods. */
+
 import { z } from 'zod';
 import { port } from '../http.ts';
 import { expression } from '../re2.ts';
@@ -61,7 +63,10 @@ export const errors = {
     docs: 'enabled by default. It [compares the errors](../concepts/errors.md) of updated and stable pods, using their own counters and logs.',
   }),
   byDefault: ErrorsGate.parse({}),
-  /** A gate that the user wrote may have the name `errors`. No such gate has a dot in its name. */
+  /**
+   * This gate is named `errors`, unless one of the user's gates has that name. The fallback
+   * `gates.errors` cannot collide, because users' gate names cannot contain a dot.
+   */
   entries: (spec: ErrorsSpec, otherNames: readonly string[]) =>
     spec.mode === 'Disabled'
       ? []

@@ -1,3 +1,5 @@
+/** The schema of `spec.gates.metrics`: checks of a rollout that query Prometheus or a JSON URL. */
+
 import { z } from 'zod';
 import { durationField } from '../duration.ts';
 import { address, jsonPath } from '../http.ts';
