@@ -31,11 +31,15 @@ type Options = {
 const SERVICE_ACCOUNTS = { apiVersion: 'v1', plural: 'serviceaccounts' };
 /** The annotation that EKS and External Secrets read. */
 const ROLE_ARN = 'eks.amazonaws.com/role-arn';
+const ROLE_ARN_FORMAT = /^arn:[-a-z]+:iam::[0-9]{12}:role\/[!-~]{1,600}$/;
 /** The API server does not accept a token with this audience. No field or annotation changes the audience. */
 const AUDIENCE = 'sts.amazonaws.com';
 /** Kubernetes allows no shorter lifetime. */
 const TOKEN_LIFETIME_S = 600;
-/** The region becomes part of the host of STS. With `s3` in its place, the token would go to somebody's bucket `sts`. */
+/**
+ * The region becomes part of the STS hostname, so it must be validated. The region `s3` would send
+ * the token to an S3 bucket named `sts`, which anybody could own.
+ */
 const AWS_REGION = /^[a-z]{2,4}(-[a-z]+)+-[0-9]{1,2}$/;
 /** Credentials are valid for an hour. They are renewed long before, so that a clock that is off does no harm. */
 const CREDENTIALS_CACHE_MS = 30 * 60_000;
@@ -47,7 +51,8 @@ type Session = { readonly until: number; readonly login: Promise<readonly string
 
 /**
  * Keeps credentials for CREDENTIALS_CACHE_MS.
- * It reads the ServiceAccount for each request, so a removed annotation or right counts at once.
+ * The ServiceAccount is read for each request, so removing an annotation or a permission takes
+ * effect immediately.
  */
 export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options): AssumeRole {
   const sessions = new Map<string, Session>();
@@ -68,20 +73,11 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
         return noLogin(
           `ServiceAccount ${name} does not let its role be used at ${origin}: annotate it with ${SEND_TO}=${origin}`,
         );
-      if (!/^arn:[-a-z]+:iam::[0-9]{12}:role\/[!-~]{1,600}$/.test(roleArn))
+      if (!ROLE_ARN_FORMAT.test(roleArn))
         return noLogin(`ServiceAccount ${name} names no role: annotate it with ${ROLE_ARN}`);
 
-      for (const [id, { until }] of sessions) if (until <= now()) sessions.delete(id);
       const id = JSON.stringify([namespace, name, uid, roleArn, region]);
-      const session = sessions.get(id) ?? {
-        until: now() + CREDENTIALS_CACHE_MS,
-        login: startSession(namespace, name, roleArn, region),
-      };
-      sessions.set(id, session);
-      // A failed login is not cached.
-      const forget = () => sessions.get(id) === session && sessions.delete(id);
-      session.login.then((login) => 'reason' in login && forget(), forget);
-      return await session.login;
+      return await cachedLogin(id, () => startSession(namespace, name, roleArn, region));
     } catch (error) {
       if (!isKube(error, 'Forbidden')) throw error;
       return noLogin(
@@ -89,6 +85,16 @@ export function createAssumeRole({ kube, ask, locate, now = Date.now }: Options)
       );
     }
   };
+
+  /** Concurrent requests share one login. A failed login is removed from the cache. */
+  function cachedLogin(id: string, logIn: () => Session['login']): Session['login'] {
+    for (const [cachedId, { until }] of sessions) if (until <= now()) sessions.delete(cachedId);
+    const session = sessions.get(id) ?? { until: now() + CREDENTIALS_CACHE_MS, login: logIn() };
+    sessions.set(id, session);
+    const forget = () => sessions.get(id) === session && sessions.delete(id);
+    session.login.then((login) => 'reason' in login && forget(), forget);
+    return session.login;
+  }
 
   async function startSession(
     namespace: string,

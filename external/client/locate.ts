@@ -49,7 +49,7 @@ export function createLocate(kube: Pick<Kube, 'get' | 'list'>, allowed: readonly
   };
 }
 
-/** Without an `ip`, the name is resolved for the connection. */
+/** If `ip` is omitted, the hostname is resolved when the connection is opened. */
 export function toDestination(url: URL, mayAsk: MayAsk, ip?: string): Destination {
   const isIpv6 = ip !== undefined && isIP(ip) === 6;
   const host = isIpv6 ? `[${ip}]` : (ip ?? url.hostname);
@@ -117,7 +117,10 @@ async function findServiceIp(
     : { ip };
 }
 
-/** Some clusters give pods addresses of 240.0.0.0/4. 64:ff9b:1::/48 translates to whatever a network wants. */
+/**
+ * Two ranges are unusual: some clusters assign pod addresses from 240.0.0.0/4, and 64:ff9b:1::/48
+ * is for local NAT64, which can lead to any IPv4 address.
+ */
 const isPrivate = createNetworkCheck(
   '10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10 198.18.0.0/15 240.0.0.0/4 fc00::/7 fec0::/10 64:ff9b:1::/48'.split(
     ' ',

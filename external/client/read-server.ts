@@ -53,7 +53,7 @@ export function createMemoryBudget(): (namespace: string) => Reservation {
 }
 
 const TIMEOUT_MS = 10_000;
-/** Consul answers in Base64, which is a third more. */
+/** Larger than a ConfigMap, because Consul encodes values in Base64, which adds a third. */
 const MAX_ANSWER_BYTES = 2 * 1024 * 1024;
 
 /** The server answered "not modified" to a request that was not conditional. */
@@ -88,18 +88,17 @@ export async function readServer(
   dependencies: ReadDependencies,
   signal: AbortSignal,
 ): Promise<ReadResult> {
-  const reached = await resolveServer(server, namespace, dependencies);
-  if ('reason' in reached) return reached;
-  const { url, credentials, located } = reached;
+  const resolved = await resolveServer(server, namespace, dependencies);
+  if ('reason' in resolved) return resolved;
+  const { url, credentials, located } = resolved;
   // This server has its own protocol and not HTTP, as ZooKeeper does.
   if ('talk' in server) {
     const withinMs = TIMEOUT_MS + (since === null ? 0 : server.waitMs);
     const converse = (socket: Socket, abortedOrTimedOut: AbortSignal) => {
-      socket.on(
-        'data',
-        () =>
-          dependencies.fits?.(socket.bytesRead) === false && socket.destroy(new Error(OVER_BUDGET)),
-      );
+      socket.on('data', () => {
+        const isOverBudget = dependencies.fits?.(socket.bytesRead) === false;
+        if (isOverBudget) socket.destroy(new Error(OVER_BUDGET));
+      });
       return server.talk(socket, since, credentials.login, abortedOrTimedOut);
     };
     return withConnection(located, credentials.tls, withinMs, signal, converse).catch(
@@ -110,7 +109,7 @@ export async function readServer(
     );
   }
 
-  const wanted = await server.request(since, credentials.login);
+  const presetRequest = await server.request(since, credentials.login);
   const {
     path,
     headers,
@@ -118,7 +117,7 @@ export async function readServer(
     method = body === undefined ? 'GET' : 'POST',
     waitMs = 0,
     isEnough,
-  } = wanted;
+  } = presetRequest;
   const { servername, ...destination } = located;
   let responseHeaders: IncomingHttpHeaders = {};
   let isText = true;
@@ -131,7 +130,7 @@ export async function readServer(
     tls: { ...credentials.tls, ...(servername !== '' && { servername }) },
     timeoutMs: TIMEOUT_MS + waitMs,
     maxBytes: MAX_ANSWER_BYTES,
-    onHeaders: (received) => (responseHeaders = onlyFirst(received)),
+    onHeaders: (received) => (responseHeaders = keepFirstValues(received)),
     onBody: (bytes) => (isText = isUtf8(bytes)),
     ...(isEnough !== undefined && { isEnough }),
     ...(dependencies.fits !== undefined && { fits: dependencies.fits }),
@@ -156,7 +155,7 @@ export async function readServer(
 }
 
 /** A server may send a header twice. */
-function onlyFirst(headers: IncomingHttpHeaders): IncomingHttpHeaders {
+function keepFirstValues(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   return Object.fromEntries(
     Object.entries(headers).map(([name, value]) => [name, Array.isArray(value) ? value[0] : value]),
   );

@@ -1,14 +1,18 @@
 /**
- * If several ExternalConfigs of a namespace use a dead server, only one keeps polling. The others wait for its result.
- * If the server accepts no connections, all others wait. A 503 or a timeout may concern only one path. Then only those that also failed
- * wait, and they take turns.
+ * A circuit breaker for config servers. If several ExternalConfigs in a namespace use a server that
+ * is failing, only one keeps polling it. The others wait, and report that poll's failure.
+ *
+ * There are two kinds of outage:
+ * - `isServerDown`: the server accepts no connections. All other ExternalConfigs wait.
+ * - `isFailing`: a timeout, 502, 503 or 504, which may affect only one path. An ExternalConfig
+ *   waits only after its own poll has failed, and the waiting ones take turns polling.
  */
 
 import type { Refused, Reason } from '../presets/preset.ts';
 
 type Outage = {
   /** The `namespace/name` of the one ExternalConfig that still polls the server. */
-  readonly key: string;
+  readonly pollingKey: string;
   /** Its last failure. */
   readonly result: Refused;
   /** The other ExternalConfigs, in the order in which they began to wait. */
@@ -16,14 +20,14 @@ type Outage = {
 };
 
 export function createCircuitBreaker() {
-  const deadServers = new Map<string, Outage>();
+  const outages = new Map<string, Outage>();
   return {
     /** Returns the failure to report in place of a poll. Null: this ExternalConfig should poll. */
     lastFailure: (server: string, key: string): Refused | null => {
-      const outage = deadServers.get(server);
-      if (outage === undefined || outage.key === key) return null;
-      // `isServerDown`: the server accepts no connections. `isFailing`: it timed out, or answered 502, 503 or 504.
-      if (!outage.result.isServerDown && !outage.waiting.has(key)) return null;
+      const outage = outages.get(server);
+      if (outage === undefined || outage.pollingKey === key) return null;
+      const mustWait = outage.result.isServerDown || outage.waiting.has(key);
+      if (!mustWait) return null;
       outage.waiting.add(key);
       return outage.result;
     },
@@ -47,30 +51,30 @@ export function createCircuitBreaker() {
   };
 
   function endOutage(server: string): readonly string[] {
-    const waiting = deadServers.get(server)?.waiting ?? [];
-    deadServers.delete(server);
+    const waiting = outages.get(server)?.waiting ?? [];
+    outages.delete(server);
     return [...waiting];
   }
 
   function recordFailure(server: string, key: string, result: Refused): void {
-    const outage = deadServers.get(server);
+    const outage = outages.get(server);
     const waiting = outage?.waiting ?? new Set<string>();
     waiting.add(key);
-    const isAnotherPolling = outage !== undefined && outage.key !== key;
+    const isAnotherPolling = outage !== undefined && outage.pollingKey !== key;
     if (isAnotherPolling) return;
 
     // If only some paths may be failing, the ExternalConfigs take turns.
     const [longestWaiting = key] = waiting;
     const nextToPoll = result.isServerDown ? key : longestWaiting;
     waiting.delete(nextToPoll);
-    deadServers.set(server, { key: nextToPoll, result, waiting });
+    outages.set(server, { pollingKey: nextToPoll, result, waiting });
   }
 
   /** Forgets an ExternalConfig that was deleted or changed. If it was the one that polled, another one takes over. */
   function leave(key: string): void {
-    for (const [server, { key: pollingKey, waiting }] of deadServers) {
+    for (const [server, { pollingKey, waiting }] of outages) {
       waiting.delete(key);
-      if (pollingKey === key) deadServers.delete(server);
+      if (pollingKey === key) outages.delete(server);
     }
   }
 }

@@ -1,9 +1,14 @@
+/**
+ * The circuit breaker limits the polls of a failing server. `lastFailure` returns null if an
+ * ExternalConfig may poll, and `record` returns the ExternalConfigs that can stop waiting.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createCircuitBreaker } from './circuit-breaker.ts';
 import { refused } from '../presets/preset.ts';
 
-const AWAY = {
+const SERVER_DOWN = {
   ...refused('Unreachable', 'consul:8500 does not answer: ECONNREFUSED'),
   isServerDown: true,
 } as const;
@@ -12,8 +17,8 @@ const SERVER = 'shop http://consul:8500';
 test('while a server is down, one ExternalConfig keeps polling and the others wait', () => {
   const { lastFailure, record } = createCircuitBreaker();
   for (const key of ['a', 'b', 'c']) {
-    assert.equal(lastFailure(SERVER, key), key === 'a' ? null : AWAY);
-    if (key === 'a') record(SERVER, key, AWAY);
+    assert.equal(lastFailure(SERVER, key), key === 'a' ? null : SERVER_DOWN);
+    if (key === 'a') record(SERVER, key, SERVER_DOWN);
   }
   assert.equal(lastFailure(SERVER, 'a'), null);
   assert.equal(
@@ -25,7 +30,7 @@ test('while a server is down, one ExternalConfig keeps polling and the others wa
   assert.equal(lastFailure(SERVER, 'b'), null);
 });
 
-const others: readonly [
+const nonBlockingResults: readonly [
   string,
   Parameters<ReturnType<typeof createCircuitBreaker>['record']>[2],
 ][] = [
@@ -33,10 +38,10 @@ const others: readonly [
   ['trouble with its own certificate', refused('Unreachable', '')],
   ['a ConfigMap that is taken', refused('TargetTaken', '')],
 ];
-for (const [title, result] of others) {
+for (const [title, result] of nonBlockingResults) {
   test(`an ExternalConfig that has ${title} does not block the others`, () => {
     const { lastFailure, record } = createCircuitBreaker();
-    record(SERVER, 'a', AWAY);
+    record(SERVER, 'a', SERVER_DOWN);
     record(SERVER, 'a', result);
     assert.equal(lastFailure(SERVER, 'b'), null);
   });
@@ -44,7 +49,7 @@ for (const [title, result] of others) {
 
 test('when the polling ExternalConfig is deleted, another one takes over', () => {
   const { lastFailure, record, leave } = createCircuitBreaker();
-  record(SERVER, 'a', AWAY);
+  record(SERVER, 'a', SERVER_DOWN);
   leave('a');
   assert.equal(lastFailure(SERVER, 'b'), null);
 });

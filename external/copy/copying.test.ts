@@ -1,3 +1,8 @@
+/**
+ * Tests when the program polls. The fake Consul servers never answer a request with `index`, which
+ * is a long poll.
+ */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
@@ -7,11 +12,11 @@ import { aConfig, aSource } from '../testing/a-shop.ts';
 
 test('editing the spec cancels the long poll and sends the new request at once', async (t) => {
   const server = await aSource(t);
-  server.answers((from, to) => {
-    if (!from.url?.includes('index'))
-      to.writeHead(200, { 'x-consul-index': '7' }).end(
-        '[{"Key":"a/x","Value":"MQ==","ModifyIndex":7}]',
-      );
+  server.answers((request, response) => {
+    if (!request.url?.includes('index'))
+      response
+        .writeHead(200, { 'x-consul-index': '7' })
+        .end('[{"Key":"a/x","Value":"MQ==","ModifyIndex":7}]');
   });
   const { apply } = aProgram(t);
   const config = aConfig({ consul: { address: server.address, prefix: 'a/' } });
@@ -31,7 +36,7 @@ test('editing the spec cancels the long poll and sends the new request at once',
 
 test('a failing server is polled at most once a second, and the status gives the reason', async (t) => {
   const server = await aSource(t);
-  server.answers((_, to) => to.writeHead(500).end());
+  server.answers((_, response) => response.writeHead(500).end());
   const { apply, statuses } = aProgram(t);
   apply(aConfig({ http: { address: server.address, file: 'a' } }));
   const times: number[] = [];
@@ -55,7 +60,7 @@ test('the status reports an invalid address, such as a port out of range', async
 
 test('Retry-After is honored even if a change notification arrives', async (t) => {
   const server = await aSource(t);
-  server.answers((_, to) => to.writeHead(429, { 'retry-after': '4' }).end());
+  server.answers((_, response) => response.writeHead(429, { 'retry-after': '4' }).end());
   const { apply, pollNow } = aProgram(t);
   apply(aConfig({ http: { address: server.address, file: 'a' } }));
   await server.next();
@@ -68,7 +73,7 @@ test('Retry-After is honored even if a change notification arrives', async (t) =
 
 test('an ExternalConfig that is being deleted does not create its ConfigMap', async (t) => {
   const server = await aSource(t);
-  server.answers((_, to) => to.end('limit: 5'));
+  server.answers((_, response) => response.end('limit: 5'));
   const { apply, shop } = aProgram(t);
   const config = aConfig({ http: { address: server.address, file: 'a' } });
   apply({ ...config, metadata: { ...config.metadata, deletionTimestamp: '2026-12-22T12:00:00Z' } });
@@ -84,9 +89,9 @@ test('an ExternalConfig that is being deleted does not create its ConfigMap', as
 test('long polls leave workers free: the 101st ExternalConfig is copied and reacts to a hint', async (t) => {
   const server = await aSource(t);
   let value = 'MQ==';
-  server.answers((from, to) => {
-    if (!from.url?.includes('index'))
-      to.writeHead(200, { 'x-consul-index': '7' }).end(`[{"Key":"a","Value":"${value}"}]`);
+  server.answers((request, response) => {
+    if (!request.url?.includes('index'))
+      response.writeHead(200, { 'x-consul-index': '7' }).end(`[{"Key":"a","Value":"${value}"}]`);
   });
   const { apply, shop, pollNow } = aProgram(t);
   const applyNamed = (name: string) => {

@@ -1,3 +1,8 @@
+/**
+ * Tests single polls of an HTTP server. `aShop` is a fake namespace, `aSource` is a fake config
+ * server, and `aLooker` returns a function that polls once.
+ */
+
 import assert from 'node:assert/strict';
 import type http from 'node:http';
 import type { TLSSocket } from 'node:tls';
@@ -9,15 +14,17 @@ import { machineClock } from '../../lib/process/process.ts';
 import { createLocate } from '../client/locate.ts';
 import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
 
-const file =
+const serveFile =
   (body: string, headers: http.OutgoingHttpHeaders = {}): http.RequestListener =>
-  (_, to) =>
-    to.writeHead(200, headers).end(body);
+  (_, response) =>
+    response.writeHead(200, headers).end(body);
 
 test('a file becomes a ConfigMap that the ExternalConfig owns, with its version and author', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  server.answers(file('{"limit": 5, "meta": {"by": "alice\\n\\u001b[2J"}}', { etag: 'W/"v1"' }));
+  server.answers(
+    serveFile('{"limit": 5, "meta": {"by": "alice\\n\\u001b[2J"}}', { etag: 'W/"v1"' }),
+  );
   const http = {
     address: `${server.address}/shop/app.json?raw=1`,
     file: 'app.json',
@@ -25,11 +32,11 @@ test('a file becomes a ConfigMap that the ExternalConfig owns, with its version 
   };
   const result = await aLooker(shop.kube)(aConfig({ http }));
   assert.equal(result.kind, 'copied');
-  const made = shop.read('configmaps', 'app');
-  assert.deepEqual(made?.data, {
+  const configMap = shop.read('configmaps', 'app');
+  assert.deepEqual(configMap?.data, {
     'app.json': '{"limit": 5, "meta": {"by": "alice\\n\\u001b[2J"}}',
   });
-  assert.deepEqual(made?.metadata, {
+  assert.deepEqual(configMap?.metadata, {
     name: 'app',
     resourceVersion: '1',
     ownerReferences: [
@@ -48,7 +55,7 @@ test('a file becomes a ConfigMap that the ExternalConfig owns, with its version 
 
 test('a version that is a number keeps its digits', async (t) => {
   const server = await aSource(t);
-  server.answers(file('{"version": 1.10}'));
+  server.answers(serveFile('{"version": 1.10}'));
   const result = await aLooker(aShop().kube)(
     aConfig({ http: { address: server.address, file: 'a', version: { jsonPath: '$.version' } } }),
   );
@@ -58,7 +65,9 @@ test('a version that is a number keeps its digits', async (t) => {
 test('the first value of a repeated header is used', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  server.answers((_, to) => to.writeHead(200, ['etag', '"v1"', 'etag', '"v2"']).end('limit: 5'));
+  server.answers((_, response) =>
+    response.writeHead(200, ['etag', '"v1"', 'etag', '"v2"']).end('limit: 5'),
+  );
   await aLooker(shop.kube)(aConfig({ http: { address: server.address, file: 'a' } }));
   assert.equal(
     shop.read('configmaps', 'app')?.metadata.annotations?.['fleetreload.dev/version'],
@@ -69,9 +78,9 @@ test('the first value of a repeated header is used', async (t) => {
 test('a file that has not changed is neither sent nor written again', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  server.answers((from, to) => {
-    if (from.headers['if-none-match'] === '"v1"') to.writeHead(304).end();
-    else to.writeHead(200, { etag: '"v1"' }).end('limit: 5\n');
+  server.answers((request, response) => {
+    if (request.headers['if-none-match'] === '"v1"') response.writeHead(304).end();
+    else response.writeHead(200, { etag: '"v1"' }).end('limit: 5\n');
   });
   const poll = aLooker(shop.kube);
   const config = aConfig({ http: { address: `${server.address}/app.yaml`, file: 'app.yaml' } });
@@ -87,10 +96,10 @@ test('a file that has not changed is neither sent nor written again', async (t) 
 test('a poll that finds no change reads only the metadata of the ConfigMap', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  server.answers((from, to) =>
-    from.headers['if-none-match']
-      ? to.writeHead(304).end()
-      : to.writeHead(200, { etag: '"v1"' }).end('ours'),
+  server.answers((request, response) =>
+    request.headers['if-none-match']
+      ? response.writeHead(304).end()
+      : response.writeHead(200, { etag: '"v1"' }).end('ours'),
   );
   const reads: unknown[] = [];
   const get: typeof shop.kube.get = (path, options?: { readonly metadataOnly?: boolean }) => {
@@ -108,10 +117,10 @@ test('a poll that finds no change reads only the metadata of the ConfigMap', asy
 test("a manual edit of the ConfigMap is overwritten with the server's content", async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  server.answers((from, to) =>
-    from.headers['if-none-match']
-      ? to.writeHead(304).end()
-      : to.writeHead(200, { etag: '"v1"' }).end('ours'),
+  server.answers((request, response) =>
+    request.headers['if-none-match']
+      ? response.writeHead(304).end()
+      : response.writeHead(200, { etag: '"v1"' }).end('ours'),
   );
   const poll = aLooker(shop.kube);
   const config = aConfig({ http: { address: server.address, file: 'a' } });
@@ -126,21 +135,21 @@ test('a write conflict causes another poll at once', async (t) => {
   const server = await aSource(t);
   const poll = aLooker(shop.kube);
   const config = aConfig({ http: { address: server.address, file: 'a' } });
-  server.answers(file('ours'));
+  server.answers(serveFile('ours'));
   await poll(config);
-  server.answers((_, to) => {
+  server.answers((_, response) => {
     shop.put('configmaps', 'app', { ...shop.read('configmaps', 'app'), data: { a: 'theirs' } });
-    to.end('newer');
+    response.end('newer');
   });
   assert.equal((await poll(config)).kind, 'again');
-  server.answers(file('newer'));
+  server.answers(serveFile('newer'));
   await poll(config);
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { a: 'newer' });
 });
 
 test('the ETag is hidden if the target is a Secret, because it may be a digest of the content', async (t) => {
   const server = await aSource(t);
-  server.answers(file('hunter2', { etag: '"2ab96390c7dbe3439de74d0c9b0b1767"' }));
+  server.answers(serveFile('hunter2', { etag: '"2ab96390c7dbe3439de74d0c9b0b1767"' }));
   const config = aConfig(
     { http: { address: server.address, file: 'a' } },
     { to: { secret: { name: 'app' } } },
@@ -151,8 +160,8 @@ test('the ETag is hidden if the target is a Secret, because it may be a digest o
 
 test('the message for a 403 points out clock skew', async (t) => {
   const server = await aSource(t);
-  server.answers((_, to) =>
-    to.writeHead(403, { date: new Date(Date.now() - 20 * 60_000).toUTCString() }).end(),
+  server.answers((_, response) =>
+    response.writeHead(403, { date: new Date(Date.now() - 20 * 60_000).toUTCString() }).end(),
   );
   const result = await aLooker(aShop().kube)(
     aConfig({ http: { address: server.address, file: 'a' } }),
@@ -166,7 +175,7 @@ test('the message for a 403 points out clock skew', async (t) => {
 test('an existing ConfigMap is never taken over, and the server is not contacted', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  server.answers(file('ours'));
+  server.answers(serveFile('ours'));
   shop.put('configmaps', 'app', { data: { a: 'theirs' } });
   const result = await aLooker(shop.kube)(
     aConfig({ http: { address: server.address, file: 'a' } }),
@@ -181,75 +190,84 @@ test('an existing ConfigMap is never taken over, and the server is not contacted
   assert.equal(server.asked.length, 0);
 });
 
-type Trouble = (from: http.IncomingMessage, to: http.ServerResponse, timeOut: () => void) => void;
+type Trouble = (
+  request: http.IncomingMessage,
+  response: http.ServerResponse,
+  timeOut: () => void,
+) => void;
 
-const troubles: readonly [string, Trouble, string, RegExp][] = [
+const troubles: readonly [title: string, trouble: Trouble, reason: string, message: RegExp][] = [
   [
     'the server is slow',
-    (_from, _to, timeOut) => timeOut(),
+    (_request, _response, timeOut) => timeOut(),
     'Unreachable',
     /does not answer within 10s$/,
   ],
   [
     'the server stops in the middle',
-    (_, to, timeOut) => to.write('{"limit": 6}', timeOut),
+    (_, response, timeOut) => response.write('{"limit": 6}', timeOut),
     'Unreachable',
     /does not answer within 10s$/,
   ],
   [
     'the server is away',
-    (from) => from.socket.destroy(),
+    (request) => request.socket.destroy(),
     'Unreachable',
     /^127.0.0.1:\d+ does not answer: /,
   ],
   [
     'the server has trouble',
-    (_, to) => to.writeHead(503).end('secret'),
+    (_, response) => response.writeHead(503).end('secret'),
     'Unreachable',
     /answered 503$/,
   ],
-  ['the file does not exist', (_, to) => to.writeHead(404).end(), 'NotFound', /answered 404: /],
+  [
+    'the file does not exist',
+    (_, response) => response.writeHead(404).end(),
+    'NotFound',
+    /answered 404: /,
+  ],
   [
     'the token has expired',
-    (_, to) => to.writeHead(401).end(),
+    (_, response) => response.writeHead(401).end(),
     'LoginRefused',
     /answered 401: correct the login/,
   ],
-  ['it answers nothing', file('\n'), 'Empty', /empty file/],
+  ['it answers nothing', serveFile('\n'), 'Empty', /empty file/],
   [
     'a proxy answers with a page',
-    file('<html>Sign in', { 'content-type': 'text/html' }),
+    serveFile('<html>Sign in', { 'content-type': 'text/html' }),
     'Unreadable',
     /a web page/,
   ],
-  ['it is cut off', file('{"limit": '), 'Unreadable', /invalid JSON/],
+  ['it is cut off', serveFile('{"limit": '), 'Unreadable', /invalid JSON/],
   [
     'there is far more than before',
-    file(`"${'x'.repeat(950_000)}"`),
+    serveFile(`"${'x'.repeat(950_000)}"`),
     'TooLarge',
     /928 KiB, and at most 900 fit/,
   ],
   [
     'the response exceeds the read limit',
-    file('x'.repeat(3_000_000)),
+    serveFile('x'.repeat(3_000_000)),
     'TooLarge',
     /more than 2048 KiB/,
   ],
   [
     'the response is compressed',
-    (_, to) => to.end(gzipSync('{"limit": 6}')),
+    (_, response) => response.end(gzipSync('{"limit": 6}')),
     'Unreadable',
     /not UTF-8 text, or is compressed$/,
   ],
   [
     'it answers in Latin-1',
-    (_, to) => to.end(Buffer.from('"caf\u00e9"', 'latin1')),
+    (_, response) => response.end(Buffer.from('"caf\u00e9"', 'latin1')),
     'Unreadable',
     /not UTF-8 text/,
   ],
   [
     'an unconditional request gets a 304',
-    (_, to) => to.writeHead(304).end(),
+    (_, response) => response.writeHead(304).end(),
     'Unreadable',
     /request was not conditional/,
   ],
@@ -258,7 +276,7 @@ for (const [title, trouble, reason, message] of troubles) {
   test(`the last content stays: ${title}`, async (t) => {
     const shop = aShop();
     const server = await aSource(t);
-    server.answers(file('{"limit": 5}'));
+    server.answers(serveFile('{"limit": 5}'));
     let timeOut = () => {};
     const after = (_ms: number, run: () => void) => {
       timeOut = run;
@@ -267,7 +285,7 @@ for (const [title, trouble, reason, message] of troubles) {
     const poll = aLooker(shop.kube, undefined, { ...machineClock, after });
     const config = aConfig({ http: { address: server.address, file: 'app.json' } });
     await poll(config);
-    server.answers((from, to) => trouble(from, to, timeOut));
+    server.answers((request, response) => trouble(request, response, timeOut));
     const result = await poll(config);
     assert.ok(result.kind === 'refused');
     assert.equal(result.reason, reason);
@@ -285,7 +303,7 @@ for (const [title, trouble, reason, message] of troubles) {
 test('a redirect is not followed, wherever it leads', async (t) => {
   const elsewhere = await aSource(t);
   const server = await aSource(t);
-  server.answers((_, to) => to.writeHead(302, { location: elsewhere.address }).end());
+  server.answers((_, response) => response.writeHead(302, { location: elsewhere.address }).end());
   const result = await aLooker(aShop().kube)(
     aConfig({ http: { address: server.address, file: 'a' } }),
   );
@@ -296,7 +314,7 @@ test('a redirect is not followed, wherever it leads', async (t) => {
 test('a Secret is sent only to the origin that its own annotation names', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  server.answers(file('limit: 5'));
+  server.answers(serveFile('limit: 5'));
   const auth = { type: 'Basic', secret: { name: 'login' } };
   const config = aConfig(
     { http: { address: `${server.address}/a`, file: 'a', auth } },
@@ -342,12 +360,12 @@ test('a Service is contacted by IP address, and its certificate must match its n
     const tls = await issue(authority, [name], Date.now());
     const { port } = await aServer(
       t,
-      (from, to) => {
+      (request, response) => {
         names.push(
-          from.headers.host,
-          (from.socket as TLSSocket & { readonly servername: string }).servername,
+          request.headers.host,
+          (request.socket as TLSSocket & { readonly servername: string }).servername,
         );
-        to.end('limit: 5');
+        response.end('limit: 5');
       },
       { tls },
     );
@@ -358,14 +376,14 @@ test('a Service is contacted by IP address, and its certificate must match its n
         (/services/.test(path) ? SERVICE : await shop.kube.get(path)) as T | null,
     };
     const locate = createLocate(kube, []);
-    const here: typeof locate = async (url, namespace) =>
+    const locateWithLoopback: typeof locate = async (url, namespace) =>
       Object.assign({}, await locate(url, namespace), { mayAsk: () => true });
     const http = {
       address: `https://config.shop.svc:${port}/a`,
       file: 'a',
       ca: { configMap: { name: 'ca' } },
     };
-    const result = await aLooker(kube, here)(aConfig({ http }));
+    const result = await aLooker(kube, locateWithLoopback)(aConfig({ http }));
     assert.equal(result.kind, nameMatches ? 'copied' : 'refused');
     assert.deepEqual(names, nameMatches ? [`config.shop.svc:${port}`, 'config.shop.svc'] : []);
   }

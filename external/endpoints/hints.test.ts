@@ -1,3 +1,5 @@
+/** A hint is a signed webhook request that makes an ExternalConfig poll its server at once. */
+
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { Readable } from 'node:stream';
@@ -10,7 +12,13 @@ const BODY = '{"ref": "refs/heads/main"}';
 const signedBy = (secret: string, body = BODY) =>
   `sha256=${createHmac('sha256', secret).update(body).digest('hex')}`;
 
-const requests: readonly [string, string, string, string, number][] = [
+const requests: readonly [
+  title: string,
+  method: string,
+  path: string,
+  signature: string,
+  status: number,
+][] = [
   ['signed by the Secret', 'POST', '/look/shop/app', signedBy('s3cret'), 202],
   ['signed by another secret', 'POST', '/look/shop/app', signedBy('guess'), 401],
   ['with the signature of another body', 'POST', '/look/shop/app', signedBy('s3cret', '{}'), 401],
@@ -19,7 +27,7 @@ const requests: readonly [string, string, string, string, number][] = [
 ];
 for (const [title, method, path, signature, status] of requests) {
   test(`a request ${title} is answered ${status}`, async (t) => {
-    const { port, hints } = await aHinted(t);
+    const { port, hints } = await aHintServer(t);
     const headers = { 'x-hub-signature-256': signature };
     assert.equal(
       (await fetch(`http://127.0.0.1:${port}${path}`, { method, headers, body: BODY })).status,
@@ -30,7 +38,7 @@ for (const [title, method, path, signature, status] of requests) {
 }
 
 test('MLflow signs its delivery id and the time, too', async (t) => {
-  const { port, hints } = await aHinted(t);
+  const { port, hints } = await aHintServer(t);
   const mac = createHmac('sha256', 's3cret').update(`d1.1766390000.${BODY}`).digest('base64');
   const headers = {
     'x-mlflow-signature': `v1,${mac}`,
@@ -46,7 +54,7 @@ test('MLflow signs its delivery id and the time, too', async (t) => {
 });
 
 test('with contains, only a body with that text counts, also if it comes byte by byte', async (t) => {
-  const { port, hints } = await aHinted(t, { contains: 'refs/heads/main' });
+  const { port, hints } = await aHintServer(t, { contains: 'refs/heads/main' });
   const push = async (text: string) => {
     const body = ReadableStream.from([...Buffer.from(text)].map((byte) => Buffer.of(byte)));
     const headers = { 'x-hub-signature-256': signedBy('s3cret', text) };
@@ -66,7 +74,7 @@ test('with contains, only a body with that text counts, also if it comes byte by
 });
 
 test('contains is also found in a form, which GitHub sends by default', async (t) => {
-  const { port } = await aHinted(t, { contains: 'refs/heads/café au lait' });
+  const { port } = await aHintServer(t, { contains: 'refs/heads/café au lait' });
   const push = async (ref: string) => {
     const body = new URLSearchParams({ payload: JSON.stringify({ ref }) });
     const headers = { 'x-hub-signature-256': signedBy('s3cret', body.toString()) };
@@ -79,7 +87,7 @@ test('contains is also found in a form, which GitHub sends by default', async (t
 });
 
 test('the Secret is read only once for several requests', async (t) => {
-  const { port, reads } = await aHinted(t);
+  const { port, reads } = await aHintServer(t);
   for (const secret of ['a', 'b', 's3cret'])
     await fetch(`http://127.0.0.1:${port}/look/shop/app`, {
       method: 'POST',
@@ -102,7 +110,7 @@ test('a body that comes byte by byte is searched in a few batches', async () => 
 for (const length of [64, 65, 100_000])
   test(`a signature made with a secret of ${length} bytes is accepted`, async (t) => {
     const secret = 'k'.repeat(length);
-    const { port } = await aHinted(t, {}, secret);
+    const { port } = await aHintServer(t, {}, secret);
     const headers = { 'x-hub-signature-256': signedBy(secret) };
     assert.equal(
       (
@@ -116,8 +124,8 @@ for (const length of [64, 65, 100_000])
     );
   });
 
-/** The ExternalConfig app of the namespace shop takes webhooks. */
-async function aHinted(
+/** Starts a server that accepts hints for the ExternalConfig shop/app. */
+async function aHintServer(
   t: { readonly after: (end: () => unknown) => void },
   filter = {},
   secret = 's3cret',

@@ -23,6 +23,14 @@ type Options = {
   readonly clock: Clock;
 };
 
+/** The state of checking a request's body against one configured webhook. */
+type WebhookCheck = {
+  readonly mac: ReturnType<typeof createHmac>;
+  readonly contains: string;
+  /** Whether `contains` has appeared in the body so far. */
+  isFound: boolean;
+};
+
 /** The key in a webhook's Secret. The name is fixed, so that this endpoint cannot be used to guess the values of other Secrets. */
 const HINT_KEY = 'webhookSecret';
 /** A Secret is cached for this long. */
@@ -30,6 +38,7 @@ const SECRET_CACHE_MS = 5_000;
 const MAX_SECRETS = 1_000;
 /** The body is searched in pieces that overlap by the longest `contains`: 256 characters, each up to 12 bytes when URL-encoded. */
 const OVERLAP_BYTES = 256 * 12;
+const SHA256_BLOCK_BYTES = 64;
 const UNSIGNED: Reply = [
   401,
   'there is no such ExternalConfig with refreshOn.webhook, or its Secret did not sign this',
@@ -53,18 +62,13 @@ export async function serveHints({
     const config = configs(key);
     if (request.method !== 'POST' || signature === null || config === undefined) return UNSIGNED;
     // One check for each webhook of the ExternalConfig. The body is streamed through all of them, and never kept whole.
-    const checks: {
-      readonly mac: ReturnType<typeof createHmac>;
-      readonly contains: string;
-      isFound: boolean;
-    }[] = [];
-    for (const { secret, contains = '' } of (config.spec.refreshOn ?? []).flatMap(
-      ({ webhook }) => webhook ?? [],
-    )) {
+    const checks: WebhookCheck[] = [];
+    const webhooks = (config.spec.refreshOn ?? []).flatMap(({ webhook }) => webhook ?? []);
+    for (const { secret, contains = '' } of webhooks) {
       const value = await getSecret(config.metadata.namespace, secret.name);
       if (value !== null)
         checks.push({
-          mac: createHmac('sha256', value).update(signature.before),
+          mac: createHmac('sha256', value).update(signature.signedPrefix),
           contains,
           isFound: contains === '',
         });
@@ -101,12 +105,20 @@ export async function serveHints({
   }
 }
 
-/** HMAC takes the digest of a key that is longer than a block (RFC 2104). So the digest signs the same, and a Secret of 1 MB is not kept. */
+/**
+ * HMAC hashes a key that is longer than one block (RFC 2104). Doing that here gives the same
+ * signatures, and avoids caching a Secret of up to 1 MB.
+ */
 function shortKey(secret: string): Buffer {
-  return Buffer.byteLength(secret) > 64 ? hash('sha256', secret, 'buffer') : Buffer.from(secret);
+  return Buffer.byteLength(secret) > SHA256_BLOCK_BYTES
+    ? hash('sha256', secret, 'buffer')
+    : Buffer.from(secret);
 }
 
-/** Joins small pieces. Each search reads the overlap again, and a stranger may send a body byte by byte. */
+/**
+ * Joins small chunks into batches. Each search rereads the overlap, so an attacker could otherwise
+ * waste CPU by sending the body one byte at a time.
+ */
 export async function* inBatches(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let batch: Buffer[] = [];
   let bytes = 0;
@@ -120,22 +132,25 @@ export async function* inBatches(pieces: AsyncIterable<Buffer>): AsyncGenerator<
   yield Buffer.concat(batch);
 }
 
-/** GitHub sends a form by default, with `refs%2Fheads%2Fmain`. `unescape` also takes text that is cut off. */
+/**
+ * By default, GitHub sends a URL-encoded form, with text such as `refs%2Fheads%2Fmain`. `unescape`
+ * tolerates an escape sequence that is cut off at the edge of a batch.
+ */
 function decodeForm(bytes: Buffer): string {
   return unescape(bytes.toString().replaceAll('+', ' '));
 }
 
-/** `before` is the signed text that precedes the body. */
+/** Reads a GitHub-style or MLflow signature. It covers `signedPrefix`, followed by the body. */
 function signatureIn(
   headers: IncomingHttpHeaders,
-): { readonly mac: Buffer; readonly before: string } | null {
+): { readonly mac: Buffer; readonly signedPrefix: string } | null {
   const text = (name: string) => String(headers[name] ?? '');
   const [, hex] = /^sha256=([0-9a-f]{64})$/.exec(text('x-hub-signature-256')) ?? [];
-  if (hex !== undefined) return { mac: Buffer.from(hex, 'hex'), before: '' };
+  if (hex !== undefined) return { mac: Buffer.from(hex, 'hex'), signedPrefix: '' };
   const [, base64] = /^v1,([A-Za-z0-9+/]{43}=)$/.exec(text('x-mlflow-signature')) ?? [];
   if (base64 === undefined) return null;
   return {
     mac: Buffer.from(base64, 'base64'),
-    before: `${text('x-mlflow-delivery-id')}.${text('x-mlflow-timestamp')}.`,
+    signedPrefix: `${text('x-mlflow-delivery-id')}.${text('x-mlflow-timestamp')}.`,
   };
 }

@@ -22,7 +22,7 @@ import {
 /** A .ts file in a checkout, and an .mjs file in the image. */
 const THREAD = new URL(`broker-thread${extname(import.meta.url)}`, import.meta.url);
 const MAX_HEAP_MB = 96;
-/** The thread is stopped if it has not answered a ping, or has had no job, for so long. */
+/** The watchdog's interval. A thread that is unresponsive or idle for this long is stopped. */
 const CHECK_MS = 60_000;
 
 /** All jobs share one thread, which starts with the first job. If the thread ends, all its jobs throw, and the next job starts a new one. */
@@ -33,7 +33,7 @@ export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
     if (thread === null || thread.hasEnded) thread = startThread(checkMs);
     const { worker, jobs } = thread;
     // Each job has its own channel. The thread sends reports on it, and gets the answers to `locate`.
-    const { port1: port, port2 } = new MessageChannel();
+    const { port1: port, port2: workerPort } = new MessageChannel();
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     // Both threads share this counter. The worker drops messages while too many are unread.
     const unreadBytes = new Int32Array(new SharedArrayBuffer(4));
@@ -59,13 +59,15 @@ export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
     signal.addEventListener('abort', onAbort);
     jobs.add(reject);
     thread.isIdle = false;
-    worker.postMessage({ job, login, port: port2, unreadBytes } satisfies JobStart, [port2]);
+    worker.postMessage({ job, login, port: workerPort, unreadBytes } satisfies JobStart, [
+      workerPort,
+    ]);
     try {
       await promise;
     } finally {
       jobs.delete(reject);
       signal.removeEventListener('abort', onAbort);
-      // Reports may still be queued, and must not take budget that nobody gives back.
+      // Ignore queued reports: they would reserve memory that is never released.
       port.removeAllListeners('message');
       // The thread then closes the connections of this job.
       port.close();
@@ -73,11 +75,12 @@ export function createBrokerWorker(checkMs = CHECK_MS): RunJob {
   };
 }
 
-/** `jobs` has a function for each running job, which makes the job throw. `isIdle`: no job has run since the last check. */
 type Thread = {
   readonly worker: Worker;
+  /** The `reject` function of each running job. */
   readonly jobs: Set<(error: Error) => void>;
   hasEnded: boolean;
+  /** No job has run since the watchdog's last check. */
   isIdle: boolean;
 };
 
@@ -108,7 +111,10 @@ function startThread(checkMs: number): Thread {
   return thread;
 }
 
-/** The libraries get an IP address that has passed the rules for addresses, and never a name. */
+/**
+ * Resolves the hostname with our own `lookup`, which rejects forbidden addresses. The libraries
+ * only get the IP address, so they cannot bypass that check.
+ */
 async function resolveName({
   isPlain,
   host,

@@ -7,7 +7,13 @@
 import { z } from 'zod';
 import { type BROKERS, Topic, Exchange, queue, region } from '../../crds/external/servers.ts';
 import { type EventKind, type Job, type Publisher, MessageRefused, pause } from './event.ts';
-import { passwordKeys, type Server, refused, parseAnswer } from '../presets/preset.ts';
+import {
+  passwordKeys,
+  type Server,
+  type ServerAccess,
+  refused,
+  parseAnswer,
+} from '../presets/preset.ts';
 import { SIGNING_KEYS } from '../../crds/access.ts';
 import { awsLogin, sign } from '../presets/aws.ts';
 
@@ -49,11 +55,11 @@ function publishInThread(job: Job): Publisher {
 
 /** The longest wait that AWS allows. */
 const WAIT_S = 20;
-const Answer = z.object({
+const ReceiveResponse = z.object({
   Messages: z.array(z.object({ Body: z.string(), ReceiptHandle: z.string() })).nullish(),
 });
-const Sent = z.object({ MessageId: z.string() });
-const Failure = z.object({ __type: z.string().regex(/^[\w.#]{1,100}$/) });
+const SendResponse = z.object({ MessageId: z.string() });
+const ErrorResponse = z.object({ __type: z.string().regex(/^[\w.#]{1,100}$/) });
 /** These errors concern only one message. InvalidParameterValue is the answer to a message that is too long for the queue. */
 const MESSAGE_ERRORS = /(^|[#.])(InvalidMessageContents|InvalidParameterValue(Exception)?)$/;
 
@@ -61,36 +67,7 @@ const MESSAGE_ERRORS = /(^|[#.])(InvalidMessageContents|InvalidParameterValue(Ex
 export const sqs: EventKind<typeof BROKERS.sqs.schema> = {
   open: (spec) => {
     const access = { address: new URL(spec.queue).origin, ...awsLogin(spec), ca: spec.ca };
-    /** Requests alternate: one receives messages, and the next deletes them. `toDelete` has their receipts as JSON, or is null. */
-    const server: Server = {
-      ...access,
-      request: async (toDelete, values) => {
-        const action = toDelete === null ? 'ReceiveMessage' : 'DeleteMessageBatch';
-        const parameters =
-          toDelete === null
-            ? { MaxNumberOfMessages: 10, WaitTimeSeconds: WAIT_S }
-            : { Entries: JSON.parse(toDelete) as unknown };
-        return { ...(await signRequest(spec, values, action, parameters)), waitMs: WAIT_S * 1000 };
-      },
-      read: ({ body }, toDelete) => {
-        if (toDelete !== null) return { kind: 'same' };
-        const answer = parseAnswer(Answer, body);
-        if (answer === null)
-          return refused('Unreadable', 'the answer has no messages: is this SQS?');
-        const messages = answer.Messages ?? [];
-        if (messages.length === 0) return { kind: 'same' };
-        const receipts = messages.map(({ ReceiptHandle }, index) => ({
-          Id: String(index),
-          ReceiptHandle,
-        }));
-        const data = Object.fromEntries(messages.map(({ Body }, index) => [index, Body]));
-        return {
-          kind: 'content',
-          content: { data, version: null, changedBy: null },
-          since: JSON.stringify(receipts),
-        };
-      },
-    };
+    const server = createSqsReader(spec, access);
     return {
       ...access,
       listen: async ({ read, onMessage, signal }) => {
@@ -105,38 +82,76 @@ export const sqs: EventKind<typeof BROKERS.sqs.schema> = {
       },
     };
   },
-  publisher: z.strictObject({ queue, region }).transform(
-    (spec): Publisher => ({
-      loginKeys: SIGNING_KEYS,
-      publish: async ({ id, contentType, headers, body }, { login, post }) => {
-        if (login.length === 0)
-          throw new Error(`the Secret needs the keys ${SIGNING_KEYS.join(' and ')}`);
-        const attributes = Object.entries({ 'content-type': contentType, ...headers }).map(
-          ([name, StringValue]) => [name, { DataType: 'String', StringValue }] as const,
-        );
-        const fields = {
-          MessageBody: body,
-          MessageAttributes: Object.fromEntries(attributes),
-          ...(spec.queue.endsWith('.fifo') && {
-            MessageGroupId: 'fleet-reload',
-            MessageDeduplicationId: id,
-          }),
-        };
-        const answer = await post({
-          origin: new URL(spec.queue).origin,
-          ...(await signRequest(spec, login, 'SendMessage', fields)),
-        });
-        if (answer.kind !== 'answer') throw new Error(`SQS ${answer.message}`);
-        if (parseAnswer(Sent, answer.body) !== null) return;
-        const failure = parseAnswer(Failure, answer.body)?.__type ?? 'no MessageId';
-        const message = `SQS answered ${answer.status}: ${failure}`;
-        throw MESSAGE_ERRORS.test(failure) ? new MessageRefused(message) : new Error(message);
-      },
-    }),
-  ),
+  publisher: z.strictObject({ queue, region }).transform(createSqsPublisher),
 };
 
 type Queue = { readonly queue: string; readonly region: string };
+
+/**
+ * Presents a queue as a config server, so that it is read with the same HTTP client and limits. One
+ * request receives messages, and the next deletes them. Their receipts are passed as JSON in
+ * `since`, which the next request gets as `toDelete`.
+ */
+function createSqsReader(spec: Queue, access: ServerAccess): Server {
+  return {
+    ...access,
+    request: async (toDelete, login) => {
+      const action = toDelete === null ? 'ReceiveMessage' : 'DeleteMessageBatch';
+      const parameters =
+        toDelete === null
+          ? { MaxNumberOfMessages: 10, WaitTimeSeconds: WAIT_S }
+          : { Entries: JSON.parse(toDelete) as unknown };
+      return { ...(await signRequest(spec, login, action, parameters)), waitMs: WAIT_S * 1000 };
+    },
+    read: ({ body }, toDelete) => {
+      if (toDelete !== null) return { kind: 'same' };
+      const answer = parseAnswer(ReceiveResponse, body);
+      if (answer === null) return refused('Unreadable', 'the answer has no messages: is this SQS?');
+      const messages = answer.Messages ?? [];
+      if (messages.length === 0) return { kind: 'same' };
+      const receipts = messages.map(({ ReceiptHandle }, index) => ({
+        Id: String(index),
+        ReceiptHandle,
+      }));
+      const data = Object.fromEntries(messages.map(({ Body }, index) => [index, Body]));
+      return {
+        kind: 'content',
+        content: { data, version: null, changedBy: null },
+        since: JSON.stringify(receipts),
+      };
+    },
+  };
+}
+
+function createSqsPublisher(spec: Queue): Publisher {
+  return {
+    loginKeys: SIGNING_KEYS,
+    publish: async ({ id, contentType, headers, body }, { login, post }) => {
+      if (login.length === 0)
+        throw new Error(`the Secret needs the keys ${SIGNING_KEYS.join(' and ')}`);
+      const attributes = Object.entries({ 'content-type': contentType, ...headers }).map(
+        ([name, StringValue]) => [name, { DataType: 'String', StringValue }] as const,
+      );
+      const fields = {
+        MessageBody: body,
+        MessageAttributes: Object.fromEntries(attributes),
+        ...(spec.queue.endsWith('.fifo') && {
+          MessageGroupId: 'fleet-reload',
+          MessageDeduplicationId: id,
+        }),
+      };
+      const answer = await post({
+        origin: new URL(spec.queue).origin,
+        ...(await signRequest(spec, login, 'SendMessage', fields)),
+      });
+      if (answer.kind !== 'answer') throw new Error(`SQS ${answer.message}`);
+      if (parseAnswer(SendResponse, answer.body) !== null) return;
+      const failure = parseAnswer(ErrorResponse, answer.body)?.__type ?? 'no MessageId';
+      const message = `SQS answered ${answer.status}: ${failure}`;
+      throw MESSAGE_ERRORS.test(failure) ? new MessageRefused(message) : new Error(message);
+    },
+  };
+}
 
 async function signRequest(spec: Queue, login: readonly string[], action: string, fields: object) {
   const body = JSON.stringify({ QueueUrl: spec.queue, ...fields });

@@ -32,14 +32,17 @@ export type Publisher = {
 /** The broker refuses this one message, for its size or content. It may take the next one. */
 export class MessageRefused extends Error {}
 
-/** Runs a job in the thread for brokers. Resolves when a message is confirmed. Throws MessageRefused, the signal's reason, or why the job failed. */
+/**
+ * Runs a job in the worker thread. A publishing job resolves when the broker confirms the message.
+ * Rejects with MessageRefused, the signal's abort reason, or the job's error.
+ */
 export type RunJob = (
   job: Job,
   context: Pick<ListenContext, 'login' | 'findAddress' | 'fits' | 'signal'> &
     Partial<Pick<ListenContext, 'onMessage'>>,
 ) => Promise<void>;
 
-/** The signal ends all connections of one message. */
+/** The context for publishing one message. Aborting `signal` closes its connections. */
 export type PublishContext = Pick<ListenContext, 'login' | 'findAddress' | 'runJob' | 'signal'> & {
   readonly post: (
     request: Pick<HttpRequest, 'origin' | 'path' | 'headers' | 'body'>,
@@ -50,7 +53,10 @@ export type ListenContext = {
   readonly login: readonly string[];
   /** Returns the options for a socket. Throws if the address is not allowed. */
   readonly findAddress: (address: string) => Promise<SocketAddress>;
-  /** Whether the listener may keep so many bytes of unfinished messages, on all its connections together. Default: any number. */
+  /**
+   * Whether the listener may buffer this many bytes, across all its connections. If omitted, there
+   * is no limit.
+   */
   readonly fits?: (bytes: number) => boolean;
   readonly runJob: RunJob;
   /** Sends one HTTP request. */
@@ -95,11 +101,12 @@ export type Job = ({ readonly kafka: Topic } | { readonly rabbitmq: Exchange }) 
   readonly message?: OutgoingMessage;
 };
 
-/** The message that starts a job. `unreadBytes` counts the messages that the thread has reported, and the program has not read yet. */
+/** The message that starts a job in the worker thread. */
 export type JobStart = {
   readonly job: Job;
   readonly login: readonly string[];
   readonly port: MessagePort;
+  /** A shared counter: the size of the reported messages that the main thread has not read yet. */
   readonly unreadBytes: Int32Array;
 };
 
@@ -118,14 +125,14 @@ export type Endpoint = {
   readonly tls: ConnectionOptions | null;
 };
 
-/** What a client has while it runs a job in the thread. */
+/** The context of a Kafka or RabbitMQ client while it runs a job in the worker thread. */
 export type JobContext = {
   readonly login: readonly string[];
-  /** One call at a time. If the address is not allowed, the job ends. */
+  /** Resolves an address, or ends the job if it is not allowed. Calls must not overlap. */
   readonly locate: (address: string) => Promise<Endpoint>;
-  /** Null: the content is not known. */
+  /** Reports a received message. Null means that messages may have been missed. */
   readonly onMessage: (text: string | null) => void;
-  /** The bytes of unfinished answers have grown by so many, or shrunk if negative. */
+  /** Reports a change in the number of buffered bytes. A negative number releases them. */
   readonly onBuffered: (bytes: number) => void;
   /** Ends the job. Only the first error counts. */
   readonly fail: (error: unknown) => void;

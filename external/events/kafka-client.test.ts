@@ -1,3 +1,8 @@
+/**
+ * Tests the Kafka client against a fake broker, whose first offset is 7. A listener reports the
+ * text of each message, or null for "something may have changed".
+ */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
@@ -19,14 +24,14 @@ test('a listener triggers one poll when it starts, and then receives new message
     aBatch(7, '{"changed":"shop/app.yaml"}'),
     aBatch(8, 'next'),
   ]);
-  const heard: (string | null)[] = [];
+  const received: (string | null)[] = [];
   const ending = new AbortController();
-  const listening = listen(address, ending.signal, (words) => heard.push(words));
+  const listening = listen(address, ending.signal, (text) => received.push(text));
   await until('the next message is waited for', () => offsets.length === 3);
   ending.abort();
   await assert.rejects(listening);
   assert.deepEqual(offsets, [7n, 8n, 9n]);
-  assert.deepEqual(heard, [null, '{"changed":"shop/app.yaml"}', 'next']);
+  assert.deepEqual(received, [null, '{"changed":"shop/app.yaml"}', 'next']);
 });
 
 test('a topic that is led by too many brokers is refused', async (t) => {
@@ -94,19 +99,19 @@ test('requests do not pile up for a server that answers without reading them', a
   t.after(() => void (socket.destroy(), server.close()));
   const partitions = Array.from({ length: 20_000 }, (_, at) => at);
   await assert.rejects(async () => {
-    // The kernel takes the first megabytes.
-    for (let asked = 1; asked < 100; asked += 1) {
+    // The kernel buffers the first megabytes.
+    for (let correlationId = 1; correlationId < 100; correlationId += 1) {
       const ends = findEnds(broker, 'config', partitions);
-      socket.write(framed([int(asked), int(0)]));
+      socket.write(framed([int(correlationId), int(0)]));
       await ends;
     }
   }, /requests that it has not read/);
 });
 
 for (const [writeError, status] of [
-  [10, 422],
-  [87, 422],
-  [19, 502],
+  [10, 422], // MESSAGE_TOO_LARGE
+  [87, 422], // INVALID_RECORD
+  [19, 502], // NOT_ENOUGH_REPLICAS
 ] as const)
   test(`if Kafka answers a message with the error ${writeError}, the relay answers ${status}`, async (t) => {
     const { address } = await aKafka(t, [], { writeError });
@@ -114,7 +119,7 @@ for (const [writeError, status] of [
     assert.match(await send('{}'), new RegExp(`^${status} `));
   });
 
-for (const [rounds, says] of [
+for (const [rounds, expected] of [
   [16_384, /Invalid server signature/],
   [16_385, /asks for 16385 rounds of SCRAM/],
 ] as const)
@@ -125,37 +130,37 @@ for (const [rounds, says] of [
       { kafka: { address, topic: 'config' } },
       { username: 'a', password: 'b' },
     );
-    assert.match(await send('{}'), says);
+    assert.match(await send('{}'), expected);
   });
 
 test('a listener logs in to one broker at a time', async (t) => {
   const { address, offsets } = await aKafka(t, [], { brokers: 5 });
   const { hostname: host, port } = new URL(address);
-  let [now, max] = [0, 0];
-  const slowly = async () => {
-    max = Math.max(max, ++now);
+  let [running, maxRunning] = [0, 0];
+  const findAddressSlowly = async () => {
+    maxRunning = Math.max(maxRunning, ++running);
     await setImmediate();
-    now -= 1;
+    running -= 1;
     return { isPlain: true, host, port: Number(port), lookup: () => {} };
   };
-  const context = aContext({ findAddress: slowly, signal: t.signal });
+  const context = aContext({ findAddress: findAddressSlowly, signal: t.signal });
   kafka
     .open({ address, topic: 'config', mechanism: 'PLAIN' })
     .listen(context)
     .catch(() => {});
   await until('all brokers are heard', () => offsets.length === 5);
-  assert.equal(max, 1);
+  assert.equal(maxRunning, 1);
 });
 
 for (const compression of ['gzip', 'snappy', 'lz4', 'zstd'] as const) {
   test(`a batch that is compressed by ${compression} is read`, async (t) => {
     const { address } = await aKafka(t, [aBatch(7, 'shop/app.yaml', compression)]);
-    assert.deepEqual(await hear(address, 2), [null, 'shop/app.yaml']);
+    assert.deepEqual(await receiveMessages(address, 2), [null, 'shop/app.yaml']);
   });
 
   test(`a batch that ${compression} unpacks to 2 MiB is reported as a possible change, without its text`, async (t) => {
     const { address } = await aKafka(t, [aBatch(7, 'x'.repeat(2 << 20), compression)]);
-    assert.deepEqual(await hear(address, 2), [null, null]);
+    assert.deepEqual(await receiveMessages(address, 2), [null, null]);
   });
 }
 
@@ -198,7 +203,7 @@ test('a batch that fills the heap stops the thread, and the next listener gets a
   const { address } = await aKafka(t, [ENDLESS]);
   await assert.rejects(listen(address, t.signal), /the thread for brokers was stopped: .*memory/);
   const next = await aKafka(t, [aBatch(7, 'a')]);
-  assert.deepEqual(await hear(next.address, 2), [null, 'a']);
+  assert.deepEqual(await receiveMessages(next.address, 2), [null, 'a']);
 });
 
 test('a thread that is too busy to answer is stopped', async (t) => {
@@ -210,16 +215,19 @@ test('a thread that is too busy to answer is stopped', async (t) => {
 });
 
 /** The first messages that a listener reports. */
-async function hear(address: string, count: number): Promise<readonly (string | null)[]> {
-  const heard: (string | null)[] = [];
+async function receiveMessages(
+  address: string,
+  count: number,
+): Promise<readonly (string | null)[]> {
+  const received: (string | null)[] = [];
   const ending = new AbortController();
   const listening = listen(
     address,
     ending.signal,
-    (text) => heard.push(text) === count && ending.abort(),
+    (text) => received.push(text) === count && ending.abort(),
   );
   await assert.rejects(listening, { name: 'AbortError' });
-  return heard;
+  return received;
 }
 
 function listen(

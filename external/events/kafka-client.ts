@@ -31,18 +31,28 @@ import {
 
 /** Each broker needs a connection, and the server chooses their number. */
 const MAX_BROKERS = 50;
-/** All messages about rollouts go there, so that they stay in order. */
+/** All notifications are published to this partition, so that they stay in order. */
 const FIRST_PARTITION = 0;
-const [ALL_REPLICAS, NO_REPLICA, NO_EPOCH, LATEST] = [-1, -1, -1, -1n];
 const REPLICATION_TIMEOUT_MS = 5_000;
 const WAIT_MS = 20_000;
 const FETCH_BYTES = MAX_BYTES / 2;
+const MIN_FETCH_BYTES = 1;
+/** The limit for the keys, values and headers of all records in one fetch. */
+const MAX_RECORD_BYTES = 4 * MAX_BYTES;
+
+// Special values in the Kafka protocol.
+const ALL_REPLICAS = -1;
+const NO_REPLICA = -1;
+const NO_EPOCH = -1;
+const NO_SESSION = 0;
+const LATEST = -1n;
+const READ_UNCOMMITTED = 0;
 
 /** Listens to all partitions of a topic, from their ends, until the job ends. */
 export async function listen(spec: Topic, context: JobContext): Promise<void> {
   const { topic } = spec;
   const { onMessage, signal } = context;
-  // A login by SCRAM takes a thread of the pool that all namespaces share with DNS.
+  // A SCRAM login occupies a libuv thread, which the DNS lookups of all namespaces also need.
   const oneAtATime = pLimit(1);
   const bootstrapBroker = await openBroker(spec, context);
   const { leaders, leaderless } = await findLeaders(bootstrapBroker, spec);
@@ -97,7 +107,7 @@ export async function publish(
     throw new Error('the server did not confirm the message');
 }
 
-/** Sends one request, and throws its error in our words. */
+/** Sends one request to a connected broker. Errors are translated by `explain`. */
 type Broker = <T>(request: (connection: Connection) => Promise<T>) => Promise<T>;
 
 /** Connects and logs in. The connection ends with the job. */
@@ -112,12 +122,12 @@ export async function openBroker(
     ...(tls !== null && { tls }),
     ...(context.login.length > 0 && { sasl: saslOptions(mechanism, context.login) }),
   });
-  // The request that is under way, or the next one, fails too.
+  // Safe to ignore: the current or the next request fails too.
   connection.on('error', () => {});
   const connected = connection.connect(ip, port);
   const { socket } = connection;
   context.signal.addEventListener('abort', () => socket.destroy(), { once: true });
-  // The library collects an answer of any size.
+  // The library buffers responses without a size limit, so enforce one here.
   let buffered = 0;
   socket.on('data', (piece: Buffer) => {
     buffered += memoryOf(piece);
@@ -168,7 +178,10 @@ function saslOptions(
   };
 }
 
-/** `leaderless`: how many partitions have no leader now. A leader's address has TLS if the first address has. */
+/**
+ * Returns the brokers that lead the topic's partitions, and the number of partitions without a
+ * leader. Leaders are reached with the same scheme (tcp or tls) as the configured address.
+ */
 async function findLeaders(broker: Broker, { address, topic }: Topic) {
   const { brokers, topics } = await broker((connection) =>
     metadataV4.api.async(connection, [topic], false).catch((error: unknown) => {
@@ -209,7 +222,7 @@ export async function findEnds(
     timestamp: LATEST,
   }));
   const { topics } = await broker((connection) =>
-    listOffsetsV1.api.async(connection, NO_REPLICA, 0, [{ name, partitions }]),
+    listOffsetsV1.api.async(connection, NO_REPLICA, READ_UNCOMMITTED, [{ name, partitions }]),
   );
   const wanted = new Set(indexes);
   const ends = (topics[0]?.partitions ?? []).filter(({ partitionIndex }) =>
@@ -243,9 +256,19 @@ async function fetchOnce(
       })),
     },
   ];
-  // The numbers are: minimum bytes 1, maximum bytes, isolation level 0, and no fetch session.
   const answer = await broker((connection) =>
-    boundedFetch.async(connection, WAIT_MS, 1, FETCH_BYTES, 0, 0, NO_EPOCH, topics, [], ''),
+    boundedFetch.async(
+      connection,
+      WAIT_MS,
+      MIN_FETCH_BYTES,
+      FETCH_BYTES,
+      READ_UNCOMMITTED,
+      NO_SESSION,
+      NO_EPOCH,
+      topics,
+      [],
+      '',
+    ),
   ).catch((error: unknown) => (error instanceof TooLargeToUnpack ? null : Promise.reject(error)));
   if (answer === null) return false;
   // A negative length makes the library read the same bytes again, so the records can have far more bytes than the answer.
@@ -261,14 +284,14 @@ async function fetchOnce(
         .flatMap(({ key, value, headers }) => [key, value, ...headers.flat()])
         .filter((part) => part !== null);
       bytes += parts.reduce((sum, { length }) => sum + length, 0);
-      if (bytes > 4 * MAX_BYTES) return false;
+      if (bytes > MAX_RECORD_BYTES) return false;
       onMessage(parts.join('\n'));
     }
   }
   return true;
 }
 
-/** By Kafka's error code. */
+/** Readable errors, keyed by Kafka's error code. */
 const ERRORS: Readonly<Record<number, (topic: string) => Error>> = {
   3: (topic) => new Error(`the topic ${topic} does not exist`),
   10: () => new MessageRefused('the message is larger than max.message.bytes'),
@@ -292,25 +315,32 @@ function explain(
 
 /** The limit for all compressed batches of one answer together. The library has none, and a thread's heap limit does not count Buffers. */
 const MAX_UNPACKED_BYTES = 1024 * 1024;
-/** LZ4 does not have to say its size, and grows at most 255 times. */
+/**
+ * LZ4 data need not declare its unpacked size, so limit the input. It expands at most 255 times.
+ */
 const MAX_LZ4_BYTES = 64 * 1024;
 
 class TooLargeToUnpack extends Error {}
 
-/** As the library's `fetchV4.api`. Throws TooLargeToUnpack. */
+/** Like the library's `fetchV4.api`, but throws TooLargeToUnpack above the decompression limit. */
 const boundedFetch = createAPI<fetchV4.FetchRequest, fetchV4.FetchResponse>(
   fetchV4.api.key,
   fetchV4.api.version,
   fetchV4.createRequest,
-  // In one Buffer, so that the records are views of it and not copies.
+  // Parse from a single Buffer, so that the records are views of it and not copies.
   (id, key, version, reader) =>
-    withLimit(() => fetchV4.parseResponse(id, key, version, Reader.from(reader.buffer.buffer))),
-  false,
-  false,
+    withBoundedCodecs(() =>
+      fetchV4.parseResponse(id, key, version, Reader.from(reader.buffer.buffer)),
+    ),
+  false, // hasRequestHeaderTaggedFields
+  false, // hasResponseHeaderTaggedFields
 );
 
-/** Replaces the entries in the library's table of codecs while `parse` runs, which is synchronous. */
-function withLimit<T>(parse: () => T): T {
+/**
+ * Replaces the library's global codecs with size-limited ones while `parse` runs. Other jobs are
+ * not affected, because `parse` is synchronous.
+ */
+function withBoundedCodecs<T>(parse: () => T): T {
   const [snappy, lz4] = [
     compressionsAlgorithms.snappy.decompressSync,
     compressionsAlgorithms.lz4.decompressSync,
@@ -329,7 +359,7 @@ function withLimit<T>(parse: () => T): T {
       const unpacked = unpack(data);
       if (unpacked === null || unpacked.length >= bytesLeft) throw new TooLargeToUnpack();
       bytesLeft -= unpacked.length;
-      // Copied: a small result keeps a chunk of 16 KiB of zlib in memory.
+      // Copy the result. Otherwise even a small one keeps zlib's 16 KiB chunk in memory.
       return Buffer.from(unpacked);
     };
     Object.assign(entry, { decompressSync: bounded });

@@ -17,26 +17,23 @@ const upload = (key: string) =>
 
 test('a matching message triggers a poll at once, and every message is deleted', async (t) => {
   const source = await aSource(t);
-  source.answers((_, to) => to.end('limit: 5'));
+  source.answers((_, response) => response.end('limit: 5'));
   const queue = await aSource(t);
   const deleted: unknown[] = [];
   const messages = [upload('shop/other.yaml'), 'no JSON', upload('shop/app.yaml')];
-  queue.answers((from, to) => {
-    void text(from).then((body) => {
+  queue.answers((request, response) => {
+    void text(request).then((body) => {
       const { Entries } = JSON.parse(body) as { readonly Entries?: unknown };
-      if (Entries !== undefined) deleted.push(Entries);
+      // Only a request to delete messages has Entries.
+      if (Entries !== undefined) {
+        deleted.push(Entries);
+        response.end('{"Successful":[]}');
+        return;
+      }
+      const Body = messages.shift();
       // SQS holds the request open while the queue is empty.
-      const Body = Entries === undefined ? messages.shift() : undefined;
-      if (Entries !== undefined) to.end('{"Successful":[]}');
-      else if (Body !== undefined)
-        to.end(
-          JSON.stringify({
-            Messages: [{ Body, ReceiptHandle: Body.length }].map((it) => ({
-              ...it,
-              ReceiptHandle: 'r',
-            })),
-          }),
-        );
+      if (Body === undefined) return;
+      response.end(JSON.stringify({ Messages: [{ Body, ReceiptHandle: 'r' }] }));
     });
   });
   const { apply, shop } = aProgram(t);
@@ -67,7 +64,7 @@ test('a matching message triggers a poll at once, and every message is deleted',
 
 test('an unreachable broker is logged once, and polling continues', async (t) => {
   const source = await aSource(t);
-  source.answers((_, to) => to.end('limit: 5'));
+  source.answers((_, response) => response.end('limit: 5'));
   const { apply, warnings, statuses } = aProgram(t);
   const refreshOn = [
     { kafka: { address: 'tcp://127.0.0.1:1', topic: 'config' } },
@@ -96,14 +93,14 @@ test('an invalid queue address is logged, and the program keeps running', async 
 });
 
 test('3,000 messages in one read notify a subscriber once, and the next read notifies it again', async () => {
-  const asked: string[] = [];
+  const notified: string[] = [];
   const onMessage = createMessageFilter(new Map(['a', 'b'].map((key) => [key, [key]])), (key) =>
-    asked.push(key),
+    notified.push(key),
   );
   for (let i = 0; i < 3_000; i++) onMessage('a');
   await new Promise(setImmediate);
   onMessage('a');
-  assert.deepEqual(asked, ['a', 'a']);
+  assert.deepEqual(notified, ['a', 'a']);
   for (let i = 0; i < 100; i++) onMessage('x'.repeat(500_000));
-  assert.deepEqual(asked, ['a', 'a', 'b'], 'there was too much to search');
+  assert.deepEqual(notified, ['a', 'a', 'b'], 'there was too much to search');
 });

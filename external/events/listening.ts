@@ -9,7 +9,7 @@ import { backoffMs } from '../../lib/kube/errors.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import { createBrokerWorker } from './broker-worker.ts';
-import { type EventKind, pause } from './event.ts';
+import { type EventKind, type ListenContext, pause } from './event.ts';
 import { findBroker } from './brokers.ts';
 import {
   createMemoryBudget,
@@ -62,9 +62,8 @@ export function createBrokerListeners({ log, pollNow, ...dependencies }: Options
   };
 
   function startListener(id: string, namespace: string, broker: Broker): Listener | null {
-    if (
-      [...listeners.values()].filter((each) => each.namespace === namespace).length >= MAX_LISTENERS
-    ) {
+    const inNamespace = [...listeners.values()].filter((each) => each.namespace === namespace);
+    if (inNamespace.length >= MAX_LISTENERS) {
       const message =
         'there are too many different entries of refreshOn in this namespace: this one is ignored';
       log.warn({ namespace, most: MAX_LISTENERS }, message);
@@ -86,6 +85,11 @@ export function createBrokerListeners({ log, pollNow, ...dependencies }: Options
     { kind, spec }: Broker,
   ): Promise<void> {
     const onMessage = createMessageFilter(subscribers, pollNow);
+    const read: ListenContext['read'] = (httpServer, since) => {
+      const { fits, release } = reserveMemory(namespace);
+      const withBudget = { ...dependencies, fits };
+      return readServer(httpServer, since, namespace, withBudget, signal).finally(release);
+    };
     for (let failures = 0; !signal.aborted; failures += 1) {
       const startedAt = Date.now();
       let address: string | null = null;
@@ -94,9 +98,9 @@ export function createBrokerListeners({ log, pollNow, ...dependencies }: Options
         // `open` throws for an invalid address. The API server checks only its characters.
         const { listen: listenToBroker, ...server } = kind.open(spec);
         ({ address } = server);
-        const reached = await resolveServer(server, namespace, dependencies);
-        if ('reason' in reached) throw new Error(reached.message);
-        const { credentials } = reached;
+        const resolved = await resolveServer(server, namespace, dependencies);
+        if ('reason' in resolved) throw new Error(resolved.message);
+        const { credentials } = resolved;
         await listenToBroker({
           login: credentials.login,
           findAddress: async (address) => {
@@ -104,16 +108,7 @@ export function createBrokerListeners({ log, pollNow, ...dependencies }: Options
             if (located instanceof Problem) throw new Error(located.message);
             return toSocketAddress(located, credentials.tls);
           },
-          read: (httpServer, since) => {
-            const { fits, release } = reserveMemory(namespace);
-            return readServer(
-              httpServer,
-              since,
-              namespace,
-              { ...dependencies, fits },
-              signal,
-            ).finally(release);
-          },
+          read,
           runJob,
           onMessage,
           fits: bufferReservation.fits,
@@ -135,9 +130,10 @@ export function createBrokerListeners({ log, pollNow, ...dependencies }: Options
   }
 }
 
-/** The limit for the characters searched in one turn of the event loop. Each search counts as SEARCH_CHARACTERS more. */
-const MAX_SEARCHED = 8 << 20;
-const SEARCH_CHARACTERS = 64;
+/** The maximum number of characters to search in one turn of the event loop. */
+const MAX_SEARCHED_CHARACTERS = 8 << 20;
+/** The fixed cost of each search, so that many tiny messages also reach the limit. */
+const SEARCH_OVERHEAD_CHARACTERS = 64;
 
 /**
  * Returns a function that starts a poll for each subscriber whose text is in a message.
@@ -157,10 +153,10 @@ export function createMessageFilter(
       setImmediate(() => (notYetPolled = null));
     }
     for (const [key, texts] of notYetPolled) {
-      searched += texts.length * ((message?.length ?? 0) + SEARCH_CHARACTERS);
+      searched += texts.length * ((message?.length ?? 0) + SEARCH_OVERHEAD_CHARACTERS);
       const shouldPoll =
         message === null ||
-        searched > MAX_SEARCHED ||
+        searched > MAX_SEARCHED_CHARACTERS ||
         texts.some((text) => text === undefined || message.includes(text));
       if (shouldPoll && notYetPolled.delete(key)) pollNow(key);
     }

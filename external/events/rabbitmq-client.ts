@@ -12,14 +12,14 @@ import {
 } from './event.ts';
 
 const HEARTBEAT_S = 20;
-const OPEN_MS = 30_000;
+const CONNECT_TIMEOUT_MS = 30_000;
 /** RabbitMQ's default. Without a limit of ours, amqplib takes frames of 64 MiB. */
 const MAX_FRAME_BYTES = 128 * 1024;
 
-/** Listens to an exchange by a queue of our own, until the job ends. */
+/** Binds a temporary queue to the exchange, and reports its messages until the job ends. */
 export async function listen(spec: Exchange, context: JobContext): Promise<void> {
   const { onMessage, fail, signal } = context;
-  const { connection, resetCount } = await open(spec, context);
+  const { connection, resetByteCount } = await open(spec, context);
   const channel = await connection.createChannel();
   channel.on('error', (error: Error) => fail(explain(error)));
   const { queue } = await channel.assertQueue('', {
@@ -34,7 +34,7 @@ export async function listen(spec: Exchange, context: JobContext): Promise<void>
     queue,
     (message) => {
       if (message === null) return fail(new Error('RabbitMQ has deleted our queue'));
-      resetCount();
+      resetByteCount();
       onMessage(message.content.toString());
     },
     { noAck: true },
@@ -59,12 +59,16 @@ export async function publish(
   await channel.waitForConfirms().catch(() => {
     throw new Error('RabbitMQ did not take the message: is a queue full?');
   });
-  // Without this, RabbitMQ logs a warning for each message. The message is safe, whatever the answer is.
+  // Close cleanly, or RabbitMQ logs a warning for each message. Errors no longer matter, because
+  // the message is confirmed.
   connection.removeAllListeners('close').removeAllListeners('error');
   await Promise.race([connection.close(), once(connection, 'close')]).catch(() => {});
 }
 
-/** amqplib collects a message of any size. So the job fails after MAX_BYTES without a call of `resetCount`. */
+/**
+ * Connects to RabbitMQ. amqplib buffers messages without a size limit, so the job fails once more
+ * than MAX_BYTES have arrived. A listener must call `resetByteCount` after each complete message.
+ */
 async function open({ address, vhost }: Exchange, { login, locate, fail, signal }: JobContext) {
   const { ip, port, tls } = await locate(address);
   const [username = 'guest', password = 'guest'] = login;
@@ -79,7 +83,7 @@ async function open({ address, vhost }: Exchange, { login, locate, fail, signal 
   const socketOptions = {
     ...tls,
     signal,
-    timeout: OPEN_MS,
+    timeout: CONNECT_TIMEOUT_MS,
     clientProperties: { product: 'fleet-reload' },
   };
   const limits = { heartbeat: HEARTBEAT_S, maxFrameSize: MAX_FRAME_BYTES };
@@ -90,15 +94,20 @@ async function open({ address, vhost }: Exchange, { login, locate, fail, signal 
   connection.on('close', (error?: Error) =>
     fail(explain(error ?? new Error('the server ended the connection'))),
   );
-  let [bytes, since] = [0, performance.now()];
+  let bytes = 0;
+  let countedSince = performance.now();
+  const resetByteCount = () => {
+    bytes = 0;
+    countedSince = performance.now();
+  };
   findSocket(connection).on('data', (piece: Buffer) => {
     bytes += piece.length;
     // Heartbeats take less than one byte a second.
-    const heartbeatBytes = (performance.now() - since) / 1000;
+    const heartbeatBytes = (performance.now() - countedSince) / 1000;
     if (bytes > MAX_BYTES + heartbeatBytes)
       fail(new Error(`a message has more than ${MAX_BYTES / 1024} KiB`));
   });
-  return { connection, resetCount: () => void ([bytes, since] = [0, performance.now()]) };
+  return { connection, resetByteCount };
 }
 
 /** The types of amqplib leave this field out. */

@@ -6,15 +6,15 @@ test('each request in a session uses the token from the previous response', asyn
   const shop = aShop();
   const server = await aSource(t);
   const answers = ['limit: 5', '', 'limit: 6'];
-  server.answers((from, to) => {
-    if (from.url === '/configurationsessions')
-      return to.writeHead(201).end('{"InitialConfigurationToken": "t0+"}');
+  server.answers((request, response) => {
+    if (request.url === '/configurationsessions')
+      return response.writeHead(201).end('{"InitialConfigurationToken": "t0+"}');
     const headers = {
       'next-poll-configuration-token': `t${server.asked.length}`,
       'next-poll-interval-in-seconds': '60',
       'version-label': 'v3',
     };
-    return to.writeHead(200, headers).end(answers.shift());
+    return response.writeHead(200, headers).end(answers.shift());
   });
   const config = aProfile(shop, server.address);
   const poll = aLooker(shop.kube);
@@ -43,10 +43,10 @@ test('a token is good for 24 hours: after a day, a new session begins', async (t
   t.mock.timers.enable({ apis: ['Date'], now: Date.UTC(2026, 11, 22) });
   const shop = aShop();
   const server = await aSource(t);
-  server.answers((from, to) => {
-    if (from.url === '/configurationsessions')
-      return to.writeHead(201).end('{"InitialConfigurationToken": "t0"}');
-    return to.writeHead(200, { 'next-poll-configuration-token': 't1' }).end('limit: 5');
+  server.answers((request, response) => {
+    if (request.url === '/configurationsessions')
+      return response.writeHead(201).end('{"InitialConfigurationToken": "t0"}');
+    return response.writeHead(200, { 'next-poll-configuration-token': 't1' }).end('limit: 5');
   });
   const poll = aLooker(shop.kube);
   const config = aProfile(shop, server.address);

@@ -5,9 +5,9 @@ import { aConfig, aLooker, aShop, aSource } from '../testing/a-shop.ts';
 test('an object of a bucket becomes a file, and its version is that of the object', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  server.answers((from, to) => {
-    if (from.headers['if-none-match'] === '"e1"') to.writeHead(304).end();
-    else to.writeHead(200, { etag: '"e1"', 'x-amz-version-id': 'v7' }).end('limit: 5');
+  server.answers((request, response) => {
+    if (request.headers['if-none-match'] === '"e1"') response.writeHead(304).end();
+    else response.writeHead(200, { etag: '"e1"', 'x-amz-version-id': 'v7' }).end('limit: 5');
   });
   const data = {
     accessKeyId: Buffer.from('AKID').toString('base64'),
@@ -46,14 +46,14 @@ test('a corrected sha256 of a model is copied, although the ETag stays', async (
   const shop = aShop();
   const server = await aSource(t);
   let sha256 = 'a'.repeat(64);
-  server.answers((from, to) => {
+  server.answers((request, response) => {
     const headers = {
       etag: '"e1"',
       'last-modified': 'Tue, 22 Dec 2026 08:00:00 GMT',
       'content-length': 5,
       'x-amz-meta-sha256': sha256,
     };
-    to.writeHead(from.headers['if-none-match'] === '"e1"' ? 304 : 200, headers).end();
+    response.writeHead(request.headers['if-none-match'] === '"e1"' ? 304 : 200, headers).end();
   });
   const data = {
     accessKeyId: Buffer.from('AKID').toString('base64'),

@@ -1,4 +1,7 @@
-/** The servers that take requests with a signature of AWS: S3, Google Cloud Storage, and AppConfig. */
+/**
+ * Reads config from servers that use AWS request signatures: S3, Google Cloud Storage and
+ * AppConfig. `request` builds the HTTP request, and `read` parses its response.
+ */
 
 import { z } from 'zod';
 import { SIGNING_KEYS } from '../../crds/access.ts';
@@ -109,7 +112,8 @@ export function s3(spec: z.output<typeof SERVERS.s3.schema>): ReturnType<Preset>
         objectVersion === null
           ? ({ version: etag?.replaceAll('"', '') ?? null, isEtag: true } as const)
           : { version: objectVersion.id };
-      // The ETag stays when only the metadata sha256 is corrected. So a model is always asked for in full: HEAD has no body.
+      // Correcting the sha256 metadata does not change the ETag, so requests for a model are never
+      // conditional. They are cheap, because HEAD returns no body.
       const since = model === undefined ? etag : null;
       return {
         kind: 'content',

@@ -149,7 +149,7 @@ export const springCloudConfig: Preset<typeof SERVERS.springCloudConfig.schema> 
     const tooLarge = refuseIfTooLarge(minBytes);
     if (tooLarge !== null) return tooLarge;
     const lines = [...properties].map(
-      ([name, value]) => `${escaped(name, true)}=${escaped(value, false)}\n`,
+      ([name, value]) => `${escapeProperty(name, 'name')}=${escapeProperty(value, 'value')}\n`,
     );
     const data = { [spec.file]: lines.toSorted().join('') };
     return {
@@ -196,25 +196,28 @@ function splitAtIndex(name: string): { readonly root: string; readonly index: st
   return { root: name.slice(0, found?.index), index: found?.[1] ?? null };
 }
 
+const UNICODE_ESCAPE_LENGTH = '\\u0000'.length;
+
 /** Returns a lower bound for the escaped length. Escaping 2 MB would take a second. */
 function minEscapedLength(text: string): number {
   let length = 0;
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);
     // Tabs and line breaks, 9 to 13, have short escapes.
-    length += code > 0x7e || (code < 0x20 && (code < 9 || code > 13)) ? 6 : 1;
+    const needsUnicodeEscape = code > 0x7e || (code < 0x20 && (code < 9 || code > 13));
+    length += needsUnicodeEscape ? UNICODE_ESCAPE_LENGTH : 1;
   }
   return length;
 }
 
 /** Escapes for java.util.Properties, which reads bytes outside ASCII as Latin-1. */
-function escaped(text: string, isName: boolean): string {
+function escapeProperty(text: string, part: 'name' | 'value'): string {
   return text
     .replaceAll('\\', '\\\\')
     .replaceAll('\n', '\\n')
     .replaceAll('\r', '\\r')
     .replaceAll('\t', '\\t')
     .replaceAll('\f', '\\f')
-    .replace(isName ? /[ :=#!]/g : /^ /, (char) => `\\${char}`)
+    .replace(part === 'name' ? /[ :=#!]/g : /^ /, (char) => `\\${char}`)
     .replace(/[^\x20-\x7e]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }

@@ -11,8 +11,8 @@ const pair = (Key: string, value: string | null) => ({
 test('keys below a prefix become keys, and the next request waits for a change', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  server.answers((_, to) =>
-    to
+  server.answers((_, response) =>
+    response
       .writeHead(200, { 'x-consul-index': '7' })
       .end(
         JSON.stringify([
@@ -41,15 +41,18 @@ test('keys below a prefix become keys, and the next request waits for a change',
 test('an answer with half a million values is refused before it is parsed, and 5,000 keys are read', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  const whole = (i: number) => ({
+  const pairWithAllFields = (i: number) => ({
     ...pair(`shop/${i}`, 'a'),
     LockIndex: 0,
     Flags: 0,
     CreateIndex: 7,
   });
-  const answers = [Array(500_000).fill({}), Array.from({ length: 5_000 }, (_, i) => whole(i))];
-  server.answers((_, to) =>
-    to.writeHead(200, { 'x-consul-index': '7' }).end(JSON.stringify(answers.shift())),
+  const answers = [
+    Array(500_000).fill({}),
+    Array.from({ length: 5_000 }, (_, i) => pairWithAllFields(i)),
+  ];
+  server.answers((_, response) =>
+    response.writeHead(200, { 'x-consul-index': '7' }).end(JSON.stringify(answers.shift())),
   );
   const config = aConfig({ consul: { address: server.address, prefix: 'shop/' } });
   assert.match(
@@ -76,7 +79,12 @@ test('a CA of more than 256 KiB is not read', async () => {
   assert.match(JSON.stringify(await aLooker(shop.kube)(config)), /ca has more than 256 KiB/);
 });
 
-const strange: readonly [string, string | undefined, string, string][] = [
+const invalidResponses: readonly [
+  title: string,
+  index: string | undefined,
+  body: string,
+  message: string,
+][] = [
   [
     'the server is not Consul',
     undefined,
@@ -115,12 +123,12 @@ const strange: readonly [string, string | undefined, string, string][] = [
     '"a b" cannot be a key of a ConfigMap or Secret: letters, digits, -, _ and . can',
   ],
 ];
-for (const [title, index, body, message] of strange) {
+for (const [title, index, body, message] of invalidResponses) {
   test(`an invalid response writes nothing: ${title}`, async (t) => {
     const shop = aShop();
     const server = await aSource(t);
-    server.answers((_, to) =>
-      to.writeHead(200, index === undefined ? {} : { 'x-consul-index': index }).end(body),
+    server.answers((_, response) =>
+      response.writeHead(200, index === undefined ? {} : { 'x-consul-index': index }).end(body),
     );
     const result = await aLooker(shop.kube)(
       aConfig({ consul: { address: server.address, prefix: 'shop/' } }),
@@ -134,8 +142,8 @@ test("the last content is kept if Consul's ACLs filter out some keys", async (t)
   const shop = aShop();
   const server = await aSource(t);
   const headers = { 'x-consul-index': '7', 'x-consul-results-filtered-by-acls': 'true' };
-  server.answers((_, to) =>
-    to.writeHead(200, headers).end(JSON.stringify([pair('shop/app.yaml', 'a: 1')])),
+  server.answers((_, response) =>
+    response.writeHead(200, headers).end(JSON.stringify([pair('shop/app.yaml', 'a: 1')])),
   );
   const result = await aLooker(shop.kube)(
     aConfig({ consul: { address: server.address, prefix: 'shop/' } }),

@@ -14,14 +14,14 @@ test('after a watch reports a change, the next request reads the keys', async (t
   const server = await aSource(t);
   let value = 'limit: 5';
   const asked: [string | undefined, unknown][] = [];
-  server.answers((from, to) => {
-    void text(from).then((body) => asked.push([from.url, JSON.parse(body)]));
-    if (from.url === '/v3/watch')
-      to.write('{"result":{"created":true}}\n', () =>
-        setImmediate(() => to.write('{"result":{"events":[{"kv":{}}]}}\n')),
+  server.answers((request, response) => {
+    void text(request).then((body) => asked.push([request.url, JSON.parse(body)]));
+    if (request.url === '/v3/watch')
+      response.write('{"result":{"created":true}}\n', () =>
+        setImmediate(() => response.write('{"result":{"events":[{"kv":{}}]}}\n')),
       );
     else
-      to.end(
+      response.end(
         JSON.stringify({
           header: { revision: '9' },
           kvs: [{ key: base64('shop/app.yaml'), value: base64(value), mod_revision: '7' }],
@@ -50,7 +50,7 @@ test('after a watch reports a change, the next request reads the keys', async (t
 test('keys that are gone change nothing', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
-  server.answers((_, to) => to.end('{"header":{"revision":"9"}}'));
+  server.answers((_, response) => response.end('{"header":{"revision":"9"}}'));
   const result = await aLooker(shop.kube)(
     aConfig({ etcd: { address: server.address, key: 'shop/app.yaml' } }),
   );
@@ -66,9 +66,9 @@ test('the client certificate from the Secret is presented to the server', async 
     issue(authority, ['shop'], Date.now()),
   ]);
   const subjects: unknown[] = [];
-  const answer: http.RequestListener = (from, to) => {
-    subjects.push((from.socket as TLSSocket).getPeerCertificate().subject?.CN);
-    to.end(
+  const answer: http.RequestListener = (request, response) => {
+    subjects.push((request.socket as TLSSocket).getPeerCertificate().subject?.CN);
+    response.end(
       JSON.stringify({
         header: { revision: '9' },
         kvs: [{ key: base64('a'), value: base64('1'), mod_revision: '7' }],
@@ -99,11 +99,11 @@ test('the client certificate from the Secret is presented to the server', async 
 
 test("the keys are read again if etcd's revision goes back after a restore", async (t) => {
   const server = await aSource(t);
-  server.answers((from, to) => {
-    if (from.url === '/v3/watch')
-      to.write('{"result":{"header":{"revision":"12"},"created":true}}\n');
+  server.answers((request, response) => {
+    if (request.url === '/v3/watch')
+      response.write('{"result":{"header":{"revision":"12"},"created":true}}\n');
     else
-      to.end(
+      response.end(
         JSON.stringify({
           header: { revision: '900' },
           kvs: [{ key: base64('a'), value: base64('1'), mod_revision: '7' }],
@@ -123,7 +123,7 @@ const RANGE = {
 
 test('a revision keeps all its digits', async (t) => {
   const server = await aSource(t);
-  server.answers((_, to) => to.end(JSON.stringify(RANGE)));
+  server.answers((_, response) => response.end(JSON.stringify(RANGE)));
   const result = await aLooker(aShop().kube)(
     aConfig({ etcd: { address: server.address, key: 'a' } }),
   );
@@ -138,8 +138,10 @@ for (const [title, status, body, expected] of [
 ] as const)
   test(`only etcd can say that nothing has changed: ${title} is ${expected}`, async (t) => {
     const server = await aSource(t);
-    server.answers((from, to) =>
-      from.url === '/v3/watch' ? to.writeHead(status).end(body) : to.end(JSON.stringify(RANGE)),
+    server.answers((request, response) =>
+      request.url === '/v3/watch'
+        ? response.writeHead(status).end(body)
+        : response.end(JSON.stringify(RANGE)),
     );
     const poll = aLooker(aShop().kube);
     const config = aConfig({ etcd: { address: server.address, key: 'a' } });

@@ -7,10 +7,24 @@ import { readServer } from '../client/read-server.ts';
 import { aConfig, aLooker, aShop, noRoles } from '../testing/a-shop.ts';
 import { openServer } from './table.ts';
 
+// Numbers of ZooKeeper's wire protocol.
+const OPCODE = { getData: 4, auth: 100, closeSession: -11 };
+const RESULT = { ok: 0, noNode: -101, authFailed: -115 };
+const CONNECT_REQUEST_BYTES = 45;
+const WATCH_XID = -1;
+const NODE_DATA_CHANGED = 3;
+const SYNC_CONNECTED = 3;
+
+const SESSION_TIMEOUT_MS = 40_000;
+
+/** `mzxid` is the id of the transaction that last modified the node. */
+type ZNode = { data: string; mzxid: number; children?: readonly string[] };
+
 const int = (value: number) => Buffer.from([value >> 24, value >> 16, value >> 8, value]);
 const text = (value: string) => Buffer.concat([int(value.length), Buffer.from(value)]);
 const framed = (...parts: readonly Buffer[]) =>
   Buffer.concat([int(Buffer.concat(parts).length), ...parts]);
+/** A node's Stat record. All fields are 0 except mzxid, numChildren and pzxid. */
 const stat = (mzxid: number, children: number) =>
   Buffer.concat([
     Buffer.alloc(12),
@@ -21,31 +35,32 @@ const stat = (mzxid: number, children: number) =>
     int(mzxid),
   ]);
 
-/** A fake ZooKeeper. Calling `news` fires a watch. `test/third-party/partners` uses a real server. */
-async function aZooKeeper(
-  t: TestContext,
-  nodes: Readonly<Record<string, { data: string; at: number; children?: readonly string[] }>>,
-) {
+/** A fake ZooKeeper with these nodes, by path. `test/third-party/partners` uses a real server. */
+async function aZooKeeper(t: TestContext, nodes: Readonly<Record<string, ZNode>>) {
   const sockets: Socket[] = [];
-  const asked: string[] = [];
+  const readPaths: string[] = [];
   const answer = (socket: Socket, message: Buffer) => {
-    if (message.readInt32BE(0) === 0 && message.length === 45)
-      return socket.write(framed(int(0), int(40_000), Buffer.alloc(28)));
+    const isConnect = message.readInt32BE(0) === 0 && message.length === CONNECT_REQUEST_BYTES;
+    if (isConnect) return socket.write(framed(int(0), int(SESSION_TIMEOUT_MS), Buffer.alloc(28)));
     const type = message.readInt32BE(4);
+    // A reply starts with the request's id, and a transaction id that stays 0 here.
     const header = Buffer.concat([message.subarray(0, 4), Buffer.alloc(8)]);
-    if (type === 100)
-      return socket.write(framed(header, int(message.includes('alice:s3cret') ? 0 : -115)));
-    if (type === -11) return socket.end();
+    if (type === OPCODE.auth)
+      return socket.write(
+        framed(header, int(message.includes('alice:s3cret') ? RESULT.ok : RESULT.authFailed)),
+      );
+    if (type === OPCODE.closeSession) return socket.end();
+    // The path follows the id, the opcode and its own length. The last byte is the watch flag.
     const path = message.toString('utf8', 12, message.length - 1);
-    asked.push(path);
+    readPaths.push(path);
     const node = nodes[path];
-    if (node === undefined) return socket.write(framed(header, int(-101)));
-    const { children = [], data, at } = node;
+    if (node === undefined) return socket.write(framed(header, int(RESULT.noNode)));
+    const { children = [], data, mzxid } = node;
     const body =
-      type === 4
-        ? [text(data), stat(at, children.length)]
+      type === OPCODE.getData
+        ? [text(data), stat(mzxid, children.length)]
         : [int(children.length), ...children.map(text)];
-    return socket.write(framed(header, int(0), ...body));
+    return socket.write(framed(header, int(RESULT.ok), ...body));
   };
   const server = createServer((socket) => {
     sockets.push(socket);
@@ -65,18 +80,32 @@ async function aZooKeeper(
     server.close();
     for (const socket of sockets) socket.destroy();
   });
-  const news = () =>
-    sockets.at(-1)?.write(framed(int(-1), Buffer.alloc(12), int(3), int(3), text('/shop')));
-  return { address: `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`, asked, news };
+  const fireWatch = () =>
+    sockets
+      .at(-1)
+      ?.write(
+        framed(
+          int(WATCH_XID),
+          Buffer.alloc(12),
+          int(NODE_DATA_CHANGED),
+          int(SYNC_CONNECTED),
+          text('/shop'),
+        ),
+      );
+  return {
+    address: `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    readPaths,
+    fireWatch,
+  };
 }
 
 test('all nodes below a prefix become keys, and a watch reports changes', async (t) => {
   const shop = aShop();
   const nodes = {
-    '/shop': { data: '', at: 2, children: ['app.yaml', 'db'] },
-    '/shop/app.yaml': { data: 'limit: 5', at: 18 },
-    '/shop/db': { data: '', at: 4, children: ['url'] },
-    '/shop/db/url': { data: 'db:5432', at: 5 },
+    '/shop': { data: '', mzxid: 2, children: ['app.yaml', 'db'] },
+    '/shop/app.yaml': { data: 'limit: 5', mzxid: 18 },
+    '/shop/db': { data: '', mzxid: 4, children: ['url'] },
+    '/shop/db/url': { data: 'db:5432', mzxid: 5 },
   };
   const server = await aZooKeeper(t, nodes);
   const config = aConfig({ zookeeper: { address: server.address, prefix: 'shop/' } });
@@ -91,7 +120,7 @@ test('all nodes below a prefix become keys, and a watch reports changes', async 
     '0x12',
   );
 
-  server.asked.splice(0);
+  server.readPaths.splice(0);
   const next = poll(config);
   const isOver = next.then(() => true);
   while (
@@ -100,16 +129,16 @@ test('all nodes below a prefix become keys, and a watch reports changes', async 
       new Promise<boolean>((resolve) => setImmediate(() => resolve(false))),
     ]))
   ) {
-    // All watches are there when the last node was read.
-    if (server.asked.includes('/shop/db/url')) server.news();
+    // All watches are set once the last node has been read.
+    if (server.readPaths.includes('/shop/db/url')) server.fireWatch();
   }
   assert.equal((await next).kind, 'again');
   assert.deepEqual(shop.writes, ['create app']);
 });
 
 test('a login is sent, and one that is refused changes nothing', async (t) => {
-  const server = await aZooKeeper(t, { '/app.yaml': { data: 'limit: 5', at: 1 } });
-  for (const [password, says] of [
+  const server = await aZooKeeper(t, { '/app.yaml': { data: 'limit: 5', mzxid: 1 } });
+  for (const [password, expected] of [
     ['s3cret', 'copied'],
     ['guess', 'LoginRefused'],
   ] as const) {
@@ -128,14 +157,14 @@ test('a login is sent, and one that is refused changes nothing', async (t) => {
       login: { secret: { name: 'zk' } },
     };
     const result = await aLooker(shop.kube)(aConfig({ zookeeper }));
-    assert.equal(result.kind === 'refused' ? result.reason : result.kind, says);
+    assert.equal(result.kind === 'refused' ? result.reason : result.kind, expected);
   }
 });
 
 const troubles: readonly (readonly [title: string, answer: Buffer | null, reason: string])[] = [
   ['another kind of server', Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n'), 'Unreadable'],
   ['one that hangs up', null, 'Unreachable'],
-  ['one that answers what is cut off', framed(int(0), int(40_000)), 'Unreachable'],
+  ['one that answers what is cut off', framed(int(0), int(SESSION_TIMEOUT_MS)), 'Unreachable'],
 ];
 for (const [title, answer, reason] of troubles)
   test(`the last content stays with ${title}`, async (t) => {
@@ -157,21 +186,21 @@ test('a loopback address is not asked', async (t) => {
     createLocate(shop.kube, []),
   )(aConfig({ zookeeper: { address: server.address, key: 'a' } }));
   assert.equal(result.kind === 'refused' && result.reason, 'AddressRefused');
-  assert.deepEqual(server.asked, []);
+  assert.deepEqual(server.readPaths, []);
 });
 
 test('a node that changed while the others were read is not overlooked', async (t) => {
   const shop = aShop();
-  const nodes: Record<string, { data: string; at: number; children?: readonly string[] }> = {
-    '/shop': { data: '', at: 2, children: ['a', 'b'] },
-    '/shop/a': { data: 'old', at: 5 },
-    '/shop/b': { data: 'new', at: 10 },
+  const nodes: Record<string, ZNode> = {
+    '/shop': { data: '', mzxid: 2, children: ['a', 'b'] },
+    '/shop/a': { data: 'old', mzxid: 5 },
+    '/shop/b': { data: 'new', mzxid: 10 },
   };
   const server = await aZooKeeper(t, nodes);
   const poll = aLooker(shop.kube);
   const config = aConfig({ zookeeper: { address: server.address, prefix: 'shop/' } });
   await poll(config);
-  nodes['/shop/a'] = { data: 'new', at: 9 };
+  nodes['/shop/a'] = { data: 'new', mzxid: 9 };
   await poll(config);
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { a: 'new', b: 'new' });
 });
@@ -179,24 +208,24 @@ test('a node that changed while the others were read is not overlooked', async (
 test('a server cannot fill the memory with paths: each child repeats the long name of its parent', async (t) => {
   const name = 'x'.repeat(100_000);
   const server = await aZooKeeper(t, {
-    '/shop': { data: '', at: 1, children: [name] },
+    '/shop': { data: '', mzxid: 1, children: [name] },
     [`/shop/${name}`]: {
       data: '',
-      at: 2,
-      children: Array.from({ length: 100 }, (_, at) => String(at)),
+      mzxid: 2,
+      children: Array.from({ length: 100 }, (_, i) => String(i)),
     },
   });
   const result = await aLooker(aShop().kube)(
     aConfig({ zookeeper: { address: server.address, prefix: 'shop/' } }),
   );
   assert.equal(result.kind === 'refused' && result.reason, 'TooLarge');
-  assert.equal(server.asked.length, 4, 'no child is asked for');
+  assert.equal(server.readPaths.length, 4, 'no child is asked for');
 });
 
 test('a large node waits if its namespace has no room for it', async (t) => {
-  const { address } = await aZooKeeper(t, { '/a': { data: 'x'.repeat(200_000), at: 1 } });
+  const { address } = await aZooKeeper(t, { '/a': { data: 'x'.repeat(200_000), mzxid: 1 } });
   const locate = async (url: URL) => toDestination(url, () => true);
-  const edge = {
+  const dependencies = {
     kube: aShop().kube,
     ask: () => assert.fail('no HTTP'),
     locate,
@@ -207,7 +236,7 @@ test('a large node waits if its namespace has no room for it', async (t) => {
     openServer({ zookeeper: { address, key: 'a' } }),
     null,
     'shop',
-    edge,
+    dependencies,
     t.signal,
   );
   assert.match(JSON.stringify(read), /too many reads are in progress/);

@@ -5,11 +5,12 @@
 
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
-import type { SERVERS } from '../../crds/external/servers.ts';
+import type { SERVERS, Tree } from '../../crds/external/servers.ts';
 import {
   passwordKeys,
   type Preset,
   refused,
+  type ReadResult,
   type Reason,
   toContent,
   RefusedError,
@@ -40,27 +41,11 @@ export const zookeeper: Preset<typeof SERVERS.zookeeper.schema> = (spec) => ({
           spec.prefix === undefined ? [] : level.filter(({ hasChildren }) => hasChildren);
         paths = (await Promise.all(parents.map(({ path }) => client.childrenOf(path)))).flat();
       }
-      // The digest covers every node, because a node may change while others are read. A deletion changes the parent's pzxid.
-      const changes = nodes.map(
-        ({ path, changed, childrenChanged }) => `${path} ${changed} ${childrenChanged}\n`,
-      );
-      const digest = createHash('sha256').update(changes.join('')).digest('hex');
+      const digest = digestOf(nodes);
       // `since` is the digest of the last poll. If nothing has changed, wait for a watch. After `news`, the caller polls again.
       if (digest === since)
         return (await client.waitForChange(signal)) ? { kind: 'news', since } : { kind: 'same' };
-      // The root has a value only for a single key. An empty node with children is only a folder.
-      const pairs = nodes
-        .filter(({ path, data, hasChildren }) =>
-          path === rootPath ? spec.key !== undefined : data.length > 0 || !hasChildren,
-        )
-        .map(({ path, data }) => ({ path: path.slice(1), base64: data.toString('base64') }));
-      // The version has the format of zkCli.sh.
-      const version = `0x${nodes.reduce((last, { changed }) => (changed > last ? changed : last), 0n).toString(16)}`;
-      return toContent(
-        { ...(spec.prefix !== undefined && { prefix: `${rootPath.slice(1)}/` }) },
-        pairs,
-        { version, since: digest },
-      );
+      return nodesToContent(nodes, spec, rootPath, digest);
     } catch (error) {
       if (error instanceof RangeError)
         return refused('Unreadable', 'the server did not answer with a ZooKeeper message');
@@ -76,10 +61,36 @@ type Node = {
   readonly path: string;
   readonly data: Buffer;
   readonly hasChildren: boolean;
-  /** mzxid and pzxid: the last transactions that changed the data, and the list of children. */
-  readonly changed: bigint;
-  readonly childrenChanged: bigint;
+  /** The id of the last transaction that changed the node's data. */
+  readonly mzxid: bigint;
+  /** The id of the last transaction that added or deleted a child. */
+  readonly pzxid: bigint;
 };
+
+/** The digest covers every node, because a node may change while others are being read. */
+function digestOf(nodes: readonly Node[]): string {
+  const lines = nodes.map(({ path, mzxid, pzxid }) => `${path} ${mzxid} ${pzxid}\n`);
+  return createHash('sha256').update(lines.join('')).digest('hex');
+}
+
+function nodesToContent(
+  nodes: readonly Node[],
+  spec: Tree,
+  rootPath: string,
+  digest: string,
+): ReadResult {
+  // The root is copied only if the spec names a single key. An empty node with children is a folder.
+  const isCopied = ({ path, data, hasChildren }: Node) =>
+    path === rootPath ? spec.key !== undefined : data.length > 0 || !hasChildren;
+  const pairs = nodes
+    .filter(isCopied)
+    .map(({ path, data }) => ({ path: path.slice(1), base64: data.toString('base64') }));
+  const newestZxid = nodes.reduce((newest, { mzxid }) => (mzxid > newest ? mzxid : newest), 0n);
+  // The version has the format of zkCli.sh.
+  const version = `0x${newestZxid.toString(16)}`;
+  const tree: Tree = spec.prefix === undefined ? {} : { prefix: `${rootPath.slice(1)}/` };
+  return toContent(tree, pairs, { version, since: digest });
+}
 
 /** ZooKeeper's operation codes. */
 const GET_DATA = 4;
@@ -94,14 +105,16 @@ const ERRORS: Readonly<Record<number, readonly [Reason, string]>> = {
   [-102]: ['LoginRefused', 'the login may not read this'],
   [-115]: ['LoginRefused', 'the login was refused'],
 };
-/** The size of a Stat, and the offsets of its fields. */
+/** Replies in a session start with a request id (4 bytes), a zxid (8) and an error (4). */
+const REPLY_HEADER = { bytes: 16, errorOffset: 12 };
+/** The size of a Stat (a node's metadata), and the offsets of its fields. */
 const STAT = { bytes: 68, mzxid: 8, children: 56, pzxid: 60 };
 /** The memory that a string takes beside its characters. */
 const STRING_BYTES = 64;
 
 /**
  * A minimal read-only client for ZooKeeper. Answers come in the order of the requests. `read` and `childrenOf` both set a watch.
- * The npm packages for ZooKeeper have no TLS, and cannot follow the rules for addresses.
+ * The npm packages for ZooKeeper have no TLS, and cannot use our address checks.
  */
 function openZooKeeper(socket: Socket) {
   const pendingRequests: {
@@ -109,7 +122,7 @@ function openZooKeeper(socket: Socket) {
     readonly reject: (error: Error) => void;
   }[] = [];
   const watch = Promise.withResolvers<boolean>();
-  let bytes = 0;
+  let receivedBytes = 0;
   let pathBytes = 0;
   let hasSession = false;
   let lastRequestId = 0;
@@ -140,7 +153,7 @@ function openZooKeeper(socket: Socket) {
         await sendRequest([int(LOGIN), int(AUTH), int(0), text('digest'), text(login)]);
     },
     read: async (path: string): Promise<Node> => {
-      const body = await ask(GET_DATA, path);
+      const body = await requestAndWatch(GET_DATA, path);
       const length = Math.max(0, body.readInt32BE());
       const stat = body.subarray(4 + length);
       if (stat.length < STAT.bytes) throw new RangeError('a Stat is cut off');
@@ -148,12 +161,12 @@ function openZooKeeper(socket: Socket) {
         path,
         data: body.subarray(4, 4 + length),
         hasChildren: stat.readInt32BE(STAT.children) > 0,
-        changed: stat.readBigInt64BE(STAT.mzxid),
-        childrenChanged: stat.readBigInt64BE(STAT.pzxid),
+        mzxid: stat.readBigInt64BE(STAT.mzxid),
+        pzxid: stat.readBigInt64BE(STAT.pzxid),
       };
     },
     childrenOf: async (path: string) => {
-      const body = await ask(GET_CHILDREN, path);
+      const body = await requestAndWatch(GET_CHILDREN, path);
       const names: string[] = [];
       let at = 4;
       for (let left = body.readInt32BE(); left > 0; left--) {
@@ -186,7 +199,7 @@ function openZooKeeper(socket: Socket) {
     },
   };
 
-  function ask(type: number, path: string): Promise<Buffer> {
+  function requestAndWatch(type: number, path: string): Promise<Buffer> {
     lastRequestId += 1;
     return sendRequest([int(lastRequestId), int(type), text(path), Buffer.of(1)]);
   }
@@ -200,30 +213,29 @@ function openZooKeeper(socket: Socket) {
   }
 
   function onMessage(message: Buffer): void {
-    bytes += message.length;
-    if (bytes > MAX_BYTES)
+    receivedBytes += message.length;
+    if (receivedBytes > MAX_BYTES)
       return fail(
         new RefusedError('TooLarge', `the server answered more than ${MAX_BYTES / 1024} KiB`),
       );
-    // After the handshake, each message has a header: request id (4 bytes), zxid (8), error code (4).
-    if (hasSession && message.length < 16) return fail(new RangeError('a message has no header'));
+    if (hasSession && message.length < REPLY_HEADER.bytes)
+      return fail(new RangeError('a message has no header'));
     if (hasSession && message.readInt32BE() === WATCH) return watch.resolve(true);
     const request = pendingRequests.shift();
     if (request === undefined) return;
-    const code = hasSession ? message.readInt32BE(12) : 0;
-    if (code === 0) return request.resolve(hasSession ? message.subarray(16) : message);
-    request.reject(
-      new RefusedError(
-        ...(ERRORS[code] ?? (['Unreadable', `the server answered the error ${code}`] as const)),
-      ),
-    );
+    const code = hasSession ? message.readInt32BE(REPLY_HEADER.errorOffset) : 0;
+    if (code === 0)
+      return request.resolve(hasSession ? message.subarray(REPLY_HEADER.bytes) : message);
+    const [reason, explanation] =
+      ERRORS[code] ?? (['Unreadable', `the server answered the error ${code}`] as const);
+    request.reject(new RefusedError(reason, explanation));
   }
 }
 
 /** The limit for one message, and for all answers of a session. */
 export const MAX_BYTES = 2 * 1024 * 1024;
 
-const HEAD_BYTES = 4;
+const LENGTH_PREFIX_BYTES = 4;
 
 /**
  * ZooKeeper writes the length of each message before it. If `onMessage` throws, the connection ends.
@@ -234,7 +246,8 @@ export function onEachMessage(
   onMessage: (message: Buffer) => void,
   fail: (error: Error) => void,
 ): void {
-  // One buffer, and no list of pieces: a server may send a message byte by byte, and each piece takes some 200 bytes.
+  // Use one growing buffer instead of a list of chunks. A server may send a message one byte at a
+  // time, and each chunk has about 200 bytes of overhead.
   let buffer = Buffer.alloc(0);
   let filled = 0;
   socket.on('error', fail);
@@ -243,14 +256,14 @@ export function onEachMessage(
     if (filled + piece.length > buffer.length)
       buffer = Buffer.concat([buffer.subarray(0, filled)], 2 * filled + piece.length);
     filled += piece.copy(buffer, filled);
-    while (filled >= HEAD_BYTES) {
+    while (filled >= LENGTH_PREFIX_BYTES) {
       const length = buffer.readUInt32BE();
       if (length > MAX_BYTES)
         return void socket.destroy(new RangeError(`a message of ${length} bytes`));
-      const size = HEAD_BYTES + length;
+      const size = LENGTH_PREFIX_BYTES + length;
       if (filled < size) return;
       try {
-        onMessage(buffer.subarray(HEAD_BYTES, size));
+        onMessage(buffer.subarray(LENGTH_PREFIX_BYTES, size));
       } catch (error) {
         return void socket.destroy(error as Error);
       }

@@ -2,11 +2,11 @@ import { createBrokerWorker } from '../events/broker-worker.ts';
 import type { ListenContext } from '../events/event.ts';
 import { toDestination, toSocketAddress } from '../client/locate.ts';
 
-/** One thread for all tests, as the program has one for all listeners. */
+/** All tests share one worker thread, as all listeners do in production. */
 const runJob = createBrokerWorker();
 
-/** What a listener gets. It may connect to any address. */
-export function aContext(traits: Partial<ListenContext> = {}): ListenContext {
+/** A context for testing a broker listener. It allows connections to any address. */
+export function aContext(overrides: Partial<ListenContext> = {}): ListenContext {
   return {
     login: [],
     findAddress: async (address) =>
@@ -18,6 +18,6 @@ export function aContext(traits: Partial<ListenContext> = {}): ListenContext {
     read: () => Promise.reject(new Error('not asked for')),
     onMessage: () => {},
     signal: new AbortController().signal,
-    ...traits,
+    ...overrides,
   };
 }

@@ -7,7 +7,11 @@ import { MAX_CONCURRENT_POLLS, createPoller } from '../copy/copying.ts';
 import { createBrokerListeners } from '../events/listening.ts';
 import { aShop, noRoles } from './a-shop.ts';
 
-/** The program beside an API server in memory, with the ExternalConfigs that are applied. It asks servers on the loopback, too. */
+/**
+ * Runs the poller and the broker listeners against an in-memory API server, with loopback addresses
+ * allowed. `apply` creates or updates an ExternalConfig. `statuses` and `warnings` record each
+ * status write and each logged warning.
+ */
 export function aProgram(t: TestContext, assumeRole = noRoles) {
   const applied = new Map<string, ExternalConfig>();
   const statuses: NonNullable<ExternalConfig['status']>[] = [];
@@ -18,7 +22,7 @@ export function aProgram(t: TestContext, assumeRole = noRoles) {
   const warnings: object[] = [];
   const silent = () => {};
   const shop = aShop();
-  const edge = {
+  const dependencies = {
     kube: { ...shop.kube, patch },
     ask: createAsk(machineClock, () => true, MAX_CONCURRENT_POLLS),
     locate: async (url: URL) => ({
@@ -35,11 +39,11 @@ export function aProgram(t: TestContext, assumeRole = noRoles) {
       error: silent,
     },
   };
-  const copying = createPoller({ ...edge, configs: (key) => applied.get(key) });
-  const listening = createBrokerListeners({ ...edge, pollNow: copying.pollNow });
+  const poller = createPoller({ ...dependencies, configs: (key) => applied.get(key) });
+  const listeners = createBrokerListeners({ ...dependencies, pollNow: poller.pollNow });
   t.after(() => {
-    listening.stop();
-    return copying.stop();
+    listeners.stop();
+    return poller.stop();
   });
   const apply = (object: ExternalConfig) => {
     const key = `shop/${object.metadata.name}`;
@@ -48,15 +52,15 @@ export function aProgram(t: TestContext, assumeRole = noRoles) {
     const change = before
       ? ({ kind: 'changed', key, object, before } as const)
       : ({ kind: 'added', key, object } as const);
-    copying.onChange(change);
-    listening.onChange(change);
+    poller.onChange(change);
+    listeners.onChange(change);
   };
   return {
     apply,
     statuses,
     warnings,
     shop,
-    pollNow: copying.pollNow,
+    pollNow: poller.pollNow,
     configs: (key: string) => applied.get(key),
   };
 }

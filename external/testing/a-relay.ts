@@ -5,7 +5,11 @@ import { parseBrokers, serveRelay } from '../endpoints/relay.ts';
 
 const KEY = 'a key of this test';
 
-/** A relay with the one receiver `bus`. The function sends a message as the operator does, and answers like `202 the broker has the message`. */
+/**
+ * Starts a relay that forwards notifications for the receiver `bus` to `broker`. Returns a function
+ * that posts a signed message, as the operator does, and resolves with the response's status and
+ * body, such as `202 the broker has the message`.
+ */
 export async function aRelay(
   t: TestContext,
   broker: object,

@@ -1,3 +1,5 @@
+/** Fakes and builders for ExternalConfig tests. Their objects are in a namespace named `shop`. */
+
 import type { TestContext } from 'node:test';
 import type http from 'node:http';
 import { ExternalConfig } from '../../crds/external-config.ts';
@@ -18,7 +20,7 @@ type Stored = {
   readonly data?: Readonly<Record<string, string>>;
 };
 
-/** The namespace shop in memory, by path. A write with an old resourceVersion is refused. */
+/** An in-memory API server that records writes, and rejects those with a stale resourceVersion. */
 export function aShop() {
   const objects = new Map<string, Stored>();
   const writes: string[] = [];
@@ -50,18 +52,18 @@ export function aShop() {
       return put(path, body);
     },
   };
-  const at = (kind: Plural, name: string) => `/api/v1/namespaces/shop/${kind}/${name}`;
+  const pathTo = (kind: Plural, name: string) => `/api/v1/namespaces/shop/${kind}/${name}`;
   return {
     kube,
     writes,
     tokenRequests,
     put: (kind: Plural, name: string, body: object) =>
-      put(at(kind, name), { metadata: { name }, ...body }),
-    read: (kind: Plural, name: string) => objects.get(at(kind, name)),
+      put(pathTo(kind, name), { metadata: { name }, ...body }),
+    read: (kind: Plural, name: string) => objects.get(pathTo(kind, name)),
   };
 }
 
-/** Of the namespace shop, and into the ConfigMap app. */
+/** The ExternalConfig `shop/app`. By default, it copies into the ConfigMap `app`. */
 export function aConfig(from: object, spec: object = {}): ExternalConfig {
   return ExternalConfig.parse({
     apiVersion: 'fleetreload.dev/v1alpha1',
@@ -77,7 +79,7 @@ export function aConfig(from: object, spec: object = {}): ExternalConfig {
   });
 }
 
-const here: PollDependencies['locate'] = async (url) => ({
+const locateUnchecked: PollDependencies['locate'] = async (url) => ({
   origin: originOf(url),
   headers: { host: url.host },
   servername: '',
@@ -87,34 +89,37 @@ const here: PollDependencies['locate'] = async (url) => ({
 export const noRoles: PollDependencies['assumeRole'] = () =>
   Promise.reject(new Error('not asked for'));
 
-/** Looks again and again, as the program does, with servers on the loopback. */
+/**
+ * Returns a function that polls an ExternalConfig once per call, continuing from the last poll that
+ * was not refused. Loopback addresses are allowed.
+ */
 export function aLooker(
   kube: PollDependencies['kube'],
-  locate = here,
+  locate = locateUnchecked,
   clock = machineClock,
   assumeRole = noRoles,
 ) {
   const ask = createAsk(clock, () => true);
-  let seen: LastPoll | null = null;
+  let lastPoll: LastPoll | null = null;
   return async (config: ExternalConfig) => {
     const result = await poll(
       config,
-      seen,
+      lastPoll,
       { kube, ask, locate, assumeRole },
       new AbortController().signal,
     );
-    if (result.kind !== 'refused') seen = result.lastPoll;
+    if (result.kind !== 'refused') lastPoll = result.lastPoll;
     return result;
   };
 }
 
-/** A server that answers what was set last. */
+/** A fake config server. It returns 404 until a test sets a handler with `answers`. */
 export async function aSource(test: TestContext) {
-  let answer: http.RequestListener = (_, to) => to.writeHead(404).end();
-  const server = await aServer(test, (from, to) => answer(from, to));
+  let handler: http.RequestListener = (_, response) => response.writeHead(404).end();
+  const server = await aServer(test, (request, response) => handler(request, response));
   return {
     ...server,
     address: `http://127.0.0.1:${server.port}`,
-    answers: (next: http.RequestListener) => (answer = next),
+    answers: (next: http.RequestListener) => (handler = next),
   };
 }
