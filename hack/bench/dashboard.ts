@@ -11,6 +11,9 @@ import { makeNamespace, makePods, sidecarPolicy } from './fake-pods.ts';
 import { bySize, type Figure, type Findings } from './findings.ts';
 import { cpuMsOf } from './measure.ts';
 
+/** Above 1, because a log may be read again before the first result has reached the page. */
+const MAX_LOG_REQUESTS_PER_POD = 1.5;
+
 export async function dashboardBench(): Promise<Findings> {
   const { kube } = await createCluster({});
   const measured = new Map<string, readonly Figure[]>();
@@ -30,16 +33,16 @@ export async function dashboardBench(): Promise<Findings> {
       'json',
     );
     const replaced = await openPage(kube, namespace, size);
-    // A second read of some logs may begin before the page has heard of the first.
-    if (replaced.logs > 0 || reloaded.logs > size * 1.5)
+    if (replaced.logRequests > 0 || reloaded.logRequests > size * MAX_LOG_REQUESTS_PER_POD)
       broken.push(`the dashboard of ${size} pods reads too many logs`);
+    // Each row has a label, a target, and the measured value.
     measured.set(`${size} pods`, [
       ['pods that are replaced, s', '3', replaced.seconds],
       ['… CPU, s', '', replaced.cpuSeconds],
-      ['… log requests', '0', replaced.logs],
+      ['… log requests', '0', replaced.logRequests],
       ['pods with a sidecar, s', '3', reloaded.seconds],
       ['… CPU, s', '', reloaded.cpuSeconds],
-      ['… log requests', '1 a pod', reloaded.logs],
+      ['… log requests', '1 a pod', reloaded.logRequests],
       ['load average', '', loadavg()[0] ?? 0],
     ]);
   }
@@ -51,42 +54,36 @@ export async function dashboardBench(): Promise<Findings> {
 
 /** Starts a dashboard, and reads its updates as the page does, until each pod has a state or an error. */
 async function openPage(kube: Kube, namespace: string, size: number) {
-  const [ended, startedAt, cpuBefore] = [
-    new AbortController(),
-    performance.now(),
-    cpuMsOf(process.pid),
-  ];
-  let logs = 0;
+  const shutdown = new AbortController();
+  const startedAt = performance.now();
+  const cpuBefore = cpuMsOf(process.pid);
+  let logRequests = 0;
   const watch: Kube['watch'] = (path, options) => {
-    if (path.endsWith('/log')) logs += 1;
+    if (path.endsWith('/log')) logRequests += 1;
     return kube.watch(path, options);
   };
-  const url = new URL(
-    (
-      await createDashboard({ kube: { ...kube, watch } }, namespace, {
-        port: 0,
-        signal: ended.signal,
-      })
-    ).url,
-  );
+  const dashboard = await createDashboard({ kube: { ...kube, watch } }, namespace, {
+    port: 0,
+    signal: shutdown.signal,
+  });
+  const url = new URL(dashboard.url);
   const { body } = await fetch(`${url.origin}/live`, {
     headers: { authorization: url.hash.replace('#token=', 'Bearer ') },
   });
   const updates = Readable.from(body ?? []);
   for await (const line of createInterface(updates)) {
     const { pods = '' } = (JSON.parse(line) as PageUpdate).policies[0] ?? {};
-    if (
+    const isEveryPodReported =
       typeof pods !== 'string' &&
-      pods.filter(({ mark, message }) => mark !== '?' || message).length === size
-    )
-      break;
+      pods.filter(({ mark, message }) => mark !== '?' || message).length === size;
+    if (isEveryPodReported) break;
   }
-  // The end of the server breaks the stream.
+  // Stopping the server breaks the stream, so ignore that error.
   updates.removeAllListeners('error').on('error', () => {});
-  ended.abort();
+  shutdown.abort();
   return {
     seconds: (performance.now() - startedAt) / 1000,
     cpuSeconds: (cpuMsOf(process.pid) - cpuBefore) / 1000,
-    logs,
+    logRequests,
   };
 }

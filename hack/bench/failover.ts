@@ -1,3 +1,7 @@
+/**
+ * Benchmarks a change of the operator's leader during a rollout, for hot reloads and for restarts.
+ */
+
 import { appConfig, appFleet } from '../../test/support/app-fleet.ts';
 import type { Pod } from '../../test/support/containers.ts';
 import { type Fleet, createFleet, since } from '../../test/support/fleet.ts';
@@ -12,11 +16,14 @@ const PODS = 8;
 const PODS_BEFORE_KILL = 3;
 const TIMEOUT_MS = 300_000;
 
-/**
- * `leadsMs` and `nextMs` are the times from the kill until another replica leads, and until the next pod gets the edit.
- * `twice` counts the pods that were reloaded or replaced more than once.
- */
-type Round = { readonly leadsMs: number; readonly nextMs: number; readonly twice: number };
+type Round = {
+  /** From the kill until another replica leads. */
+  readonly takeoverMs: number;
+  /** From the kill until the next pod gets the edit. */
+  readonly nextPodMs: number;
+  /** The number of pods that were reloaded or replaced more than once. */
+  readonly twice: number;
+};
 
 /** Kills the leader during a rollout. Measures the time until another replica leads, and until the next pod gets the edit. */
 export async function failoverBench(cluster: BenchCluster): Promise<Findings> {
@@ -78,11 +85,12 @@ async function measureHotReload(fleet: Fleet, version: string): Promise<Round | 
   await fleet.operator.settle();
   // `whole` waits until every pod is Ready and connected to the leader.
   await fleet.whole(PODS);
-  const [before, rollout] = [fleet.told(), (fleet.status().rollout ?? 0) + 1];
-  const reloadCounts = () => Object.values(since(before, fleet.told()));
-  const sum = () => reloadCounts().reduce((all, count) => all + count, 0);
+  const reloadsBefore = fleet.told();
+  const rollout = (fleet.status().rollout ?? 0) + 1;
+  const reloadCounts = () => Object.values(since(reloadsBefore, fleet.told()));
+  const totalReloads = () => reloadCounts().reduce((all, count) => all + count, 0);
   await fleet.edit(appConfig(version));
-  const times = await killWhen(fleet.operator, sum);
+  const times = await killWhen(fleet.operator, totalReloads);
   const { status } = await fleet.ended(rollout);
   const twice = reloadCounts().filter((count) => count > 1).length;
   return status?.outcome === 'Succeeded' ? { ...times, twice } : null;
@@ -124,16 +132,16 @@ function isReplaced(pod: Pod | undefined): boolean {
 async function killWhen(
   operator: Operator,
   count: () => number,
-): Promise<Pick<Round, 'leadsMs' | 'nextMs'>> {
+): Promise<Pick<Round, 'takeoverMs' | 'nextPodMs'>> {
   await until('enough pods have the edit', () => count() >= PODS_BEFORE_KILL, TIMEOUT_MS);
   const leader = operator.identity();
   operator.killLeader();
   const killedAt = performance.now();
   const elapsedMs = () => performance.now() - killedAt;
   await until('another replica leads', () => operator.identity() !== leader, TIMEOUT_MS);
-  const [leadsMs, countAtTakeover] = [elapsedMs(), count()];
+  const [takeoverMs, countAtTakeover] = [elapsedMs(), count()];
   await until('the next pod has the edit', () => count() > countAtTakeover, TIMEOUT_MS);
-  return { leadsMs, nextMs: elapsedMs() };
+  return { takeoverMs, nextPodMs: elapsedMs() };
 }
 
 function toRow(handle: string, rounds: readonly Round[]) {
@@ -142,8 +150,8 @@ function toRow(handle: string, rounds: readonly Round[]) {
   const twice = rounds.reduce((sum, round) => sum + round.twice, 0);
   return [
     handle,
-    ...seconds(rounds.map(({ leadsMs }) => leadsMs)),
-    ...seconds(rounds.map(({ nextMs }) => nextMs)),
+    ...seconds(rounds.map(({ takeoverMs }) => takeoverMs)),
+    ...seconds(rounds.map(({ nextPodMs }) => nextPodMs)),
     twice,
   ];
 }

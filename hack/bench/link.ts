@@ -15,7 +15,8 @@ const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const IDLE_MS = 30_000;
 /** After a burst, V8 runs a few more garbage collections. */
 const SETTLE_MS = 45_000;
-const SIGNALS = '… signals';
+/** The row that counts the reloads which a restart of the operator caused. There must be none. */
+const RELOADS_AFTER_RESTART = '… signals';
 
 /** Measures the memory of one stream, and the CPU time of all streams: at rest, in a rollout, and after the operator restarts. */
 export async function linkBench(): Promise<Findings> {
@@ -29,7 +30,7 @@ export async function linkBench(): Promise<Findings> {
   const description = `Each fake sidecar has its own TLS session and pod-bound token. Rollouts are medians of ${ROUNDS}. The targets are for 10,000.`;
   const hasSignalled = [...measured.values()]
     .flat()
-    .some(([what, , value]) => what === SIGNALS && value > 0);
+    .some(([what, , value]) => what === RELOADS_AFTER_RESTART && value > 0);
   return {
     tables: [{ title: 'Link', description, ...bySize(measured) }],
     broken: hasSignalled ? ['a restart of the operator signalled pods'] : [],
@@ -84,7 +85,7 @@ async function measure(kube: Kube, size: number): Promise<readonly Figure[]> {
   const next = await startOperator(kube, ports);
   const readyAt = performance.now();
   await waitUntil('all are back', async () => (await crowd.count()).connected === size);
-  const backMs = performance.now() - readyAt;
+  const reconnectMs = performance.now() - readyAt;
   await untilIdle(next.pid);
   const [restartCpuMs, { fired }] = [cpuMsOf(next.pid), await crowd.count()];
   crowd.close();
@@ -95,9 +96,9 @@ async function measure(kube: Kube, size: number): Promise<readonly Figure[]> {
     ['at rest, % of a core', '2.5', restingShare * 100],
     ['1 KiB to all and all acks, s', '1.5', median(rollouts.map(({ ms }) => ms)) / 1000],
     ['… CPU of the operator, s', '2', median(rollouts.map(({ cpuMs }) => cpuMs)) / 1000],
-    ['restart: all are back, s after it is ready', '30', backMs / 1000],
+    ['restart: all are back, s after it is ready', '30', reconnectMs / 1000],
     ['… CPU of the operator, s', '', restartCpuMs / 1000],
-    [SIGNALS, '0', fired],
+    [RELOADS_AFTER_RESTART, '0', fired],
     ['load average', '', loadavg()[1] ?? 0],
   ];
 }

@@ -1,3 +1,8 @@
+/**
+ * Benchmarks the planner without a cluster. A simulated fleet goes through a rollout, the planner's
+ * input is saved at each "moment" of interest, and `plan` is timed on each of these inputs.
+ */
+
 import { plan } from '../../operator/plan/plan.ts';
 import { sayReasons } from '../../lib/model/reasons.ts';
 import type { TargetPod, Situation } from '../../lib/model/situation.ts';
@@ -17,6 +22,9 @@ const ROUNDS = 60;
 /** A slow moment gets fewer rounds, because its measurement stops after this time. */
 const TIMEOUT_MS = 6_000;
 const PROMISED_MS = 50;
+const WARM_UP_ROUNDS = 5;
+/** Knuth's multiplicative hash, which makes consecutive numbers look random. */
+const HASH_MULTIPLIER = 2_654_435_761;
 
 /** Measures `plan` for 10,000 pods, at each moment of a rollout. */
 export function planBench(): Findings {
@@ -33,7 +41,7 @@ export function planBench(): Findings {
 
 /** Returns the CPU time of each round, in ms. Other load on the machine would distort the wall time. */
 function measurePlan(situation: Situation): readonly number[] {
-  for (let i = 0; i < 5; i++) plan(situation);
+  for (let i = 0; i < WARM_UP_ROUNDS; i++) plan(situation);
   const times: number[] = [];
   const end = performance.now() + TIMEOUT_MS;
   while (times.length < ROUNDS && performance.now() < end) {
@@ -95,7 +103,7 @@ function createFleet(maxUnavailable: '25%' | '100%'): Fleet {
   const fleet = aFleet(0, aPolicy({ maxUnavailable }));
   fleet.reconcile();
   for (let i = 0; i < PODS; i++) {
-    const hex = (i * 2_654_435_761).toString(16).padStart(12, '0').slice(-12);
+    const hex = (i * HASH_MULTIPLIER).toString(16).padStart(12, '0').slice(-12);
     join(fleet, `checkout-7d4b9c6f58-${hex.slice(-5)}-${i}`, {
       uid: `0f8fad5b-d9cb-469f-a165-${hex}`,
     });

@@ -1,3 +1,8 @@
+/**
+ * Benchmarks releases (new pod templates): how much longer one takes under a policy, and whether a
+ * release that is held, because it was refused or awaits approval, causes API requests.
+ */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import { installOperator } from '../../test/support/operator.ts';
@@ -24,7 +29,6 @@ const CHANGES = {
   }),
 };
 
-/** Compares a release under a policy with the same release in plain Kubernetes, and counts the requests for a Deployment that is held. */
 export async function releasesBench(): Promise<Findings> {
   const cluster = await createCluster();
   try {
@@ -38,22 +42,21 @@ export async function releasesBench(): Promise<Findings> {
     };
     const plain = await createReleasedFleet('restart', 'bench-plain', shape, cluster);
     await plain.kubectl('delete', 'reloadpolicy', 'web');
-    const ours = await createReleasedFleet('restart', 'bench-ours', shape, cluster);
+    const managed = await createReleasedFleet('restart', 'bench-ours', shape, cluster);
     const rows = [];
     for (const [change, valuesOf] of Object.entries(CHANGES)) {
-      const rounds: { plain: number; ours: number }[] = [];
+      const rounds: { plain: number; managed: number }[] = [];
       for (let round = 2; round < 2 + ROUNDS; round++)
         rounds.push({
           plain: await timeRelease(plain, valuesOf(round)),
-          ours: await timeRelease(ours, valuesOf(round)),
+          managed: await timeRelease(managed, valuesOf(round)),
         });
-      const [without, withUs] = [
-        median(rounds.map((it) => it.plain)),
-        median(rounds.map((it) => it.ours)),
-      ];
-      rows.push([change, without.toFixed(1), withUs.toFixed(1), (withUs / without).toFixed(2)]);
+      const plainSeconds = median(rounds.map((it) => it.plain));
+      const managedSeconds = median(rounds.map((it) => it.managed));
+      const ratio = managedSeconds / plainSeconds;
+      rows.push([change, plainSeconds.toFixed(1), managedSeconds.toFixed(1), ratio.toFixed(2)]);
     }
-    const requests = await countAtRest(cluster);
+    const requests = await countRequestsWhileHeld(cluster);
     const description = `Kubernetes' default strategy, one wave, no bake. Median seconds of ${ROUNDS} rounds, until kubectl rollout status ends. Two held Deployments, one refused and one that waits for approval, caused ${requests} requests of the operator in ${REST_MS / 1000} s.`;
     return {
       tables: [
@@ -81,7 +84,7 @@ async function timeRelease(fleet: ReleasedFleet, values: Record<string, string>)
   return seconds;
 }
 
-async function countAtRest(cluster: Cluster): Promise<number> {
+async function countRequestsWhileHeld(cluster: Cluster): Promise<number> {
   const count = () =>
     operatorsRequests().filter(({ namespace }) => namespace.startsWith('bench-held')).length;
   const waiting = await createReleasedFleet(

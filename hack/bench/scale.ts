@@ -64,6 +64,10 @@ export async function scaleBench(): Promise<Findings> {
   return { tables: [table], broken: hasWritten ? ['the operator writes at rest'] : [] };
 }
 
+/**
+ * Measures three phases: the operator at rest, a burst of edits, and a change of the leader. An
+ * edit is timed until the operator detaches the canary, that is, takes it out of its ReplicaSet.
+ */
 async function measure({ kube, follow }: Cluster, size: number): Promise<readonly Figure[]> {
   const leader = await startOperator(kube);
   await untilIdle(leader.pid);
@@ -72,12 +76,12 @@ async function measure({ kube, follow }: Cluster, size: number): Promise<readonl
     operatorsWrites().filter(({ resource }) => resource !== 'leases').length;
   const writesBefore = countWrites();
   await sleep(IDLE_MS);
-  const [restCpuMs, restMb, writes] = [
-    cpuMsOf(leader.pid),
-    memoryOf(leader.pid).rssMb,
-    countWrites() - writesBefore,
-  ];
-  const page = await (await fetch(`http://127.0.0.1:${leader.ports.metrics}/metrics`)).text();
+  const restCpuMs = cpuMsOf(leader.pid);
+  const restMb = memoryOf(leader.pid).rssMb;
+  const writes = countWrites() - writesBefore;
+  const metricsPage = await (
+    await fetch(`http://127.0.0.1:${leader.ports.metrics}/metrics`)
+  ).text();
   await untilIdle(leader.pid);
   const scrapedCpuMs = cpuMsOf(leader.pid);
 
@@ -104,25 +108,24 @@ async function measure({ kube, follow }: Cluster, size: number): Promise<readonl
       return await edit(Math.floor((i * size) / EDITS));
     }),
   );
-  const [editCpuMs, { peakMb }] = [cpuMsOf(leader.pid) - scrapedCpuMs, memoryOf(leader.pid)];
+  const editCpuMs = cpuMsOf(leader.pid) - scrapedCpuMs;
+  const { peakMb } = memoryOf(leader.pid);
 
   const standby = await startOperator(kube);
   await untilIdle(standby.pid);
-  const [stoppedAt, standbyCpuMs] = [performance.now(), cpuMsOf(standby.pid)];
+  const stoppedAt = performance.now();
+  const standbyCpuMs = cpuMsOf(standby.pid);
   await leader.stop();
   // A new leader that went through the policies in order would come to this one last.
   await edit(size - 1);
-  const [takeoverMs, takeoverCpuMs] = [
-    performance.now() - stoppedAt,
-    cpuMsOf(standby.pid) - standbyCpuMs,
-  ];
+  const takeoverMs = performance.now() - stoppedAt;
+  const takeoverCpuMs = cpuMsOf(standby.pid) - standbyCpuMs;
   await untilIdle(standby.pid);
-  const [sweepMs, sweepCpuMs] = [
-    performance.now() - stoppedAt,
-    cpuMsOf(standby.pid) - standbyCpuMs,
-  ];
+  const untilIdleMs = performance.now() - stoppedAt;
+  const untilIdleCpuMs = cpuMsOf(standby.pid) - standbyCpuMs;
 
-  // No controller makes successors here, so the edits are taken back.
+  // No controller creates replacement pods here, so the rollouts cannot finish. Revert the edits
+  // and reattach the pods for the next size.
   await mapConcurrently(edited, (path) => kube.patch(path, { data: { edited: null } }, 'merge'));
   await untilIdle(standby.pid);
   await mapConcurrently(detached.list(), ({ metadata: { namespace, name } }) =>
@@ -144,7 +147,7 @@ async function measure({ kube, follow }: Cluster, size: number): Promise<readonl
     [
       'a scrape of /metrics, series',
       '',
-      page.split('\n').filter((line) => /^\w/.test(line)).length,
+      metricsPage.split('\n').filter((line) => /^\w/.test(line)).length,
     ],
     ['… CPU, s', '', (scrapedCpuMs - restCpuMs) / 1000],
     ['edit to first action, median, ms', '', median(editMs)],
@@ -152,8 +155,8 @@ async function measure({ kube, follow }: Cluster, size: number): Promise<readonl
     ['… CPU for each edit, ms', '', editCpuMs / EDITS],
     ['from the end of the leader until the next one acts, s', '10', takeoverMs / 1000],
     ['… its CPU, s', '', takeoverCpuMs / 1000],
-    ['… until it is idle, s', '', sweepMs / 1000],
-    ['… its CPU, s', '', sweepCpuMs / 1000],
+    ['… until it is idle, s', '', untilIdleMs / 1000],
+    ['… its CPU, s', '', untilIdleCpuMs / 1000],
     ['load average', '', loadavg()[1] ?? 0],
   ];
 }

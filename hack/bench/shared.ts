@@ -27,7 +27,10 @@ type Site = BenchCluster & {
   readonly listPods: Awaited<ReturnType<typeof followApps>>;
 };
 
-/** The controllers, the webhook and the operator are real. The pods are the sham pods of `make twin`. */
+/**
+ * The controllers, the webhook and the operator are real. The pods are simulated: see "Sham pods"
+ * in test/on-cluster/twin/README.md.
+ */
 export async function sharedBench(cluster: BenchCluster): Promise<Findings> {
   const operator = await installOperator(cluster, USUAL_LEASE);
   await operator.settle();
@@ -96,6 +99,7 @@ async function createNamespace(
   after(() => kube.remove(pathTo(namespace)));
 }
 
+/** An app that reads the ConfigMap into its environment, and crashes on a bad value. */
 function deployment(namespace: string, name: string): Manifest {
   const [commit] = beginHistory(parseStory('reads=env bad=crash :'));
   const labels = { app: name, [RUN_LABEL]: RUN };

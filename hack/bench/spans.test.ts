@@ -1,19 +1,26 @@
+/** Tests the decoder of OpenTelemetry traces with protobuf messages that are encoded by hand. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { spansIn } from './spans.ts';
+
+/** The field numbers of the message Span. */
+const SPAN = { traceId: 1, name: 5, kind: 6, start: 7, end: 8, attributes: 9, events: 11 };
+/** The low three bits of a field's tag. A varint has 0. */
+const WIRE_TYPE = { fixed64: 1, lengthDelimited: 2 };
 
 const NOON_MS = Date.UTC(2026, 0, 1, 12);
 
 test('a span is found with its times, its texts and what it reached, whatever stands around it', () => {
   const span = [
-    bytes(1, 'a trace id'),
-    bytes(5, 'Call mutating webhook'),
-    varint(6, 3),
-    time(7, NOON_MS),
-    time(8, NOON_MS + 4.5),
-    bytes(9, [bytes(1, 'webhook'), bytes(2, [bytes(1, 'inject.fleetreload.dev')])]),
-    bytes(9, [bytes(1, 'attempt'), bytes(2, [varint(3, 300)])]),
-    bytes(11, [time(1, NOON_MS + 3.25), bytes(2, 'Request completed')]),
+    bytes(SPAN.traceId, 'a trace id'),
+    bytes(SPAN.name, 'Call mutating webhook'),
+    varint(SPAN.kind, 3),
+    time(SPAN.start, NOON_MS),
+    time(SPAN.end, NOON_MS + 4.5),
+    bytes(SPAN.attributes, [bytes(1, 'webhook'), bytes(2, [bytes(1, 'inject.fleetreload.dev')])]),
+    bytes(SPAN.attributes, [bytes(1, 'attempt'), bytes(2, [varint(3, 300)])]),
+    bytes(SPAN.events, [time(1, NOON_MS + 3.25), bytes(2, 'Request completed')]),
     Buffer.from([133, 1, 1, 0, 0, 0]), // field 16, of four bytes
   ];
   assert.deepEqual(spansIn(aRequest([span])), [
@@ -28,7 +35,11 @@ test('a span is found with its times, its texts and what it reached, whatever st
 });
 
 test('a request has spans of several places, and each of them several', () => {
-  const named = (name: string) => [bytes(5, name), time(7, NOON_MS), time(8, NOON_MS)];
+  const named = (name: string) => [
+    bytes(SPAN.name, name),
+    time(SPAN.start, NOON_MS),
+    time(SPAN.end, NOON_MS),
+  ];
   const request = Buffer.concat([
     aRequest([named('a'), named('b')]),
     aRequest([]),
@@ -41,10 +52,13 @@ test('a request has spans of several places, and each of them several', () => {
 });
 
 test('a request that breaks off is an error, and no shorter list', () => {
-  const request = aRequest([[bytes(5, 'a'), time(7, NOON_MS), time(8, NOON_MS)]]);
+  const request = aRequest([
+    [bytes(SPAN.name, 'a'), time(SPAN.start, NOON_MS), time(SPAN.end, NOON_MS)],
+  ]);
   assert.throws(() => spansIn(request.subarray(0, -3)), /breaks off/);
 });
 
+/** An ExportTraceServiceRequest with one resource and one scope. */
 function aRequest(spans: readonly (readonly Buffer[])[]): Buffer {
   const scope = spans.map((span) => bytes(2, span));
   return bytes(1, [bytes(1, 'a resource'), bytes(2, [bytes(1, 'a scope'), ...scope])]);
@@ -52,19 +66,22 @@ function aRequest(spans: readonly (readonly Buffer[])[]): Buffer {
 
 function bytes(field: number, value: string | readonly Buffer[]): Buffer {
   const content = typeof value === 'string' ? Buffer.from(value) : Buffer.concat(value);
-  return Buffer.concat([Buffer.from([(field << 3) | 2, ...sevenBits(content.length)]), content]);
+  return Buffer.concat([
+    Buffer.from([(field << 3) | WIRE_TYPE.lengthDelimited, ...encodeVarint(content.length)]),
+    content,
+  ]);
 }
 
 function varint(field: number, value: number): Buffer {
-  return Buffer.from([field << 3, ...sevenBits(value)]);
+  return Buffer.from([field << 3, ...encodeVarint(value)]);
 }
 
 function time(field: number, ms: number): Buffer {
-  const value = Buffer.alloc(9, (field << 3) | 1);
+  const value = Buffer.alloc(9, (field << 3) | WIRE_TYPE.fixed64);
   value.writeBigUInt64LE(BigInt(ms * 1000) * 1000n, 1);
   return value;
 }
 
-function sevenBits(value: number): number[] {
-  return value < 128 ? [value] : [(value & 127) | 128, ...sevenBits(value >>> 7)];
+function encodeVarint(value: number): number[] {
+  return value < 128 ? [value] : [(value & 127) | 128, ...encodeVarint(value >>> 7)];
 }

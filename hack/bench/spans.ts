@@ -58,26 +58,43 @@ export type Span = {
   readonly events: Readonly<Record<string, number>>;
 };
 
+/** The protobuf field numbers of the OTLP messages. */
+const FIELDS = {
+  request: { resourceSpans: 1 },
+  resourceSpans: { scopeSpans: 2 },
+  scopeSpans: { spans: 2 },
+  span: { name: 5, startTime: 7, endTime: 8, attributes: 9, events: 11 },
+  attribute: { key: 1, value: 2 },
+  anyValue: { string: 1 },
+  event: { time: 1, name: 2 },
+};
+const WIRE_TYPES = { varint: 0, fixed64: 1, lengthDelimited: 2, fixed32: 5 };
+
 /** Decodes an ExportTraceServiceRequest. It reads a few fields by their protobuf numbers and skips the rest, so it needs no schema. */
 export function spansIn(request: Buffer): readonly Span[] {
-  const resourceSpans = fieldValues(request, 1);
-  const scopeSpans = resourceSpans.flatMap((each) => fieldValues(each, 2));
-  return scopeSpans.flatMap((each) => fieldValues(each, 2)).map(spanOf);
+  const resourceSpans = fieldValues(request, FIELDS.request.resourceSpans);
+  const scopeSpans = resourceSpans.flatMap((each) =>
+    fieldValues(each, FIELDS.resourceSpans.scopeSpans),
+  );
+  return scopeSpans.flatMap((each) => fieldValues(each, FIELDS.scopeSpans.spans)).map(spanOf);
 }
 
 function spanOf(span: Buffer): Span {
   return {
-    name: textOf(span, 5),
-    startMs: timeOf(span, 7),
-    endMs: timeOf(span, 8),
+    name: textOf(span, FIELDS.span.name),
+    startMs: timeOf(span, FIELDS.span.startTime),
+    endMs: timeOf(span, FIELDS.span.endTime),
     attributes: Object.fromEntries(
-      fieldValues(span, 9).map((attribute) => [
-        textOf(attribute, 1),
-        textOf(lastFieldValue(attribute, 2), 1),
+      fieldValues(span, FIELDS.span.attributes).map((attribute) => [
+        textOf(attribute, FIELDS.attribute.key),
+        textOf(lastFieldValue(attribute, FIELDS.attribute.value), FIELDS.anyValue.string),
       ]),
     ),
     events: Object.fromEntries(
-      fieldValues(span, 11).map((event) => [textOf(event, 2), timeOf(event, 1)]),
+      fieldValues(span, FIELDS.span.events).map((event) => [
+        textOf(event, FIELDS.event.name),
+        timeOf(event, FIELDS.event.time),
+      ]),
     ),
   };
 }
@@ -99,9 +116,11 @@ function fieldValues(message: Buffer, field: number): readonly Buffer[] {
   const values: Buffer[] = [];
   for (let offset = 0; offset < message.length; ) {
     const [tag, afterTag] = varint(message, offset);
-    const [from, to] = valueOffsets(message, afterTag, tag & 7);
+    const fieldNumber = tag >>> 3;
+    const wireType = tag & 7;
+    const [from, to] = valueOffsets(message, afterTag, wireType);
     if (to > message.length) throw new Error('a protobuf message breaks off');
-    if (tag >>> 3 === field) values.push(message.subarray(from, to));
+    if (fieldNumber === field) values.push(message.subarray(from, to));
     offset = to;
   }
   return values;
@@ -114,15 +133,15 @@ function valueOffsets(
   wireType: number,
 ): [from: number, to: number] {
   switch (wireType) {
-    case 0:
+    case WIRE_TYPES.varint:
       return [offset, varint(message, offset)[1]];
-    case 1:
+    case WIRE_TYPES.fixed64:
       return [offset, offset + 8];
-    case 2: {
+    case WIRE_TYPES.lengthDelimited: {
       const [length, from] = varint(message, offset);
       return [from, from + length];
     }
-    case 5:
+    case WIRE_TYPES.fixed32:
       return [offset, offset + 4];
     default:
       throw new Error(`protobuf has no wire type ${wireType}`);

@@ -1,3 +1,8 @@
+/**
+ * Benchmarks the isolation between namespaces. Rollouts in a quiet namespace are timed in three
+ * phases: alone, while a noisy namespace edits its ConfigMaps, and while policies also watch those.
+ */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
@@ -25,6 +30,10 @@ const LARGE_BYTES = 1024 * 1024;
 const ROLLOUTS = Number(process.env.ROUNDS ?? 20);
 const WAVES = [1, '100%'].map((upTo) => ({ upTo, bake: '0s' }));
 const PROMISED_SLOWDOWN = 1.5;
+/** The number of concurrent loops that make the noisy edits. */
+const WORKERS = 20;
+const WORKER_INTERVAL_MS = (WORKERS * 1000) / EDITS_PER_SECOND;
+const WARM_UP_MS = 10_000;
 
 /** Measures the time until a rollout reaches its first pod, while another namespace causes heavy load. */
 export async function tenantsBench(cluster: BenchCluster): Promise<Findings> {
@@ -32,7 +41,7 @@ export async function tenantsBench(cluster: BenchCluster): Promise<Findings> {
   const operator = await startOperator(kube);
   after(operator.stop);
   const measureQuietTenant = await createQuietTenant(cluster, operator.link);
-  const alone = { editsASecond: 0, times: await measureQuietTenant() };
+  const alone = { editsPerSecond: 0, times: await measureQuietTenant() };
   await makeNamespace(kube, NOISY_NAMESPACE);
   after(() => kube.remove(`/api/v1/namespaces/${NOISY_NAMESPACE}`));
   const names = Array.from({ length: POLICIES }, (_, i) => `app-${i}`);
@@ -55,13 +64,13 @@ export async function tenantsBench(cluster: BenchCluster): Promise<Findings> {
     'edits that no policy sees': withEdits,
     [`the same edits, and ${POLICIES} policies`]: withPolicies,
   };
-  const rows = Object.entries(phases).map(([beside, { editsASecond, times }]) => {
+  const rows = Object.entries(phases).map(([beside, { editsPerSecond, times }]) => {
     const ratios = [alone, withEdits].map(
       (baseline) => `${(median(times) / median(baseline.times)).toFixed(2)} ×`,
     );
     return [
       beside,
-      editsASecond.toFixed(0),
+      editsPerSecond.toFixed(0),
       median(times).toFixed(0),
       Math.max(...times).toFixed(0),
       ...ratios,
@@ -98,27 +107,21 @@ async function whileEditing(
       const startedAt = performance.now();
       const name = names[next++ % names.length] ?? '';
       // A failed edit is ignored, because a slow API server is part of the load.
-      if (
-        await kube
-          .patch(`${NOISY_SOURCES_PATH}/${name}`, { data: { app: `edit ${next}` } }, 'merge')
-          .catch(() => null)
-      )
-        edits++;
-      await sleep(
-        Math.max(0, (WORKERS * 1000) / EDITS_PER_SECOND - (performance.now() - startedAt)),
-      );
+      const patched = await kube
+        .patch(`${NOISY_SOURCES_PATH}/${name}`, { data: { app: `edit ${next}` } }, 'merge')
+        .catch(() => null);
+      if (patched) edits++;
+      const elapsedMs = performance.now() - startedAt;
+      await sleep(Math.max(0, WORKER_INTERVAL_MS - elapsedMs));
     }
   };
   const workers = Array.from({ length: WORKERS }, worker);
   await sleep(WARM_UP_MS);
-  const phase = { editsASecond: (edits * 1000) / WARM_UP_MS, times: await measure() };
+  const phase = { editsPerSecond: (edits * 1000) / WARM_UP_MS, times: await measure() };
   isOver = true;
   await Promise.all(workers);
   return phase;
 }
-
-const WORKERS = 20;
-const WARM_UP_MS = 10_000;
 
 async function countUnreconciled(kube: Kube): Promise<number> {
   const { items } = await kube.list<ReloadPolicy>(NOISY_POLICIES_PATH);

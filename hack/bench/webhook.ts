@@ -1,3 +1,8 @@
+/**
+ * Benchmarks the admission webhook. It creates pods as dry runs, and reads the duration of each
+ * webhook call from the API server's traces, which spans.ts collects.
+ */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { type Kube, pathIn, POLICIES } from '../../lib/kube/client.ts';
@@ -12,7 +17,7 @@ import { waitUntil } from './measure.ts';
 const NAMESPACE = 'webhook';
 const CREATES = Number(process.env.CREATES ?? 1000);
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
-const WARM_UP = 300;
+const WARM_UP_CREATES = 300;
 const PROMISED_MS = 10;
 const OPT_OUT = { 'fleetreload.dev/inject': 'false' };
 /** hack/make/bench.sh makes the API server send its spans to this socket, every 5 s. */
@@ -55,7 +60,7 @@ export async function webhookBench(cluster: BenchCluster): Promise<Findings> {
       `a ${podCase.name} pod is injected, and the API server sends its spans`,
       isReady,
     );
-    await runRound(traced, { ...podCase, creates: Math.min(WARM_UP, podCase.creates) });
+    await runRound(traced, { ...podCase, creates: Math.min(WARM_UP_CREATES, podCase.creates) });
     for (let round = 1; round <= ROUNDS; round++) rounds.push(await runRound(traced, podCase));
   }
   await sleep(SPAN_FLUSH_MS);
@@ -106,13 +111,15 @@ function isWebhookCall({ name, attributes }: Span): boolean {
 function findings(all: readonly Round[], spans: readonly Span[]): Findings {
   const rounds = all.map((round) => ({ ...round, calls: callsOf(round, spans) }));
   const rows = rounds.map(({ name, calls }) => {
-    const answered = calls.map(
+    const latenciesMs = calls.map(
       ({ startMs, endMs, events }) => (events['Request completed'] ?? endMs) - startMs,
     );
     return [
       name,
       calls.length,
-      ...[median(answered), p99(answered), Math.max(...answered)].map((ms) => ms.toFixed(1)),
+      ...[median(latenciesMs), p99(latenciesMs), Math.max(...latenciesMs)].map((ms) =>
+        ms.toFixed(1),
+      ),
     ];
   });
   const description = `Dry-run creates, one after another; a row for each round. A small pod has one volume, a large one 15 containers, 40 volumes and 3,000 variables. The times are from the API server's own spans: from the review that it sends to the answer that it has read. Promised: an answer within ${PROMISED_MS} ms (p99).`;

@@ -1,3 +1,8 @@
+/**
+ * Checks that the operator's API writes grow with the number of waves, and not with the number of
+ * pods. Fleets of several sizes each get good edits, and edits that their sidecars refuse.
+ */
+
 import type { Reload } from '../../crds/reload.ts';
 import { type KubeObject, reloadsAt } from '../../lib/kube/client.ts';
 import { dialsFor, makePods, makeTenant } from './fake-pods.ts';
@@ -14,7 +19,12 @@ const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const QUIET_MS = 13_000;
 const EXPECTED_RESOURCES = ['reloadpolicies', 'reloads', 'events', 'configmaps'];
 
-type Kind = 'good' | 'refused';
+// The promised limits for one rollout.
+const maxStatusWrites = (waves: number) => 2 * waves + 4;
+const maxEvents = (waves: number) => waves + 2;
+const MAX_SOURCE_EVENTS = 3;
+
+type EditKind = 'good' | 'refused';
 
 /** Counts the operator's writes in a rollout, from the API server's audit log. The pods have fake sidecars. */
 export async function writesBench(cluster: BenchCluster): Promise<Findings> {
@@ -37,13 +47,13 @@ export async function writesBench(cluster: BenchCluster): Promise<Findings> {
     }
   const broken = rollouts.flatMap(
     ({ pods, kind, waves, statusWrites, events, sourceEvents, other }) => [
-      ...(statusWrites > 2 * waves + 4
+      ...(statusWrites > maxStatusWrites(waves)
         ? [`${statusWrites} writes in a ${kind} rollout of ${pods} pods in ${waves} waves`]
         : []),
-      ...(events > waves + 2
+      ...(events > maxEvents(waves)
         ? [`${events} Events in a ${kind} rollout of ${pods} pods in ${waves} waves`]
         : []),
-      ...(sourceEvents > 3
+      ...(sourceEvents > MAX_SOURCE_EVENTS
         ? [`${sourceEvents} Events on the ConfigMap in a ${kind} rollout of ${pods} pods`]
         : []),
       ...(other > 0
@@ -117,7 +127,7 @@ async function createFleet(pods: number, link: string, cluster: BenchCluster) {
     `${pods} sidecars are connected, and counted`,
     () => status().pods?.applied === pods,
   );
-  return async (kind: Kind, round: number) => {
+  return async (kind: EditKind, round: number) => {
     const key = `${namespace}/web-${(status().rollout ?? 0) + 1}`;
     const eventsBefore = countOnSource();
     await edit({ app: `${kind} ${round}`, [REFUSED_KEY]: kind === 'refused' ? 'yes' : null });

@@ -71,13 +71,13 @@ export async function perform(act: Act, observer: Observer, load: Load): Promise
   await until(() => {
     const { rollout = 0, outcome, phase, message = '', reasons = [] } = observer.status();
     const isPreflightOver = reasons.every(({ reason }) => reason !== 'PreflightRunning');
-    live(rollout > before.rollout ? message : 'the edit is in the cluster');
-    // The act is over when its rollout has ended, or when the operator has seen the edit and started no rollout.
-    return (
-      (rollout > before.rollout
-        ? outcome !== undefined
-        : hasSeen() && isPreflightOver && phase !== 'Progressing') || null
-    );
+    const hasRolloutStarted = rollout > before.rollout;
+    live(hasRolloutStarted ? message : 'the edit is in the cluster');
+    // Some edits start no rollout, because they are in quarantine or fail preflight.
+    const isActOver = hasRolloutStarted
+      ? outcome !== undefined
+      : hasSeen() && isPreflightOver && phase !== 'Progressing';
+    return isActOver ? true : null;
   }, ACT_TIMEOUT_S);
   const rollout = observer.status().rollout ?? 0;
   const reload = rollout > before.rollout ? await waitForFinishedReload(rollout) : null;

@@ -1,5 +1,8 @@
 /**
- * Runs the README's demo on a real cluster, and exits with 1 if a promise is broken. Times are only printed.
+ * Runs the README's demo on a real cluster. Each act (see acts.ts) makes one change and checks its
+ * promises, such as "no request failed". The exit code is 1 if a promise is broken. Times are
+ * printed, but not checked.
+ *
  * It needs KUBECONFIG, KUBECTL, HELM and a cluster with our images. `make demo` provides them.
  */
 
@@ -18,7 +21,7 @@ await runAsMain(runDemo);
 async function runDemo(signal: AbortSignal): Promise<boolean> {
   const startedAt = Date.now();
   await install(signal);
-  const requests = startLoad(await serviceUrl(), REQUESTS_A_SECOND, signal);
+  const load = startLoad(await serviceUrl(), REQUESTS_A_SECOND, signal);
   const observer = createObserver(signal);
   if (!(await until(() => observer.status().phase, 20)))
     throw new Error("the policy's status cannot be watched");
@@ -43,7 +46,7 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   const firstPodTimesMs: number[] = [];
   for (const [index, act] of ACTS.entries()) {
     title(index + 2, act.title, `kubectl apply -f ${act.edit}`);
-    const facts = await perform(act, observer, requests);
+    const facts = await perform(act, observer, load);
     reportAct(act, facts);
     broken.push(...reportPromises(act.promises(facts)));
     const first = msUntilFirstReload(facts);
@@ -54,9 +57,9 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   say();
   await reportPlainPods();
   const firstPod = `good edits' first pod +${median(firstPodTimesMs).toFixed(0)} ms (median)`;
-  line('in all', `${requests.requests()} requests, ${requests.failed()} failed; ${firstPod}`);
-  if (requests.failed() > 0) line('', `the last failure: ${requests.lastFailure()}`);
-  const allKept = broken.length === 0 && requests.failed() === 0;
+  line('in all', `${load.requests()} requests, ${load.failed()} failed; ${firstPod}`);
+  if (load.failed() > 0) line('', `the last failure: ${load.lastFailure()}`);
+  const allKept = broken.length === 0 && load.failed() === 0;
   say(
     allKept
       ? styleText('green', 'Every promise was kept.')
@@ -83,11 +86,11 @@ function reportAct(act: Act, facts: Facts): void {
 
 /** Prints the promises, and returns the broken ones. */
 function reportPromises(promises: Promises): readonly string[] {
-  const { kept = [], broken = [] } = Object.groupBy(Object.keys(promises), (says) =>
-    promises[says] ? 'kept' : 'broken',
+  const { kept = [], broken = [] } = Object.groupBy(Object.keys(promises), (claim) =>
+    promises[claim] ? 'kept' : 'broken',
   );
   line('kept', kept.join('; '));
-  for (const says of broken) line(styleText('red', 'BROKEN'), says);
+  for (const claim of broken) line(styleText('red', 'BROKEN'), claim);
   return broken;
 }
 

@@ -9,7 +9,10 @@ import type { Span } from '../../operator/report/traces/spans.ts';
 const PAGE = 'docs/tutorials/quickstart.md';
 const MISTAKE = 'keepalive_timeot';
 const COLUMNS = 100;
-const [CHARACTER_WIDTH, LINE_HEIGHT, MARGIN] = [7.83, 19, 18];
+// Sizes in pixels.
+const CHARACTER_WIDTH = 7.83;
+const LINE_HEIGHT = 19;
+const MARGIN = 18;
 
 type Line = { readonly kind: 'typed' | 'printed' | 'mistake'; readonly text: string };
 
@@ -46,10 +49,8 @@ function wrapLine(text: string): readonly string[] {
 }
 
 function drawTerminal(lines: readonly Line[]): string {
-  const [width, height] = [
-    Math.ceil(COLUMNS * CHARACTER_WIDTH + 2 * MARGIN),
-    lines.length * LINE_HEIGHT + 2 * MARGIN,
-  ];
+  const width = Math.ceil(COLUMNS * CHARACTER_WIDTH + 2 * MARGIN);
+  const height = lines.length * LINE_HEIGHT + 2 * MARGIN;
   const rows = lines.map(
     ({ kind, text }, i) =>
       `  <text class="${kind}" x="${MARGIN}" y="${MARGIN + 14 + i * LINE_HEIGHT}">${escapeXml(text)}</text>\n`,
@@ -68,7 +69,14 @@ function escapeXml(text: string): string {
 /** The second at which wave 2 is approved. */
 const APPROVAL_SECOND = 15;
 const REFUSAL = 'unknown key "timeot"';
-const [TRACE_WIDTH, NAME_COLUMN_WIDTH, ROW_HEIGHT, TRACE_MARGIN] = [820, 250, 24, 16];
+// Sizes in pixels.
+const TRACE_WIDTH = 820;
+const NAME_COLUMN_WIDTH = 250;
+const ROW_HEIGHT = 24;
+const TRACE_MARGIN = 16;
+const DURATION_LABEL_WIDTH = 70;
+const LONG_LABEL_WIDTH = 200;
+const LABEL_GAP = 6;
 
 /** The trace of a rollout. The pods are fake, and the spans come from the operator's real code. */
 export function tracePicture(): string {
@@ -117,7 +125,8 @@ function drawTrace(rows: readonly Row[]): string {
   const [root] = rows;
   if (root === undefined) throw new Error('there is no trace');
   const { start, end } = root.span;
-  const scale = (TRACE_WIDTH - NAME_COLUMN_WIDTH - 2 * TRACE_MARGIN - 70) / (end - start);
+  const scale =
+    (TRACE_WIDTH - NAME_COLUMN_WIDTH - 2 * TRACE_MARGIN - DURATION_LABEL_WIDTH) / (end - start);
   const height = rows.length * ROW_HEIGHT + 2 * TRACE_MARGIN;
   const lines = rows.map(({ span, depth }, i) => {
     const x = NAME_COLUMN_WIDTH + TRACE_MARGIN + (span.start - start) * scale;
@@ -128,13 +137,13 @@ function drawTrace(rows: readonly Row[]): string {
     const details = span.error === null || depth === 0 ? [] : [span.error];
     const label = [formatDuration(span.end - span.start), ...details].join(', ');
     // If the label does not fit after the bar, it goes before the bar.
-    const [at, anchor] =
-      x + width > TRACE_WIDTH - 200 && x > NAME_COLUMN_WIDTH + 200
-        ? [x - 6, 'end']
-        : [x + width + 6, 'start'];
+    const isLabelBefore =
+      x + width > TRACE_WIDTH - LONG_LABEL_WIDTH && x > NAME_COLUMN_WIDTH + LONG_LABEL_WIDTH;
+    const labelX = isLabelBefore ? x - LABEL_GAP : x + width + LABEL_GAP;
+    const anchor = isLabelBefore ? 'end' : 'start';
     return `  <text class="text" x="${TRACE_MARGIN + depth * 16}" y="${y + 16}">${span.name}</text>
   <rect class="${kind}" x="${round(x)}" y="${y + 5}" width="${round(width)}" height="14" rx="2"/>
-  <text class="soft" x="${round(at)}" y="${y + 16}" text-anchor="${anchor}" font-size="12">${escapeXml(label)}</text>
+  <text class="soft" x="${round(labelX)}" y="${y + 16}" text-anchor="${anchor}" font-size="12">${escapeXml(label)}</text>
 `;
   });
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${TRACE_WIDTH} ${height}" role="img" aria-labelledby="title" font-family="system-ui, -apple-system, 'Segoe UI', 'DejaVu Sans', sans-serif" font-size="13">

@@ -5,21 +5,21 @@ import { generated, KINDS } from './crds.ts';
 import { type Structural, structural } from '../../crds/structural.ts';
 
 const fields = KINDS.flatMap(({ kind, spec, status }) => [
-  ...below(structural(spec), `${kind}.spec`),
-  ...(status ? below(structural(status), `${kind}.status`) : []),
+  ...listFields(structural(spec), `${kind}.spec`),
+  ...(status ? listFields(structural(status), `${kind}.status`) : []),
 ]);
 
 test('every field says what it is', () => {
   // The entries of a list are described by the list.
-  const silent = fields
+  const undescribed = fields
     .filter(([path, { description }]) => !description && !path.endsWith(']'))
     .map(([path]) => path);
-  assert.deepEqual(silent, []);
+  assert.deepEqual(undescribed, []);
 });
 
 test('every text, list and map has an end', () => {
-  const endless = fields.filter(([, schema]) => !isBounded(schema)).map(([path]) => path);
-  assert.deepEqual(endless, []);
+  const unbounded = fields.filter(([, schema]) => !isBounded(schema)).map(([path]) => path);
+  assert.deepEqual(unbounded, []);
 });
 
 test('no field is a float', () => {
@@ -50,16 +50,16 @@ function isBounded(schema: Structural): boolean {
   return schema.additionalProperties === undefined || schema.maxProperties !== undefined;
 }
 
-function below(
+function listFields(
   schema: Structural,
   path: string,
 ): readonly (readonly [path: string, schema: Structural])[] {
   return [
     [path, schema] as const,
     ...Object.entries(schema.properties ?? {}).flatMap(([name, property]) =>
-      below(property, `${path}.${name}`),
+      listFields(property, `${path}.${name}`),
     ),
-    ...(schema.items ? below(schema.items, `${path}[]`) : []),
-    ...(schema.additionalProperties ? below(schema.additionalProperties, `${path}[*]`) : []),
+    ...(schema.items ? listFields(schema.items, `${path}[]`) : []),
+    ...(schema.additionalProperties ? listFields(schema.additionalProperties, `${path}[*]`) : []),
   ];
 }

@@ -9,9 +9,9 @@ const MARK =
   '<!-- From here on made of the help: UPDATE=1 node --test hack/generate/reference-pages.cli.test.ts -->\n';
 
 test('docs/reference/kubectl-reload.md says of each command what its help says', () => {
-  const [byHand = '', made = ''] = readFileSync(FILE, 'utf8').split(MARK);
-  if (process.env['UPDATE']) writeFileSync(FILE, `${byHand}${MARK}\n${commandsReference()}`);
-  else assert.equal(made, `\n${commandsReference()}`);
+  const [handWritten = '', generated = ''] = readFileSync(FILE, 'utf8').split(MARK);
+  if (process.env['UPDATE']) writeFileSync(FILE, `${handWritten}${MARK}\n${commandsReference()}`);
+  else assert.equal(generated, `\n${commandsReference()}`);
 });
 
 test('each command has an example that it takes', () => {
@@ -24,14 +24,14 @@ test('each command has an example that it takes', () => {
     const args = [...typed.matchAll(/'([^']*)'|(\S+)/g)].map(
       ([, quoted, word = '']) => quoted ?? word,
     );
-    const whole = createProgram();
-    // Parsed as it is typed, and not done.
-    const command = whole.commands.find((it) => it.name() === name)?.exitOverride();
-    let heard: readonly string[] | null = null;
+    const program = createProgram();
+    // Replace the command's action, so that the example is parsed but does not run.
+    const command = program.commands.find((it) => it.name() === name)?.exitOverride();
+    let parsedArgs: readonly string[] | null = null;
     command?.action(() => {
-      heard = command.args;
+      parsedArgs = command.args;
     });
-    whole.parse(args, { from: 'user' });
-    assert.ok(heard !== null, help.example);
+    program.parse(args, { from: 'user' });
+    assert.ok(parsedArgs !== null, help.example);
   }
 });

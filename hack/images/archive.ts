@@ -141,6 +141,20 @@ export type Entry = {
 };
 
 const BLOCK = 512;
+/** Where each field of a ustar header begins. Numbers are written as octal text. */
+const OFFSET = {
+  path: 0,
+  mode: 100,
+  uid: 108,
+  gid: 116,
+  size: 124,
+  mtime: 136,
+  checksum: 148,
+  type: 156,
+  magic: 257,
+};
+const MAX_PATH_BYTES = 100;
+const REGULAR_FILE = '0';
 
 /** Returns a ustar archive. Equal entries give equal bytes. */
 export function tar(entries: readonly Entry[]): Buffer {
@@ -153,23 +167,23 @@ export function tar(entries: readonly Entry[]): Buffer {
 }
 
 function header({ path, bytes, isExecutable }: Entry): Buffer {
-  if (Buffer.byteLength(path) > 100)
+  if (Buffer.byteLength(path) > MAX_PATH_BYTES)
     throw new Error(`a path in a tar is at most 100 bytes: ${path}`);
   const block = Buffer.alloc(BLOCK);
   const octal = (value: number, at: number, digits: number) =>
     block.write(value.toString(8).padStart(digits, '0'), at);
-  block.write(path, 0);
-  octal(isExecutable ? 0o755 : 0o644, 100, 7);
-  octal(0, 108, 7); // uid
-  octal(0, 116, 7); // gid
-  octal(bytes.length, 124, 11);
-  octal(0, 136, 11); // time
-  block.write('        ', 148); // the checksum counts itself as blanks
-  block.write('0', 156); // a regular file
-  block.write('ustar\x0000', 257, 'latin1');
+  block.write(path, OFFSET.path);
+  octal(isExecutable ? 0o755 : 0o644, OFFSET.mode, 7);
+  octal(0, OFFSET.uid, 7);
+  octal(0, OFFSET.gid, 7);
+  octal(bytes.length, OFFSET.size, 11);
+  octal(0, OFFSET.mtime, 11);
+  block.write('        ', OFFSET.checksum); // The checksum is computed with spaces in its field.
+  block.write(REGULAR_FILE, OFFSET.type);
+  block.write('ustar\x0000', OFFSET.magic, 'latin1');
   const checksum = block.reduce((sum, byte) => sum + byte, 0);
-  octal(checksum, 148, 6);
-  block.write('\0 ', 154, 'latin1');
+  octal(checksum, OFFSET.checksum, 6);
+  block.write('\0 ', OFFSET.checksum + 6, 'latin1');
   return block;
 }
 
@@ -183,9 +197,9 @@ export function untar(archive: Buffer): ReadonlyMap<string, Buffer> {
   for (let at = 0; at + BLOCK <= archive.length && archive[at] !== 0; ) {
     const text = (from: number, length: number) =>
       archive.toString('utf8', at + from, at + from + length).replace(/\0.*$/s, '');
-    const size = Number.parseInt(text(124, 12), 8);
-    if (text(156, 1) === '0')
-      files.set(text(0, 100), archive.subarray(at + BLOCK, at + BLOCK + size));
+    const size = Number.parseInt(text(OFFSET.size, 12), 8);
+    if (text(OFFSET.type, 1) === REGULAR_FILE)
+      files.set(text(OFFSET.path, MAX_PATH_BYTES), archive.subarray(at + BLOCK, at + BLOCK + size));
     at += BLOCK + Math.ceil(size / BLOCK) * BLOCK;
   }
   return files;

@@ -45,7 +45,7 @@ async function playOnCurrentContext(machine: Machine): Promise<void> {
     `${describeTarget(target)}\nThe demo installs the chart, and creates the namespaces fleet-reload-system and shop. It deletes them at the end.`,
   );
   prepareImages(machine, engine, target);
-  // The question and the builds can take minutes.
+  // Check again, because the confirmation and the builds can take minutes.
   requireUnusedNames(machine);
   try {
     machine.run('node', 'hack/demo/main.ts');
@@ -71,7 +71,8 @@ function prepareImages(machine: Machine, engine: Engine, target: Target): void {
 
 function removeDemo(machine: Machine): void {
   const release = ['fleet-reload', '--namespace=fleet-reload-system'];
-  // The hook needs our image, which may be why the demo failed. The demo's workloads are deleted anyway.
+  // Skip the uninstall hook: it needs our image, and a missing image may be why the demo failed.
+  // The demo's workloads are deleted anyway.
   machine.run('helm', 'uninstall', ...release, '--ignore-not-found', '--no-hooks', '--wait');
   machine.run('kubectl', 'delete', '--ignore-not-found', ...NAMESPACES);
 }

@@ -23,7 +23,7 @@ const run = (program: string, ...args: readonly string[]) =>
     cwd: ROOT,
     encoding: 'utf8',
     stdio: 'pipe',
-    maxBuffer: 1 << 26,
+    maxBuffer: 64 * 1024 * 1024,
   }).trim();
 
 const { version } = JSON.parse(read('package.json')) as { version: string };
@@ -66,38 +66,10 @@ async function writeImages(): Promise<{ readonly operator: string; readonly side
   const { packages } = JSON.parse(read('package-lock.json')) as {
     packages: Record<string, { version: string }>;
   };
-  const node = packages['node_modules/node']?.version ?? '';
-  const bases: {
-    readonly bytes: Buffer;
-    readonly fetched: readonly Component[];
-    readonly base: Base;
-  }[] = [];
-  for (const architecture of ['amd64', 'arm64']) {
-    const folder = join(workFolder, architecture);
-    runStep(`the base for ${architecture}`, 'hack/release/base.sh', architecture, node, folder);
-    const layer = readFileSync(join(folder, 'layer.tar'));
-    const bytes = gzipSync(layer);
-    const env = [
-      'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
-      'NODE_ENV=production',
-    ];
-    const fetched = readPackageRows(folder).map(([name = '', packageVersion = '', sha256 = '']) =>
-      fetchedComponent(name, packageVersion, sha256, architecture),
-    );
-    bases.push({
-      bytes,
-      fetched,
-      base: {
-        digest: digestOf(bytes),
-        unzipped: digestOf(layer),
-        size: bytes.length,
-        architecture,
-        env,
-      },
-    });
-  }
+  const nodeVersion = packages['node_modules/node']?.version ?? '';
+  const bases = ['amd64', 'arm64'].map((architecture) => buildBase(architecture, nodeVersion));
   const fetched = bases.flatMap((base) => base.fetched);
-  const image = async (name: keyof typeof PROGRAMS) => {
+  const writeImage = async (name: keyof typeof PROGRAMS) => {
     const files = await bundledFiles(PROGRAMS[name]);
     const ref = `fleet-reload-${name}:${version}`;
     const builtImage = archiveOfAll(
@@ -113,7 +85,47 @@ async function writeImages(): Promise<{ readonly operator: string; readonly side
     );
     return builtImage.digest;
   };
-  return { operator: await image('operator'), sidecar: await image('sidecar') };
+  return { operator: await writeImage('operator'), sidecar: await writeImage('sidecar') };
+}
+
+type BuiltBase = {
+  /** The compressed layer. */
+  readonly bytes: Buffer;
+  /** The packages that were downloaded for it. */
+  readonly fetched: readonly Component[];
+  readonly base: Base;
+};
+
+/** Builds the layer with Node.js and its libraries, which both images share. */
+function buildBase(architecture: string, nodeVersion: string): BuiltBase {
+  const folder = join(workFolder, architecture);
+  runStep(
+    `the base for ${architecture}`,
+    'hack/release/base.sh',
+    architecture,
+    nodeVersion,
+    folder,
+  );
+  const layer = readFileSync(join(folder, 'layer.tar'));
+  const bytes = gzipSync(layer);
+  const env = [
+    'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+    'NODE_ENV=production',
+  ];
+  const fetched = readPackageRows(folder).map(([name = '', packageVersion = '', sha256 = '']) =>
+    fetchedComponent(name, packageVersion, sha256, architecture),
+  );
+  return {
+    bytes,
+    fetched,
+    base: {
+      digest: digestOf(bytes),
+      unzipped: digestOf(layer),
+      size: bytes.length,
+      architecture,
+      env,
+    },
+  };
 }
 
 async function writePlugins(): Promise<void> {
@@ -122,10 +134,9 @@ async function writePlugins(): Promise<void> {
   writeFileSync(file, source);
   const folder = join(workFolder, 'plugin');
   runStep('the plugin', 'hack/release/plugin.sh', file, folder);
+  const rows = readPackageRows(folder);
   const platforms = [];
-  for (const [platform = '', name = '', packageVersion = '', sha256 = ''] of readPackageRows(
-    folder,
-  )) {
+  for (const [platform = '', name = '', packageVersion = '', sha256 = ''] of rows) {
     const program = {
       path: 'kubectl-reload',
       bytes: readFileSync(join(folder, platform)),
@@ -155,7 +166,10 @@ async function writePlugins(): Promise<void> {
   writeFileSync(join(OUT, 'reload.yaml'), krewManifest(version, platforms));
 }
 
-/** Writes a file with its SBOM and provenance, and returns its SHA-256. For an image, both documents name `digest` instead. */
+/**
+ * Writes a file with its SBOM, which lists `bundled`, and its provenance, which lists `fetched`.
+ * Returns the file's SHA-256. For an image, both documents name `digest` instead of that hash.
+ */
 function writeArtifact(
   name: string,
   bytes: Buffer,

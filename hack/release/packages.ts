@@ -1,6 +1,6 @@
 /**
- * Packages the two things of a release that are no images: the kubectl plugin, with its manifest for krew, and the Helm chart.
- * Run as a program, it writes the plugin and its completion script into dist/.
+ * Packages the kubectl plugin, its manifest for krew, and the Helm chart for a release. When run as
+ * a program, it writes the plugin and its completion script into dist/.
  */
 
 import { mkdirSync, writeFileSync, globSync, readFileSync } from 'node:fs';
@@ -80,10 +80,9 @@ export function packagedChart(digests: Digests, registry?: string): Buffer {
 
 function withImages(values: string, digests: Digests, registry?: string): string {
   const document = parseDocument(values);
-  for (const [name, ...path] of [
-    ['operator', 'image'] as const,
-    ['sidecar', 'sidecar', 'image'] as const,
-  ]) {
+  const valuePaths = { operator: ['image'], sidecar: ['sidecar', 'image'] };
+  for (const name of ['operator', 'sidecar'] as const) {
+    const path = valuePaths[name];
     if (registry) document.setIn([...path, 'repository'], `${registry}/fleet-reload-${name}`);
     document.setIn([...path, 'tag'], '');
     document.setIn([...path, 'digest'], digests[name]);

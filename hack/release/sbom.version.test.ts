@@ -7,7 +7,10 @@ import { notesOf } from './sbom.ts';
 const read = (path: string) => readFileSync(join(import.meta.dirname, '../..', path), 'utf8');
 const { version } = JSON.parse(read('package.json')) as { version: string };
 
-/** Each has its own: an image has no package.json. */
+/**
+ * The files that repeat the version, since an image has no package.json to read it from. The
+ * trailing space lets Chart.yaml be a key twice.
+ */
 const PLACES = {
   'package-lock.json': /^ {2}"version": "(.*)"/m,
   'charts/fleet-reload/Chart.yaml': /^version: (.*)$/m,

@@ -30,6 +30,9 @@ import { sendOnce } from '../load.ts';
 
 const PODS = 4;
 const CLIENTS = 2;
+/** What the two good versions of the model return: see VERSIONS in setup.ts. */
+const V1_OUTPUT = 1;
+const V2_OUTPUT = 1.05;
 /** The timeout is long, because five servers may start at once on a busy machine. */
 const TIMEOUT_MS = 30_000;
 
@@ -62,57 +65,9 @@ async function runDemo(tritonFolder: string, signal: AbortSignal): Promise<boole
     `   Ready after ${seconds(Date.now() - startedAt)}. The files of each version come from an HTTPS host; the sidecars fetch them.`,
   );
 
-  title(1, 'Version 2 is good', 'and a fifth pod starts in the middle');
-  // Version 1 returns 1, and version 2 returns 1.05.
-  await apply(pointerTo('2', host));
-  await until(async () => ((await outputsOfPods()).includes(1.05) ? true : null), 60);
-  const canaries = (await outputsOfPods()).filter((answer) => answer === 1.05).length;
-  // The waves wait until that pod serves, however long it takes to start.
-  await patchPolicy('fraud', NAMESPACE, { paused: true });
-  await kubectl('scale', 'deployment/fraud', '-n', NAMESPACE, `--replicas=${PODS + 1}`);
-  const podsOnV2AfterScaleUp = await until(async () => {
-    const all = await outputsOfPods();
-    return all.length === PODS + 1 && all.every(Number.isFinite)
-      ? all.filter((answer) => answer === 1.05).length
-      : null;
-  }, 120);
-  await patchPolicy('fraud', NAMESPACE, { paused: false });
-  const goodRollout = await waitForRollout(1);
-  promise('one pod served it first', canaries === 1);
-  promise(
-    'the pod that started in the middle began with version 1, as its wave says',
-    podsOnV2AfterScaleUp === 1,
-  );
-  promise('it succeeded', goodRollout.outcome === 'Succeeded');
-  const isServedByAll = (await outputsOfPods()).every((answer) => answer === 1.05);
-  promise('all five serve it', isServedByAll);
-  promise('no request failed', modelClients.failures.length === 0);
+  await rollOutGoodVersion(host, modelClients);
+  await tryBadVersions(host, modelClients);
 
-  const badVersions = [
-    ['3', 'Version 3 does not load', /load fraud-3: .* answered 4|load fraud-3: .* answered 5/],
-    [
-      '4',
-      'Version 4 answers 5 in place of 1.05',
-      /compare fraud-4: sample 1: .* is 5 in place of 1\.0/,
-    ],
-    ['5', 'Version 5 takes more than a minute for an answer', /fraud-5: .*did not answer within/],
-  ] as const;
-  for (const [index, [version, what, expectedMessage]] of badVersions.entries()) {
-    title(index + 2, what);
-    await apply(pointerTo(version, host));
-    const status = await waitForRollout(index + 2);
-    const message = status.quarantined?.at(-1)?.message ?? '';
-    line('message', message);
-    promise(
-      'one pod was asked, and it refused',
-      status.outcome === 'RolledBack' && expectedMessage.test(message),
-    );
-    promise(
-      'no client was ever answered by it',
-      ![...modelClients.outputs].some((answer) => answer !== 1 && answer !== 1.05),
-    );
-    promise('no request failed', modelClients.failures.length === 0);
-  }
   say();
   for (const failure of modelClients.failures.slice(0, 3))
     line(styleText('red', 'failed'), failure);
@@ -122,8 +77,65 @@ async function runDemo(tritonFolder: string, signal: AbortSignal): Promise<boole
   return !isBroken;
 }
 
-function promise(says: string, isKept: boolean): void {
-  line(isKept ? 'kept' : styleText('red', 'BROKEN'), says);
+type ModelClients = ReturnType<typeof startClients>;
+
+async function rollOutGoodVersion(host: Host, modelClients: ModelClients): Promise<void> {
+  title(1, 'Version 2 is good', 'and a fifth pod starts in the middle');
+  await apply(pointerTo('2', host));
+  await until(async () => ((await outputsOfPods()).includes(V2_OUTPUT) ? true : null), 60);
+  const canaries = (await outputsOfPods()).filter((answer) => answer === V2_OUTPUT).length;
+  // Pause the rollout until the fifth pod serves, however long that pod takes to start.
+  await patchPolicy('fraud', NAMESPACE, { paused: true });
+  await kubectl('scale', 'deployment/fraud', '-n', NAMESPACE, `--replicas=${PODS + 1}`);
+  const podsOnV2AfterScaleUp = await until(async () => {
+    const all = await outputsOfPods();
+    return all.length === PODS + 1 && all.every(Number.isFinite)
+      ? all.filter((answer) => answer === V2_OUTPUT).length
+      : null;
+  }, 120);
+  await patchPolicy('fraud', NAMESPACE, { paused: false });
+  const goodRollout = await waitForRollout(1);
+  checkPromise('one pod served it first', canaries === 1);
+  checkPromise(
+    'the pod that started in the middle began with version 1, as its wave says',
+    podsOnV2AfterScaleUp === 1,
+  );
+  checkPromise('it succeeded', goodRollout.outcome === 'Succeeded');
+  const isServedByAll = (await outputsOfPods()).every((answer) => answer === V2_OUTPUT);
+  checkPromise('all five serve it', isServedByAll);
+  checkPromise('no request failed', modelClients.failures.length === 0);
+}
+
+async function tryBadVersions(host: Host, modelClients: ModelClients): Promise<void> {
+  const badVersions = [
+    ['3', 'Version 3 does not load', /load fraud-3: .* answered 4|load fraud-3: .* answered 5/],
+    [
+      '4',
+      'Version 4 answers 5 in place of 1.05',
+      /compare fraud-4: sample 1: .* is 5 in place of 1\.0/,
+    ],
+    ['5', 'Version 5 takes more than a minute for an answer', /fraud-5: .*did not answer within/],
+  ] as const;
+  for (const [index, [version, heading, expectedMessage]] of badVersions.entries()) {
+    title(index + 2, heading);
+    await apply(pointerTo(version, host));
+    const status = await waitForRollout(index + 2);
+    const message = status.quarantined?.at(-1)?.message ?? '';
+    line('message', message);
+    checkPromise(
+      'one pod was asked, and it refused',
+      status.outcome === 'RolledBack' && expectedMessage.test(message),
+    );
+    checkPromise(
+      'no client was ever answered by it',
+      ![...modelClients.outputs].some((answer) => answer !== V1_OUTPUT && answer !== V2_OUTPUT),
+    );
+    checkPromise('no request failed', modelClients.failures.length === 0);
+  }
+}
+
+function checkPromise(claim: string, isKept: boolean): void {
+  line(isKept ? 'kept' : styleText('red', 'BROKEN'), claim);
   isBroken ||= !isKept;
 }
 
