@@ -17,7 +17,7 @@ type Given = {
 };
 
 const MOUNT = { name: 'config', mountPath: '/etc/app' };
-const FRAGILE = { wanted: 1, surge: 0 };
+const SINGLE_POD = { wanted: 1, surge: 0 };
 const SUB_PATH = { volumeMounts: [{ ...MOUNT, subPath: 'app.conf' }] };
 const PASSWORD = { envFrom: [{ secretRef: { name: 'db' } }] };
 const TRAEFIK = {
@@ -59,7 +59,10 @@ function choose({
   return { ...deliveries, fields: toPolicyFields(deliveries, shape) };
 }
 
-const CASES: readonly (readonly [string, Given, string])[] = [
+/**
+ * `deliveries` has one word for each source: the ConfigMap web, then the Secret db if it is used.
+ */
+const CASES: readonly (readonly [title: string, given: Given, deliveries: string])[] = [
   ['an ordinary app', {}, 'Restart'],
   ['a program that watches its files', { app: TRAEFIK }, 'Watch'],
   [
@@ -100,11 +103,15 @@ const CASES: readonly (readonly [string, Given, string])[] = [
   ['a certificate', { category: 'certificate' }, 'Live'],
   ['a certificate with a subPath', { category: 'certificate', app: SUB_PATH }, 'Restart'],
   ['a certificate and Reloader', { category: 'certificate', annotations: RELOADER }, 'Restart'],
-  ['a single pod and Reloader', { workload: FRAGILE, annotations: RELOADER }, 'Restart'],
+  ['a single pod and Reloader', { workload: SINGLE_POD, annotations: RELOADER }, 'Restart'],
   ['OnDelete and Reloader', { workload: { isOnDelete: true }, annotations: RELOADER }, 'Watch'],
-  ['a single pod', { workload: FRAGILE }, 'Watch'],
-  ['a single pod with a subPath', { workload: FRAGILE, app: SUB_PATH }, 'NextStart'],
-  ['a single pod with a file and a password', { workload: FRAGILE, app: PASSWORD }, 'Watch Live'],
+  ['a single pod', { workload: SINGLE_POD }, 'Watch'],
+  ['a single pod with a subPath', { workload: SINGLE_POD, app: SUB_PATH }, 'NextStart'],
+  [
+    'a single pod with a file and a password',
+    { workload: SINGLE_POD, app: PASSWORD },
+    'Watch Live',
+  ],
   ['a single pod that can surge', { workload: { wanted: 1 } }, 'Restart'],
   [
     'a single pod whose profile has state',
@@ -113,16 +120,16 @@ const CASES: readonly (readonly [string, Given, string])[] = [
   ],
   [
     'a single pod with an endpoint',
-    { workload: FRAGILE, app: prometheus('--web.enable-lifecycle') },
+    { workload: SINGLE_POD, app: prometheus('--web.enable-lifecycle') },
     'Reload',
   ],
-  ['a single pod whose endpoint is off', { workload: FRAGILE, app: prometheus() }, 'Watch'],
+  ['a single pod whose endpoint is off', { workload: SINGLE_POD, app: prometheus() }, 'Watch'],
   [
     'a single pod whose endpoint has moved',
-    { workload: FRAGILE, app: prometheus('--web.enable-lifecycle', '--web.listen-address=:80') },
+    { workload: SINGLE_POD, app: prometheus('--web.enable-lifecycle', '--web.listen-address=:80') },
     'Watch',
   ],
-  ['a single pod that needs a signal', { workload: FRAGILE, app: NGINX }, 'Watch'],
+  ['a single pod that needs a signal', { workload: SINGLE_POD, app: NGINX }, 'Watch'],
   [
     'a signal that was asked for',
     { app: NGINX, annotations: deliveryAnnotation('Reload') },

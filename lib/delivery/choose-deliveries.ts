@@ -1,6 +1,12 @@
 /**
- * Chooses how an edit of each source reaches a workload's pods. This is pure. The operator and
- * `kubectl reload` share it. `chooseRow` is the table of docs/guides/deliveries.md.
+ * Chooses the delivery of each source, which is how an edit reaches the workload's pods:
+ * - Restart: the pods are replaced.
+ * - Watch: the sidecar swaps the files, and leaves it to the app to notice.
+ * - Reload: the sidecar swaps the files, and tells the app to reload.
+ * - NextStart: running pods are left alone, and the next pod gets the edit.
+ * - Live: the pods read the source directly, as without Fleet Reload.
+ *
+ * This file is pure. The operator and `kubectl reload` share it.
  */
 
 import type { Profile } from '../../crds/profile.ts';
@@ -37,6 +43,7 @@ export type DeliveryInput = {
   readonly categories: ReadonlyMap<string, SourceState>;
 };
 
+/** `unseen`: a Secret that the operator may not read. */
 export type SourceState = Category | 'unseen' | 'missing';
 
 export type Deliveries = {
@@ -58,7 +65,7 @@ export function chooseDeliveries(input: DeliveryInput): Deliveries {
   const { shape, workload } = input;
   const programs = recognizePrograms(shape, input.profiles);
   const reloaded =
-    programs.find((it) => canBeTold(it) && shape.uses.some((use) => readsAsConfig(it, use))) ??
+    programs.find((it) => supportsReload(it) && shape.uses.some((use) => readsAsConfig(it, use))) ??
     null;
 
   const parsed = readAnnotations(input, reloaded);
@@ -93,11 +100,12 @@ function chooseForSource(use: SourceUse, facts: Facts): Choice {
 
   const choice = chooseRow(use, facts);
   const obstacle = needsSidecar(choice) ? findObstacle(use, facts) : null;
-  // Never Restart: this app would not have been restarted without us.
+  // Fall back to Live rather than Restart: without Fleet Reload, an edit would not restart this
+  // app.
   return obstacle === null ? choice : { delivery: 'Live', reason: obstacle };
 }
 
-/** The first matching row wins. */
+/** Implements the table in docs/guides/deliveries.md. The first matching row wins. */
 function chooseRow(use: SourceUse, facts: Facts): Choice {
   const { shape, asked, programs, reloaded, harm } = facts;
 
@@ -109,7 +117,7 @@ function chooseRow(use: SourceUse, facts: Facts): Choice {
   const isWatched = programs.some((it) => it.profile.watches && readsAsConfig(it, use));
   if (isWatched) return { delivery: 'Watch', reason: 'ProgramWatches' };
 
-  // Reloader only changes the template, which restarts nothing with OnDelete.
+  // Stakater Reloader only changes the pod template, which restarts nothing with OnDelete.
   const mayRestart = harm !== 'OnDelete' && harm !== 'InvalidAnnotation';
   if (use.isRestartedByReloader && mayRestart)
     return { delivery: 'Restart', reason: 'ReloaderAnnotation' };
@@ -158,7 +166,10 @@ function findObstacle(use: SourceUse, facts: Facts): DeliveryReason | null {
   return use.hasSubPath || needsHarmfulRestart ? 'SidecarReadOnce' : shape.sidecarObstacle;
 }
 
-/** One revision spans all sources. An edit that waits for the next pod would hold all later ones. */
+/**
+ * Changes NextStart to Live if another source rolls out at once. One revision spans all sources, so
+ * an edit that waits for the next pod would block later edits of the others.
+ */
 function withoutMixedWaits(sources: readonly SourceDelivery[]): readonly SourceDelivery[] {
   const hasPromptDelivery = sources.some(needsSidecar) || hasDelivery(sources, 'Restart');
   if (!hasPromptDelivery) return sources;
@@ -177,11 +188,11 @@ function hasDelivery(sources: readonly SourceDelivery[], wanted: Delivery): bool
   return sources.some(({ delivery }) => delivery === wanted);
 }
 
-function canBeTold({ endpoint, profile }: KnownProgram): boolean {
+function supportsReload({ endpoint, profile }: KnownProgram): boolean {
   return endpoint !== null || profile.signal !== undefined;
 }
 
-/** A running container sees an edit only in a directory. */
+/** Watch and Reload need a directory mount: variables and subPath mounts are never updated. */
 function isPossible(
   delivery: Delivery,
   { directories }: SourceUse,

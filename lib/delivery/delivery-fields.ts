@@ -1,4 +1,7 @@
-/** Turns a workload's deliveries into the fields of its policy. */
+/**
+ * Turns a workload's deliveries (how an edit of each source reaches its pods, as chosen by
+ * choose-deliveries.ts) into the fields of its ReloadPolicy.
+ */
 
 import type { RefusalSpec } from '../../crds/gates/refusal.ts';
 import type { Checker } from '../../crds/preflight.ts';
@@ -53,7 +56,11 @@ function toHandle(reloaded: KnownProgram | null): object {
   };
 }
 
-/** Prefers a program that mounts a source. Behind a reloader that renders the files, none does. */
+/**
+ * Builds the gate that searches a program's log for signs that it has rejected its config. Prefers
+ * a program that mounts one of the sources. There may be none, if a reloader renders the files for
+ * it.
+ */
 function findRefusalGate(
   programs: readonly KnownProgram[],
   uses: readonly SourceUse[],

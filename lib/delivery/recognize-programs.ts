@@ -1,4 +1,7 @@
-/** Finds the profile of each container, and the containers that only reload another one. */
+/**
+ * Matches each container to a profile, which describes how a known program such as nginx reads and
+ * reloads its config. Also detects reloaders: containers that tell another container to reload.
+ */
 
 import { posix } from 'node:path';
 import type { Profile } from '../../crds/profile.ts';
@@ -16,6 +19,7 @@ export type KnownProgram = {
   readonly endpoint: { readonly port: number; readonly path: string } | null;
 };
 
+// The lookbehinds exclude "preload", and words such as "cloudwatcher".
 const RELOADER_NAME = /(?<!p)reload|(?<![a-z])watcher/;
 const RELOADER_ARGUMENT = /(?<!p)reload|inotify|(?<![a-z])watch(ed)?[-_]?(dir|file|path|config)/;
 
@@ -32,10 +36,12 @@ export function recognizePrograms(
   shape: ConfigShape,
   profiles: readonly Profile[],
 ): readonly KnownProgram[] {
-  const named = profiles.find(({ name }) => name === shape.profileAnnotation);
+  const annotatedProfile = profiles.find(({ name }) => name === shape.profileAnnotation);
   return shape.programs.flatMap((program, index) => {
     const words = splitCommandLine(program);
-    const profile = (index === 0 && named) || findProfile(program.image, words, profiles);
+    // The annotation applies only to the first container.
+    const override = index === 0 ? annotatedProfile : undefined;
+    const profile = override ?? findProfile(program.image, words, profiles);
     if (profile === undefined) return [];
     return {
       container: program.container,
@@ -92,7 +98,10 @@ function isWithin(path: string, directory: string): boolean {
   return posix.join(path, '/').startsWith(posix.join(directory, '/'));
 }
 
-/** A reloader is a second container that mounts the source, and says that it watches or reloads. */
+/**
+ * Whether a container that mounts the source looks like a reloader, by its name, image or
+ * arguments.
+ */
 export function hasReloader({ programs }: ConfigShape, { directories }: SourceUse): boolean {
   if (programs.length < 2) return false;
   const mounting = programs.filter((it) =>
@@ -101,7 +110,7 @@ export function hasReloader({ programs }: ConfigShape, { directories }: SourceUs
   if (mounting.some(({ container, image }) => RELOADER_NAME.test(`${container} ${image}`)))
     return true;
 
-  // Arguments say less than a name, so they count only if another container reads the source, too.
+  // Arguments are a weaker hint, so they count only if another container mounts the source, too.
   return (
     mounting.length > 1 && mounting.some(({ commandLine }) => RELOADER_ARGUMENT.test(commandLine))
   );

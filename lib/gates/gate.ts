@@ -43,7 +43,7 @@ export type Gate = {
 /** The current bake, from the last reconcile. `measure` has the uids of the pods on the candidate (`canary`) and on stable (`control`). */
 export type Bake = { readonly policy: ReloadPolicy; readonly measure: Measure };
 
-/** A measurement without its time. */
+/** A measurement without its time. The conditional type applies `Omit` to each union member. */
 export type Outcome = Measurement extends infer Each
   ? Each extends unknown
     ? Omit<Each, 'at'>

@@ -1,3 +1,5 @@
+/** Tests the HTTP client `ask` against misbehaving servers and forbidden addresses. */
+
 import assert from 'node:assert/strict';
 import type http from 'node:http';
 import { test } from 'node:test';
@@ -5,43 +7,47 @@ import { turnedClock } from '../process/testing/turned-clock.ts';
 import { isAllowedAddress, createAsk, type HttpRequest } from './ask.ts';
 import { aServer } from '../gates/testing/a-bake.ts';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
+/** The test servers listen on loopback, which the client blocks by default. */
+const allowAnyAddress = () => true;
 
 const misbehaving: readonly [string, http.RequestListener, RegExp][] = [
   [
     'a redirect is returned, not followed',
-    (_, to) => to.writeHead(301, { location: '/elsewhere' }).end('moved'),
+    (_, response) => response.writeHead(301, { location: '/elsewhere' }).end('moved'),
     /^301 moved$/,
   ],
   [
     'an error status is returned with its body',
-    (_, to) => to.writeHead(500).end('out of memory'),
+    (_, response) => response.writeHead(500).end('out of memory'),
     /^500 out of memory$/,
   ],
   [
     'reading stops when the body is too large',
-    (_, to) => flood(to),
+    (_, response) => flood(response),
     /^answered 200 with more than 64 KiB$/,
   ],
   [
     'a connection reset is a failure',
-    (from) => from.socket.resetAndDestroy(),
+    (request) => request.socket.resetAndDestroy(),
     /^does not answer: ECONNRESET$/,
   ],
   [
     'a connection reset during the body is a failure',
-    (from, to) => void to.write('half', () => from.socket.resetAndDestroy()),
+    (request, response) => void response.write('half', () => request.socket.resetAndDestroy()),
     /^does not answer: ./,
   ],
   [
     'a truncated body is a failure',
-    (from, to) =>
-      void to.writeHead(200, { 'content-length': 9 }).write('half', () => from.socket.end()),
+    (request, response) =>
+      void response
+        .writeHead(200, { 'content-length': 9 })
+        .write('half', () => request.socket.end()),
     /^does not answer: .*content-length/,
   ],
   [
     'a response that is not HTTP is a failure',
-    (from) => void from.socket.end('hello\r\n\r\n'),
+    (request) => void request.socket.end('hello\r\n\r\n'),
     /^does not answer: .*HTTP/,
   ],
 ];
@@ -49,7 +55,9 @@ for (const [title, answer, expected] of misbehaving) {
   test(title, async (t) => {
     const server = await aServer(t, answer);
     assert.match(
-      describeAnswer(await createAsk(turnedClock(), () => true)(to(server.port), never)),
+      describeAnswer(
+        await createAsk(turnedClock(), allowAnyAddress)(requestTo(server.port), neverAborted),
+      ),
       expected,
     );
     assert.equal(server.asked.length, 1);
@@ -58,13 +66,13 @@ for (const [title, answer, expected] of misbehaving) {
 
 const hanging: readonly [string, http.RequestListener][] = [
   ['a server that hangs times out after five seconds', () => {}],
-  ['a server that trickles its body times out after five seconds', (_, to) => drip(to)],
+  ['a server that trickles its body times out after five seconds', (_, response) => drip(response)],
 ];
 for (const [title, answer] of hanging) {
   test(title, async (t) => {
     const clock = turnedClock();
     const server = await aServer(t, answer);
-    const pending = createAsk(clock, () => true)(to(server.port), never);
+    const pending = createAsk(clock, allowAnyAddress)(requestTo(server.port), neverAborted);
     await server.next();
     clock.turn(5_000);
     assert.equal(describeAnswer(await pending), 'does not answer within 5s');
@@ -74,7 +82,7 @@ for (const [title, answer] of hanging) {
 test('a refused connection is a failure', async (t) => {
   const { port } = await aServer(t, () => {}, { host: '127.0.0.2' });
   assert.equal(
-    describeAnswer(await createAsk(turnedClock(), () => true)(to(port), never)),
+    describeAnswer(await createAsk(turnedClock(), allowAnyAddress)(requestTo(port), neverAborted)),
     'does not answer: ECONNREFUSED',
   );
 });
@@ -82,30 +90,33 @@ test('a refused connection is a failure', async (t) => {
 test('at most 32 requests run at once, and the rest are queued', async (t) => {
   const { port } = await aServer(t, (_, response) => response.end('ok'));
   const clock = turnedClock();
-  let begun = 0;
+  let started = 0;
   // A request sets its deadline when it starts, so timers count the started requests.
   const after = (ms: number, run: () => void) => {
-    begun += 1;
+    started += 1;
     return clock.after(ms, run);
   };
-  const ask = createAsk({ ...clock, after }, () => true);
-  const answers = Promise.all(Array.from({ length: 40 }, () => ask(to(port), never)));
+  const ask = createAsk({ ...clock, after }, allowAnyAddress);
+  const answers = Promise.all(Array.from({ length: 40 }, () => ask(requestTo(port), neverAborted)));
   await Promise.resolve();
-  assert.equal(begun, 32);
+  assert.equal(started, 32);
   assert.deepEqual(new Set((await answers).map(describeAnswer)), new Set(['200 ok']));
-  assert.equal(begun, 40);
+  assert.equal(started, 40);
 });
 
 test('an abort signal cancels a pending request', async (t) => {
   const server = await aServer(t, () => {});
-  const ending = new AbortController();
-  const pending = createAsk(turnedClock(), () => true)(to(server.port), ending.signal);
+  const controller = new AbortController();
+  const pending = createAsk(turnedClock(), allowAnyAddress)(
+    requestTo(server.port),
+    controller.signal,
+  );
   await server.next();
-  ending.abort(new Error('over'));
+  controller.abort(new Error('over'));
   await assert.rejects(pending, /over/);
 });
 
-function to(port: number): HttpRequest {
+function requestTo(port: number): HttpRequest {
   return {
     origin: `http://127.0.0.1:${port}`,
     path: '/health',
@@ -170,9 +181,9 @@ test('loopback addresses are blocked in any notation, without revealing which po
     '[::ffff:127.0.0.1]',
     '0',
   ])
-    for (const at of [port, 1]) {
-      const { origin } = new URL(`http://${host}:${at}`);
-      const question = {
+    for (const targetPort of [port, 1]) {
+      const { origin } = new URL(`http://${host}:${targetPort}`);
+      const request = {
         origin,
         path: '/',
         method: 'GET',
@@ -180,11 +191,11 @@ test('loopback addresses are blocked in any notation, without revealing which po
         timeoutMs: 5_000,
         maxBytes: 1024,
       } as const;
-      const answer = await ask(question, new AbortController().signal);
+      const answer = await ask(request, new AbortController().signal);
       assert.match(
         answer.kind === 'never asked' ? answer.message : answer.kind,
         /^is not allowed: /,
-        `${host}:${at}`,
+        `${host}:${targetPort}`,
       );
     }
   assert.equal(asked.length, 0);
@@ -198,7 +209,9 @@ test('a server that sends 64 KB around each byte of its body is cut off', async 
     ),
   );
   assert.match(
-    describeAnswer(await createAsk(turnedClock(), () => true)(to(server.port), never)),
+    describeAnswer(
+      await createAsk(turnedClock(), allowAnyAddress)(requestTo(server.port), neverAborted),
+    ),
     /far more bytes than its body has/,
   );
 });

@@ -12,7 +12,7 @@ import { reasonOf } from '../text/one-line.ts';
 import { Problem } from '../text/problem.ts';
 
 export type HttpRequest = {
-  /** `http://[fd00::1]:8080`. */
+  /** Such as `http://[fd00::1]:8080`. */
   readonly origin: string;
   readonly path: string;
   readonly method: 'GET' | 'POST' | 'HEAD';
@@ -174,7 +174,10 @@ async function sendRequest(
 /** The bytes allowed beside the body: headers, chunk lengths, and the socket's read-ahead. */
 const FRAMING_BYTES = 512 * 1024;
 
-/** Cuts a connection that brings more bytes. A server may send gigabytes around a body of a few bytes. */
+/**
+ * Destroys a connection once it has received more than `maxBytes`. Limiting the body is not enough:
+ * a server can send gigabytes of framing around a body of a few bytes.
+ */
 function limitBytesRead(
   connect: buildConnector.connector,
   maxBytes: number,
@@ -206,10 +209,10 @@ function codeOf(error: unknown): string | null {
   return typeof code === 'string' ? code : null;
 }
 
-/** Runs work when a slot is free. The operator does its other work between two such runs. */
+/** Runs `work` under a concurrency limit, as soon as a slot is free. */
 export type InTurn = <T>(work: () => Promise<T>) => Promise<T>;
 
-/** Whether a gate may ask at that IP address. */
+/** Whether requests to this IP address are allowed. */
 export type MayAsk = (address: string) => boolean;
 
 /** `::/96` has the unspecified, loopback and IPv4-compatible addresses. */
@@ -288,7 +291,10 @@ function neverAsked(host: string): NodeJS.ErrnoException {
 /** All public CAs together fit into this size. Parsing them blocks the event loop for 100 ms. */
 const MAX_CA_KIB = 256;
 
-/** Reads a gate's CA certificates (PEM) once for all requests of a round, in its namespace's turn. Returns a Problem if they are too large. */
+/**
+ * Parses a gate's CA certificates (PEM), so that several requests can share the result. Parsing is
+ * slow, so it runs under the limit `inTurn`. Returns a Problem if the certificates are too large.
+ */
 export async function loadCa(
   certificates: string,
   inTurn: InTurn,

@@ -15,6 +15,8 @@ import { type Clock, machineClock } from '../process/process.ts';
 import type { Limits } from './listener.ts';
 import { turnedClock } from '../process/testing/turned-clock.ts';
 
+/** More than the socket buffers hold. */
+const LARGE_BODY_BYTES = 64 << 20;
 const metrics = { metrics: async () => 'up 1\n', contentType: 'text/plain' };
 
 for (const [what, path, endpoints, limits] of [
@@ -22,28 +24,28 @@ for (const [what, path, endpoints, limits] of [
   ['metrics', '/metrics', metricsEndpoints(metrics, Date.now), METRICS_LIMITS],
 ] as const) {
   test(`${what}: 300 idle or stalled connections from one address do not block other clients`, async (t) => {
-    const { ask, openConnections } = await served(t, endpoints, limits);
+    const { getStatus, openConnections } = await startServer(t, endpoints, limits);
     await openConnections('127.0.0.2', 300);
-    assert.equal(await ask(path), 200);
+    assert.equal(await getStatus(path), 200);
   });
 
   test(`${what}: a new client gets a slot even if ten addresses hold them all`, async (t) => {
     // The long timeout ensures that no slot is freed by timing out.
-    const { ask, openConnections } = await served(
+    const { getStatus, openConnections } = await startServer(
       t,
       endpoints,
       { ...limits, timeoutMs: 3_600_000 },
       machineClock,
     );
     for (let i = 10; i < 20; i++) await openConnections(`127.0.0.${i}`, 40);
-    assert.equal(await ask(path), 200);
+    assert.equal(await getStatus(path), 200);
   });
 }
 
 test('a client that does not read the metrics response is disconnected', async (t) => {
   const clock = turnedClock();
-  const long = { ...metrics, metrics: async () => 'x'.repeat(64 << 20) };
-  const { port } = await served(t, metricsEndpoints(long, Date.now), METRICS_LIMITS, clock);
+  const long = { ...metrics, metrics: async () => 'x'.repeat(LARGE_BODY_BYTES) };
+  const { port } = await startServer(t, metricsEndpoints(long, Date.now), METRICS_LIMITS, clock);
   const reader = connect({ port, host: '127.0.0.1' }).on('error', () => {});
   reader.write('GET /metrics HTTP/1.1\r\nhost: a\r\n\r\n');
   await once(reader, 'readable');
@@ -51,7 +53,7 @@ test('a client that does not read the metrics response is disconnected', async (
   const closed = once(reader, 'close');
   reader.resume();
   await closed;
-  assert.ok(reader.bytesRead < 64 << 20);
+  assert.ok(reader.bytesRead < LARGE_BODY_BYTES);
 });
 
 test('metrics are cached so that rendering takes at most a tenth of the time', async () => {
@@ -71,13 +73,13 @@ test('metrics are cached so that rendering takes at most a tenth of the time', a
 
 test('metrics require the token if one is configured', async () => {
   const endpoint = metricsEndpoints(metrics, Date.now, 's3cret')['/metrics'];
-  const asked = [undefined, 'Bearer other', 'Bearer s3cret'].map(
+  const statuses = [undefined, 'Bearer other', 'Bearer s3cret'].map(
     async (authorization) => (await endpoint?.(authorization))?.status,
   );
-  assert.deepEqual(await Promise.all(asked), [401, 401, 200]);
+  assert.deepEqual(await Promise.all(statuses), [401, 401, 200]);
 });
 
-async function served(
+async function startServer(
   t: TestContext,
   endpoints: Endpoints,
   limits: Limits,
@@ -91,7 +93,7 @@ async function served(
   });
   return {
     port: http.port,
-    ask: async (path: string) => {
+    getStatus: async (path: string) => {
       const [response] = await once(
         get({ port: http.port, host: '127.0.0.1', path, agent: false }),
         'response',
@@ -99,12 +101,13 @@ async function served(
       response.resume();
       return response.statusCode as number;
     },
-    openConnections: async (localAddress: string, many: number) => {
-      const more = Array.from({ length: many }, (_, i) => {
+    openConnections: async (localAddress: string, count: number) => {
+      const more = Array.from({ length: count }, (_, i) => {
         const socket = connect({ port: http.port, host: '127.0.0.1', localAddress }).on(
           'error',
           () => {},
         );
+        // Half of the connections stall within their headers, and the others send nothing.
         if (i % 2) socket.write('GET /healthz HTTP/1.1\r\nhost:');
         return socket;
       });
@@ -116,7 +119,7 @@ async function served(
 
 test('a connection gets one response, however many requests it pipelines', async (t) => {
   let renders = 0;
-  const { port } = await served(
+  const { port } = await startServer(
     t,
     { '/': () => ({ status: 200, type: 'text/plain', body: `${++renders}` }) },
     METRICS_LIMITS,

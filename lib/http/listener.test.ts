@@ -1,3 +1,8 @@
+/**
+ * Tests how a listener admits connections. Each handshake needs one of a limited number of slots.
+ * No handshake in this file ever finishes, so each keeps its slot until it is dropped.
+ */
+
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
@@ -5,7 +10,7 @@ import { test } from 'node:test';
 import { LISTENER_LIMITS, createAdmission } from './listener.ts';
 import { turnedClock } from '../process/testing/turned-clock.ts';
 
-/** A connection, and whether it was cut. */
+/** A fake socket. `cut` records that it was destroyed. */
 function aSocket(remoteAddress: string, remotePort: number) {
   const socket = Object.assign(new EventEmitter(), {
     remoteAddress,
@@ -18,49 +23,49 @@ function aSocket(remoteAddress: string, remotePort: number) {
 
 test('a handshake is dropped to free a slot only after it has had one second', () => {
   const clock = turnedClock();
-  const gate = createAdmission(clock, { ...LISTENER_LIMITS, maxHandshakes: 3 });
-  const completeHandshake: string[] = [];
-  const many = [1, 2, 3].map((port) => aSocket('10.0.0.1', port));
-  for (const socket of many) gate.admit(socket, () => completeHandshake.push('one of many'));
-  gate.admit(aSocket('10.0.0.2', 1), () => completeHandshake.push('another'));
+  const admission = createAdmission(clock, { ...LISTENER_LIMITS, maxHandshakes: 3 });
+  const admitted: string[] = [];
+  const fromOneAddress = [1, 2, 3].map((port) => aSocket('10.0.0.1', port));
+  for (const socket of fromOneAddress) admission.admit(socket, () => admitted.push('one of many'));
+  admission.admit(aSocket('10.0.0.2', 1), () => admitted.push('another'));
   clock.turn(980);
   assert.deepEqual(
-    [completeHandshake.length, many.map(({ cut }) => cut)],
+    [admitted.length, fromOneAddress.map(({ cut }) => cut)],
     [3, [false, false, false]],
   );
   clock.turn(20);
   assert.deepEqual(
-    [completeHandshake.at(-1), many.map(({ cut }) => cut)],
+    [admitted.at(-1), fromOneAddress.map(({ cut }) => cut)],
     ['another', [true, false, false]],
   );
 });
 
 test('an address that already has a slot gets another as soon as a slow handshake can be dropped', () => {
   const clock = turnedClock();
-  const gate = createAdmission(clock, { ...LISTENER_LIMITS, maxHandshakes: 4 });
+  const admission = createAdmission(clock, { ...LISTENER_LIMITS, maxHandshakes: 4 });
   const enter = (address: string, port: number) => {
-    let isIn = false;
-    gate.admit(aSocket(address, port), () => (isIn = true));
-    return () => isIn;
+    let isAdmitted = false;
+    admission.admit(aSocket(address, port), () => (isAdmitted = true));
+    return () => isAdmitted;
   };
   enter('10.0.0.2', 1);
   clock.turn(900);
   for (const port of [1, 2, 3]) enter('10.0.0.1', port);
-  const second = enter('10.0.0.2', 2);
+  const isSecondAdmitted = enter('10.0.0.2', 2);
   clock.turn(980);
-  assert.equal(second(), false);
+  assert.equal(isSecondAdmitted(), false);
   clock.turn(40);
-  assert.equal(second(), true);
+  assert.equal(isSecondAdmitted(), true);
 });
 
 test('a connection that has waited too long is cut, and does not use up the rate', () => {
   const clock = turnedClock();
   const limits = { ...LISTENER_LIMITS, perSecond: 1, burst: 1, maxWaitMs: 900, maxWaiting: 3 };
-  const gate = createAdmission(clock, limits);
+  const admission = createAdmission(clock, limits);
   const entered: number[] = [];
   const dial = (port: number) => {
     const socket = aSocket('10.0.0.1', port);
-    assert.ok(gate.admit(socket, () => entered.push(port)));
+    assert.ok(admission.admit(socket, () => entered.push(port)));
     return socket;
   };
   const early = [1, 2, 3].map(dial);

@@ -1,3 +1,5 @@
+/** Tests which policies select a pod, and which sidecar and stable copy belong to each policy. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { policiesSelecting, replacingPolicy, sidecarOf, startsOn } from './claim.ts';
@@ -8,22 +10,35 @@ const SPEC = {
   handle: { http: { port: 8080, path: '/-/reload' } },
 };
 
-function aged(name: string, creationTimestamp: string, more: object = {}, spec: object = SPEC) {
-  return aPolicy(spec, { name, uid: name, creationTimestamp, ...more });
+function policyCreatedAt(
+  name: string,
+  creationTimestamp: string,
+  metadata: object = {},
+  spec: object = SPEC,
+) {
+  return aPolicy(spec, { name, uid: name, creationTimestamp, ...metadata });
 }
 
-const [older, newer] = [aged('b', '2026-01-01T00:00:00Z'), aged('a', '2026-01-02T00:00:00Z')];
-const twin = aged('a', '2026-01-01T00:00:00Z');
-const leaving = aged('c', '2025-01-01T00:00:00Z', { deletionTimestamp: '2026-01-03T00:00:00Z' });
+const [older, newer] = [
+  policyCreatedAt('b', '2026-01-01T00:00:00Z'),
+  policyCreatedAt('a', '2026-01-02T00:00:00Z'),
+];
+const sameAgeAsOlder = policyCreatedAt('a', '2026-01-01T00:00:00Z');
+const beingDeleted = policyCreatedAt('c', '2025-01-01T00:00:00Z', {
+  deletionTimestamp: '2026-01-03T00:00:00Z',
+});
 
-for (const [policies, all, why] of [
+for (const [policies, expected, why] of [
   [[newer, older], [older, newer], 'all selecting policies are listed, oldest first'],
-  [[older, twin], [twin, older], 'policies of the same age are sorted by name'],
-  [[leaving, newer], [newer], 'a policy that is being deleted is skipped'],
+  [[older, sameAgeAsOlder], [sameAgeAsOlder, older], 'policies of the same age are sorted by name'],
+  [[beingDeleted, newer], [newer], 'a policy that is being deleted is skipped'],
   [[], [], 'the list is empty without policies'],
 ] as const) {
   test(`the policies of a pod: ${why}`, () =>
-    assert.deepEqual(policiesSelecting({ labels: { app: 'web' }, owner: null }, policies), all));
+    assert.deepEqual(
+      policiesSelecting({ labels: { app: 'web' }, owner: null }, policies),
+      expected,
+    ));
 }
 
 test('a policy with another selector is not listed', () =>
@@ -32,8 +47,8 @@ test('a policy with another selector is not listed', () =>
 test('the oldest restart policy replaces a pod, regardless of reload policies', () => {
   const restarts = { ...SPEC, handle: { restart: {} } };
   const [first, second] = [
-    aged('r1', '2026-02-01T00:00:00Z', {}, restarts),
-    aged('r2', '2026-02-02T00:00:00Z', {}, restarts),
+    policyCreatedAt('r1', '2026-02-01T00:00:00Z', {}, restarts),
+    policyCreatedAt('r2', '2026-02-02T00:00:00Z', {}, restarts),
   ];
   assert.equal(
     replacingPolicy({ labels: { app: 'web' }, owner: null }, [second, older, first]),
@@ -42,7 +57,7 @@ test('the oldest restart policy replaces a pod, regardless of reload policies', 
   assert.equal(replacingPolicy({ labels: { app: 'web' }, owner: null }, [older]), null);
 });
 
-const web = sidecarOf(older);
+const findSidecar = sidecarOf(older);
 for (const [pod, container, why] of [
   [
     { managed: true, refersTo: ['ConfigMap/web-config-stable'] },
@@ -68,7 +83,7 @@ for (const [pod, container, why] of [
   [{ managed: false }, null, 'there is none'],
 ] as const)
   test(`the sidecar of a policy in a pod is ${container ?? 'absent'}: ${why}`, () =>
-    assert.equal(web(pod), container));
+    assert.equal(findSidecar(pod), container));
 
 test('until a policy has a stable revision, its pods start on the stable copy of an older policy', () => {
   const source = { kind: 'ConfigMap', name: 'web-config' } as const;

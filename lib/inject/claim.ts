@@ -38,7 +38,9 @@ export function policiesSelecting(
     .toSorted((a, b) => (isOlder(a, b) ? -1 : 1));
 }
 
-/** The policy that replaces the pod. A pod is made with one revision, so it is the oldest such policy. */
+/**
+ * The policy that replaces the pod. A pod can be pinned to only one revision, so the oldest wins.
+ */
 export function replacingPolicy(
   pod: Selectable,
   policies: readonly ReloadPolicy[],
@@ -59,15 +61,12 @@ export function boundingPolicy(
   const policy = selecting.find(mayReplacePods) ?? selecting[0];
   if (policy === undefined || !hasOptedIn(labels, isLabelled)) return null;
   const { spec, status } = policy;
-  // No edit can come with the template, so there is nothing to wait for.
+  // `WithConfig` holds only templates that come with a config edit. This policy rolls out no edits.
   if (spec.releases === 'WithConfig' && readsLive(policy)) return null;
+  const isTurnedOff = spec.releases === 'None' || spec.mode === 'Leave';
+  const hasStable = status?.stableRevision !== undefined;
   const hasConflict = hasReason(policy, 'PolicyConflict');
-  return spec.releases === 'None' ||
-    spec.mode === 'Leave' ||
-    status?.stableRevision === undefined ||
-    hasConflict
-    ? null
-    : policy;
+  return isTurnedOff || !hasStable || hasConflict ? null : policy;
 }
 
 /**
@@ -178,15 +177,19 @@ export type SidecarOf = (pod: Pick<Pod, 'managed' | 'sidecars' | 'refersTo'>) =>
 
 /** Whether a pod has the policy's sidecar or pin. */
 export function ownedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
-  // Only a pinned pod has a slot.
+  // The webhook writes the slot annotation only when it pins a pod.
   if (alwaysReplacesPods(policy)) return ({ slot }) => slot !== undefined;
   const sidecar = sidecarOf(policy);
   return (pod) => sidecar(pod) !== null;
 }
 
 /**
- * Where several policies reload a pod, each has a sidecar with its name. A sidecar without a policy's name belongs to the policy that has one of the sources
- * which the sidecar starts on. So a policy that is made again under another name keeps its pods, and a new policy does not take the pods of another.
+ * Returns a function that finds the policy's sidecar in a pod.
+ *
+ * If several policies reload a pod, each sidecar is named after its policy. Otherwise the sidecar
+ * has the default name, and belongs to the policy whose `<source>-stable` objects the pod mounts.
+ * So a policy that is recreated under another name keeps its pods, and an unrelated policy cannot
+ * take them.
  */
 export function sidecarOf({ metadata, spec }: Pick<ReloadPolicy, 'metadata' | 'spec'>): SidecarOf {
   const namedSidecar = sidecarNameFor(metadata.name);

@@ -1,3 +1,8 @@
+/**
+ * Tests pods that several policies select. A sidecar "fills" a volume by writing the config files
+ * into it, and no two sidecars may fill the same volume.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
@@ -21,14 +26,20 @@ spec:
     - { name: proxy, configMap: { name: proxy-config } }
 `);
 
-const aged = (name: string, age: number, spec: object) =>
-  aPolicy(spec, { name, uid: name, creationTimestamp: `2026-01-0${age}T00:00:00Z` });
-const signals = (container: string) => ({
+const policyCreatedOn = (name: string, day: number, spec: object) =>
+  aPolicy(spec, { name, uid: name, creationTimestamp: `2026-01-0${day}T00:00:00Z` });
+const signalHandle = (container: string) => ({
   signal: { signal: 'SIGHUP', process: container, container },
 });
-const maps = (...names: string[]) => names.map((name) => ({ configMap: { name } }));
-const web = aged('web', 1, { sources: maps('web-config'), handle: signals('nginx') });
-const proxy = aged('proxy', 2, { sources: maps('proxy-config'), handle: signals('haproxy') });
+const configMaps = (...names: string[]) => names.map((name) => ({ configMap: { name } }));
+const web = policyCreatedOn('web', 1, {
+  sources: configMaps('web-config'),
+  handle: signalHandle('nginx'),
+});
+const proxy = policyCreatedOn('proxy', 2, {
+  sources: configMaps('proxy-config'),
+  handle: signalHandle('haproxy'),
+});
 
 const podIn = (injections: readonly Injection[]): PodManifest => {
   const last = injections.findLast((it) => it.kind === 'injected');
@@ -92,34 +103,37 @@ test('an injected pod keeps its sidecar and gets a second one for a new policy',
 });
 
 test('a pod with a reload policy and a restart policy gets one sidecar, which leaves the restart sources alone', () => {
-  const restarts = aged('all', 1, { sources: maps('proxy-config'), handle: { restart: {} } });
+  const restarts = policyCreatedOn('all', 1, {
+    sources: configMaps('proxy-config'),
+    handle: { restart: {} },
+  });
   const pod = podIn(injectEach(POD, [restarts, web], OPTIONS));
   assert.deepEqual(sidecarsIn(pod), [{ name: 'fleet-reload', user: 101, fills: ['web'] }]);
   assert.ok(pod.spec.volumes?.some((volume) => volume.configMap?.name === 'proxy-config'));
 });
 
 /**
- * Both apps use the certificate: nginx mounts the volume `tls`, and haproxy the volume `ofProxy`.
+ * Both apps use the certificate: nginx mounts the volume `tls`, and haproxy `proxyVolume`.
  */
-const certified = (ofProxy: string): PodManifest => ({
+const podWithCertificate = (proxyVolume: string): PodManifest => ({
   ...POD,
   spec: {
     containers: POD.spec.containers.map((it) => ({
       ...it,
       volumeMounts: [
         ...(it.volumeMounts ?? []),
-        { name: it.name === 'nginx' ? 'tls' : ofProxy, mountPath: '/tls' },
+        { name: it.name === 'nginx' ? 'tls' : proxyVolume, mountPath: '/tls' },
       ],
     })),
     volumes: [
       ...(POD.spec.volumes ?? []),
-      ...[...new Set(['tls', ofProxy])].map((name) => ({ name, configMap: { name: 'cert' } })),
+      ...[...new Set(['tls', proxyVolume])].map((name) => ({ name, configMap: { name: 'cert' } })),
     ],
   },
 });
 
 for (const [handles, how] of [
-  [[signals('nginx'), signals('haproxy')], 'each names its container'],
+  [[signalHandle('nginx'), signalHandle('haproxy')], 'each names its container'],
   [
     [{ http: { port: 80, path: '/' } }, { http: { port: 81, path: '/' } }],
     'each has another source, which its app mounts',
@@ -127,11 +141,14 @@ for (const [handles, how] of [
 ] as const)
   test(`two apps with one certificate: each sidecar fills the volume that only its app mounts, where ${how}`, () => {
     const policies = [
-      aged('web', 1, { sources: maps('web-config', 'cert'), handle: handles[0] }),
-      aged('proxy', 2, { sources: maps('proxy-config', 'cert'), handle: handles[1] }),
+      policyCreatedOn('web', 1, { sources: configMaps('web-config', 'cert'), handle: handles[0] }),
+      policyCreatedOn('proxy', 2, {
+        sources: configMaps('proxy-config', 'cert'),
+        handle: handles[1],
+      }),
     ];
     assert.deepEqual(
-      sidecarsIn(podIn(injectEach(certified('tls-of-proxy'), policies, OPTIONS))).map(
+      sidecarsIn(podIn(injectEach(podWithCertificate('tls-of-proxy'), policies, OPTIONS))).map(
         ({ fills }) => fills,
       ),
       [
@@ -143,10 +160,16 @@ for (const [handles, how] of [
 
 test('if two policies claim one volume, the older one gets it and the newer one is refused', () => {
   const policies = [
-    aged('web', 1, { sources: maps('web-config', 'cert'), handle: signals('nginx') }),
-    aged('proxy', 2, { sources: maps('proxy-config', 'cert'), handle: signals('haproxy') }),
+    policyCreatedOn('web', 1, {
+      sources: configMaps('web-config', 'cert'),
+      handle: signalHandle('nginx'),
+    }),
+    policyCreatedOn('proxy', 2, {
+      sources: configMaps('proxy-config', 'cert'),
+      handle: signalHandle('haproxy'),
+    }),
   ];
-  const [first, second] = injectEach(certified('tls'), policies, OPTIONS);
+  const [first, second] = injectEach(podWithCertificate('tls'), policies, OPTIONS);
   assert.equal(first.kind, 'injected');
   assert.deepEqual(second, {
     kind: 'refused',

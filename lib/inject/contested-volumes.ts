@@ -12,15 +12,16 @@ import { allContainers, type PodManifest, type Volume } from '../kube/pod-spec.t
 import { describeSource } from './eligibility.ts';
 import { byName } from '../kube/containers.ts';
 
-/** Volumes that contain sources of this policy and belong to another one: the volume's name, and the other policy's. */
+/** The volumes that a policy has lost to other policies. Maps each volume's name to its owner's. */
 export type Contested = ReadonlyMap<string, string>;
 
 /** By volume: the sources in it, such as `configmaps/web`. The volume shows them itself, or one of our sidecars writes them there. */
 type SourcesByVolume = ReadonlyMap<string, readonly SourcePath[]>;
 
 /**
- * Two policies may have the same source, such as a certificate. Each policy owns the volumes that only its own app mounts. Other volumes belong to the oldest
- * policy. `policies`: all that select the pod, the oldest first. A pod may have thousands of volumes and mounts, so each is looked at once.
+ * Returns a function that lists the volumes that a policy loses to other policies. `policies` are
+ * those that select the pod, oldest first. A pod may have thousands of volumes and mounts, so the
+ * owners are worked out once for all policies.
  */
 export function contestedIn(
   pod: PodManifest,
@@ -39,22 +40,12 @@ export function contestedIn(
       paths.some((path) => wanted.has(path)) ? policy : [],
     ),
   }));
-  /** A policy's app is the container that its handle names. Else it is the containers that mount a volume which no other policy claims. */
-  const appsByPolicy = new Map(
-    policies.map((policy) => {
-      const container = signalTarget(policy.spec.handle)?.container;
-      const uncontested = volumes.filter(
-        ({ claimants }) => claimants.length === 1 && claimants[0] === policy,
-      );
-      const ownApps =
-        container === undefined ? uncontested.flatMap(({ apps }) => [...apps]) : [container];
-      return [policy, new Set(ownApps)];
-    }),
-  );
+  const appsByPolicy = new Map(policies.map((policy) => [policy, findOwnApps(policy, volumes)]));
   const owners = volumes.flatMap(({ volume, apps, claimants }) => {
     const [oldest] = claimants;
     if (oldest === undefined || claimants.length < 2) return [];
-    // A policy gets the volume if no other app mounts it, and if that is true of no other policy. Otherwise the oldest gets it.
+    // If exactly one policy's apps include every container that mounts the volume, that policy
+    // owns it. Otherwise the oldest does.
     const soleUsers = claimants.filter(
       (policy) => apps.size > 0 && apps.isSubsetOf(appsByPolicy.get(policy) ?? new Set()),
     );
@@ -69,6 +60,26 @@ export function contestedIn(
   };
 }
 
+type ClaimedVolume = {
+  /** The names of the containers that mount the volume. */
+  readonly apps: ReadonlySet<string>;
+  /** The policies that have a source in the volume, oldest first. */
+  readonly claimants: readonly ReloadPolicy[];
+};
+
+/**
+ * The containers that a policy is for: the one that it signals, or else those that mount a volume
+ * that no other policy claims.
+ */
+function findOwnApps(policy: ReloadPolicy, volumes: readonly ClaimedVolume[]): ReadonlySet<string> {
+  const signalled = signalTarget(policy.spec.handle)?.container;
+  if (signalled !== undefined) return new Set([signalled]);
+  const uncontested = volumes.filter(
+    ({ claimants }) => claimants.length === 1 && claimants[0] === policy,
+  );
+  return new Set(uncontested.flatMap(({ apps }) => [...apps]));
+}
+
 /** A real pod has one sidecar for each policy. The limit keeps a forged pod with thousands from blocking the webhook. */
 const MAX_SIDECARS = 64;
 
@@ -81,7 +92,7 @@ function containersByVolume(pod: PodManifest): ReadonlyMap<string, ReadonlySet<s
   return users;
 }
 
-/** Why the policy cannot have one of its sources: another policy owns all volumes that show it. Null where it can have them all. */
+/** Returns a message if other policies own every volume of one of `sources`. Otherwise null. */
 export function checkContested(
   pod: PodManifest,
   sources: readonly Source[],
@@ -100,7 +111,10 @@ export function checkContested(
   return null;
 }
 
-/** The pod with these volumes emptied, and a function that fills them again. */
+/**
+ * Reduces the contested volumes to their names, so that injection skips them. `restore` puts their
+ * definitions back into the changed pod.
+ */
 export function withoutVolumes(pod: PodManifest, contested: Contested) {
   if (contested.size === 0) return { pod, restore: (same: PodManifest) => same };
   const hidden = byName(pod.spec.volumes?.filter(({ name }) => contested.has(name)));

@@ -1,6 +1,7 @@
 /**
- * While a bare edit is refused, the CronJobs that read it start on the last good content. Other Jobs
- * read it live, because they may be the migration that the edit needs.
+ * Keeps CronJobs working after a bad config edit. The ConfigMap still holds the refused edit, so a
+ * CronJob's new pods are pinned to the immutable copy of the last good (stable) content. Other Jobs
+ * read the ConfigMap itself, because they may be the migration that the edit needs.
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -20,9 +21,9 @@ export function pinCronJobPod(
   policies: readonly ReloadPolicy[],
   now: number,
 ): PodManifest | null {
-  if (!isOfCronJob(pod, now) || pod.metadata?.labels?.[INJECT_LABEL] === 'false') return null;
+  if (!belongsToCronJob(pod, now) || pod.metadata?.labels?.[INJECT_LABEL] === 'false') return null;
 
-  const stableSources = policies.filter(refusesBareEdit).flatMap(findStableSources);
+  const stableSources = policies.filter(hasRefusedConfigOnlyEdit).flatMap(findStableSources);
   return withRenamedSources(pod, (kind, name) => {
     const digest = findSource(stableSources, { kind, name })?.digest;
     return digest == null ? null : pinnedName(name, digest);
@@ -30,21 +31,28 @@ export function pinCronJobPod(
 }
 
 /** A CronJob ends the name of each Job with its scheduled time, in minutes since 1970. */
-function isOfCronJob({ metadata }: PodManifest, now: number): boolean {
+function belongsToCronJob({ metadata }: PodManifest, now: number): boolean {
   const job = controllerIn(metadata?.ownerReferences ?? []);
   if (job?.kind !== 'Job') return false;
   const scheduledMinute = Number(/-(\d{8})$/.exec(job.name)?.[1]);
   return Math.abs(now / 60_000 - scheduledMinute) < WEEK_MINUTES;
 }
 
-/** If a template came with the edit, the CronJob may have a new image, which needs that edit. */
-function refusesBareEdit(policy: ReloadPolicy): boolean {
+/**
+ * An edit that came with a new pod template does not count: the CronJob may have a new image too,
+ * which needs that edit.
+ */
+function hasRefusedConfigOnlyEdit(policy: ReloadPolicy): boolean {
   const releases = policy.status?.memory?.progress?.releases ?? [];
   const hasCopies = !takesNoPods(policy) && !hasReason(policy, 'RevisionGone', 'RevisionNotKept');
-  return hasCopies && hasRefusedEdit(policy) && releases.every(({ isPassed }) => isPassed);
+  const haveTemplatesPassed = releases.every(({ isPassed }) => isPassed);
+  return hasCopies && hasRefusedEdit(policy) && haveTemplatesPassed;
 }
 
-/** A copy that has only some keys of its source may lack those that the CronJob reads. */
+/**
+ * The ConfigMaps of the stable revision that were copied whole. A copy of selected keys may lack
+ * those that the CronJob reads.
+ */
 function findStableSources(policy: ReloadPolicy): readonly SourceRef[] {
   const { revisions = [], stableRevision } = policy.status ?? {};
   const partial = sourcesOf(policy.spec.sources).filter(({ keys }) => keys !== null);

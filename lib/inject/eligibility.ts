@@ -248,7 +248,10 @@ export function checkVolumeKeys(volume: Volume, sources: readonly Source[]): str
   return null;
 }
 
-/** Returns why pods of this template get no sidecar or pin, or null. An earlier pod did not start with it, or was refused. */
+/**
+ * A pod template is exempted from the sidecar or pin after one of its pods failed to start with it,
+ * or was refused. Returns the explanation if this pod's template is exempted, or else null.
+ */
 export function exemptedBy(
   { status }: ReloadPolicy,
   { metadata = {} }: PodManifest,

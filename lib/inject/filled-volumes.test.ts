@@ -1,3 +1,8 @@
+/**
+ * Tests the volumes that the sidecar fills with config files: their file modes, and their mount
+ * points. A mount point is a path inside such a volume at which the pod mounts another volume.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inject, type Injection } from './inject.ts';
@@ -73,13 +78,13 @@ test('a mount added after injection gets a mount point, and the sidecar is other
     spec: { ...injected.spec, containers: [...injected.spec.containers, mesh] },
   };
   const [before] = injected.spec.initContainers ?? [];
-  const [now] = podIn(inject(added, [policy], OPTIONS)).spec.initContainers ?? [];
-  const filled = (container = before) =>
+  const [after] = podIn(inject(added, [policy], OPTIONS)).spec.initContainers ?? [];
+  const volumeListOf = (container = before) =>
     container?.env?.find(({ name }) => name === 'FLEETRELOAD_VOLUMES')?.value ?? '';
-  assert.deepEqual(JSON.parse(filled(now)), [
-    { ...JSON.parse(filled())[0], mountPoints: ['certs'] },
+  assert.deepEqual(JSON.parse(volumeListOf(after)), [
+    { ...JSON.parse(volumeListOf(before))[0], mountPoints: ['certs'] },
   ]);
-  assert.deepEqual({ ...now, env: [] }, { ...before, env: [] });
+  assert.deepEqual({ ...after, env: [] }, { ...before, env: [] });
 });
 
 function podIn(injection: Injection): PodManifest {

@@ -28,6 +28,13 @@ export const MAX_VARIABLE_KIB = 127;
 /** The names that `ownVolumeName` gives the volume with a sidecar's logins and certificates. */
 const LOGIN_VOLUME = /^fleet-([0-9a-f]{8}-)?logins$/;
 
+/** Kubernetes' default for a volume's `defaultMode`. */
+const DEFAULT_MODE = 0o644;
+const OWNER_READ = 0o400;
+const GROUP_READ = 0o040;
+const OWNER_BITS = 0o700;
+const WORLD_BITS = 0o007;
+
 /** A volume of the app that the sidecar fills. */
 export type FilledVolume = {
   readonly name: string;
@@ -88,7 +95,7 @@ export function filledBy(
       isOwnerSoleReader(volume.name),
     );
     const mode = adjustMode(
-      (volume.configMap ?? volume.secret ?? volume.projected)?.defaultMode ?? 0o644,
+      (volume.configMap ?? volume.secret ?? volume.projected)?.defaultMode ?? DEFAULT_MODE,
     );
     const describe = (it: Shown) => ({
       source: pathOfSource(it),
@@ -125,10 +132,9 @@ function createModeAdjuster(
   isOwnerSoleReader: boolean,
 ): (mode: number) => number {
   return (mode) => {
-    const kubeletMode = typeof fsGroup === 'number' ? mode | 0o440 : mode;
-    return isOwnerSoleReader && (kubeletMode & 0o007) === 0
-      ? (kubeletMode & 0o700) | 0o400
-      : kubeletMode;
+    const kubeletMode = typeof fsGroup === 'number' ? mode | OWNER_READ | GROUP_READ : mode;
+    const isPrivate = isOwnerSoleReader && (kubeletMode & WORLD_BITS) === 0;
+    return isPrivate ? (kubeletMode & OWNER_BITS) | OWNER_READ : kubeletMode;
   };
 }
 
@@ -207,7 +213,10 @@ function hasPaths({ items = [] }: { readonly items?: unknown }): boolean {
   return Array.isArray(items) && items.every(({ path }) => typeof path === 'string');
 }
 
-/** The subPaths by which an app mounts a filled volume: the folder with all files, or one path, whose files are written in place. */
+/**
+ * A filled volume has two folders, which the app mounts by subPath. `files` serves a mount of the
+ * whole volume. `alone/<path>` serves a mount of a single path, whose files are written in place.
+ */
 const ALL_FILES_SUB_PATH = 'files';
 const SINGLE_PATH_PREFIX = 'alone/';
 
@@ -253,7 +262,10 @@ export function allFilledBy(
   });
 }
 
-/** Makes mounts of filled volumes read-only, since only the sidecar writes there. */
+/**
+ * Points the container's mounts of `volumes` at the sidecar's folders, and makes them read-only.
+ * `filled` names the volumes that an earlier injection has already converted.
+ */
 export function withReadOnlyMounts(
   container: Container,
   volumes: ReadonlySet<string>,

@@ -1,3 +1,8 @@
+/**
+ * Tests injection and pinning with the largest pods that the API server accepts. Anybody who can
+ * create a pod controls this input, so it must not stall the webhook.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sourcesOf } from '../../crds/source.ts';
@@ -11,28 +16,31 @@ import { patchOf } from '../../operator/webhook/admission-review.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 
 /** The request size limit of the API server: 3 MiB. */
-const LARGEST = 3 << 20;
+const MAX_POD_BYTES = 3 << 20;
 const policy = aPolicy({
   sources: [{ configMap: { name: 'web' } }],
   handle: { http: { port: 8080, path: '/' } },
 });
 
 /** Returns as many items as fit into the largest pod. */
-function fill<T>(each: (i: number) => T): T[] {
+function fill<T>(createItem: (i: number) => T): T[] {
   return Array.from(
-    { length: Math.floor(LARGEST / (JSON.stringify(each(99_999)).length + 1)) },
-    (_, i) => each(i),
+    { length: Math.floor(MAX_POD_BYTES / (JSON.stringify(createItem(99_999)).length + 1)) },
+    (_, i) => createItem(i),
   );
 }
 
 const conf = { name: 'conf', configMap: { name: 'web' } };
-const at = { name: 'conf', mountPath: '/a' };
-const app = { name: 'app', volumeMounts: [at] };
+const confMount = { name: 'conf', mountPath: '/a' };
+const app = { name: 'app', volumeMounts: [confMount] };
 
 const pods: Readonly<Record<string, PodManifest['spec']>> = {
   'mounts inside a volume': {
     containers: [
-      { name: 'app', volumeMounts: [at, ...fill((i) => ({ name: 'x', mountPath: `/a/${i}` }))] },
+      {
+        name: 'app',
+        volumeMounts: [confMount, ...fill((i) => ({ name: 'x', mountPath: `/a/${i}` }))],
+      },
     ],
     volumes: [conf],
   },
@@ -41,7 +49,7 @@ const pods: Readonly<Record<string, PodManifest['spec']>> = {
       {
         name: 'app',
         volumeMounts: [
-          at,
+          confMount,
           ...Array.from({ length: 1700 }, (_, i) => ({
             name: 'conf',
             mountPath: `/a${'/b'.repeat(i)}`,
@@ -55,7 +63,7 @@ const pods: Readonly<Record<string, PodManifest['spec']>> = {
     containers: [
       {
         name: 'app',
-        volumeMounts: [at, { name: 'x', mountPath: `/a${'/b'.repeat(LARGEST / 2)}` }],
+        volumeMounts: [confMount, { name: 'x', mountPath: `/a${'/b'.repeat(MAX_POD_BYTES / 2)}` }],
       },
     ],
     volumes: [conf],
@@ -66,7 +74,10 @@ const pods: Readonly<Record<string, PodManifest['spec']>> = {
     ],
     volumes: [conf],
   },
-  containers: { containers: fill((i) => ({ name: `${i}`, volumeMounts: [at] })), volumes: [conf] },
+  containers: {
+    containers: fill((i) => ({ name: `${i}`, volumeMounts: [confMount] })),
+    volumes: [conf],
+  },
   'volumes of the source': {
     containers: [app],
     volumes: [conf, ...fill((i) => ({ name: `${i}`, configMap: { name: 'web' } }))],
@@ -90,7 +101,10 @@ const pods: Readonly<Record<string, PodManifest['spec']>> = {
     containers: [
       {
         name: 'app',
-        volumeMounts: [at, ...fill((i) => ({ name: 'x', mountPath: `/a/m${i}` })).slice(0, 40_000)],
+        volumeMounts: [
+          confMount,
+          ...fill((i) => ({ name: 'x', mountPath: `/a/m${i}` })).slice(0, 40_000),
+        ],
       },
     ],
     volumes: [
@@ -137,8 +151,8 @@ const pods: Readonly<Record<string, PodManifest['spec']>> = {
 };
 
 // No time is measured: a quadratic algorithm would take minutes on any of these pods.
-for (const [many, spec] of Object.entries(pods)) {
-  test(`injection is fast for a 3 MiB pod filled with ${many}`, () => {
+for (const [filler, spec] of Object.entries(pods)) {
+  test(`injection is fast for a 3 MiB pod filled with ${filler}`, () => {
     const pod = { metadata: { labels: { app: 'web' } }, spec };
     const injection = inject(pod, [policy], OPTIONS);
     if (injection.kind === 'injected') patchOf(pod, injection.pod);
@@ -162,7 +176,7 @@ test('finding contested volumes is fast for a 3 MiB pod filled with sidecars', (
 
 test('mount points are found in one pass over the mounts', () => {
   const inside = fill((i) => ({ name: `${i}`, mountPath: `/a/${i}` }));
-  const pod = { spec: { containers: [{ name: 'app', volumeMounts: [at, ...inside] }] } };
+  const pod = { spec: { containers: [{ name: 'app', volumeMounts: [confMount, ...inside] }] } };
   assert.equal(
     withMountPoints([{ name: 'conf', sources: [] }], pod)[0]?.mountPoints?.length,
     inside.length,
@@ -180,18 +194,17 @@ test('a pod is injected despite a thousand other policies with the largest selec
     sources: [{ configMap: { name: 'web' } }],
     handle: { http: { port: 8080, path: '/' } },
   };
-  const [longest, ours] = [
-    { matchExpressions: [...matchExpressions.slice(1), { key: 'app', operator: 'In', values }] },
-    policy,
-  ];
+  const largestSelector = {
+    matchExpressions: [...matchExpressions.slice(1), { key: 'app', operator: 'In', values }],
+  };
   const others = Array.from({ length: 1000 }, (_, i) =>
-    aPolicy({ ...spec, targets: { selector: longest } }, { name: `${i}`, uid: `${i}` }),
+    aPolicy({ ...spec, targets: { selector: largestSelector } }, { name: `${i}`, uid: `${i}` }),
   );
   const pod = {
     metadata: { labels: { app: 'web' } },
     spec: { containers: [app], volumes: [conf] },
   };
-  assert.partialDeepStrictEqual(inject(pod, [...others, ours], OPTIONS), {
+  assert.partialDeepStrictEqual(inject(pod, [...others, policy], OPTIONS), {
     kind: 'injected',
     policy: 'web',
   });
@@ -230,7 +243,7 @@ test('the readers of a thousand volumes are found in one pass over the container
     name: `${i}`,
     get volumeMounts() {
       reads += 1;
-      return [at];
+      return [confMount];
     },
   }));
   const volumes = Array.from({ length: 1_000 }, (_, i) => ({ ...conf, name: `${i}` }));

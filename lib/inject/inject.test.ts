@@ -9,6 +9,7 @@ import { aPolicy, OPTIONS, type Shape, shapes } from './testing/shapes.ts';
 import { createSlots } from '../../operator/webhook/slots/slots.ts';
 import { createPinning } from '../../operator/webhook/pinning.ts';
 
+// A shape is a file in golden/: a policy, a pod, and the expected result of the injection.
 for (const { name, why, policy, pod, answer } of shapes()) {
   test(`${name}: ${why}`, () => {
     const before = structuredClone(pod);
@@ -64,8 +65,11 @@ test('a pod whose sources are too large starts on the live objects, unless there
     policy: 'web',
     message,
   });
-  const noRoom = reasons.map((it) => ({ ...it, reason: 'RevisionsTooLarge' }));
-  assert.equal(inject(pod, [{ ...policy, status: { reasons: noRoom } }], OPTIONS).kind, 'refused');
+  const revisionsTooLarge = reasons.map((it) => ({ ...it, reason: 'RevisionsTooLarge' }));
+  assert.equal(
+    inject(pod, [{ ...policy, status: { reasons: revisionsTooLarge } }], OPTIONS).kind,
+    'refused',
+  );
   assert.equal(
     inject(pod, [{ ...policy, status: { reasons, stableRevision: 'r1' } }], OPTIONS).kind,
     'injected',
@@ -80,18 +84,20 @@ test('injection matches the hand-written sidecar in examples/nginx, apart from g
   const nginx = shapes().find(({ name }) => name === 'nginx')?.answer;
   assert.equal(nginx?.kind, 'injected');
   const { containers, volumes, initContainers = [], ...spec } = nginx.pod.spec;
-  const [ours] = initContainers;
-  assert.ok(ours);
+  const [injectedSidecar] = initContainers;
+  assert.ok(injectedSidecar);
 
   const sidecar = structuredClone(byHand.initContainers[0]);
-  sidecar.env.push(ours.env?.find(({ name }) => name === 'FLEETRELOAD_VOLUMES'));
+  sidecar.env.push(injectedSidecar.env?.find(({ name }) => name === 'FLEETRELOAD_VOLUMES'));
   sidecar.volumeMounts[0].mountPath = '/fleet/volumes/web-config';
   sidecar.securityContext = { ...byHand.securityContext, ...sidecar.securityContext };
   delete sidecar.securityContext.fsGroup; // Only a pod has an fsGroup.
-  assert.deepEqual(ours, sidecar);
+  assert.deepEqual(injectedSidecar, sidecar);
 
-  const room = byHand.volumes.find(({ name }: { name: string }) => name === 'web-config').emptyDir;
-  room.sizeLimit = '24Mi'; // Injection sizes the volume for the largest possible revision.
+  const configDir = byHand.volumes.find(
+    ({ name }: { name: string }) => name === 'web-config',
+  ).emptyDir;
+  configDir.sizeLimit = '24Mi'; // Injection sizes the volume for the largest possible revision.
   assert.deepEqual(byName(volumes ?? []), byName(byHand.volumes));
   assert.deepEqual(containers[0]?.volumeMounts, byHand.containers[0].volumeMounts);
   assert.deepEqual(spec, {
@@ -111,10 +117,7 @@ function byName<T extends { readonly name: string }>(all: readonly T[]): readonl
   return all.toSorted((a, b) => a.name.localeCompare(b.name));
 }
 
-/**
- * A pod with files from the sidecar and pinned variables. Both come from the revision of its slot.
- */
-
+/** Reads one ConfigMap both as files, which the sidecar writes, and as a pinned variable. */
 const POD = `
 metadata: { labels: { app: web } }
 spec:
@@ -134,12 +137,8 @@ const refsIn = ({ spec }: PodManifest) =>
   referencesIn(spec as Referring).filter((ref) => ref !== 'ConfigMap/fleetreload-ca');
 const PINNED = 'ConfigMap/web-aaaaaaaaaaaaaaaa';
 
-async function admit(pod: PodManifest, restartOn: object): Promise<PodManifest> {
-  const policy = policyOf(restartOn);
-  const injection = inject(pod, [policy], OPTIONS);
-  assert.equal(injection.kind, 'injected', JSON.stringify(injection));
-  if (injection.kind !== 'injected') return pod;
-  assert.ok(hasSidecarOf(policy, injection.pod));
+/** No rollout is running, so every pod is pinned to the stable revision r1. */
+function createPinningToStable() {
   const slots = createSlots({ now: () => 0, newSlot: () => 'p-1' });
   const stable = {
     revision: 'r1',
@@ -153,7 +152,17 @@ async function admit(pod: PodManifest, restartOn: object): Promise<PodManifest> 
     known: null,
     templates: new Map(),
   });
-  const pin = createPinning({ askSlot: () => slots.take('web'), newSlot: () => 'p-1' });
+  return createPinning({ askSlot: () => slots.take('web'), newSlot: () => 'p-1' });
+}
+
+/** Injects the sidecar and then pins the pod. */
+async function admit(pod: PodManifest, restartOn: object): Promise<PodManifest> {
+  const policy = policyOf(restartOn);
+  const injection = inject(pod, [policy], OPTIONS);
+  assert.equal(injection.kind, 'injected', JSON.stringify(injection));
+  if (injection.kind !== 'injected') return pod;
+  assert.ok(hasSidecarOf(policy, injection.pod));
+  const pin = createPinningToStable();
   const pinning = await pin({ policy, pod: injection.pod, dryRun: false });
   assert.equal(pinning.kind, 'pinned', JSON.stringify(pinning));
   return pinning.kind === 'pinned' ? pinning.pod : pod;
@@ -195,20 +204,7 @@ test('a variable of a key that the policy does not take stays as it is', async (
   const pod: PodManifest = parse(POD);
   const injection = inject({ ...pod, spec: { ...pod.spec, volumes } }, [policy], OPTIONS);
   assert.ok(injection.kind === 'injected');
-  const slots = createSlots({ now: () => 0, newSlot: () => 'p-1' });
-  const stable = {
-    revision: 'r1',
-    sources: [{ kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const],
-  };
-  slots.offer('web', {
-    stable,
-    candidate: null,
-    freeSlots: 0,
-    seen: new Set(),
-    known: null,
-    templates: new Map(),
-  });
-  const pin = createPinning({ askSlot: () => slots.take('web'), newSlot: () => 'p-1' });
+  const pin = createPinningToStable();
   const pinning = await pin({ policy, pod: injection.pod, dryRun: false });
   assert.deepEqual(pinning.kind === 'pinned' && refsIn(pinning.pod), ['ConfigMap/web', PINNED]);
 });

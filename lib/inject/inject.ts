@@ -21,7 +21,7 @@ import {
   alwaysReplacesPods,
   policiesSelecting,
   sidecarOf,
-  startsOn as stableOf,
+  startsOn as createBootstrapNamer,
 } from './claim.ts';
 import {
   type Contested,
@@ -68,9 +68,11 @@ const JOB_POD_MESSAGE =
   'the pod has restartPolicy Never or OnFailure, like a Job pod: it reads its ConfigMaps and Secrets directly, and is never reloaded';
 
 /**
- * Gives a new pod a sidecar for each policy that reloads it, and lets the sidecars fill the volumes that show sources.
- * A second call changes nothing, but takes up volumes that others have added since. `policies`: all of the pod's namespace.
- * There is an answer for each policy that reloads the pod, the oldest first. The pod of the last 'injected' answer has all sidecars.
+ * Adds a sidecar to a new pod for each policy that reloads it. `policies` are all policies of the
+ * pod's namespace. Returns one result for each reloading policy, oldest first. The results build on
+ * each other, so the last 'injected' one has the pod with all sidecars.
+ *
+ * It is safe to call this again: a second call only handles volumes that were added in between.
  */
 export function injectEach(
   pod: PodManifest,
@@ -109,7 +111,7 @@ export function injectEach(
     const claim = {
       policy,
       contested: contestedFor(policy),
-      startsOn: stableOf(policy, policies),
+      startsOn: createBootstrapNamer(policy, policies),
       isOnlyPolicy: others.length === 0,
       options,
     };
@@ -222,13 +224,19 @@ function findSidecarName(policy: ReloadPolicy, { spec }: PodManifest): string | 
   });
 }
 
-/** How many files the largest revision has. Until the policy has a stable revision, this number is unknown. A volume never grows, so assume the maximum. */
+/**
+ * The number of files to size the volumes for. The real number is unknown until the policy has a
+ * stable revision, and a volume cannot grow later, so the maximum is assumed in the meantime.
+ */
 function maxFileCount({ status }: ReloadPolicy): number {
   if (status === undefined) return 0;
   return status.stableRevision === undefined ? MAX_REVISION_FILES : (status.memory?.files ?? 0);
 }
 
-/** Why no revision can be made of the sources. Without a stable revision, the sidecar would keep the pod from its start. */
+/**
+ * Why the policy cannot create its first revision, or null. A sidecar would then have no files to
+ * write, and would keep the pod from starting.
+ */
 function whyNoRevision({ status }: ReloadPolicy): string | null {
   if (status?.stableRevision !== undefined) return null;
   const why = status?.reasons?.find(({ reason }) =>
@@ -276,7 +284,7 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
   };
 }
 
-/** Keys of logins and certificates with which the sidecar asks the app, each once. */
+/** The distinct keys of the credentials and certificates that the sidecar needs to call the app. */
 function loginsFor({
   handle,
   gates,

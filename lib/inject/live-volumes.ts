@@ -1,6 +1,9 @@
 /**
- * The label must not make a pod depend on the operator. So its sidecar also sees the live sources,
- * and follows them while it is cut off: see sidecar/runtime/follow-live.ts.
+ * Mounts the user's own (live) ConfigMaps and Secrets into the sidecar, as a fallback.
+ *
+ * This is for policies that the operator generates in a namespace with the label
+ * `fleetreload.dev/protect=true`. Their pods must keep getting edits without the operator, so a
+ * disconnected sidecar copies from these mounts. See sidecar/runtime/follow-live.ts.
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -29,16 +32,18 @@ export function withLiveVolumes(
   const found = findSidecar(pod, SIDECAR_CONTAINER);
   if (found.kind !== 'injected' || volumes.some(isLiveVolume)) return pod;
 
-  const filled = new Set(
+  const filledSources = new Set(
     found.filled.flatMap(({ sources }) => sources.map(({ source }) => source)),
   );
-  const objects = referencesIn(original.spec);
+  const references = referencesIn(original.spec);
   const live = sourcesOf(policy.spec.sources)
-    .filter((source) => filled.has(pathOfSource(source)))
+    .filter((source) => filledSources.has(pathOfSource(source)))
     .map((source, i) => {
-      const object = objects.find((it) => withoutHash(it) === keyOfSource(source));
+      // The object's real name may end in kustomize's hash: `ConfigMap/web-5d9c7b8f4k`.
+      const reference = references.find((it) => withoutHash(it) === keyOfSource(source));
+      const objectName = reference?.split('/')[1] ?? source.name;
       const name = `${LIVE_VOLUME_PREFIX}${i}`;
-      const volume: Volume = bootstrapVolume(name, source, object?.split('/')[1] ?? source.name);
+      const volume: Volume = bootstrapVolume(name, source, objectName);
       return {
         volume,
         mount: { name, mountPath: `/fleet/live/${pathOfSource(source)}`, readOnly: true },

@@ -35,9 +35,12 @@ export type PinOptions = {
   readonly sources: readonly SourceRef[];
   /** The leader's permission for this pod to start on the revision. It is recorded in an annotation. */
   readonly slot: string;
-  /** The objects that stand for sources in the pod's template. */
+  /** Other names by which the pod's template refers to the sources. */
   readonly names?: Names | undefined;
-  /** The policy's sidecar fills the pod's files: the sidecar then starts on this revision in place of `<source>-stable`. */
+  /**
+   * Set if a sidecar delivers the pod's files. The pin then replaces `<source>-stable`, from which
+   * the sidecar takes its first files. With `variables`, direct references are pinned too.
+   */
   readonly sidecar?: { readonly policy: string; readonly variables: boolean };
 };
 
@@ -47,18 +50,20 @@ export type PinOptions = {
  */
 export function pinPod(
   pod: PodManifest,
-  { revision, sources, slot, names: objects = {}, sidecar }: PinOptions,
+  { revision, sources, slot, names: aliasesBySource = {}, sidecar }: PinOptions,
 ): PodManifest | null {
   const refersTo = new Set(referencesIn(pod.spec));
   const optional = new Set(optionalIn(pod.spec));
   /** The names by which the pod refers to a source before it is pinned. */
   const namesOf = (source: SourceRef): readonly string[] => {
-    const aliases = objects[`${source.kind}/${source.name}`] ?? [];
+    const aliases = aliasesBySource[`${source.kind}/${source.name}`] ?? [];
     const withoutKind = (reference: string) => reference.slice(source.kind.length + 1);
     const live = [source.name, ...aliases.map(withoutKind)];
     if (sidecar === undefined) return live;
-    const own = stableNameFor(source.name, sidecar.policy);
-    const bootstrapName = refersTo.has(`${source.kind}/${own}`) ? own : stableName(source.name);
+    const perPolicyName = stableNameFor(source.name, sidecar.policy);
+    const bootstrapName = refersTo.has(`${source.kind}/${perPolicyName}`)
+      ? perPolicyName
+      : stableName(source.name);
     return sidecar.variables ? [bootstrapName, ...live] : [bootstrapName];
   };
   // A pod may have thousands of references, so the names of each source are worked out once.
@@ -145,22 +150,26 @@ export function withRenamedSources(
 /** Renames `web-5d9c7b8f4k`, a name with kustomize's hash, to its source `web`. `restore` reverses that for the references that remain. */
 export function withoutHashes(pod: PodManifest, sources: readonly Source[]) {
   const references = new Set(referencesIn(pod.spec));
-  const objects = new Map<string, string>();
+  const originalNames = new Map<string, string>();
   const renamed = withRenamedSources(pod, (kind, name) => {
     const source = withoutHash(name);
     const ref = `${kind}/${source}`;
     // Two objects whose names differ only in the hash cannot both be the source.
-    const isNameTaken = references.has(ref) || (objects.get(ref) ?? name) !== name;
+    const isNameTaken = references.has(ref) || (originalNames.get(ref) ?? name) !== name;
     if (isNameTaken || !sourceIn(sources, { kind, name: source })) return null;
-    objects.set(ref, name);
+    originalNames.set(ref, name);
     return source;
   });
   const restore = (changed: PodManifest) =>
-    withRenamedSources(changed, (kind, name) => objects.get(`${kind}/${name}`) ?? null) ?? changed;
+    withRenamedSources(changed, (kind, name) => originalNames.get(`${kind}/${name}`) ?? null) ??
+    changed;
   return { pod: renamed ?? pod, restore };
 }
 
-/** Why a pod cannot be pinned; null where it can. A source with `keys` is kept with these keys only, and the pod must read no others. */
+/**
+ * Returns why the pod cannot be pinned, or null. If a source lists `keys`, its copies contain only
+ * those keys, so the pod must not read any others.
+ */
 export function checkPinnable(manifest: PodManifest, sources: readonly Source[]): string | null {
   const { pod } = withoutHashes(manifest, sources);
   const faults = [
@@ -181,8 +190,9 @@ function checkVariableKeys(container: Container, sources: readonly Source[]): st
 }
 
 /**
- * The sources to pin while no leader is rolling renewals out. New pods then read renewed Secrets live,
- * because the copies may expire. With `restartOn`, a sidecar needs all sources of one revision.
+ * Leaves out the sources that a machine renews, such as certificates. While no leader is rolling
+ * renewals out, their copies may expire, so new pods must read the originals. With `restartOn`,
+ * nothing is left out, because the sidecar needs all sources of one revision.
  */
 export function withoutRenewed(
   { spec, status }: ReloadPolicy,

@@ -40,7 +40,9 @@ const STARTUP_PROBE = {
   failureThreshold: 86_400,
 };
 
-/** The sidecar for a pod in which the policy has none. */
+/**
+ * Builds a new sidecar container. `filled` are the app's volumes that it writes config files to.
+ */
 export function sidecarFor(input: InjectionInput, filled: readonly FilledVolume[], user: User) {
   const { container: name, pod, options } = input;
   return {
@@ -51,10 +53,10 @@ export function sidecarFor(input: InjectionInput, filled: readonly FilledVolume[
       { name: 'FLEETRELOAD_OPERATOR', value: options.operator },
       { name: 'FLEETRELOAD_HEALTH_PORT', value: 'none' },
       { name: VOLUMES_VARIABLE, value: filledVariable(filled) },
-      // The operator knows several sidecars of one pod by this name.
+      // The operator uses this name to tell the sidecars of one pod apart.
       ...(name === SIDECAR_CONTAINER ? [] : [{ name: 'FLEETRELOAD_CONTAINER', value: name }]),
     ],
-    // Without files to start on, the sidecar waits: a restart would not help.
+    // The probe allows at least a day: restarting a sidecar that is waiting for files is no help.
     startupProbe: STARTUP_PROBE,
     resources: resourcesFor(pod, filled, input.files, input.bounds),
     securityContext: {
@@ -72,7 +74,7 @@ export function sidecarFor(input: InjectionInput, filled: readonly FilledVolume[
   };
 }
 
-/** Lets a sidecar that is there fill more volumes. All its other fields stay as they are. */
+/** Adds volumes to an existing sidecar. `all` must begin with the volumes that it already fills. */
 export function withMoreVolumes(
   { sidecar, filled }: Extract<FoundSidecar, { kind: 'injected' }>,
   all: readonly FilledVolume[],
@@ -87,7 +89,7 @@ export function withMoreVolumes(
   };
 }
 
-/** The volumes as the sidecar's variable has them. `$` is escaped, since the kubelet replaces $(NAME). */
+/** The value of VOLUMES_VARIABLE. `$` is escaped, because the kubelet expands $(NAME). */
 export function filledVariable(filled: readonly FilledVolume[]): string {
   return JSON.stringify(filled).replaceAll('$', '\\u0024');
 }
@@ -111,9 +113,9 @@ export type InjectionInput = {
   readonly files: number;
   /** What the namespace's LimitRanges demand of a container, as the policy's status says it. */
   readonly bounds: ContainerBounds;
-  /** The object that the pod starts on in place of the source. */
+  /** Names the copy of a source that provides the first files, such as `web-config-stable`. */
   readonly startsOn: (source: Source) => string;
-  /** Keys of logins and certificates with which the sidecar asks the app. */
+  /** The keys of the credentials and certificates that the sidecar needs to call the app. */
   readonly logins: readonly MountedKey[];
   /** A volume of the app that the sidecar writes models to; null where there is none. */
   readonly writes: string | null;
@@ -185,7 +187,10 @@ export const VOLUMES_FOLDER = '/fleet/volumes/';
 
 const OPERATOR_TOKEN = { audience: 'fleetreload.dev', expirationSeconds: 3600, path: 'token' };
 
-/** A volume with the needed keys only. It is optional: a missing login refuses a reload, but must not keep a pod from its start. */
+/**
+ * Projects only the needed keys. They are optional: a missing credential should fail a reload, but
+ * must not keep the pod from starting.
+ */
 function loginVolume(name: string, keys: readonly MountedKey[]): Volume {
   const sources = keys.map(({ source, key }) =>
     projectionOf(source, { optional: true, items: [{ key, path: `${source}/${key}` }] }),

@@ -8,6 +8,8 @@ const aPod = (resources: Resources = {}): PodManifest => ({
 });
 const fixed = { cpu: '1', memory: '64Mi' };
 
+// `bounds` come from LimitRanges, in millicores and MiB. The expected requests and limits are
+// written as "CPU MEMORY", with "-" for a value that is not set.
 for (const [bounds, pod, requests, limits, why] of [
   [{}, aPod(), '5m 24Mi', '- 104Mi', 'the defaults apply without a LimitRange'],
   [

@@ -20,8 +20,9 @@ const MEMORY_REQUEST_MIB = 24;
 type RequestAndLimit = { readonly request: number; readonly limit: number | null };
 
 /**
- * The sidecar's requests and limits. A pod of the class Guaranteed stays in it. The sidecar has a CPU limit where all other containers have one, since a quota
- * may demand it. `bounds`: what the namespace's LimitRanges demand of a container.
+ * The sidecar's requests and limits, fitted into `bounds`, which come from the namespace's
+ * LimitRanges. A Guaranteed pod keeps its QoS class. If all other containers have a CPU limit, the
+ * sidecar gets one too, because a quota may require it.
  */
 export function resourcesFor(
   pod: PodManifest,
@@ -29,7 +30,7 @@ export function resourcesFor(
   files: number,
   bounds: ContainerBounds,
 ): Resources {
-  // The pod has resources as a whole. The requests of its containers have to fit into these.
+  // With pod-level resources, an extra request could exceed the pod's total, so none is set.
   if (pod.spec.resources !== undefined) return {};
   const memoryLimitMib = PROGRAM_MIB + volumeSizeMib(files) * maxCopiesOfSource(filled);
   const isGuaranteedPod = isGuaranteed(pod);
@@ -61,10 +62,10 @@ function withinBounds(
   const requiresLimit = max < Infinity || ratio < Infinity;
   const wanted = limit ?? (requiresLimit ? defaultLimit : null);
   if (wanted === null) return { request: Math.max(request, min), limit: null };
-  const highest = Math.min(max, Math.max(min, wanted));
+  const boundedLimit = Math.min(max, Math.max(min, wanted));
   return {
-    request: Math.min(highest, Math.max(request, min, Math.ceil(highest / ratio))),
-    limit: highest,
+    request: Math.min(boundedLimit, Math.max(request, min, Math.ceil(boundedLimit / ratio))),
+    limit: boundedLimit,
   };
 }
 
@@ -99,11 +100,16 @@ export function volumeSizeMib(files: number): number {
   return BASE_SIZE_MIB + extraMib(files, REVISIONS_PER_VOLUME * PAGE_BYTES);
 }
 
-/** The MiB of the sidecar's own volume. It has the journal, and the next journal while that is written. Each names the files of three revisions. */
+/** The size of the volume that holds the journal: the sidecar's state across restarts. */
 export function journalSizeMib(files: number): number {
-  return 8 + extraMib(files, 2 * 3 * LONGEST_ENTRY_BYTES);
+  const bytesPerFile = JOURNAL_COPIES * REVISIONS_PER_JOURNAL * LONGEST_ENTRY_BYTES;
+  return JOURNAL_BASE_MIB + extraMib(files, bytesPerFile);
 }
 
+const JOURNAL_BASE_MIB = 8;
+/** The current journal, and the next one while it is being written. */
+const JOURNAL_COPIES = 2;
+const REVISIONS_PER_JOURNAL = 3;
 /** The longest entry of a file in the journal. */
 const LONGEST_ENTRY_BYTES = 700;
 

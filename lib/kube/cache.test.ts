@@ -63,7 +63,7 @@ test('objects that are missing from a list are removed', () => {
 
 test('listing a namespace excludes other namespaces, even with the same prefix', () => {
   const { cache } = start();
-  const of = (namespace: string, name: string) => ({
+  const objectIn = (namespace: string, name: string) => ({
     metadata: { ...object(name, '1').metadata, namespace, uid: `${namespace}-${name}` },
   });
   for (const [namespace, name] of [
@@ -71,7 +71,7 @@ test('listing a namespace excludes other namespaces, even with the same prefix',
     ['shop-2', 'b'],
     ['shop', 'c'],
   ] as const)
-    cache.put(of(namespace, name));
+    cache.put(objectIn(namespace, name));
   assert.deepEqual(cache.list('shop'), ['shop-a@1', 'shop-c@1']);
   cache.keepOnly(new Set(['shop-2/b']));
   assert.deepEqual([cache.list('shop'), cache.list()], [[], ['shop-2-b@1']]);

@@ -5,7 +5,7 @@ import { type At, pathIn, pathOf } from './client.ts';
 const PODS = { apiVersion: 'v1', plural: 'pods' };
 const POLICIES = { apiVersion: 'fleetreload.dev/v1alpha1', plural: 'reloadpolicies' };
 
-for (const [resource, at, path, message] of [
+for (const [resource, at, path, why] of [
   [PODS, {}, '/api/v1/pods', 'the core group has no name'],
   [
     PODS,
@@ -32,7 +32,7 @@ for (const [resource, at, path, message] of [
     'a name is URL-encoded',
   ],
 ] as const) {
-  test(`a path is ${path}, since ${message}`, () => assert.equal(pathOf(resource, at), path));
+  test(`a path is ${path}, since ${why}`, () => assert.equal(pathOf(resource, at), path));
 }
 
 for (const at of [

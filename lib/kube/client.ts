@@ -73,7 +73,7 @@ export type Kube = {
   /** One page where `query.limit` is given, else all. Items have neither apiVersion nor kind. */
   readonly list: <T>(path: string, options?: CallOptions) => Promise<List<T>>;
   readonly create: <T>(path: string, body: object, options?: CallOptions) => Promise<T>;
-  /** PUT. A `metadata.resourceVersion` makes it a compare-and-swap: KubeError 'Conflict' where another was faster. */
+  /** PUT. Throws KubeError 'Conflict' if the body has an outdated `metadata.resourceVersion`. */
   readonly replace: <T>(path: string, body: object, options?: CallOptions) => Promise<T>;
   /** `apply` is server-side apply; say `query: { force: true }` to take fields from other managers. */
   readonly patch: <T>(
@@ -191,6 +191,7 @@ export async function* listInPages<T>(
     const page = await kube
       .list<T>(path, { ...options, query, maxSize: limit === 1 ? Infinity : MAX_LIST_SIZE })
       .catch(nullIf('AnswerTooLarge'));
+    // The page size shrinks quickly after an oversized page, and grows back slowly.
     limit = page === null ? Math.ceil(limit / 8) : Math.min(max, limit * 2);
     if (page === null) continue;
     yield page;
@@ -210,7 +211,7 @@ export type At = {
 
 /**
  * `pathOf({ apiVersion: 'v1', plural: 'pods' }, { namespace: 'shop', name: 'a' })` is `/api/v1/namespaces/shop/pods/a`.
- * Throws where a part is there and empty: a DELETE of a name that is missing would be a DELETE of all.
+ * Throws if a part is an empty string: a DELETE with an empty name would delete the collection.
  */
 export function pathOf(resource: Resource, at: At = {}): string {
   const root = resource.apiVersion.includes('/')

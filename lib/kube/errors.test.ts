@@ -9,7 +9,7 @@ const status = (code: number, reason: string, rest: Partial<ApiStatus> = {}): Ap
   ...rest,
 });
 
-for (const [http, body, kind, reason, message] of [
+for (const [http, body, kind, reason, why] of [
   [409, status(409, 'Conflict'), 'refusal', 'Conflict', 'another write was faster'],
   [422, status(422, 'Invalid', { details: {} }), 'refusal', 'Conflict', 'a JSON patch test failed'],
   [
@@ -50,7 +50,7 @@ for (const [http, body, kind, reason, message] of [
   ],
   [404, null, 'refusal', 'UnknownKind', 'the CRD is not installed'],
 ] as const) {
-  test(`HTTP ${http} with reason ${body?.reason ?? 'none'} is a ${kind} '${reason}', since ${message}`, () => {
+  test(`HTTP ${http} with reason ${body?.reason ?? 'none'} is a ${kind} '${reason}', since ${why}`, () => {
     const error = refusalOf('GET /api/v1/pods/a', http, body);
     assert.deepEqual([error.kind, error.status, error.reason], [kind, http, reason]);
   });
@@ -83,24 +83,24 @@ test('a terminating namespace is distinguished from a missing permission', () =>
 });
 
 test('the retry delay comes from the Status, or else from the Retry-After header', () => {
-  const told = status(429, 'TooManyRequests', { details: { retryAfterSeconds: 3 } });
-  assert.equal(refusalOf('x', 429, told, '9').retryAfterMs, 3_000);
+  const withDelay = status(429, 'TooManyRequests', { details: { retryAfterSeconds: 3 } });
+  assert.equal(refusalOf('x', 429, withDelay, '9').retryAfterMs, 3_000);
   assert.equal(refusalOf('x', 429, null, '9').retryAfterMs, 9_000);
   assert.equal(refusalOf('x', 429, null, null).retryAfterMs, null);
   assert.equal(refusalOf('x', 429, null, 'Wed, 21 Oct 2026 07:28:00 GMT').retryAfterMs, null);
 });
 
 test('a resource version that is too old or too new counts as expired', () => {
-  const beyond = status(504, 'Timeout', {
+  const tooNew = status(504, 'Timeout', {
     details: { causes: [{ reason: 'ResourceVersionTooLarge' }] },
   });
   assert.equal(isExpired(refusalOf('x', 410, status(410, 'Expired'))), true);
-  assert.equal(isExpired(refusalOf('x', 504, beyond)), true);
+  assert.equal(isExpired(refusalOf('x', 504, tooNew)), true);
   assert.equal(isExpired(refusalOf('x', 504, status(504, 'Timeout'))), false);
 });
 
 test('the server message about a malformed Secret is dropped, because it may quote the Secret', () => {
-  const words = {
+  const quotingSecret = {
     message: 'cannot unmarshal "hunter2"',
     details: { causes: [{ field: 'data.password', message: 'hunter2' }] },
   };
@@ -108,7 +108,7 @@ test('the server message about a malformed Secret is dropped, because it may quo
     const { message } = refusalOf(
       'POST /api/v1/namespaces/shop/secrets?fieldManager=x',
       code,
-      status(code, 'Invalid', words),
+      status(code, 'Invalid', quotingSecret),
     );
     assert.equal(
       message,
@@ -116,7 +116,8 @@ test('the server message about a malformed Secret is dropped, because it may quo
     );
   }
   assert.ok(
-    refusalOf('POST /api/v1/configmaps', 422, status(422, 'Invalid', words)) instanceof KubeError,
+    refusalOf('POST /api/v1/configmaps', 422, status(422, 'Invalid', quotingSecret)) instanceof
+      KubeError,
   );
   assert.match(
     refusalOf('PUT /api/v1/secrets/a', 403, status(403, 'Forbidden', { message: 'exceeded quota' }))
@@ -147,14 +148,20 @@ for (const [message, kept] of [
   });
 
 test('details of other denials and webhook failures are also dropped for a Secret', () => {
-  const told = (message: string) =>
+  const redactedMessage = (message: string) =>
     refusalOf('PUT /api/v1/secrets/a', 500, status(500, 'InternalError', { message })).message;
-  assert.match(told('plugin x denied the request: hunter2'), /: plugin x denied the request$/);
   assert.match(
-    told('failed calling webhook "x": an error on the server ("hunter2")'),
+    redactedMessage('plugin x denied the request: hunter2'),
+    /: plugin x denied the request$/,
+  );
+  assert.match(
+    redactedMessage('failed calling webhook "x": an error on the server ("hunter2")'),
     /: failed calling webhook$/,
   );
-  assert.match(told('etcdserver: request timed out'), /: etcdserver: request timed out$/);
+  assert.match(
+    redactedMessage('etcdserver: request timed out'),
+    /: etcdserver: request timed out$/,
+  );
 });
 
 const waits = (random: number) =>

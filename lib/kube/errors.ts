@@ -82,7 +82,10 @@ export function nullIf(...reasons: readonly ErrorReason[]): (error: unknown) => 
   };
 }
 
-/** The API server said no, and would say it again. A conflict (409) is tried again, and a namespace that is being deleted is nobody's mistake. */
+/**
+ * Whether the API server rejected the request for a reason that a person must fix. A conflict (409)
+ * does not count, because a retry resolves it. Nor does a namespace that is being deleted.
+ */
 export function isRefused(error: unknown): error is KubeError {
   return (
     error instanceof KubeError &&
@@ -140,19 +143,26 @@ const DENIAL =
 /** Returns the server's message. A message about a Secret may quote it, so only the invalid fields or the denying webhook are named. */
 function safeMessage(request: string, code: number, status: ApiStatus | null): string {
   const message = status?.message ?? '';
-  if (!/\/secrets(\/|\?|$)/.test(request)) return message && `: ${message}`;
+  const isAboutSecret = /\/secrets(\/|\?|$)/.test(request);
+  if (!isAboutSecret) return message && `: ${message}`;
   const denial = DENIAL.exec(message);
   if (denial) return `: ${denial[0]}`;
-  if (code !== 400 && code !== 422)
-    return (
-      message &&
-      `: ${message.replace(/(denied (?:the )?request|failed calling webhook).*$/s, '$1')}`
+  const isValidationError = code === 400 || code === 422;
+  if (!isValidationError) {
+    const withoutDetails = message.replace(
+      /(denied (?:the )?request|failed calling webhook).*$/s,
+      '$1',
     );
+    return message && `: ${withoutDetails}`;
+  }
   const fields = (status?.details?.causes ?? []).flatMap((cause) => cause.field ?? []);
   return fields.length > 0 ? `: ${fields.join(', ')}` : '';
 }
 
-/** The wait after so many failures. It doubles from `baseMs` to `maxMs`. Up to half of it is taken off at random, so that many do not return at once. */
+/**
+ * Exponential backoff from `baseMs` to `maxMs`. Jitter takes off up to half of the wait, so that
+ * clients do not all retry at once.
+ */
 export function backoffMs(failures: number, { baseMs, maxMs, random }: Backoff): number {
   const full = Math.min(maxMs, baseMs * 2 ** Math.max(0, Math.min(failures - 1, 30)));
   return Math.round(full * (0.5 + random() / 2));

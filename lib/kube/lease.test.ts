@@ -1,6 +1,11 @@
+/**
+ * Tests leader election: first a candidate against a fake API server, then the pure functions on a
+ * Lease. For `observe` and `isFree`, time is in milliseconds on the local clock.
+ */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import { type TestContext, test } from 'node:test';
 import type { CallOptions, Kube } from './client.ts';
 import {
@@ -14,6 +19,9 @@ import {
   released,
   renewed,
 } from './lease.ts';
+
+/** Enough turns of the event loop for the candidate to finish its calls to the fake server. */
+const TURNS_TO_SETTLE = 20;
 
 test('a leader whose renewal hangs steps down at its deadline, without waiting for the call', {
   timeout: 10_000,
@@ -37,7 +45,7 @@ test('the Lease is released when the work has ended, not before', async (t) => {
   const signal = await leading;
   stop();
   assert.equal(signal.aborted, true);
-  for (let i = 0; i < 20; i++) await turn();
+  for (let i = 0; i < TURNS_TO_SETTLE; i++) await setImmediate();
   assert.deepEqual(
     writes.map(({ spec }) => spec?.holderIdentity),
     [],
@@ -60,7 +68,7 @@ test('a held Lease is taken immediately only if its holder is known to have ende
   });
   const pollOnce = async () => {
     election.poll();
-    for (let i = 0; i < 20; i++) await turn();
+    for (let i = 0; i < TURNS_TO_SETTLE; i++) await setImmediate();
   };
   await pollOnce();
   ended.add('another');
@@ -88,8 +96,8 @@ function startCandidate(
     ...given
   }: CandidateOptions,
 ) {
-  const ours = new AbortController();
-  t.after(() => ours.abort());
+  const controller = new AbortController();
+  t.after(() => controller.abort());
   const writes: Lease[] = [];
   let lease: Lease | null =
     given.heldBy === undefined
@@ -117,7 +125,7 @@ function startCandidate(
     durations: { leaseMs: 120_000, renewDeadlineMs, retryMs: hang ? 1 : 60_000 },
     onLead: (_: number, signal: AbortSignal) => leading.resolve(signal),
     onLost: () => work,
-    signal: ours.signal,
+    signal: controller.signal,
     ...(given.hasEnded && { hasEnded: given.hasEnded }),
     log: { debug: silent, info: silent, warn: silent, error: silent },
   };
@@ -125,7 +133,7 @@ function startCandidate(
     writes,
     leading: leading.promise,
     election: elect(options),
-    stop: () => ours.abort(),
+    stop: () => controller.abort(),
   };
 }
 
@@ -137,6 +145,7 @@ type CandidateOptions = {
   readonly hasEnded?: (identity: string) => boolean;
 };
 
+const LEASE_MS = 15_000;
 const NOON = Date.parse('2026-11-24T12:00:00.123Z');
 const lease = (spec: Lease['spec']): Lease => ({
   metadata: { name: 'l', resourceVersion: '1' },
@@ -151,10 +160,10 @@ const held = lease({
 
 test('a Lease expires by the local time since its last change, not by its own timestamps', () => {
   const first = observe(null, held, 1_000);
-  assert.equal(isFree(held, 'me', first, 15_999, 15_000), false);
-  assert.equal(isFree(held, 'me', first, 16_000, 15_000), true);
+  assert.equal(isFree(held, 'me', first, 15_999, LEASE_MS), false);
+  assert.equal(isFree(held, 'me', first, 16_000, LEASE_MS), true);
   const later = lease({ ...held.spec, renewTime: '1999-01-01T00:00:02.000000Z' });
-  assert.equal(isFree(later, 'me', observe(first, later, 15_000), 16_000, 15_000), false);
+  assert.equal(isFree(later, 'me', observe(first, later, 15_000), 16_000, LEASE_MS), false);
 });
 
 test('observing an unchanged Lease does not extend it', () => {
@@ -164,7 +173,7 @@ test('observing an unchanged Lease does not extend it', () => {
 
 test('a shorter lease duration from the holder is honoured', () => {
   const short = lease({ ...held.spec, leaseDurationSeconds: 1 });
-  assert.equal(isFree(short, 'me', observe(null, short, 0), 1_000, 15_000), true);
+  assert.equal(isFree(short, 'me', observe(null, short, 0), 1_000, LEASE_MS), true);
 });
 
 for (const [what, spec] of [
@@ -174,14 +183,14 @@ for (const [what, spec] of [
   ['taken by our own write whose answer was lost', { holderIdentity: 'me' }],
 ] as const) {
   test(`a Lease that is ${what} is free at once`, () =>
-    assert.equal(isFree(lease(spec), 'me', observe(null, lease(spec), 0), 0, 15_000), true));
+    assert.equal(isFree(lease(spec), 'me', observe(null, lease(spec), 0), 0, LEASE_MS), true));
 }
 
 test('every acquisition increments the transitions, even by the same holder or after a release', () => {
-  const first = taken(lease(undefined), 'me', 15_000, NOON);
+  const first = taken(lease(undefined), 'me', LEASE_MS, NOON);
   assert.equal(first.spec?.leaseTransitions, 1);
-  assert.equal(taken(first, 'me', 15_000, NOON).spec?.leaseTransitions, 2);
-  assert.equal(taken(released(first, NOON), 'other', 15_000, NOON).spec?.leaseTransitions, 2);
+  assert.equal(taken(first, 'me', LEASE_MS, NOON).spec?.leaseTransitions, 2);
+  assert.equal(taken(released(first, NOON), 'other', LEASE_MS, NOON).spec?.leaseTransitions, 2);
 });
 
 test('a renewal never lowers the transitions, whoever wrote them', () => {
@@ -190,8 +199,8 @@ test('a renewal never lowers the transitions, whoever wrote them', () => {
 });
 
 test('timestamps have six fractional digits, and unknown fields are preserved', () => {
-  const strange = { ...held, spec: { ...held.spec, strategy: 'OldestEmulationVersion' } };
-  const next = taken(strange, 'me', 2_500, NOON);
+  const withUnknownField = { ...held, spec: { ...held.spec, strategy: 'OldestEmulationVersion' } };
+  const next = taken(withUnknownField, 'me', 2_500, NOON);
   assert.deepEqual(next.spec, {
     holderIdentity: 'me',
     leaseDurationSeconds: 3,

@@ -10,6 +10,8 @@ import { isKube } from './errors.ts';
 
 const LEASES = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };
 const DURATIONS: Durations = { leaseMs: 15_000, renewDeadlineMs: 10_000, retryMs: 2_000 };
+/** How often one renewal is tried if somebody else changes or deletes the Lease meanwhile. */
+const RENEW_TRIES = 3;
 
 type ElectOptions = {
   readonly kube: Pick<Kube, 'get' | 'create' | 'replace'>;
@@ -18,22 +20,25 @@ type ElectOptions = {
   /** The pod's name; a random part is added for each process. */
   readonly identity: string;
   readonly durations?: Durations;
-  /** We lead from now on. `transitions`: the number of this leadership, which only grows. `signal`: aborts when the leadership ends. */
+  /**
+   * Called when this process becomes the leader. `transitions` is the number of this leadership,
+   * which only grows. `signal` aborts when the leadership ends.
+   */
   readonly onLead: (transitions: number, signal: AbortSignal) => void;
-  /** We lead no more. The Lease is released when this has resolved, so that work under way can end first. */
+  /** Called when the leadership ends. It is awaited before the Lease is released. */
   readonly onLost: () => void | Promise<void>;
   /** Ends the election. A leader then releases the Lease, so that the next one need not wait. */
   readonly signal: AbortSignal;
-  /** Whether the process with that identity is known to have ended: then nobody waits until its Lease runs out. Default: nothing is known. */
+  /** Whether that holder is known to be dead. Its Lease is then taken before it expires. */
   readonly hasEnded?: (identity: string) => boolean;
   readonly log: Log;
 };
 
 /** In ms; lease > renewDeadline > retry. */
 export type Durations = {
-  /** Others take the Lease so long after the last renewal that they saw. Whole seconds. */
+  /** How long other replicas wait after the last renewal that they saw. Use whole seconds. */
   readonly leaseMs: number;
-  /** A leader that cannot renew for so long stops leading. */
+  /** A leader steps down if it cannot renew the Lease within this time. */
   readonly renewDeadlineMs: number;
   readonly retryMs: number;
 };
@@ -44,10 +49,8 @@ export type Election = ReturnType<typeof elect>;
 export function elect(options: ElectOptions) {
   const { kube, namespace, name, signal, log, durations = DURATIONS } = options;
   const identity = `${options.identity}_${randomUUID()}`;
-  const [collectionPath, path] = [
-    pathOf(LEASES, { namespace }),
-    pathOf(LEASES, { namespace, name }),
-  ];
+  const collectionPath = pathOf(LEASES, { namespace });
+  const path = pathOf(LEASES, { namespace, name });
   /** A request has half of the deadline, so that one that hangs does not lose the Lease. */
   const timeoutMs = durations.renewDeadlineMs / 2;
   let current: Leadership | null = null;
@@ -88,20 +91,19 @@ export function elect(options: ElectOptions) {
   async function acquire(): Promise<Leadership | null> {
     let observed: LeaseObservation | null = null;
     while (!signal.aborted) {
-      // The server may count from the start of our request.
+      // Count from before the request, so that our deadline comes before that of other replicas.
       const heldUntil = performance.now() + durations.renewDeadlineMs;
       try {
         const lease = await kube.get<Lease>(path, { signal, timeoutMs });
         if (lease) observed = observe(observed, lease, performance.now());
         holder = lease?.spec?.holderIdentity ?? null;
         const hasEnded = holder !== null && options.hasEnded?.(holder) === true;
-        if (
+        const mayTake =
           !lease ||
           !observed ||
           hasEnded ||
-          isFree(lease, identity, observed, performance.now(), durations.leaseMs)
-        )
-          return createLeadership(await take(lease), heldUntil);
+          isFree(lease, identity, observed, performance.now(), durations.leaseMs);
+        if (mayTake) return createLeadership(await take(lease), heldUntil);
       } catch (error) {
         if (signal.aborted) return null;
         if (isKube(error, 'Conflict', 'AlreadyExists'))
@@ -134,7 +136,8 @@ export function elect(options: ElectOptions) {
     signal.addEventListener('abort', onStop, { once: true });
     if (signal.aborted) onStop();
     const cancelExpiry = whenExpired(leadership, expire);
-    [current, holder] = [leadership, identity];
+    current = leadership;
+    holder = identity;
     log.info({ path, transitions: leadership.transitions }, 'we lead');
     try {
       options.onLead(leadership.transitions, over.signal);
@@ -158,14 +161,14 @@ export function elect(options: ElectOptions) {
     for (;;) {
       await waitForRetry(leadership.over.signal);
       if (!isHeld(leadership)) return;
-      await queueRenewal(leadership, 0).catch((error: unknown) => {
+      await queueRenewal(leadership).catch((error: unknown) => {
         if (isHeld(leadership)) log.warn({ path, err: error }, 'the Lease could not be renewed');
       });
     }
   }
 
-  function queueRenewal(leadership: Leadership, minTransitions: number): Promise<void> {
-    return leadership.inTurn(() => renew(leadership, minTransitions, 3));
+  function queueRenewal(leadership: Leadership, minTransitions = 0): Promise<void> {
+    return leadership.inTurn(() => renew(leadership, minTransitions, RENEW_TRIES));
   }
 
   async function renew(

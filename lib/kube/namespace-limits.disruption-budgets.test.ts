@@ -19,16 +19,21 @@ for (const [status, left, why] of cases) {
 }
 
 test('a missing selector covers no pods, an empty one covers all, and any other covers its matches', () => {
-  const of = (spec: RawBudget['spec']) =>
+  const coversWeb = (spec: RawBudget['spec']) =>
     covers(stripBudget(budget({ ...(spec && { spec }) })), { app: 'web' });
   assert.deepEqual(
-    [of(undefined), of({}), of({ selector: null }), of({ selector: {} })],
+    [
+      coversWeb(undefined),
+      coversWeb({}),
+      coversWeb({ selector: null }),
+      coversWeb({ selector: {} }),
+    ],
     [false, false, false, true],
   );
   assert.deepEqual(
     [
-      of({ selector: { matchLabels: { app: 'web' } } }),
-      of({ selector: { matchLabels: { app: 'db' } } }),
+      coversWeb({ selector: { matchLabels: { app: 'web' } } }),
+      coversWeb({ selector: { matchLabels: { app: 'db' } } }),
     ],
     [true, false],
   );

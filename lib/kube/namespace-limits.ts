@@ -12,7 +12,10 @@ import { MAX_NAME_LENGTH } from './pod-marks.ts';
 import { conditionsIn, matches, type Selector } from './selector.ts';
 import { workloadId } from './workload-id.ts';
 
-/** What a LimitRange demands of a container's CPU in thousandths, or of its memory in MiB. `ratio`: the limit is at most so many times the request. */
+/**
+ * A LimitRange's bounds on one resource of a container: CPU in millicores, or memory in MiB.
+ * `ratio` is `maxLimitRequestRatio`.
+ */
 export type Bounds = {
   readonly min?: number | undefined;
   readonly max?: number | undefined;
@@ -138,7 +141,7 @@ type RawAutoscaler = KubeObject & {
   readonly spec?: ApiFields<V2HorizontalPodAutoscalerSpec, 'maxReplicas' | 'scaleTargetRef'>;
 };
 
-/** `scales` is the key of the workload that the autoscaler may give several pods, or null. */
+/** `scales` is the key of the autoscaler's workload. Null unless `maxReplicas` is above 1. */
 export function stripAutoscaler({
   spec: { maxReplicas = 1, scaleTargetRef: target } = {},
 }: RawAutoscaler) {

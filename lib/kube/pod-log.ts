@@ -35,10 +35,15 @@ export async function readFailedLog(kube: Pick<Kube, 'watch'>, pod: Pod) {
   return { pod: pod.name, container, lines: selectLines(await readLog(kube, pod, query)) };
 }
 
-/** The end of a log, after the errors that a stack trace or later requests have pushed out of it. */
+/**
+ * Selects at most LOG_LINES_MAX lines, without blank lines and immediate repeats. A longer log is
+ * reduced to its tail and the last errors before it, because a stack trace or later requests may
+ * have pushed the real error out of the tail.
+ */
 function selectLines(text: string): string[] {
   const all = text.split('\n').filter((line, i, lines) => line.trim() && line !== lines[i - 1]);
-  const earlier = all.slice(0, MAX_EARLIER_ERRORS - LOG_LINES_MAX);
+  const tailLength = LOG_LINES_MAX - MAX_EARLIER_ERRORS;
+  const earlier = all.slice(0, -tailLength);
   // The frames of a stack trace are indented.
   const errors = earlier.filter((line) => /^\S/.test(line) && isErrorLine(line));
   const selected =

@@ -168,8 +168,10 @@ function optionalByReference(spec: Referring): ReadonlyMap<string, boolean> {
 }
 
 /**
- * By `ConfigMap/NAME`: an id of the first volume, envFrom entry or variable that refers to it, such as `C config/0`.
- * Another object at the same id in a later template is probably the same source under a new name. At most SOURCES_MAX are kept.
+ * Maps each `ConfigMap/NAME` or `Secret/NAME` to an id of the first place that uses it. The id is
+ * the kind's initial and a usage (see `forEachReference`), such as `C config/0`. Another object
+ * with the same id in a later template is probably the same source, renamed. At most SOURCES_MAX
+ * entries are kept.
  */
 export function usagesIn(spec: Referring): Readonly<Record<string, string>> {
   const usages = new Map<string, string>();
@@ -185,7 +187,14 @@ export function usedInVariables(usages: Readonly<Record<string, string>>): reado
   return Object.keys(usages).filter((object) => !usages[object]?.includes('/'));
 }
 
-/** Plain loops: with flatMap, a pod of 8,000 variables held the leader for 200 ms. */
+/**
+ * Visits each reference to a ConfigMap or Secret. `usage` says where the reference is:
+ * - `<volume>/<i>`: a volume (0), or one of its projected sources (from 1)
+ * - `<container>.<i>`: an entry of `envFrom`
+ * - `<container>:<variable>`: an entry of `env`
+ *
+ * It uses plain loops: with flatMap, a pod with 8,000 variables blocked the leader for 200 ms.
+ */
 function forEachReference(
   { volumes = [], initContainers = [], containers = [] }: Referring,
   visit: (name: string, ref: Ref, usage: string) => void,
@@ -199,12 +208,11 @@ function forEachReference(
     if (configMap?.name !== undefined) visit(`ConfigMap/${configMap.name}`, configMap, usage);
     if (secretName !== undefined) visit(`Secret/${secretName}`, secret ?? {}, usage);
   };
-  for (const volume of volumes.filter((it) => !isLiveVolume(it)))
-    for (const [i, { configMap, secret }] of [
-      volume,
-      ...(volume.projected?.sources ?? []),
-    ].entries())
+  for (const volume of volumes.filter((it) => !isLiveVolume(it))) {
+    const parts = [volume, ...(volume.projected?.sources ?? [])];
+    for (const [i, { configMap, secret }] of parts.entries())
       add(`${volume.name}/${i}`, configMap, secret);
+  }
   for (const { name, env = [], envFrom = [] } of [...initContainers, ...containers]) {
     for (const [i, { configMapRef, secretRef }] of envFrom.entries())
       add(`${name}.${i}`, configMapRef, secretRef);

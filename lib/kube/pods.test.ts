@@ -1,3 +1,8 @@
+/**
+ * Tests `stripPod`, which reduces a pod from the API server to the fields that the operator needs.
+ * Its second argument is the previous result, from which it carries over the history of starts.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Condition } from './client.ts';
@@ -95,9 +100,9 @@ test('the node comes from the spec and the IP from the status, and a new pod has
 });
 
 const at = (minute: number) => `2026-11-24T12:${String(minute).padStart(2, '0')}:00Z`;
-const runs = (minute: number) => ({ running: { startedAt: at(minute) } });
-const ran = (minute: number) => ({ terminated: { startedAt: at(minute) } });
-const waits = { waiting: { reason: 'CrashLoopBackOff' } };
+const runningFrom = (minute: number) => ({ running: { startedAt: at(minute) } });
+const terminatedRunFrom = (minute: number) => ({ terminated: { startedAt: at(minute) } });
+const inBackOff = { waiting: { reason: 'CrashLoopBackOff' } };
 
 /** Applies these container statuses in order, and returns the recorded start times in minutes. */
 function startsAfter(
@@ -116,30 +121,39 @@ function startsAfter(
 }
 
 test('a start that appears in several statuses is recorded once', () =>
-  assert.deepEqual(startsAfter({ state: runs(1), lastState: {} }, { state: runs(1) }), [1]));
+  assert.deepEqual(
+    startsAfter({ state: runningFrom(1), lastState: {} }, { state: runningFrom(1) }),
+    [1],
+  ));
 
 test('starts are remembered after they disappear from the status', () =>
   assert.deepEqual(
     startsAfter(
-      { state: runs(1) },
-      { state: runs(2), lastState: ran(1) },
-      { state: runs(3), lastState: ran(2) },
-      { state: runs(4), lastState: ran(3) },
+      { state: runningFrom(1) },
+      { state: runningFrom(2), lastState: terminatedRunFrom(1) },
+      { state: runningFrom(3), lastState: terminatedRunFrom(2) },
+      { state: runningFrom(4), lastState: terminatedRunFrom(3) },
     ),
     [1, 2, 3, 4],
   ));
 
 test('a missed start is recovered from lastState', () =>
   assert.deepEqual(
-    startsAfter({ state: runs(1) }, { state: runs(3), lastState: ran(2) }),
+    startsAfter(
+      { state: runningFrom(1) },
+      { state: runningFrom(3), lastState: terminatedRunFrom(2) },
+    ),
     [1, 2, 3],
   ));
 
 test('the last start of a container in back-off is recorded', () =>
-  assert.deepEqual(startsAfter({ state: waits, lastState: ran(2) }), [2]));
+  assert.deepEqual(startsAfter({ state: inBackOff, lastState: terminatedRunFrom(2) }), [2]));
 
 test('the start of a terminated container is recorded', () =>
-  assert.deepEqual(startsAfter({ state: ran(2), lastState: ran(1) }), [1, 2]));
+  assert.deepEqual(
+    startsAfter({ state: terminatedRunFrom(2), lastState: terminatedRunFrom(1) }),
+    [1, 2],
+  ));
 
 test('a long crash loop keeps only 101 starts, enough to exceed any restart limit', () => {
   const statuses = Array.from({ length: 150 }, (_, minute) => ({
@@ -149,13 +163,20 @@ test('a long crash loop keeps only 101 starts, enough to exceed any restart limi
 });
 
 test('starts are recorded per container', () => {
-  const of = (name: string, minute: number) => ({ name, ready: true, state: runs(minute) });
+  const containerStatus = (name: string, minute: number) => ({
+    name,
+    ready: true,
+    state: runningFrom(minute),
+  });
   const first = stripPod({
     ...aPod('Job', 'j', {}),
-    status: { containerStatuses: [of('app', 1), of('log', 2)] },
+    status: { containerStatuses: [containerStatus('app', 1), containerStatus('log', 2)] },
   });
   const next = stripPod(
-    { ...aPod('Job', 'j', {}), status: { containerStatuses: [of('app', 3), of('log', 2)] } },
+    {
+      ...aPod('Job', 'j', {}),
+      status: { containerStatuses: [containerStatus('app', 3), containerStatus('log', 2)] },
+    },
     first,
   );
   assert.deepEqual(
@@ -170,9 +191,9 @@ const endings: [
   minute: number | null,
   why: string,
 ][] = [
-  [{ state: runs(3), lastState: ended(2) }, null, 'it runs again'],
+  [{ state: runningFrom(3), lastState: ended(2) }, null, 'it runs again'],
   [{ state: ended(2), lastState: ended(1) }, 2, 'it has just ended'],
-  [{ state: waits, lastState: ended(2) }, 2, 'it waits to be started again'],
+  [{ state: inBackOff, lastState: ended(2) }, 2, 'it waits to be started again'],
   [{ state: { waiting: { reason: 'ContainerCreating' } }, lastState: {} }, null, 'it never ran'],
 ];
 
@@ -186,34 +207,42 @@ for (const [states, minute, why] of endings)
   });
 
 test('unreadySince is the time at which the Ready condition became False', () => {
-  const of = (status: string) =>
+  const withReady = (status: string) =>
     stripPod({
       ...aPod('Job', 'j', {}),
       status: { conditions: [{ type: 'Ready', status, lastTransitionTime: at(3) }] },
     });
-  assert.deepEqual([of('False').unreadySince, of('True').unreadySince], [Date.parse(at(3)), null]);
+  assert.deepEqual(
+    [withReady('False').unreadySince, withReady('True').unreadySince],
+    [Date.parse(at(3)), null],
+  );
   assert.equal(stripPod({ ...aPod('Job', 'j', {}), status: {} }).unreadySince, null);
 });
 
-const native = (name: string) => ({ name, restartPolicy: 'Always' });
+const nativeSidecar = (name: string) => ({ name, restartPolicy: 'Always' });
 
 test('native sidecars are tracked, except for ours, and ordinary init containers are not', () => {
-  const of = (name: string) => ({
+  const containerStatus = (name: string) => ({
     name,
     ready: true,
     containerID: `containerd://${name}-id`,
-    state: runs(1),
+    state: runningFrom(1),
   });
   const pod = stripPod({
     ...aPod('Job', 'j', {}),
     spec: {
-      initContainers: [native('fleet-reload'), { name: 'check' }, native('proxy'), native('mesh')],
+      initContainers: [
+        nativeSidecar('fleet-reload'),
+        { name: 'check' },
+        nativeSidecar('proxy'),
+        nativeSidecar('mesh'),
+      ],
     },
     status: {
       initContainerStatuses: [
-        of('fleet-reload'),
-        of('check'),
-        of('proxy'),
+        containerStatus('fleet-reload'),
+        containerStatus('check'),
+        containerStatus('proxy'),
         { name: 'mesh', ready: false, state: {} },
       ],
     },
@@ -227,13 +256,13 @@ test('native sidecars are tracked, except for ours, and ordinary init containers
 });
 
 test('a crashing native sidecar has all its starts and its last exit recorded', () => {
-  const spec = { initContainers: [native('proxy')] };
+  const spec = { initContainers: [nativeSidecar('proxy')] };
   const statuses: readonly { ready: boolean; state: object; lastState?: object }[] = [
-    { ready: true, state: runs(1) },
-    { ready: true, state: runs(2), lastState: ran(1) },
+    { ready: true, state: runningFrom(1) },
+    { ready: true, state: runningFrom(2), lastState: terminatedRunFrom(1) },
     {
       ready: false,
-      state: waits,
+      state: inBackOff,
       lastState: { terminated: { startedAt: at(3), finishedAt: at(4) } },
     },
   ];

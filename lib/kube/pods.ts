@@ -153,7 +153,10 @@ function keepLastLostAt(before?: Pod): Pick<Pod, 'wasLostAt'> {
   return wasLostAt === undefined ? {} : { wasLostAt };
 }
 
-/** The node controller takes Ready away without a reason, and leaves the kubelet's last report. */
+/**
+ * Whether the pod's node has stopped responding. The node controller then sets Ready to False
+ * without a reason, and leaves the kubelet's ContainersReady at True.
+ */
 function isMarkedLost({ conditions = [] }: RawPod['status'] = {}): boolean {
   const ready = conditions.find(({ type }) => type === 'Ready');
   const isUnexplained = ready?.status === 'False' && !ready.reason;

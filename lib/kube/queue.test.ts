@@ -1,11 +1,16 @@
+/**
+ * Tests the work queue. With `aQueue`, time moves only by `advance(ms)`, the work on a key ends
+ * only by `finish(key)` or `fail(key)`, and the jitter is fixed.
+ */
+
 import assert from 'node:assert/strict';
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { test } from 'node:test';
 import { KubeError } from './errors.ts';
 import { createQueue, type Queue, type QueueOptions, type Time } from './queue.ts';
 
 test('a key that is added again while queued is processed once', async () => {
-  const { queue, started, finish } = open({ workers: 1 });
+  const { queue, started, finish } = aQueue({ workers: 1 });
   for (const key of ['a', 'b', 'b', 'b']) queue.add(key);
   await finish('a');
   await finish('b');
@@ -13,12 +18,12 @@ test('a key that is added again while queued is processed once', async () => {
 });
 
 test('a key that is added during its work is processed again afterwards, never concurrently', async () => {
-  const { queue, started, finish } = open({ workers: 4 });
+  const { queue, started, finish } = aQueue({ workers: 4 });
   queue.add('a');
-  await turn();
+  await nextTurn();
   queue.add('a');
   queue.add('a');
-  await turn();
+  await nextTurn();
   assert.deepEqual(started, ['a']);
   await finish('a');
   assert.deepEqual(started, ['a', 'a']);
@@ -33,234 +38,233 @@ test('work that synchronously adds its own key is not re-entered', async () => {
     work: async (key) => {
       assert.equal(++running, 1);
       if (++runs < 3) queue.add(key);
-      await turn();
+      await nextTurn();
       running -= 1;
     },
   });
   queue.add('a');
-  while (runs < 3) await turn();
+  while (runs < 3) await nextTurn();
   await queue.stop();
 });
 
 test('no more keys than workers are worked on at once', async () => {
-  const { queue, started, finish } = open({ workers: 2 });
+  const { queue, started, finish } = aQueue({ workers: 2 });
   for (const key of ['a', 'b', 'c', 'd']) queue.add(key);
-  await turn();
+  await nextTurn();
   assert.deepEqual(started, ['a', 'b']);
   await finish('b');
   assert.deepEqual(started, ['a', 'b', 'c']);
 });
 
 test('a key that is added normally overtakes background keys and replaces its own background entry', async () => {
-  const { queue, started, finish } = open({ workers: 1 });
+  const { queue, started, finish } = aQueue({ workers: 1 });
   for (const key of ['a', 'b', 'c', 'd', 'b']) queue.addInBackground(key);
-  await turn();
+  await nextTurn();
   queue.add('c');
   for (const key of ['a', 'c', 'b', 'd']) await finish(key);
   assert.deepEqual(started, ['a', 'c', 'b', 'd']);
 });
 
 test('one namespace cannot occupy all workers', async () => {
-  const { queue, started } = open({ workers: 4, perNamespace: 3 });
+  const { queue, started } = aQueue({ workers: 4, perNamespace: 3 });
   for (let i = 0; i < 1_000; i++) queue.add(`a/${i}`);
-  await turn();
+  await nextTurn();
   queue.add('b/0');
-  await turn();
+  await nextTurn();
   assert.deepEqual(started, ['a/0', 'a/1', 'a/2', 'b/0']);
 });
 
 test('the earliest of several delays for a key wins', async () => {
-  const { queue, started, pass } = open({});
+  const { queue, started, advance } = aQueue({});
   queue.addAfter('a', 500);
   queue.addAfter('a', 100);
   queue.addAfter('a', 300);
-  await pass(99);
+  await advance(99);
   assert.deepEqual(started, []);
-  await pass(1);
+  await advance(1);
   assert.deepEqual(started, ['a']);
-  await pass(1_000);
+  await advance(1_000);
   assert.deepEqual(started, ['a']);
 });
 
 test('adding a key cancels its timer', async () => {
-  const { queue, started, finish, pass } = open({});
+  const { queue, started, finish, advance } = aQueue({});
   queue.addAfter('a', 100);
   queue.add('a');
   await finish('a');
-  await pass(1_000);
+  await advance(1_000);
   assert.deepEqual(started, ['a']);
 });
 
 test('a key waits out its rest period after work, and runs immediately if added later', async () => {
-  const { queue, started, finish, pass } = open({ restMs: (key) => (key === 'large' ? 500 : 0) });
+  const { queue, started, finish, advance } = aQueue({
+    restMs: (key) => (key === 'large' ? 500 : 0),
+  });
   queue.add('large');
-  await turn();
+  await nextTurn();
   queue.add('large');
   queue.addAfter('large', 20);
   queue.add('small');
   await finish('large');
-  await pass(499);
+  await advance(499);
   assert.deepEqual(started, ['large', 'small']);
   queue.add('large');
-  await pass(1);
+  await advance(1);
   assert.deepEqual(started, ['large', 'small', 'large']);
   await finish('large');
-  await pass(500);
+  await advance(500);
   queue.add('large');
-  await turn();
+  await nextTurn();
   assert.deepEqual(started, ['large', 'small', 'large', 'large']);
 });
 
 test('a delay that is set during the work still applies afterwards', async () => {
-  const { queue, started, finish, pass } = open({});
+  const { queue, started, finish, advance } = aQueue({});
   queue.add('a');
-  await turn();
+  await nextTurn();
   queue.addAfter('a', 100);
   await finish('a');
-  await pass(100);
+  await advance(100);
   assert.deepEqual(started, ['a', 'a']);
 });
 
 test('a delay is kept, also beyond the 24 days that a timer can count', async () => {
-  const { queue, started, pass } = open({});
+  const { queue, started, advance } = aQueue({});
   queue.addAfter('a', 40 * DAY);
-  await pass(39 * DAY);
+  await advance(39 * DAY);
   assert.deepEqual(started, []);
-  await pass(DAY);
+  await advance(DAY);
   assert.deepEqual(started, ['a']);
 });
 
 test('a failing key is retried with a doubling backoff, which a success resets', async () => {
-  const { queue, waits, fail, finish, pass } = open({});
+  const { queue, retryDelays, fail, finish, advance } = aQueue({});
   queue.add('a');
   for (const _ of [1, 2, 3]) {
     await fail('a', new Error('no'));
-    await pass(waits.at(-1) ?? 0);
+    await advance(retryDelays.at(-1) ?? 0);
   }
-  assert.deepEqual(waits, [200, 400, 800]);
+  assert.deepEqual(retryDelays, [200, 400, 800]);
   await finish('a');
   queue.add('a');
   await fail('a', new Error('no'));
-  assert.equal(waits.at(-1), 200);
+  assert.equal(retryDelays.at(-1), 200);
 });
 
 test('Retry-After is honoured even if the key is added again', async () => {
-  const { queue, started, waits, fail, pass } = open({});
+  const { queue, started, retryDelays, fail, advance } = aQueue({});
   queue.add('a');
   await fail(
     'a',
     new KubeError('busy', { status: 429, reason: 'TooManyRequests', retryAfterMs: 5_000 }),
   );
   queue.add('a');
-  assert.deepEqual(waits, [5_500]);
-  await pass(5_499);
+  assert.deepEqual(retryDelays, [5_500]);
+  await advance(5_499);
   assert.deepEqual(started, ['a']);
-  await pass(1);
+  await advance(1);
   assert.deepEqual(started, ['a', 'a']);
 });
 
 test('adding a key shortens a long backoff to one second, however often it is added', async () => {
-  const { queue, started, waits, fail, pass } = open({});
+  const { queue, started, retryDelays, fail, advance } = aQueue({});
   queue.add('a');
   for (const _ of [1, 2, 3, 4, 5]) {
     await fail('a', new Error('no'));
-    if (waits.length < 5) await pass(waits.at(-1) ?? 0);
+    if (retryDelays.length < 5) await advance(retryDelays.at(-1) ?? 0);
   }
-  assert.equal(waits.at(-1), 3_200);
+  assert.equal(retryDelays.at(-1), 3_200);
   for (let i = 0; i < 100; i++) queue.add('a');
-  await pass(999);
+  await advance(999);
   assert.equal(started.length, 5);
-  await pass(1);
+  await advance(1);
   assert.equal(started.length, 6);
 });
 
 test('a key that is added during failing work is retried within a second', async () => {
-  const { queue, started, waits, fail, pass } = open({});
+  const { queue, started, retryDelays, fail, advance } = aQueue({});
   queue.add('a');
   for (const _ of [1, 2, 3, 4]) {
     await fail('a', new Error('no'));
-    await pass(waits.at(-1) ?? 0);
+    await advance(retryDelays.at(-1) ?? 0);
   }
   queue.add('a');
   await fail('a', new Error('no'));
-  assert.equal(waits.at(-1), 3_200);
-  await pass(1_000);
+  assert.equal(retryDelays.at(-1), 3_200);
+  await advance(1_000);
   assert.equal(started.length, 6);
 });
 
 test('stop waits for the work that runs, and starts none', async () => {
-  const { queue, started, finish, pass } = open({ workers: 1 });
+  const { queue, started, finish, advance } = aQueue({ workers: 1 });
   queue.add('a');
   queue.add('b');
   queue.addAfter('c', 10);
-  await turn();
+  await nextTurn();
   let stopped = false;
   const stop = queue.stop().then(() => (stopped = true));
-  await pass(100);
+  await advance(100);
   assert.equal(stopped, false);
   await finish('a');
   await stop;
   queue.add('d');
-  await pass(100);
+  await advance(100);
   assert.deepEqual(started, ['a']);
 });
 
 const DAY = 86_400_000;
 
-/**
- * The queue of these tests has a manual clock, work that the test finishes, and no random jitter.
- */
 test('the queue reports its depth and how long each key waited for a worker', async () => {
-  const { queue, waited, pass, finish } = open({ workers: 1 });
+  const { queue, timesInQueue, advance, finish } = aQueue({ workers: 1 });
   queue.addAfter('later', 60_000);
   for (const key of ['a', 'b', 'c']) queue.add(key);
-  await turn();
+  await nextTurn();
   assert.equal(queue.depth(), 2);
-  await pass(50);
+  await advance(50);
   queue.add('b');
   await finish('a');
-  await pass(100);
+  await advance(100);
   await finish('b');
-  assert.deepEqual(waited, [0, 50, 150]);
+  assert.deepEqual(timesInQueue, [0, 50, 150]);
   assert.equal(queue.depth(), 0);
 });
 
-function open({
+function aQueue({
   workers = 4,
   ...more
 }: Partial<Pick<QueueOptions, 'workers' | 'restMs' | 'perNamespace'>>) {
   const started: string[] = [];
-  const waits: number[] = [];
-  const waited: number[] = [];
-  const ends = new Map<string, PromiseWithResolvers<void>>();
-  const { time, pass } = fakeTime();
+  const retryDelays: number[] = [];
+  const timesInQueue: number[] = [];
+  const pendingWork = new Map<string, PromiseWithResolvers<void>>();
+  const { time, advance } = fakeTime();
   const queue = createQueue({
     workers,
     ...more,
-    onStart: (ms) => waited.push(ms),
+    onStart: (ms) => timesInQueue.push(ms),
     time,
     random: () => 1,
-    onError: (_, __, awayMs) => waits.push(Math.round(awayMs)),
+    onError: (_, __, delayMs) => retryDelays.push(Math.round(delayMs)),
     work: (key) => {
       started.push(key);
       const end = Promise.withResolvers<void>();
-      ends.set(key, end);
+      pendingWork.set(key, end);
       return end.promise;
     },
   });
-  const ended = async (key: string, end: (e: PromiseWithResolvers<void>) => void) => {
-    await turn();
-    end(ends.get(key) ?? assert.fail(`${key} is not worked on`));
-    await turn();
+  const settleWork = async (key: string, end: (e: PromiseWithResolvers<void>) => void) => {
+    await nextTurn();
+    end(pendingWork.get(key) ?? assert.fail(`${key} is not worked on`));
+    await nextTurn();
   };
   return {
     queue,
     started,
-    waits,
-    waited,
-    pass,
-    finish: (key: string) => ended(key, ({ resolve }) => resolve()),
-    fail: (key: string, error: Error) => ended(key, ({ reject }) => reject(error)),
+    retryDelays,
+    timesInQueue,
+    advance,
+    finish: (key: string) => settleWork(key, ({ resolve }) => resolve()),
+    fail: (key: string, error: Error) => settleWork(key, ({ reject }) => reject(error)),
   };
 }
 
@@ -276,7 +280,7 @@ function fakeTime() {
       return () => void timers.delete(timer);
     },
   };
-  const pass = async (ms: number) => {
+  const advance = async (ms: number) => {
     const end = now + ms;
     for (;;) {
       const next = [...timers].filter(({ at }) => at <= end).toSorted((a, b) => a.at - b.at)[0];
@@ -284,12 +288,12 @@ function fakeTime() {
       timers.delete(next);
       now = next.at;
       next.run();
-      await turn();
+      await nextTurn();
     }
     now = end;
-    await turn();
+    await nextTurn();
   };
-  return { time, pass };
+  return { time, advance };
 }
 
 test('the queue yields to the event loop between two keys', async () => {

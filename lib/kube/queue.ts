@@ -1,4 +1,8 @@
-/** A work queue like client-go's, with backoff after errors. It also shares the workers fairly between namespaces. */
+/**
+ * A work queue like client-go's, which also shares the workers fairly between namespaces. One call
+ * of `work` for a key is a "turn". After a successful turn the key may "rest" for a while, and
+ * after a failed one it backs off.
+ */
 
 import { setImmediate } from 'node:timers/promises';
 import { createLimiter } from '../limits/limiters.ts';
@@ -59,9 +63,10 @@ export function createQueue(options: QueueOptions) {
   const ready = new Map<string, number>();
   /** Keys that wait in the limiter, or are being worked on. */
   const running = new Map<string, Promise<void>>();
+  /** Keys that are scheduled to be added later. */
   const timers = new Map<string, { readonly at: number; readonly cancel: () => void }>();
-  /** Keys that must wait: after `times` failures in a row, or to rest. */
-  const delayed = new Map<string, { readonly times: number; readonly until: number }>();
+  /** Keys that must not run before `until`. `failureCount` is 0 for a key that is only resting. */
+  const delayed = new Map<string, { readonly failureCount: number; readonly until: number }>();
   let stopped = false;
 
   const add = (key: string): void => {
@@ -88,20 +93,20 @@ export function createQueue(options: QueueOptions) {
     background.add(key);
     void backgroundLimiter.run(namespaceOf(key), async () => {
       if (background.delete(key)) add(key);
+      // Keep the background slot until the turn ends, so that few such keys are queued at once.
       await running.get(key);
     });
   };
 
   const setTimer = (key: string, at: number): void => {
     const due = () => {
+      // The timer fires early if its delay was capped.
       if (time.now() < at) return setTimer(key, at);
       timers.delete(key);
       add(key);
     };
-    timers.set(key, {
-      at,
-      cancel: time.after(Math.min(Math.max(0, Math.ceil(at - time.now())), MAX_TIMEOUT_MS), due),
-    });
+    const remainingMs = Math.max(0, Math.ceil(at - time.now()));
+    timers.set(key, { at, cancel: time.after(Math.min(remainingMs, MAX_TIMEOUT_MS), due) });
   };
 
   const start = (key: string): void => {
@@ -129,27 +134,28 @@ export function createQueue(options: QueueOptions) {
   /** After a success: clears the key's failures, and delays its next turn by `restMs`. */
   const rest = (key: string): void => {
     const now = time.now();
-    for (const [other, { times, until }] of delayed)
-      if (times === 0 && until <= now) delayed.delete(other);
+    // Forget the rests that are over, or deleted keys would stay in the map.
+    for (const [other, { failureCount, until }] of delayed)
+      if (failureCount === 0 && until <= now) delayed.delete(other);
     delayed.delete(key);
     const ms = restMs(key);
     if (ms <= 0) return;
-    delayed.set(key, { times: 0, until: now + ms });
+    delayed.set(key, { failureCount: 0, until: now + ms });
     if (ready.delete(key)) addAfter(key, ms);
   };
 
   /** After a failure: the key runs again after its backoff, or sooner if it is added meanwhile. Retry-After is never shortened. */
   const retry = (key: string, error: unknown): void => {
-    const times = (delayed.get(key)?.times ?? 0) + 1;
+    const failureCount = (delayed.get(key)?.failureCount ?? 0) + 1;
     const retryAfterMs =
       error instanceof KubeError && error.retryAfterMs !== null
         ? error.retryAfterMs * (1 + random() / 10)
         : 0;
-    const waitMs = retryAfterMs || backoffMs(times, { ...BACKOFF, random });
-    const delayMs = retryAfterMs || Math.min(waitMs, MIN_RETRY_MS);
-    delayed.set(key, { times, until: time.now() + delayMs });
-    const wasAdded = ready.delete(key);
-    addAfter(key, wasAdded ? delayMs : waitMs);
+    const waitMs = retryAfterMs || backoffMs(failureCount, { ...BACKOFF, random });
+    const minWaitMs = retryAfterMs || Math.min(waitMs, MIN_RETRY_MS);
+    delayed.set(key, { failureCount, until: time.now() + minWaitMs });
+    const wasAddedDuringTurn = ready.delete(key);
+    addAfter(key, wasAddedDuringTurn ? minWaitMs : waitMs);
     onError(key, error, waitMs);
   };
 

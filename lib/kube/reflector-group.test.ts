@@ -1,3 +1,8 @@
+/**
+ * Tests a group of reflectors, each of which watches one resource in one namespace, or in all if
+ * the scope is null. `known()` resolves when startup no longer waits for any of them.
+ */
+
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { type TestContext, test } from 'node:test';
@@ -6,10 +11,13 @@ import { KubeError } from './errors.ts';
 import { createReflectors, type Scope } from './reflector-group.ts';
 
 test('namespaces are watched separately and share one cache', async (t) => {
-  const { asked, watch, known } = open(t, { 'pods in shop': ['a'], 'pods in blog': ['b'] });
+  const { requested, watch, known } = startReflectors(t, {
+    'pods in shop': ['a'],
+    'pods in blog': ['b'],
+  });
   const pods = watch('pods', ['shop', 'blog']);
   await known();
-  assert.deepEqual(asked, ['pods in shop', 'pods in blog']);
+  assert.deepEqual(requested, ['pods in shop', 'pods in blog']);
   assert.deepEqual(
     [pods.list(), pods.list('blog'), pods.get('shop/a'), pods.get('shop/b')],
     [['a', 'b'], ['b'], 'a', undefined],
@@ -17,19 +25,19 @@ test('namespaces are watched separately and share one cache', async (t) => {
 });
 
 test('watchLast starts in a namespace only after its other watches have synced', async (t) => {
-  const { asked, grant, watch, watchLast, known } = open(t, {}, ['pods in shop']);
+  const { requested, grant, watch, watchLast, known } = startReflectors(t, {}, ['pods in shop']);
   watch('pods', ['shop', 'blog']);
   const policies = watchLast('policies', ['shop', 'blog']);
   await known();
-  assert.deepEqual(asked, ['pods in shop', 'pods in blog', 'policies in blog']);
+  assert.deepEqual(requested, ['pods in shop', 'pods in blog', 'policies in blog']);
   assert.equal(policies.isSynced(), false);
   grant('pods in shop');
   await until(policies.isSynced);
-  assert.deepEqual(asked.slice(-2), ['pods in shop', 'policies in shop']);
+  assert.deepEqual(requested.slice(-2), ['pods in shop', 'policies in shop']);
 });
 
 test('a forbidden namespace is logged once and does not block others', async (t) => {
-  const { asked, errors, watch, watchLast, known, seesSince } = open(t, {}, [
+  const { requested, errors, watch, watchLast, known, seesSince } = startReflectors(t, {}, [
     'pods in shop',
     'policies in shop',
   ]);
@@ -38,14 +46,16 @@ test('a forbidden namespace is logged once and does not block others', async (t)
   await known();
   assert.equal(seesSince('policies', 'shop'), null);
   assert.notEqual(seesSince('policies', 'blog'), null);
-  await until(() => asked.filter((it) => it === 'pods in shop').length > 1);
+  await until(() => requested.filter((it) => it === 'pods in shop').length > 1);
   assert.deepEqual(errors, [
     'permission is missing to list pods in shop: its policies are left alone, until a Role there grants it',
   ]);
 });
 
 test('a namespace syncs even if its Secrets are forbidden', async (t) => {
-  const { errors, watch, watchLast, known, seesSince } = open(t, {}, ['secrets in shop']);
+  const { errors, watch, watchLast, known, seesSince } = startReflectors(t, {}, [
+    'secrets in shop',
+  ]);
   const sees = (name: string, namespace: string) => seesSince(name, namespace) !== null;
   watch('secrets', ['shop', 'blog'], 'do without');
   watchLast('policies', [null]);
@@ -64,14 +74,14 @@ test('a namespace syncs even if its Secrets are forbidden', async (t) => {
   ]);
 });
 
-for (const [what, place, ifRefused] of [
+for (const [what, scope, ifRefused] of [
   ['all namespaces at once', null, 'skip namespace'],
   ['a required resource', 'shop', 'wait'],
 ] as const)
   test(`a missing right to watch ${what} blocks readiness until it is granted`, async (t) => {
-    const label = place === null ? 'things' : `things in ${place}`;
-    const { grant, watch, known, missing, errors } = open(t, {}, [label]);
-    const things = watch('things', [place], ifRefused);
+    const label = scope === null ? 'things' : `things in ${scope}`;
+    const { grant, watch, known, missing, errors } = startReflectors(t, {}, [label]);
+    const things = watch('things', [scope], ifRefused);
     let isKnown = false;
     void known().then(() => (isKnown = true));
     await until(() => things.health().failing !== null);
@@ -81,20 +91,25 @@ for (const [what, place, ifRefused] of [
     assert.deepEqual(missing(), []);
   });
 
-/** An API server with these objects, that refuses what is named in `refused` until it is granted. */
-function open(
+/**
+ * Starts a group against a fake API server, whose paths read like "pods in shop". `objects` has the
+ * names at each path. The paths in `refused` answer 403 until the test calls `grant`.
+ */
+function startReflectors(
   t: TestContext,
   objects: Readonly<Record<string, readonly string[]>>,
   refused: readonly string[] = [],
 ) {
-  const ending = new AbortController();
-  t.after(() => ending.abort());
-  const [asked, errors, refusing]: [string[], string[], Set<string>] = [[], [], new Set(refused)];
-  const nothing = () => {};
+  const controller = new AbortController();
+  t.after(() => controller.abort());
+  const requested: string[] = [];
+  const errors: string[] = [];
+  const refusing = new Set(refused);
+  const noop = () => {};
   const kube = {
     list: () => assert.fail('nothing is listed by pages'),
     watch: async (path: string, { signal }: CallOptions & { readonly signal: AbortSignal }) => {
-      asked.push(path);
+      requested.push(path);
       if (refusing.has(path))
         throw new KubeError(`${path} is forbidden`, { status: 403, reason: 'Forbidden' });
       const body = new PassThrough();
@@ -112,34 +127,35 @@ function open(
     },
   };
   const log = {
-    debug: nothing,
-    info: nothing,
-    warn: nothing,
+    debug: noop,
+    info: noop,
+    warn: noop,
     error: (_: object, message: string) => errors.push(message),
   };
   const { watch, watchLast, ...reflectors } = createReflectors({
     kube: kube as never,
     log: log as never,
-    signal: ending.signal,
+    signal: controller.signal,
   });
-  const of = (name: string, where: readonly Scope[]) => ({
+  const watchOptions = (name: string, scopes: readonly Scope[]) => ({
     name,
-    in: where,
-    at: (place: Scope) => ({ path: place === null ? name : `${name} in ${place}` }),
+    in: scopes,
+    at: (scope: Scope) => ({ path: scope === null ? name : `${name} in ${scope}` }),
     strip: ({ metadata }: Raw) => metadata.name,
-    onChange: nothing,
+    onChange: noop,
   });
   return {
     ...reflectors,
-    asked,
+    requested,
     errors,
     grant: (what: string) => void refusing.delete(what),
     watch: (
       name: string,
-      where: readonly Scope[],
+      scopes: readonly Scope[],
       ifRefused: 'wait' | 'skip namespace' | 'do without' = 'skip namespace',
-    ) => watch<Raw, string>({ ...of(name, where), ifRefused }),
-    watchLast: (name: string, where: readonly Scope[]) => watchLast<Raw, string>(of(name, where)),
+    ) => watch<Raw, string>({ ...watchOptions(name, scopes), ifRefused }),
+    watchLast: (name: string, scopes: readonly Scope[]) =>
+      watchLast<Raw, string>(watchOptions(name, scopes)),
   };
 }
 

@@ -9,7 +9,9 @@ export type Scope = string | null;
 type Watched<R, T> = Pick<ReflectOptions<R, T>, 'strip' | 'onChange' | 'metadataOnly'> & {
   /** The collection's name, such as `pods`. */
   readonly name: string;
+  /** One reflector is started for each of these scopes. */
   readonly in: readonly Scope[];
+  /** The path and query of the collection in a scope. */
   readonly at: (scope: Scope) => Pick<ReflectOptions<R, T>, 'path' | 'query'>;
   /**
    * What happens if RBAC forbids the list in a namespace: wait for it, ignore the whole namespace, or go on without this collection.
@@ -24,7 +26,7 @@ type StartedReflector = {
   readonly name: string;
   readonly scope: Scope;
   /** When the first list was complete, or null. */
-  readonly since: () => number | null;
+  readonly syncedAt: () => number | null;
   /** Resolves when `watchLast` need not wait for this collection any more. */
   readonly ready: Promise<unknown>;
   /** Resolves when the namespace is given up, because this list is forbidden. */
@@ -35,6 +37,7 @@ export function createReflectors(
   base: Pick<ReflectOptions<never, never>, 'kube' | 'signal' | 'log'>,
 ) {
   const started: StartedReflector[] = [];
+  /** The labels of the collections that are still awaited, by the promise that ends the wait. */
   const missing = new Map<Promise<unknown>, string>();
 
   return {
@@ -51,7 +54,7 @@ export function createReflectors(
     seesSince: (name: string, namespace: string) =>
       started
         .find((it) => it.name === name && (it.scope === null || it.scope === namespace))
-        ?.since() ?? null,
+        ?.syncedAt() ?? null,
     /** Resolves when every collection is synced or forbidden. */
     known: async (): Promise<void> => void (await Promise.all(missing.keys())),
     /** The collections that are not synced yet, such as `pods in shop`. */
@@ -71,6 +74,7 @@ export function createReflectors(
       onChange,
       metadataOnly = false,
     } = watched;
+    const isOptional = ifRefused === 'do without';
     const label = scope === null ? name : `${name} in ${scope}`;
     const refused = Promise.withResolvers<void>();
     // A refusal is handled once. It is ignored if the collection must be waited for.
@@ -79,10 +83,9 @@ export function createReflectors(
       if (ignoresRefusal) return;
       ignoresRefusal = true;
       refused.resolve();
-      const consequence =
-        ifRefused === 'do without'
-          ? 'policies that name them are paused'
-          : 'its policies are left alone';
+      const consequence = isOptional
+        ? 'policies that name them are paused'
+        : 'its policies are left alone';
       base.log.error(
         { namespace: scope },
         `permission is missing to list ${label}: ${consequence}, until a Role there grants it`,
@@ -98,25 +101,25 @@ export function createReflectors(
       after,
       onRefused,
     });
-    const givenUp = ifRefused === 'do without' ? NEVER_RESOLVES : refused.promise;
+    const givenUp = isOptional ? NEVER_RESOLVES : refused.promise;
     // The wait ends when the list is complete or forbidden, or when its namespace is given up.
-    const known = Promise.race([
+    const settled = Promise.race([
       store.synced,
       refused.promise,
       ...prerequisites.map((it) => it.givenUp),
     ]);
-    let since: number | null = null;
+    let syncedAt: number | null = null;
     started.push({
       name,
       scope,
-      since: () => since,
+      syncedAt: () => syncedAt,
       givenUp,
-      ready: ifRefused === 'do without' ? known : store.synced,
+      ready: isOptional ? settled : store.synced,
     });
-    missing.set(known, label);
+    missing.set(settled, label);
     // Both promises reject only at shutdown.
-    known.then(() => missing.delete(known)).catch(() => {});
-    store.synced.then(() => (since = Date.now())).catch(() => {});
+    settled.then(() => missing.delete(settled)).catch(() => {});
+    store.synced.then(() => (syncedAt = Date.now())).catch(() => {});
     return store;
   }
 }

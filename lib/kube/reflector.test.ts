@@ -1,3 +1,9 @@
+/**
+ * Tests the reflector, which keeps a cache current by listing and watching. Each test plays the API
+ * server: it takes the next watch request, sends events on it, and then closes it cleanly (`end`)
+ * or resets it (`cut`).
+ */
+
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { test, type TestContext } from 'node:test';
@@ -9,23 +15,23 @@ import { type WatchCache, joinCaches } from './reflector-group.ts';
 
 test('a streaming list is synced only at its end bookmark', async (t) => {
   const { server, store, expectChanges } = start(t);
-  const first = await server.watched();
+  const first = await server.nextWatch();
   assert.equal(first.query.sendInitialEvents, true);
-  first.say(put('a', '1'), put('b', '2'));
+  first.send(put('a', '1'), put('b', '2'));
   await expectChanges('added shop/a', 'added shop/b');
   assert.equal(store.isSynced(), false);
-  first.say(endOfListAt('5'));
+  first.send(endOfListAt('5'));
   await store.synced;
   assert.equal(store.resourceVersion(), '5');
 });
 
 test('a watch resumes from the version of the last event or bookmark', async (t) => {
   const { server, expectChanges } = start(t);
-  const first = await server.synced();
-  first.say(put('a', '6'));
+  const first = await server.streamList();
+  first.send(put('a', '6'));
   await expectChanges('added shop/a');
   first.cut();
-  const second = await server.watched();
+  const second = await server.nextWatch();
   assert.deepEqual(
     [
       second.query.resourceVersion,
@@ -34,25 +40,25 @@ test('a watch resumes from the version of the last event or bookmark', async (t)
     ],
     ['6', undefined, true],
   );
-  second.say(bookmark('9'));
+  second.send(bookmark('9'));
   second.end();
-  assert.equal((await server.watched()).query.resourceVersion, '9');
+  assert.equal((await server.nextWatch()).query.resourceVersion, '9');
 });
 
 test('a garbled line is counted, and the watch resumes from the last good version', async (t) => {
   const { server, store, expectChanges } = start(t);
-  const first = await server.synced();
-  first.say(put('a', '6'), '{"type":"ADDED","object":{"metada', put('b', '7'));
-  const second = await server.watched();
+  const first = await server.streamList();
+  first.send(put('a', '6'), '{"type":"ADDED","object":{"metada', put('b', '7'));
+  const second = await server.nextWatch();
   assert.equal(second.query.resourceVersion, '6');
-  second.say(put('b', '7'));
+  second.send(put('b', '7'));
   await expectChanges('added shop/a', 'added shop/b');
   assert.equal(store.health().garbled, 1);
 });
 
 test('an object that is too large to read is counted, and the same watch goes on', async (t) => {
   const { server, store, expectChanges } = start(t);
-  await server.synced({ ...put('a', '1'), padding: 'x'.repeat(MAX_LINE_BYTES) }, put('b', '2'));
+  await server.streamList({ ...put('a', '1'), padding: 'x'.repeat(MAX_LINE_BYTES) }, put('b', '2'));
   await expectChanges('added shop/b');
   await store.synced;
   assert.deepEqual([store.health().garbled, store.health().reconnects], [1, 0]);
@@ -61,19 +67,19 @@ test('an object that is too large to read is counted, and the same watch goes on
 for (const [how, act] of [
   [
     'in the stream',
-    (watch: Watched) =>
-      watch.say({ type: 'ERROR', object: { kind: 'Status', code: 410, reason: 'Expired' } }),
+    (watch: OpenWatch) =>
+      watch.send({ type: 'ERROR', object: { kind: 'Status', code: 410, reason: 'Expired' } }),
   ],
   [
     'as an answer',
-    (watch: Watched, server: Server) => (
+    (watch: OpenWatch, server: Server) => (
       watch.cut(), server.refuseNext(refusalOf('WATCH', 410, null))
     ),
   ],
 ] as const) {
   test(`an expired version (410 ${how}) causes a relist that reports only the differences`, async (t) => {
     const { server, store, expectChanges } = start(t);
-    const first = await server.synced(
+    const first = await server.streamList(
       put('same', '1'),
       put('old', '2'),
       put('gone', '3'),
@@ -86,7 +92,7 @@ for (const [how, act] of [
       'added shop/replaced',
     );
     act(first, server);
-    await server.synced(put('same', '1'), put('old', '8'), put('replaced', '9', 'another'));
+    await server.streamList(put('same', '1'), put('old', '8'), put('replaced', '9', 'another'));
     await expectChanges(
       'changed shop/old',
       'removed shop/replaced',
@@ -109,7 +115,7 @@ test('a server without WatchList is listed in pages, of one consistent version',
     { limit: 500, continue: undefined },
     { limit: 500, continue: 'more' },
   ]);
-  assert.equal((await server.watched()).query.resourceVersion, '5');
+  assert.equal((await server.nextWatch()).query.resourceVersion, '5');
 });
 
 for (const [how, error] of [
@@ -122,9 +128,9 @@ for (const [how, error] of [
   test(`a server that ends a streaming list with ${how} is listed in pages, without a warning`, async (t) => {
     const { server, store, expectChanges, waits } = start(t);
     server.pages = [{ metadata: { resourceVersion: '5' }, items: [object('a', '1')] }];
-    (await server.watched()).say({ type: 'ERROR', object: { kind: 'Status', ...error } });
+    (await server.nextWatch()).send({ type: 'ERROR', object: { kind: 'Status', ...error } });
     await expectChanges('added shop/a');
-    assert.equal((await server.watched()).query.resourceVersion, '5');
+    assert.equal((await server.nextWatch()).query.resourceVersion, '5');
     assert.deepEqual([store.isSynced(), waits], [true, []]);
   });
 
@@ -142,20 +148,20 @@ test('a page that is too large is asked for again with fewer objects', async (t)
 test('a streaming list that stalls falls back to a paged list', async (t) => {
   const { server, store } = start(t, {}, { stallMs: 50 });
   server.pages = [{ metadata: { resourceVersion: '5' }, items: [] }];
-  (await server.watched()).say(put('a', '1'));
+  (await server.nextWatch()).send(put('a', '1'));
   await store.synced;
-  assert.equal((await server.watched()).query.resourceVersion, '5');
+  assert.equal((await server.nextWatch()).query.resourceVersion, '5');
 });
 
 test('a list that breaks off removes nothing', async (t) => {
   const { server, store, expectChanges } = start(t);
-  const first = await server.synced(put('a', '1'), put('b', '2'));
+  const first = await server.streamList(put('a', '1'), put('b', '2'));
   await expectChanges('added shop/a', 'added shop/b');
-  first.say({ type: 'ERROR', object: { kind: 'Status', code: 410 } });
-  const second = await server.watched();
-  second.say(put('a', '1'));
+  first.send({ type: 'ERROR', object: { kind: 'Status', code: 410 } });
+  const second = await server.nextWatch();
+  second.send(put('a', '1'));
   second.cut();
-  await server.watched();
+  await server.nextWatch();
   assert.equal(store.list().length, 2);
 });
 
@@ -164,8 +170,8 @@ test('a streaming list that closes before its end bookmark falls back to a paged
   server.pages = [
     { metadata: { resourceVersion: '5' }, items: [object('a', '1'), object('b', '2')] },
   ];
-  const first = await server.watched();
-  first.say(put('a', '1'));
+  const first = await server.nextWatch();
+  first.send(put('a', '1'));
   first.end();
   await store.synced;
   assert.equal(store.list().length, 2);
@@ -174,10 +180,10 @@ test('a streaming list that closes before its end bookmark falls back to a paged
 test('a stalled watch is aborted and reopened', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const { server, store } = start(t, {}, { stallMs: 60_000 });
-  const first = await server.synced();
+  const first = await server.streamList();
   await store.synced;
   t.mock.timers.tick(60_000);
-  const second = await server.watched();
+  const second = await server.nextWatch();
   assert.equal(second.query.resourceVersion, '5');
   assert.equal(first.signal.aborted, true);
   assert.equal(store.health().stalls, 1);
@@ -186,7 +192,7 @@ test('a stalled watch is aborted and reopened', async (t) => {
 test('the watch timeout is shorter than the stall timeout', async (t) => {
   for (const random of [() => 0, () => 0.999]) {
     const { server } = start(t, {}, { stallMs: 60_000, random });
-    const { timeoutSeconds } = (await server.watched()).query;
+    const { timeoutSeconds } = (await server.nextWatch()).query;
     assert.ok(Number(timeoutSeconds) >= 45 && Number(timeoutSeconds) <= 55, String(timeoutSeconds));
   }
 });
@@ -198,11 +204,11 @@ test('consecutive failures back off up to the maximum, and an event resets the b
     { refusals },
     { baseBackoffMs: 1, maxBackoffMs: 4, random: () => 1 },
   );
-  const watch = await server.synced();
-  watch.say(put('a', '6'));
+  const watch = await server.streamList();
+  watch.send(put('a', '6'));
   await expectChanges('added shop/a');
   watch.cut();
-  await server.watched();
+  await server.nextWatch();
   assert.deepEqual(waits, [1, 2, 4, 4, 1]);
 });
 
@@ -218,31 +224,31 @@ test('Retry-After is honoured', async (t) => {
 
 test('a watch that closes immediately counts as a failure', async (t) => {
   const { server, store, waits } = start(t, {}, { paceMs: 60_000, maxBackoffMs: 1 });
-  const first = await server.synced();
+  const first = await server.streamList();
   first.end();
   await until('the reflector waits', () => waits.length > 0);
   assert.match(store.health().failing ?? '', /closed at once/);
 });
 
 test('a handler that throws does not block the next change', async (t) => {
-  const { server, store, expectChanges, breakOn } = start(t);
-  breakOn('shop/a');
-  await server.synced(put('a', '1'), put('b', '2'));
+  const { server, store, expectChanges, throwOnChangeOf } = start(t);
+  throwOnChangeOf('shop/a');
+  await server.streamList(put('a', '1'), put('b', '2'));
   await expectChanges('added shop/b');
   assert.equal(store.list().length, 2);
 });
 
 test('an object that cannot be stripped keeps its last state', async (t) => {
   const { server, store, expectChanges } = start(t);
-  const watch = await server.synced(put('a', '1'));
-  watch.say({ type: 'MODIFIED', object: { ...object('a', '6'), poison: true } }, put('b', '7'));
+  const watch = await server.streamList(put('a', '1'));
+  watch.send({ type: 'MODIFIED', object: { ...object('a', '6'), poison: true } }, put('b', '7'));
   await expectChanges('added shop/a', 'added shop/b');
   assert.equal(store.get('shop/a'), '1');
 });
 
 test('aborting stops the watch and rejects the pending sync', async (t) => {
   const { server, store, stop } = start(t);
-  const watch = await server.watched();
+  const watch = await server.nextWatch();
   stop();
   await store.ended;
   await assert.rejects(store.synced, { name: 'AbortError' });
@@ -264,10 +270,10 @@ const endOfListAt = (version: string) => bookmark(version, { 'k8s.io/initial-eve
 
 type Raw = ReturnType<typeof object> & { readonly poison?: boolean };
 type Server = ReturnType<typeof scriptedServer>;
-type Watched = {
+type OpenWatch = {
   readonly query: Readonly<Record<string, unknown>>;
   readonly signal: AbortSignal;
-  readonly say: (...lines: (object | string)[]) => void;
+  readonly send: (...lines: (object | string)[]) => void;
   readonly end: () => void;
   readonly cut: () => void;
 };
@@ -278,7 +284,7 @@ function start(
   tuning: Partial<Tuning> = {},
 ) {
   const server = scriptedServer(given.streaming ?? true, given.refusals ?? []);
-  const ours = new AbortController();
+  const controller = new AbortController();
   const received: string[] = [];
   const waits: number[] = [];
   let broken = '';
@@ -294,7 +300,7 @@ function start(
       if (key === broken) throw new Error('broken');
       received.push(`${kind} ${key}`);
     },
-    signal: ours.signal,
+    signal: controller.signal,
     log: {
       debug: silent,
       info: silent,
@@ -304,7 +310,7 @@ function start(
     tuning: { paceMs: 0, baseBackoffMs: 1, maxBackoffMs: 1, ...tuning },
   });
   // Its timers are gone before the next test mocks the clock.
-  t.after(() => (ours.abort(), store.ended));
+  t.after(() => (controller.abort(), store.ended));
   const expectChanges = async (...changes: string[]) => {
     await until(
       `the changes are told: ${changes.join(', ')}`,
@@ -317,14 +323,14 @@ function start(
     store,
     expectChanges,
     waits,
-    stop: () => ours.abort(),
-    breakOn: (key: string) => void (broken = key),
+    stop: () => controller.abort(),
+    throwOnChangeOf: (key: string) => void (broken = key),
   };
 }
 
-/** Answers watches and lists as the test says; a watch waits in `watched` until the test takes it. */
+/** A fake API server. Without `streaming`, it refuses streaming lists as an old server does. */
 function scriptedServer(streaming: boolean, refusals: KubeError[]) {
-  const watches: Watched[] = [];
+  const watches: OpenWatch[] = [];
   const listed: object[] = [];
   const watch = async (
     _: string,
@@ -339,7 +345,7 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
     watches.push({
       query,
       signal,
-      say: (...lines) =>
+      send: (...lines) =>
         lines.forEach((line) =>
           body.write(`${typeof line === 'string' ? line : JSON.stringify(line)}\n`),
         ),
@@ -348,7 +354,7 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
     });
     return body;
   };
-  const watched = async (): Promise<Watched> => {
+  const nextWatch = async (): Promise<OpenWatch> => {
     await until('a watch is asked for', () => watches.length > 0);
     return watches.shift() ?? assert.fail('no watch is left');
   };
@@ -356,10 +362,11 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
     maxItems: 500,
     pages: [] as List<unknown>[],
     listed,
-    watched,
-    synced: async (...lines: object[]) => {
-      const next = await watched();
-      next.say(...lines, endOfListAt('5'));
+    nextWatch,
+    /** Answers the next watch with these events, and ends the list at version 5. */
+    streamList: async (...lines: object[]) => {
+      const next = await nextWatch();
+      next.send(...lines, endOfListAt('5'));
       return next;
     },
     waiting: () => watches.length,
@@ -377,7 +384,7 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
   return server;
 }
 
-const FINE: Health = {
+const HEALTHY: Health = {
   lastHeardAt: 9,
   failing: null,
   relists: 0,
@@ -395,7 +402,7 @@ test('joining no caches gives an empty, synced cache', () => {
 });
 
 test('a joined cache is synced when all its parts are', () => {
-  assert.equal(joinCaches([aStore({}), aStore({}, FINE, false)]).isSynced(), false);
+  assert.equal(joinCaches([aStore({}), aStore({}, HEALTHY, false)]).isSynced(), false);
   assert.equal(joinCaches([aStore({}), aStore({})]).isSynced(), true);
 });
 
@@ -404,20 +411,23 @@ test('a joined cache returns null values, such as that of an unfrozen Namespace'
 });
 
 test('joined health has the oldest contact time, the first failure, and the sum of the counters', () => {
-  const away = { ...FINE, lastHeardAt: 5, failing: 'no answer', stalls: 2 };
-  const never = { ...FINE, lastHeardAt: null, reconnects: 1, stalls: 1 };
-  assert.deepEqual(joinCaches([aStore({}, FINE), aStore({}, away), aStore({}, never)]).health(), {
-    ...FINE,
-    lastHeardAt: 5,
-    failing: 'no answer',
-    reconnects: 1,
-    stalls: 3,
-  });
+  const unreachable = { ...HEALTHY, lastHeardAt: 5, failing: 'no answer', stalls: 2 };
+  const neverConnected = { ...HEALTHY, lastHeardAt: null, reconnects: 1, stalls: 1 };
+  assert.deepEqual(
+    joinCaches([aStore({}, HEALTHY), aStore({}, unreachable), aStore({}, neverConnected)]).health(),
+    {
+      ...HEALTHY,
+      lastHeardAt: 5,
+      failing: 'no answer',
+      reconnects: 1,
+      stalls: 3,
+    },
+  );
 });
 
 function aStore<T>(
   objects: Readonly<Record<string, T>>,
-  health = FINE,
+  health = HEALTHY,
   isSynced = true,
 ): WatchCache<T> {
   return {

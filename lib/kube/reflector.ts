@@ -22,7 +22,7 @@ export type ReflectOptions<R, T> = {
   readonly onChange: (change: Change<T>) => void;
   /** The reflector begins when this has resolved. */
   readonly after?: Promise<unknown>;
-  /** The API server has never let us list the collection. The reflector goes on trying. */
+  /** Called if access is forbidden before the first list is complete. The reflector retries. */
   readonly onRefused?: () => void;
   /** Ends the reflector for good. */
   readonly signal: AbortSignal;
@@ -81,7 +81,9 @@ export type Health = {
   /** Lists after the first. */
   readonly relists: number;
   readonly reconnects: number;
+  /** Watches that were closed because they were silent for too long. */
   readonly stalls: number;
+  /** Watch lines that were malformed or too long. */
   readonly garbled: number;
 };
 
@@ -152,7 +154,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
     }
   }
 
-  /** Lists in pages. Objects are known as their page comes. Deleted objects are known at the end. */
+  /** Caches the objects of each page as it arrives. Deleted objects are removed at the end. */
   async function listPages(): Promise<void> {
     const listedKeys = new Set<string>();
     let listVersion = '';
@@ -192,7 +194,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
       });
       for await (const event of eventsOf<R>(`WATCH ${path}`, body)) {
         watchdog.reset();
-        [lastHeardAt, failing] = [Date.now(), null];
+        recordResponse();
         if (event.kind !== 'too long') applyEvent(event, version === null ? listedKeys : null);
         else {
           counts.garbled += 1;
@@ -221,7 +223,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
       listedKeys?.delete(keyOf(event.object));
       cache.drop(event.object);
     } else if (listedKeys && event.whole) finishList(listedKeys, event.version);
-    // The events of a list come in no order of versions. So the version counts only after the list.
+    // A list's events are not ordered by version, so a watch cannot resume from one of them.
     if (listedKeys) return;
     version = event.version;
     failuresInARow = 0;
@@ -243,9 +245,14 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
   function finishList(listedKeys: ReadonlySet<string>, listVersion: string): void {
     cache.keepOnly(listedKeys);
     version = listVersion;
-    [lastHeardAt, failing] = [Date.now(), null];
+    recordResponse();
     counts.lists += 1;
     synced.resolve();
+  }
+
+  function recordResponse(): void {
+    lastHeardAt = Date.now();
+    failing = null;
   }
 
   /** Notes a failure, and returns the wait before the next try, in ms. */
@@ -318,13 +325,15 @@ function eventOf<R extends KubeObject>(requestLabel: string, text: string): Watc
 
 /** The longest line of a watch. An object has up to 3 MB, and its managedFields as much. */
 export const MAX_LINE_BYTES = 16 * 1024 * 1024;
+const NEWLINE = 0x0a;
 
 /**
- * The lines of a stream. They are cut before decoding, since a chunk may end within a character. In UTF-8 no other character has the byte 10.
- * An unfinished last line is dropped. A line that is too long is null.
+ * Splits a stream into lines. It splits before decoding, because a chunk may end inside a UTF-8
+ * character. An unfinished last line is dropped.
  *
- * One tenant's object must not end the watch, because each new watch would meet the same object. So bytes that are not UTF-8 become U+FFFD: the API server sends
- * such bytes in managedFields, if a client wrote them with protobuf.
+ * One tenant's object must not end the watch, because each new watch would meet the same object. So
+ * a line that is too long is yielded as null, and invalid UTF-8 becomes U+FFFD. The API server
+ * sends such bytes in managedFields, if a client wrote them with protobuf.
  */
 export async function* linesOf(
   body: AsyncIterable<Uint8Array>,
@@ -334,12 +343,14 @@ export async function* linesOf(
   let bytes = 0;
   for await (const chunk of body) {
     let from = 0;
-    for (let to = chunk.indexOf(10); to !== -1; to = chunk.indexOf(10, from)) {
+    for (let to = chunk.indexOf(NEWLINE); to !== -1; to = chunk.indexOf(NEWLINE, from)) {
       const line =
         bytes + to - from > maxBytes
           ? null
           : Buffer.concat([...parts, chunk.subarray(from, to)]).toString('utf8');
-      [parts, bytes, from] = [[], 0, to + 1];
+      parts = [];
+      bytes = 0;
+      from = to + 1;
       yield line;
     }
     bytes += chunk.length - from;

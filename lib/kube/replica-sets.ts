@@ -1,4 +1,8 @@
-/** The bound on a ReplicaSet's size, by which a Deployment's new template is held to the waves. Nobody writes to the Deployment. */
+/**
+ * A bound is a minimum (floor) or maximum (cap) on a ReplicaSet's size. It is stored in a label of
+ * the ReplicaSet, and the webhook enforces it. Bounds make a Deployment's new pod template roll out
+ * in waves, without any write to the Deployment itself.
+ */
 
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -29,14 +33,17 @@ export function formatBound({ role, pods }: Bound): string {
   return `${role}.${pods}`;
 }
 
-/** Whether the bound is a least size. The others are a greatest size. */
+/** Whether the bound is a minimum size. All other bounds are maximums. */
 export function isFloor({ role }: Bound): boolean {
   return role === 'stable' || role === 'rest';
 }
 
 /**
- * The size that the bound allows in place of `size`. `desired`: the Deployment's replicas. `sizeBefore`: the set's present size.
- * A cap only stops growth. A set can outgrow it while the webhook is away, and its pods may then be the only ones that serve.
+ * Clamps the requested `size` to the bound. `desired` is the Deployment's replicas, and
+ * `sizeBefore` is the set's current size.
+ *
+ * A cap stops growth, but never shrinks a set. A set can outgrow its cap while the webhook is down,
+ * and its pods may then be the only ones that serve.
  */
 export function boundedSize(
   bound: Bound,
@@ -48,7 +55,7 @@ export function boundedSize(
   return Math.min(size, Math.max(bound.pods, sizeBefore));
 }
 
-/** Bounds that nobody looks after end after this time. */
+/** Bounds lapse if the operator has not maintained them for this long. But see `staysHeld`. */
 export const UNATTENDED_MS = 600_000;
 
 /** Whether a workload stays held while the operator or the webhook is away: its rollout has failed, or waits for a person. */
@@ -73,6 +80,7 @@ export async function removeBound(
 }
 
 const DAY_SECONDS = 86_400;
+const BAKE_MARGIN_SECONDS = 60;
 
 /** Tools wait for a held Deployment only up to its `progressDeadlineSeconds`. Returns a warning if the policy can hold it for longer. */
 export function warnOfDeadline(
@@ -82,12 +90,13 @@ export function warnOfDeadline(
 ): readonly string[] {
   const waitsLong =
     (windows ?? []).length > 0 || waves.some(({ approval }) => approval === 'Required');
-  const needed = waitsLong
+  const longestBakeMs = () => Math.max(...waves.map(({ bake }) => millis(bake)));
+  const neededSeconds = waitsLong
     ? DAY_SECONDS
-    : Math.ceil(Math.max(...waves.map(({ bake }) => millis(bake))) / 1000) + 60;
-  if (deadlineSeconds >= needed || releases === 'None' || mode === 'Observe') return [];
+    : Math.ceil(longestBakeMs() / 1000) + BAKE_MARGIN_SECONDS;
+  if (deadlineSeconds >= neededSeconds || releases === 'None' || mode === 'Observe') return [];
   const cause = waitsLong ? 'an approval or a window' : 'a bake';
   return [
-    `${owner} looks failed to Helm, Flux and Argo CD if ${cause} holds a release for ${deadlineSeconds}s: set its progressDeadlineSeconds to ${needed}`,
+    `${owner} looks failed to Helm, Flux and Argo CD if ${cause} holds a release for ${deadlineSeconds}s: set its progressDeadlineSeconds to ${neededSeconds}`,
   ];
 }

@@ -33,7 +33,10 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
   const plurals = createReadCache<ReadonlyMap<string, string>>(MAX_CACHED, RESOURCES_CACHE_MS, now);
 
   return {
-    /** The workload that makes the pod; null where its controller has no such scale, and would not make it again. Asks the API server at most every 30 s. */
+    /**
+     * Returns the pod's workload, or null if its controller has no `scale` that selects the pod.
+     * Each controller's `scale` is cached for 30 s.
+     */
     workloadFor: async (
       { namespace, labels }: Pick<Pod, 'namespace' | 'labels'>,
       controller: Controller,
@@ -86,8 +89,12 @@ export function createScales(kube: Pick<Kube, 'get'>, now: () => number = Date.n
 /** For `.catch`: null where there is no such object, or we may not see it. Then its pods are left alone. */
 const nullIfRefused = nullIf('NotFound', 'Forbidden');
 
-/** Whether a selector as `kubectl get -l` takes it selects these labels. An empty one selects nothing here: it names no pod as the controller's own. */
+/**
+ * Whether the labels match a selector in the syntax of `kubectl get -l`. An empty selector matches
+ * nothing here, because it does not show that the controller would recreate the pod.
+ */
 export function selects(selector: string, labels: Readonly<Record<string, string>>): boolean {
+  // Split at the commas that are outside parentheses.
   const terms = selector.match(/(?:[^,(]|\([^)]*\))+/g) ?? [];
   return terms.length > 0 && terms.every((term) => matchesTerm(term.trim(), labels));
 }

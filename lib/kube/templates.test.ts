@@ -4,7 +4,7 @@ import { type RawTemplate, stripTemplate, templateName, templateOf } from './tem
 import { workloadId } from './workload-id.ts';
 
 const DIGEST = 'b1946ac92492d2347c6235b4d2611184';
-type Part = {
+type TemplateFields = {
   readonly image?: string;
   readonly env?: string;
   readonly config?: string;
@@ -13,8 +13,8 @@ type Part = {
 
 /** The ReplicaSet for revision 2 of Deployment web. */
 function replicaSet(
-  { image = 'app:1', env = 'blue', config = 'web', annotation = 'a' }: Part = {},
-  more: object = {},
+  { image = 'app:1', env = 'blue', config = 'web', annotation = 'a' }: TemplateFields = {},
+  annotations: object = {},
 ): RawTemplate {
   const spec = {
     containers: [{ name: 'app', image, env: [{ name: 'COLOUR', value: env }] }],
@@ -26,11 +26,11 @@ function replicaSet(
     uid: '1',
     resourceVersion: '1',
     creationTimestamp: '2026-01-01T00:00:00Z',
-    annotations: { 'deployment.kubernetes.io/revision': '2', ...more },
+    annotations: { 'deployment.kubernetes.io/revision': '2', ...annotations },
     ownerReferences: [{ kind: 'Deployment', name: 'web', controller: true }],
   };
-  const ofPods = { labels: { app: 'web' }, annotations: { annotation } };
-  return { metadata, spec: { template: { metadata: ofPods, spec } } };
+  const podMetadata = { labels: { app: 'web' }, annotations: { annotation } };
+  return { metadata, spec: { template: { metadata: podMetadata, spec } } };
 }
 
 const strip = (raw: RawTemplate) => stripTemplate(raw);

@@ -119,7 +119,10 @@ function describePods(
   };
 }
 
-/** Since when the template has its number, and whether its workload has gone back to it. */
+/**
+ * When the template became its workload's newest, and whether that was a rollback. Kubernetes gives
+ * a template a new revision number when the workload returns to it.
+ */
 function readHistory(
   metadata: RawTemplate['metadata'],
   number: number,

@@ -17,12 +17,12 @@ type RawRequest = {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array;
-  /** A watch keeps its connection to itself; a call shares a few. */
+  /** The connection pool to use. Each watch has its own connection, and calls share a few. */
   readonly over: 'call' | 'watch';
   readonly signal: AbortSignal;
 };
 
-/** Requests to one API server over few connections that stay open, with credentials that are read anew. */
+/** Sends requests over a pool of keep-alive connections, and rereads the credentials regularly. */
 export type Transport = ReturnType<typeof createTransport>;
 
 /** As client-go does: a token that was renewed is noticed within a minute. */
@@ -79,6 +79,7 @@ export function createTransport(credentials: Credentials, userAgent: string) {
   };
 }
 
+/** The credential as it was last read, and the connection pools that use its certificates. */
 type Session = {
   readonly credential: Credential;
   readonly readAt: number;
@@ -165,7 +166,7 @@ export function createCall(transport: Transport, defaultTimeoutMs: number) {
     } = options;
     const path = withQuery(resourcePath, options.query);
     const label = `${method} ${path}`;
-    const accept = acceptOf(
+    const accept = acceptHeader(
       isList ? 'PartialObjectMetadataList' : 'PartialObjectMetadata',
       options,
     );
@@ -223,7 +224,7 @@ export async function openWatch(
   const full = withQuery(path, { watch: true, ...options.query });
   const label = `WATCH ${full}`;
   try {
-    const headers = acceptOf('PartialObjectMetadata', options);
+    const headers = acceptHeader('PartialObjectMetadata', options);
     const response = await transport.send({
       method: 'GET',
       path: full,
@@ -266,7 +267,7 @@ function withQuery(path: string, query: Query = {}): string {
   return params.size === 0 ? path : `${path}?${params.toString()}`;
 }
 
-function acceptOf(as: string, { metadataOnly }: CallOptions): { accept: string } {
+function acceptHeader(as: string, { metadataOnly }: CallOptions): { accept: string } {
   return {
     accept: metadataOnly ? `application/json;as=${as};g=meta.k8s.io;v=v1` : 'application/json',
   };
@@ -310,7 +311,7 @@ export type Tls = {
   readonly rejectUnauthorized?: boolean;
 };
 
-const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
+const SERVICE_ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 /** Uses the first that exists: the given kubeconfig, $KUBECONFIG, the pod's ServiceAccount, ~/.kube/config. Throws if there is none. */
 export async function findCredentials(
@@ -329,7 +330,7 @@ export async function findCredentials(
 /** `folder` has the kubelet's files token, ca.crt and namespace. */
 export async function serviceAccount(
   env: NodeJS.ProcessEnv,
-  folder = ACCOUNT,
+  folder = SERVICE_ACCOUNT_FOLDER,
 ): Promise<Credentials> {
   return {
     server: new URL(

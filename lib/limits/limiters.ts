@@ -8,14 +8,14 @@ export type Limit = { readonly perNamespace: number; readonly total: number };
 
 export type Reservation = ReturnType<ReturnType<typeof createLimiter>['reserve']>;
 
-/** Shares something between namespaces, so that one namespace cannot take all of it. */
+/** A semaphore with a quota for each namespace, so that one namespace cannot take all units. */
 export function createLimiter({ perNamespace, total }: Limit) {
   const used = new Map<string, number>();
-  /** The first namespace has the next turn. */
+  /** By namespace: the callbacks that start its queued work. The first namespace is served next. */
   const waiting = new Map<string, (() => void)[]>();
   let usedInTotal = 0;
 
-  /** Negative `units` are given back. */
+  /** Takes the units if both limits allow it. A negative number releases units. */
   const take = (namespace: string, units: number): boolean => {
     const after = (used.get(namespace) ?? 0) + units;
     if (after > perNamespace || usedInTotal + units > total) return false;
@@ -26,13 +26,13 @@ export function createLimiter({ perNamespace, total }: Limit) {
   };
 
   const startWaiting = (): void => {
-    for (const [namespace, line] of waiting) {
+    for (const [namespace, queue] of waiting) {
       if (usedInTotal >= total) return;
       if (!take(namespace, 1)) continue;
-      line.shift()?.();
+      queue.shift()?.();
       // The namespace goes to the end, where this loop comes to it again.
       waiting.delete(namespace);
-      if (line.length > 0) waiting.set(namespace, line);
+      if (queue.length > 0) waiting.set(namespace, queue);
     }
   };
 
@@ -40,9 +40,9 @@ export function createLimiter({ perNamespace, total }: Limit) {
     /** Runs work as soon as one unit is free. Waiting namespaces take turns, and the work of one namespace starts in order. */
     run: async <T>(namespace: string, work: () => Promise<T>): Promise<T> => {
       await new Promise<void>((start) => {
-        const line = waiting.get(namespace) ?? [];
-        line.push(start);
-        waiting.set(namespace, line);
+        const queue = waiting.get(namespace) ?? [];
+        queue.push(start);
+        waiting.set(namespace, queue);
         startWaiting();
       });
       try {
@@ -139,7 +139,10 @@ type Sender = { readonly uid: string; readonly namespace: string };
 
 export type Allowance = ReturnType<typeof createAllowance>;
 
-/** A pod that is over its own limit uses up nothing of its namespace's. */
+/**
+ * Rate-limits the sidecars. A pod's own limit is checked first, so that its excess traffic does not
+ * use up the tokens of its namespace.
+ */
 export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOWED = ALLOWED) {
   const bucketsFor = ({ dials, frames, bytes }: Rates) => ({
     dials: createBuckets(dials, clock),
@@ -167,7 +170,7 @@ export function createAllowance(clock: Pick<Clock, 'now'>, allowed: typeof ALLOW
 /** A rate for a token bucket: `burst` is its size, and `perSecond` its refill. */
 export type Rate = { readonly perSecond: number; readonly burst: number };
 
-/** A token bucket. `take(3)` is false, and takes nothing, where three would be over the rate. */
+/** A token bucket. The returned function takes `count` tokens, or takes none and returns false. */
 export function createBucket(
   { perSecond, burst }: Rate,
   clock: Pick<Clock, 'now'>,

@@ -1,9 +1,17 @@
-/** A delivery is the way in which an edit of one source reaches the pods of a protected workload. */
+/**
+ * A delivery is the way in which an edit of a ConfigMap or Secret (a source) reaches the pods of a
+ * workload whose policy the operator generates.
+ * - `Watch`: the sidecar updates the files, and the app notices the change.
+ * - `Reload`: the sidecar updates the files, and notifies the app.
+ * - `Restart`: the pods are replaced in waves.
+ * - `NextStart`: the next pod to start gets the edit.
+ * - `Live`: the edit arrives as it would without Fleet Reload.
+ */
 
 export const DELIVERIES = ['Watch', 'Reload', 'Restart', 'NextStart', 'Live'] as const;
 export type Delivery = (typeof DELIVERIES)[number];
 
-/** Why we replace no serving pod of a workload for an edit. */
+/** The reasons not to restart a workload's serving pods for an edit. */
 export const HARMS = {
   OnDelete: 'its update strategy is OnDelete',
   OnlyPodStops: 'its only pod would stop before the next one starts',
@@ -46,7 +54,7 @@ export function needsSidecar({ delivery }: Pick<SourceDelivery, 'delivery'>): bo
   return delivery === 'Watch' || delivery === 'Reload';
 }
 
-/** A code from a newer operator stands for itself. */
+/** Returns the text for a code. An unknown code, as from a newer operator, is returned as it is. */
 export function sayDeliveryReason(reason: string): string {
   return DELIVERY_REASONS[reason as DeliveryReason] ?? reason;
 }

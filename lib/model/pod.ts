@@ -1,4 +1,7 @@
-/** The planner's types for pods: what each pod runs, how healthy it is, and how it can be updated. */
+/**
+ * The planner's types for pods: what each pod runs, how healthy it is, and how it can be updated.
+ * "Stable" is the last good config revision, and the "candidate" is the one that is rolling out.
+ */
 
 import type { Attempt, Millis, Revision, Uid } from './policy.ts';
 
@@ -12,9 +15,12 @@ export type TargetPod = {
   readonly managed: boolean;
   /** Its generated policy delivers by sidecar, but the pod has none. The kubelet updates its files. */
   readonly readsLive?: boolean;
-  /** Its node does not answer. Such a pod counts as unavailable, but is in no wave, and is not evidence. */
+  /**
+   * The pod's node is unreachable. The pod counts as unavailable, but it is in no wave, and its
+   * health is not used to judge the candidate.
+   */
   readonly isLost?: true;
-  /** `booting`: the app has not started yet. Such a pod does not count in shares. */
+  /** `booting`: the app has not started yet. Percentages of pods leave such a pod out. */
   readonly phase: 'booting' | 'running';
   /** Every app container is ready. Our own sidecar does not count. This is not the pod's Ready condition, which the next two fields follow. */
   readonly ready: boolean;
@@ -44,8 +50,11 @@ export type TargetPod = {
   /** Present if the pod gets new config by being replaced. Absent if a sidecar delivers the config. */
   readonly pin?: Pin;
   /**
-   * Set by the planner for a pod that the waves do not pick. `released`: it has the candidate and the new template. `stable`: it stays on stable,
-   * or goes back to it. `ignored`: it gets no assignment, because it is about to be removed, or because its failure says nothing.
+   * Set by the planner for a pod that the waves do not pick.
+   * - `released`: the pod has the candidate and the new template.
+   * - `stable`: the pod stays on stable, or goes back to it.
+   * - `ignored`: the pod gets no assignment, because it is about to be removed, or because its
+   *   failure says nothing about the candidate.
    */
   readonly role?: 'released' | 'stable' | 'ignored';
   /** Set by the planner. Whatever its revision, the pod lacks a part of the candidate: the template, or the pin. */
@@ -54,10 +63,15 @@ export type TargetPod = {
   readonly isUncured?: boolean;
 };
 
-/** A pod that is not a target any more, and still matters. `serving`: it is detached or terminating, and Ready. `unready`: it is detached, and may serve again. `evicted`: the kubelet ended it for its own limits. */
+/** A pod that no longer takes part in the waves, but still affects the planner's decisions. */
 export type DepartedPod = Pick<TargetPod, 'uid' | 'name' | 'bornAt' | 'template'> & {
   /** It has neither a pin nor a sidecar, so `on` is only a guess. */
   readonly isUnpinned?: true;
+  /**
+   * - `serving`: Ready, but terminating or detached from its ReplicaSet.
+   * - `unready`: detached, and may serve again.
+   * - `evicted`: ended by the kubelet for exceeding its own limits.
+   */
   readonly state: 'serving' | 'unready' | 'evicted';
   /** The known revisions that it may run. */
   readonly on: readonly Revision[];
@@ -107,6 +121,7 @@ export type Running = {
   /** The name of a known revision, or `other`. Null if the pod has no files yet. */
   readonly revision: Revision | null;
   readonly at: Millis;
+  /** How certain it is that the app uses the files. See `Proof` in lib/protocol/protocol.ts. */
   readonly proof: 'Delivered' | 'Confirmed' | 'Booted' | 'Adopted';
 };
 

@@ -11,7 +11,6 @@ export type Uid = string;
 export type Millis = number;
 
 export type Policy = {
-  /** How far each wave reaches, counting the waves before it. */
   readonly waves: readonly Wave[];
   /** The timeout of one attempt of one pod. The operator adds `ACK_GRACE_MS` for the ack to arrive. */
   readonly timeoutMs: Millis;
@@ -31,7 +30,7 @@ export type Policy = {
   readonly onNewRevision: 'Supersede' | 'Finish';
   /** Which new pod templates go in waves: those that come with other content, all, or none. */
   readonly releases: 'WithConfig' | 'All' | 'None';
-  /** A release's bakes shrink, so that it ends within this time. */
+  /** The bakes for a new pod template are shortened, so that its rollout ends within this time. */
   readonly releaseBudgetMs?: Millis;
   /** The measured gates. The readiness gate is always on, and is not in this list. */
   readonly gates: readonly Gate[];
@@ -49,11 +48,15 @@ export type Trigger = {
   readonly renewalIntervalMs: Millis;
 };
 
-/** `approval`: the wave opens only after a person approved it. `spread`: a node label. The wave takes pods from each of its values in turn. */
+/** One step of a rollout. */
 export type Wave = {
+  /** How many pods are updated by the end of this wave, including those of earlier waves. */
   readonly upTo: Share;
+  /** The bake: how long the gates must pass before the next wave opens. */
   readonly bakeMs: Millis;
+  /** The wave opens only after a person has approved it. */
   readonly approval: boolean;
+  /** A node label. The wave takes pods from each of its values in turn. */
   readonly spread: string | null;
 };
 

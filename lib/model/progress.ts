@@ -1,4 +1,9 @@
-/** The planner's state between reconciles, which is stored in the policy's status. */
+/**
+ * The planner's state between reconciles, which is stored in the policy's status.
+ *
+ * A rollout moves pods from the stable revision to a candidate, in waves. After each wave comes a
+ * bake: a period in which checks (gates) must pass. ARCHITECTURE.md defines the other terms.
+ */
 
 import type { Millis, Revision, Share } from './policy.ts';
 import type { Failure, Reason } from './reasons.ts';
@@ -45,7 +50,7 @@ export type Progress = {
   readonly forgiven: number;
   /** The acknowledged actions of the rollout. Each kind has at most an accepted one, and a later refused one. */
   readonly actions: readonly Acknowledged[];
-  /** The revision that the sources had when a person went to another one. It does not roll out until the sources change. */
+  /** The sources' revision at the time of an undo. It is held back until the sources change. */
   readonly undone: Revision | null;
   /** The last changes that people have undone, each from `base` to `revision`. The sources may still have them. */
   readonly takenBack: readonly { readonly revision: Revision; readonly base: Revision }[];
@@ -55,11 +60,14 @@ export type Progress = {
   readonly isCure: boolean;
   /** The edit was marked as urgent, so its waves have no bakes. */
   readonly isUrgent: boolean;
-  /** The last urgent marks that were used. Each is good for one edit. */
+  /** Digests of recently used `fleetreload.dev/urgent` annotations. Each counts for one edit. */
   readonly usedMarks: readonly string[];
   /** The workloads are at zero replicas, and the waves pass at once. */
   readonly isAtZero: boolean;
-  /** No node took a successor of this workload, so its detached pods went back until the next try. */
+  /**
+   * Set if a replacement pod of the workload `owner` could not be scheduled. Its detached pods
+   * return to their ReplicaSet until the next try.
+   */
   readonly noRoom: {
     readonly owner: string;
     readonly until: Millis;
@@ -67,7 +75,7 @@ export type Progress = {
   } | null;
   /** The names of pods that were failing when the rollout began. They get the candidate first, and their failure is no evidence. */
   readonly unhealthy: readonly string[];
-  /** Those of them that have failed on the candidate, too. They go back to stable. */
+  /** The `unhealthy` pods that have also failed on the candidate. They go back to stable. */
   readonly uncured: readonly string[];
   /** The uids of the pods that got the candidate in the open wave, if that wave is small. */
   readonly canaries: readonly string[];
@@ -90,15 +98,18 @@ export type Progress = {
   readonly reasons: readonly Reason[];
 };
 
-/** `isFirst`: the entry is no edit, but the content when observing began. `wave`: the wave (from 1) that would have stopped the edit. `message`: why pods failed on the edit. */
+/** The effect of one edit on the pods, as recorded in `mode: Observe`. */
 export type ObservedEdit = {
   readonly revision: Revision;
   readonly at: Millis;
+  /** The entry is not an edit, but the content at the time when observing began. */
   readonly isFirst: boolean;
   /** How many pods started on the edit, and how many of them were Ready. */
   readonly pods: number;
   readonly ready: number;
+  /** The wave that would have stopped the edit, counting from 1. */
   readonly wave: number | null;
+  /** Why pods failed on the edit. */
   readonly message: string | null;
 };
 
@@ -121,7 +132,11 @@ export type EarlierTarget = Target & {
   readonly leftAt: Millis;
 };
 
-/** `Held`: the deadline does not count. `Overdue`: it has passed, and there is no way back. */
+/**
+ * How the rollout stands against its deadline.
+ * - `Held`: the rollout is on hold, so the deadline does not apply.
+ * - `Overdue`: the deadline has passed, but a rollback is not possible.
+ */
 export type Pace = 'Moving' | 'Held' | 'Overdue';
 
 /** The author of an action or request, and their reason. `by` is the user if admission knows the user, or else the field manager of the write. */
@@ -132,7 +147,10 @@ export type Attribution = {
   readonly id?: string | undefined;
 };
 
-/** The cause of a rollout: causes.ts describes each. For a `Rollback` by a workload, `by` is the workload, and `reason` is its template. */
+/**
+ * The cause of a rollout. operator/plan/causes.ts describes each. For a `Rollback` by a workload,
+ * `by` is the workload, and `reason` is its template.
+ */
 export type StartCause =
   | {
       readonly kind:
@@ -233,7 +251,10 @@ export const INITIAL_PROGRESS: Progress = {
   reasons: [{ reason: 'AwaitingSources' }],
 };
 
-/** Stable is in the list after a new template failed with it. That concerns only the template. */
+/**
+ * Whether the revision is blocked because it has failed. The stable revision never is: it is listed
+ * if a new pod template failed with it, but that entry blocks only the template.
+ */
 export function isQuarantined(
   { quarantined, stable }: Pick<Progress, 'quarantined' | 'stable'>,
   revision: Revision,

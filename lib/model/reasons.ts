@@ -1,4 +1,7 @@
-/** The reasons in a policy's status, and their messages. */
+/**
+ * The reasons that explain a policy's status, in one table for each phase. A reason is stored as a
+ * code with fields. Its entry in the table lists these fields, and renders the message from them.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Revision } from './policy.ts';
@@ -292,13 +295,15 @@ const PHASES = [
   ['Healthy', HEALTHY],
 ] as const;
 
-/** The worst phase among the reasons. What holds only the next revision does not count. */
+/**
+ * The worst phase among the reasons. If `RevisionComesNext` follows other reasons, the reasons
+ * after it concern the queued revision, and are ignored.
+ */
 export function phaseOf(reasons: readonly Reason[]): (typeof PHASES)[number][0] {
-  const next = reasons.findIndex(({ reason }, i) => reason === 'RevisionComesNext' && i > 0);
-  const own = next === -1 ? reasons : reasons.slice(0, next + 1);
-  return (
-    PHASES.find(([, codes]) => own.some(({ reason }) => reason in codes))?.[0] ?? 'Progressing'
-  );
+  const nextIndex = reasons.findIndex(({ reason }, i) => reason === 'RevisionComesNext' && i > 0);
+  const current = nextIndex === -1 ? reasons : reasons.slice(0, nextIndex + 1);
+  const worst = PHASES.find(([, codes]) => current.some(({ reason }) => reason in codes));
+  return worst?.[0] ?? 'Progressing';
 }
 
 export type ReasonCode = keyof typeof REASONS;

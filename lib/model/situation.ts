@@ -1,4 +1,10 @@
-/** The planner's input (`Situation`) and its output (`Plan`). */
+/**
+ * The planner's input (`Situation`) and its output (`Plan`).
+ *
+ * A policy's sources are its ConfigMaps and Secrets, and a revision is their content at one moment.
+ * A rollout moves pods from the stable revision to a candidate, in waves. ARCHITECTURE.md defines
+ * the other terms under "Words".
+ */
 
 import type { Harm } from './delivery.ts';
 import type { DepartedPod, TargetPod } from './pod.ts';
@@ -39,12 +45,15 @@ export type Situation = {
   /** Why no pod may be signalled, in this namespace or in the cluster. Null where nothing is frozen. */
   readonly freeze: string | null;
   readonly window: Window;
-  /** Another policy that reads the same source is about to begin with the edit, has begun, or refused it. Null where this policy may begin. */
+  /**
+   * Policies that share a source take turns with an edit. This names the other policy that is about
+   * to start (`claimed`), has started, or has refused the edit. Null if this policy may start.
+   */
   readonly turn: { readonly kind: 'claimed' | 'begun' | 'refused'; readonly policy: string } | null;
   readonly departed: readonly DepartedPod[];
   /** The keys or lines of an undone change, if the sources' revision would bring all of that change back. */
   readonly broughtBack?: string | undefined;
-  /** The revisions whose content is at hand. */
+  /** The revisions whose content is still available. */
   readonly kept: readonly Revision[];
   /** When the first certificate of a revision expires. Certificates that are still live do not count. */
   readonly expiries?: ReadonlyMap<Revision, Millis>;
@@ -69,7 +78,7 @@ export type Situation = {
   readonly unwanted?: readonly UnwantedPod[];
   /** No webhook answers: new pods read the live objects. */
   readonly isWebhookAway?: boolean;
-  /** The label generated the policy, so nobody has asked for restarts. */
+  /** The operator generated the policy for a protected namespace, so no user asked for restarts. */
   readonly isGenerated?: boolean;
   /** Why no serving pod is replaced for an edit. See operator/plan/next-start.ts. */
   readonly harm?: Harm;
@@ -97,7 +106,7 @@ export type Owner = {
   readonly createdAt?: Millis;
   /** Its author allows two pods side by side, even if it wants only one. */
   readonly canRunTwice?: boolean | undefined;
-  /** The operator knows the workload only from its pods, so `wanted` is 0 whatever it wants. */
+  /** The operator has seen only the workload's pods, so `wanted` is 0 instead of the real count. */
   readonly isUnseen?: boolean;
   /** How many pods the workload wants. */
   readonly wanted: number;
@@ -194,7 +203,7 @@ export type Plan = {
   readonly wakeAt: Millis | null;
   /** What to measure now. Null: measuring ends. */
   readonly measure: Measure | null;
-  /** Null between rollouts: nothing is read or kept. */
+  /** What the gate `errors` should record about the stable revision. Null between rollouts. */
   readonly baseline: BaselinePlan | null;
   /** The state of the measured gates in this bake, for display. */
   readonly gates: readonly GateVerdict[];
@@ -226,8 +235,10 @@ export type UnwantedPod = {
 };
 
 /**
- * Whether a pod's StatefulSet or DaemonSet may delete it. `deciding`: its new template waits for an edit. `surplus`: the DaemonSet has a pod too
- * many, so it may delete one, but only after another reconcile has counted again.
+ * Whether a pod's StatefulSet or DaemonSet may delete it.
+ * - `surplus`: the DaemonSet has one pod too many. It may delete one, but only after another
+ *   reconcile has counted again.
+ * - `deciding`: the new template is waiting for a config edit that may follow it.
  */
 export type Deletion = 'allowed' | 'surplus' | 'deciding' | 'refused';
 
@@ -250,6 +261,10 @@ export type SetChange = {
   readonly size: number;
 };
 
+/**
+ * The pods to replace or remove, and the revision that new pods start on. A detached pod was taken
+ * out of its ReplicaSet, so that it can serve until its successor is Ready.
+ */
 export type Restarts = {
   /** How many more new pods may start on the candidate. All others start on stable. */
   readonly slots: number;
@@ -265,7 +280,12 @@ export type Restarts = {
   readonly reattach: readonly Uid[];
 };
 
-/** `detach`: the pod goes after its successor has come. `delete`: the pod does not serve, so no PodDisruptionBudget applies. */
+/**
+ * A pod to replace, in one of these ways:
+ * - `detach`: the pod is removed only after its successor has come.
+ * - `evict`: the pod is removed first, subject to PodDisruptionBudgets.
+ * - `delete`: the pod is not serving, so no PodDisruptionBudget applies.
+ */
 export type Replacement = {
   readonly uid: Uid;
   readonly pod: string;
@@ -296,7 +316,10 @@ export type PresentSource = {
   readonly includesRenewal?: boolean;
   /** The sources also have an edit, which comes after that renewal. */
   readonly hidesEdit?: 'untried' | 'failed';
-  /** The edit has no try left. `revision` names its last failure, which had an older renewal. */
+  /**
+   * The edit has used up its tries. `revision` is then the revision of its last failed try, which
+   * contained older renewed content.
+   */
   readonly isSpent?: boolean;
   /** The revision changes a source with `together: true`. */
   readonly isTogether?: boolean;
@@ -359,12 +382,14 @@ export type Measurement =
       readonly words: string;
     }
   | (Comparison & { readonly at: Millis })
-  /** The measurement itself failed, which is neither pass nor fail. `mistake`: it will fail until a person fixes the policy. `isOutage`: pods on stable answer, and fail, too. */
+  /** The measurement itself failed, so the gate neither passes nor fails. */
   | {
       readonly kind: 'unknown';
       readonly at: Millis;
       readonly message: string;
+      /** Measuring will keep failing until a person fixes the policy. */
       readonly mistake: boolean;
+      /** The pods on stable respond, and fail the check too. */
       readonly isOutage?: boolean;
     };
 

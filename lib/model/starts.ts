@@ -1,4 +1,8 @@
-/** The planner's input and output for exemptions: see operator/plan/exemptions.ts. */
+/**
+ * The planner's input and output for exemptions. Our sidecar, or our pin (a reference to an
+ * immutable copy of the config), may keep a workload's pods from starting. An exemption lets the
+ * pods of one template start without either. operator/plan/exemptions.ts decides.
+ */
 
 import type { Millis } from './policy.ts';
 
@@ -15,16 +19,18 @@ export type Starts = {
   readonly pollAt?: Millis | undefined;
 };
 
-/**
- * New pods of the template are unmanaged: they get no sidecar and no pin. `Trying`: the cause of the failure is not known yet. `Proved`: the sidecar or the pin
- * was the cause. `Cleared`: they were not the cause, so new pods are managed again, and the template is not tried a second time.
- */
+/** New pods of an exempt template are unmanaged: they get no sidecar and no pin. */
 export type Exemption = {
   /** The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. */
   readonly template: string;
   /** A digest of the policy's handle. Another handle ends the exemption, because pods may start with it. */
   readonly handle: string;
   readonly at: Millis;
+  /**
+   * - `Trying`: the cause of the failure is not known yet.
+   * - `Proved`: the sidecar or the pin was the cause.
+   * - `Cleared`: neither was. New pods are managed again, and the template is not tried again.
+   */
   readonly verdict: 'Trying' | 'Proved' | 'Cleared';
   /** `Refused`: the API server refused managed pods. `NotStarted`: no managed pod started. `NoImage`: the sidecar's image cannot be pulled. */
   readonly cause: 'Refused' | 'NotStarted' | 'NoImage';

@@ -3,7 +3,10 @@
 import type { Millis } from './policy.ts';
 import type { Progress } from './progress.ts';
 
-/** The codes that a verdict adds to those of reasons.ts. */
+/**
+ * A finding is a fact outside of a rollout that the status reports, such as failing pods. Its code
+ * appears beside the planner's own codes, which are in reasons.ts.
+ */
 export const FINDINGS = [
   'PodsFailing',
   'Outage',
@@ -33,7 +36,10 @@ export type Verdict = {
   readonly findings: readonly Finding[];
   readonly message: string;
   readonly conditions: readonly Condition[];
+  /** The pods that are failing, and why. */
   readonly failing: readonly { readonly name: string; readonly message: string }[];
+  /** The number of pods that get config edits through the operator. */
   readonly protectedCount: number;
+  /** When the verdict may change merely because time has passed, or null. */
   readonly changesAt: Millis | null;
 };

@@ -11,6 +11,9 @@ import type {
   StartCause,
 } from './situation.ts';
 
+/** A message lists this many items, and leaves out the rest. */
+const MAX_SHOWN = 3;
+
 /** The reason between the opening of a wave and its bake. It has no times and no counts of pods: these would change status on every reconcile. */
 export function awaitingPods(revision: Revision, wave: number, policy: Policy): Reason {
   return { reason: 'AwaitingPods', revision, ...countWave(wave, policy) };
@@ -87,13 +90,13 @@ export function sayAction(what: string, { by, reason }: Attribution): string {
 /** Joins up to three texts, as in `a; b; c; and 2 more`. They are sorted, so that the status does not depend on the order of a list. */
 export function sentence(reasons: readonly string[]): string {
   const sorted = reasons.toSorted();
-  const more = sorted.length - 3;
-  return sorted.slice(0, 3).join('; ') + (more > 0 ? `; and ${more} more` : '');
+  const more = sorted.length - MAX_SHOWN;
+  return sorted.slice(0, MAX_SHOWN).join('; ') + (more > 0 ? `; and ${more} more` : '');
 }
 
 /** The names that a reason keeps: three are shown, and a fourth shows that there are more. */
 export function firstNames(all: readonly string[]): readonly string[] {
-  return all.toSorted().slice(0, 4);
+  return all.toSorted().slice(0, MAX_SHOWN + 1);
 }
 
 /** `2026-11-02T10:44:00Z`. */

@@ -1,3 +1,8 @@
+/**
+ * Tests how the CA is created, rotated and published, and how serving certificates are renewed. The
+ * bundle is the list of CAs that pods trust.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { X509Certificate } from 'node:crypto';
@@ -19,7 +24,7 @@ const metadata = { name: 'fleet-reload-ca', namespace: 'fleet-reload-system' };
 const CONFIG_MAP = '/api/v1/namespaces/shop/configmaps/fleetreload-ca';
 
 test('a missing CA is created once and then reused', async () => {
-  const { kube, writes } = someObjects();
+  const { kube, writes } = aFakeApi();
   const first = await keepAuthority(kube, 'fleet-reload-system', NOW);
   assert.deepEqual(await keepAuthority(kube, 'fleet-reload-system', NOW), first);
   assert.equal(first.bundle, first.authority.cert);
@@ -27,7 +32,7 @@ test('a missing CA is created once and then reused', async () => {
 });
 
 test('two replicas that race to create a CA both use the first one', async () => {
-  const { kube } = someObjects();
+  const { kube } = aFakeApi();
   const late: CaClient = { ...kube, get: missingOnce(kube) };
   const first = await keepAuthority(kube, 'fleet-reload-system', NOW);
   assert.deepEqual(await keepAuthority(late, 'fleet-reload-system', NOW), first);
@@ -35,7 +40,7 @@ test('two replicas that race to create a CA both use the first one', async () =>
 
 test('during a rotation, the bundle has both the old and the next CA', async () => {
   const [old, next] = [await makeAuthority(NOW), await makeAuthority(NOW)];
-  const { kube } = someObjects({
+  const { kube } = aFakeApi({
     [SECRET]: {
       metadata,
       data: base64({ 'tls.crt': old.cert, 'tls.key': old.key, 'ca.crt': old.cert + next.cert }),
@@ -48,7 +53,7 @@ test('during a rotation, the bundle has both the old and the next CA', async () 
 
 test('the error for an unusable CA Secret gives the cause and the remedy, but not the key', async () => {
   const [one, two] = [await makeAuthority(NOW), await makeAuthority(NOW)];
-  const { kube } = someObjects({
+  const { kube } = aFakeApi({
     [SECRET]: { metadata, data: base64({ 'tls.crt': one.cert, 'tls.key': two.key }) },
   });
   await assert.rejects(keepAuthority(kube, 'fleet-reload-system', NOW), {
@@ -136,7 +141,7 @@ test('a corrupted next CA is regenerated instead of being used', async () => {
 });
 
 test('the bundle is published once, and again only where it differs', async () => {
-  const { kube, writes, objects } = someObjects();
+  const { kube, writes, objects } = aFakeApi();
   assert.equal(await publishCa(kube, 'shop', 'one'), null);
   assert.equal(await publishCa(kube, 'shop', 'one'), null);
   assert.equal(await publishCa(kube, 'shop', 'two'), null);
@@ -152,7 +157,7 @@ test('publishing preserves the labels, annotations and resourceVersion of the Co
     annotations: { a: 'b' },
     resourceVersion: '7',
   };
-  const { kube, objects } = someObjects({ [CONFIG_MAP]: { metadata, data: { 'ca.crt': 'old' } } });
+  const { kube, objects } = aFakeApi({ [CONFIG_MAP]: { metadata, data: { 'ca.crt': 'old' } } });
   await publishCa(kube, 'shop', 'new');
   assert.deepEqual(objects[CONFIG_MAP]?.metadata, {
     ...metadata,
@@ -161,7 +166,7 @@ test('publishing preserves the labels, annotations and resourceVersion of the Co
 });
 
 test('the loser of a race to publish rereads the ConfigMap', async () => {
-  const { kube, writes } = someObjects();
+  const { kube, writes } = aFakeApi();
   await publishCa(kube, 'shop', 'one');
   await publishCa({ ...kube, get: missingOnce(kube) }, 'shop', 'one');
   assert.deepEqual(writes, [`create ${CONFIG_MAP}`]);
@@ -173,7 +178,7 @@ for (const [verb, status, reason] of [
   ['get', 403, 'Forbidden'],
 ] as const) {
   test(`a refusal to ${verb} the ConfigMap is returned with the message from the API server`, async () => {
-    const { kube } = someObjects();
+    const { kube } = aFakeApi();
     if (verb === 'replace') await publishCa(kube, 'shop', 'old');
     const refusing = { ...kube, [verb]: throws(status, reason) };
     assert.equal(
@@ -184,7 +189,7 @@ for (const [verb, status, reason] of [
 }
 
 test('an outage or a conflict throws, so that publishing is retried', async () => {
-  const { kube } = someObjects();
+  const { kube } = aFakeApi();
   await assert.rejects(
     publishCa({ ...kube, create: throws(null, 'ECONNREFUSED') }, 'shop', 'one'),
     { reason: 'ECONNREFUSED' },
@@ -200,39 +205,41 @@ const MINUTE = 60_000;
 /** CAs that live for an hour, so that the next one is made after forty minutes. */
 function aRotation() {
   const now = { ms: NOW };
-  const { kube, objects, writes } = someObjects();
-  const dying = { at: 0, when: 'before' as 'before' | 'after' };
+  const { kube, objects, writes } = aFakeApi();
+  const crash = { at: 0, when: 'before' as 'before' | 'after' };
   let replaced = 0;
   const crashing: CaClient = {
     ...kube,
     replace: async <T>(path: string, body: object) => {
       replaced += 1;
-      if (replaced === dying.at && dying.when === 'before') throw new Error('killed');
+      if (replaced === crash.at && crash.when === 'before') throw new Error('killed');
       const written = await kube.replace<T>(path, body);
-      if (replaced === dying.at) throw new Error('killed');
+      if (replaced === crash.at) throw new Error('killed');
       return written;
     },
   };
-  const seen = () => keepAuthority(kube, 'fleet-reload-system', now.ms);
+  const readAuthority = () => keepAuthority(kube, 'fleet-reload-system', now.ms);
   return {
     now,
     objects,
     writes,
-    sync: (toldSince: number | null) =>
+    /** Runs as a leader that published the bundle at that time, or as a follower if it is null. */
+    sync: (publishedSince: number | null) =>
       keepAuthority(crashing, 'fleet-reload-system', now.ms, {
-        publishedSince: toldSince,
+        publishedSince,
         lifeMs: 60 * MINUTE,
       }),
-    bundle: async () => certificatesIn((await seen()).bundle),
-    signer: async () => (await seen()).authority.cert,
-    kill: (at: number, when: 'before' | 'after') => Object.assign(dying, { at, when }),
+    bundle: async () => certificatesIn((await readAuthority()).bundle),
+    signer: async () => (await readAuthority()).authority.cert,
+    /** Crashes the leader before or after the update with this number, counted from 1. */
+    kill: (at: number, when: 'before' | 'after') => Object.assign(crash, { at, when }),
   };
 }
 
 type Stored = { metadata?: object; data?: Record<string, string> };
 
 /** A fake API server that stores objects by path. */
-function someObjects(objects: Record<string, Stored> = {}) {
+function aFakeApi(objects: Record<string, Stored> = {}) {
   const writes: string[] = [];
   const kube: CaClient = {
     get: async <T>(path: string) => (objects[path] ?? null) as T | null,
@@ -287,12 +294,15 @@ test('a serving certificate is renewed after twenty days, and not before', async
 test('a new CA is added to the bundle before it signs the serving certificate', async () => {
   const { clock, served, bundles, bundle, trusted, first } = await aRenewal();
   const next = await makeAuthority(clock.now());
-  trusted.now = { authority: trusted.now.authority, bundle: trusted.now.bundle + next.cert };
+  trusted.current = {
+    authority: trusted.current.authority,
+    bundle: trusted.current.bundle + next.cert,
+  };
   clock.turn(HOUR);
   await until(() => bundles.length === 1);
-  assert.equal(bundle(), trusted.now.bundle);
+  assert.equal(bundle(), trusted.current.bundle);
   assert.equal(served.length, 0);
-  trusted.now = { authority: next, bundle: trusted.now.bundle };
+  trusted.current = { authority: next, bundle: trusted.current.bundle };
   clock.turn(HOUR);
   await until(() => served.length === 1);
   assert.ok(new X509Certificate(served[0]?.cert ?? '').checkIssued(new X509Certificate(next.cert)));
@@ -301,34 +311,35 @@ test('a new CA is added to the bundle before it signs the serving certificate', 
 
 test('a renewal that fails during an outage is retried after an hour', async () => {
   const { clock, served, trusted, logged } = await aRenewal();
-  const { now } = trusted;
-  trusted.now = null as never;
+  const beforeOutage = trusted.current;
+  trusted.current = null as never;
   clock.turn(20 * DAY);
   await until(() => logged.includes('serving certificate could not be renewed yet'));
   assert.equal(served.length, 0);
-  trusted.now = now;
+  trusted.current = beforeOutage;
   clock.turn(HOUR);
   await until(() => served.length === 1);
 });
 
+/** Keeps a serving certificate renewed. Setting `trusted.current` to null simulates an outage. */
 async function aRenewal() {
   const clock = turnedClock();
   const authority = await makeAuthority(clock.now());
-  const trusted: { now: Trusted } = { now: { authority, bundle: authority.cert } };
+  const trusted: { current: Trusted } = { current: { authority, bundle: authority.cert } };
   const served: Serving[] = [];
   const bundles: string[] = [];
   const logged: string[] = [];
-  const keep = (_fields: object, message: string) => void logged.push(message);
+  const recordLog = (_fields: object, message: string) => void logged.push(message);
   let reads = 0;
   const renewal = await keepServing({
     authority: async () => {
       reads += 1;
-      if (!trusted.now) throw new Error('no answer');
-      return trusted.now;
+      if (!trusted.current) throw new Error('no answer');
+      return trusted.current;
     },
     dnsNames: ['link.test'],
     clock,
-    log: { debug: keep, info: keep, warn: keep, error: keep },
+    log: { debug: recordLog, info: recordLog, warn: recordLog, error: recordLog },
     onServing: (serving) => served.push(serving),
     onBundle: (bundle) => bundles.push(bundle),
   });

@@ -74,12 +74,10 @@ export async function rotate(
   if (next === null && now >= renewAt)
     return { ...state, next: { ...(await makeAuthority(now, lifeMs)), since: now } };
 
-  // An expired CA is of no use to pods, whatever they have been told.
-  if (
-    next !== null &&
-    (expiresAt <= now || now - Math.max(next.since, publishedSince) >= OVERLAP_MS)
-  ) {
-    // Somebody damaged the next CA: another one is made.
+  const isOverlapOver = next !== null && now - Math.max(next.since, publishedSince) >= OVERLAP_MS;
+  // An expired CA is replaced at once, even if some pods do not trust the next one yet.
+  if (next !== null && (expiresAt <= now || isOverlapOver)) {
+    // A damaged next CA is dropped, so that the following step creates a new one.
     if (faultOf(next, now) !== null) return { ...state, next: null };
     return {
       ...state,
@@ -102,7 +100,10 @@ function trustedOf(state: CaState, namespace: string, now: number): Trusted {
   return { authority: state.authority, bundle: bundleOf(state, now) };
 }
 
-/** Writes the bundle to the ConfigMap that a namespace's pods mount, where it differs. The answer is null, or why the API server refuses the write. */
+/**
+ * Writes the bundle to the ConfigMap that a namespace's pods mount, unless it is up to date.
+ * Returns null, or a message if the API server refuses the write.
+ */
 export async function publishCa(
   kube: CaClient,
   namespace: string,
@@ -129,7 +130,10 @@ export async function publishCa(
 
 type ConfigMap = Pick<Secret, 'metadata' | 'data'>;
 
-/** Pods know the next CA for so long before it signs. The kubelet needs up to two minutes to bring them the ConfigMap. */
+/**
+ * How long the next CA is published before it starts to sign. The kubelet needs up to two minutes
+ * to update the ConfigMap in a pod.
+ */
 export const OVERLAP_MS = 10 * 60_000;
 
 /** The content of the Secret `fleet-reload-ca`. */
@@ -158,7 +162,7 @@ function readCaSecret(secret: Secret): CaState {
   const since = Date.parse(metadata.annotations?.[NEXT_SINCE_ANNOTATION] ?? '');
   return {
     authority: { cert, key: text('tls.key') },
-    // Without a readable date, the overlap counts from when pods were told.
+    // Without a readable date, the overlap counts from when the bundle was published.
     next:
       next === undefined
         ? null

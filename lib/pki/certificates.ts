@@ -16,13 +16,12 @@ export type Authority = { readonly cert: string; readonly key: string };
 const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;
 const AUTHORITY_LIFE_MS = 3650 * DAY;
-/** The life of a serving certificate. */
-const SERVING_MS = 30 * DAY;
+const SERVING_LIFE_MS = 30 * DAY;
 /** A certificate is valid from an hour before it was made, for pods whose clock is behind ours. */
 export const BACKDATE_MS = 60 * MINUTE;
 const P256 = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
-/** Makes a CA that signs servers and no other CAs. Its key is of P-256. */
+/** Makes a CA that signs servers and no other CAs. It has an ECDSA P-256 key. */
 export async function makeAuthority(now: number, lifeMs = AUTHORITY_LIFE_MS): Promise<Authority> {
   const keys = await crypto.subtle.generateKey(P256, true, ['sign', 'verify']);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
@@ -47,7 +46,7 @@ export async function issue(
   authority: Authority,
   names: readonly string[],
   now: number,
-  lifeMs = SERVING_MS,
+  lifeMs = SERVING_LIFE_MS,
 ) {
   const issuer = new x509.X509Certificate(authority.cert);
   const caKey = createPrivateKey(authority.key).export({ type: 'pkcs8', format: 'der' });
@@ -126,14 +125,24 @@ export type RenewOptions = {
   readonly onBundle: (bundle: string) => void;
 };
 
-const REFRESH_INTERVAL_MS = 3_600_000;
+const REFRESH_INTERVAL_MS = 60 * MINUTE;
+/** This leaves four attempts at renewal in the last third of a short-lived certificate's life. */
+const MIN_REFRESHES_PER_LIFE = 12;
 
 /**
  * Issues a serving certificate, and checks it each hour, or more often if its life is short.
  * The certificate is renewed when a third of its life is left, or when the CA has changed.
  */
 export async function keepServing(options: RenewOptions) {
-  const { authority, dnsNames, clock, log, lifeMs = SERVING_MS, onServing, onBundle } = options;
+  const {
+    authority,
+    dnsNames,
+    clock,
+    log,
+    lifeMs = SERVING_LIFE_MS,
+    onServing,
+    onBundle,
+  } = options;
   let trusted = await authority(null);
   let publishedSince = clock.now();
   let serving = await issue(trusted.authority, dnsNames, clock.now(), lifeMs);
@@ -157,20 +166,21 @@ export async function keepServing(options: RenewOptions) {
   /** Refreshes run one after another, because each compares with the result of the last. */
   const inTurn = pLimit(1);
   const refresh = () => inTurn(refreshOnce);
-  const stop = clock.every(Math.min(REFRESH_INTERVAL_MS, lifeMs / 12), () => {
+  const intervalMs = Math.min(REFRESH_INTERVAL_MS, lifeMs / MIN_REFRESHES_PER_LIFE);
+  const stop = clock.every(intervalMs, () => {
     // The current certificate has a third of its life left, so the next refresh is soon enough.
     refresh().catch((error: unknown) =>
       log.warn({ error: String(error) }, 'serving certificate could not be renewed yet'),
     );
   });
   return {
-    /** The first certificate. The next ones come by `onServing`. */
+    /** The first certificate. Later ones are passed to `onServing`. */
     serving,
     /** The present CA and bundle. */
     get trusted() {
       return trusted;
     },
-    /** Reads the CA now: a new leader must not publish a bundle that is an hour old. Throws where that fails. */
+    /** Reads the CA now: a new leader must not publish a bundle that is an hour old. Throws if that fails. */
     refresh,
     stop,
   };

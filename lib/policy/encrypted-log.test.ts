@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { refusalOf } from '../kube/errors.ts';
 import { decryptLog, encryptLog } from './encrypted-log.ts';
 
+/** A client whose write is denied. `decryptLog` reads the key from the message of that denial. */
 function denying(message: string) {
   return { replace: () => Promise.reject(refusalOf('PUT /', 403, { kind: 'Status', message })) };
 }

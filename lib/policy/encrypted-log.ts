@@ -1,6 +1,9 @@
 /**
- * Keeps a log that may contain Secrets, for exactly the users who may read the log of its pod.
- * The Reload has the encrypted lines, and a LogKey has the key. The chart's log-keys.yaml hands the key out.
+ * Stores a pod's log, which may contain Secrets, so that only users who may read that pod's log can
+ * read it. The Reload (the record of a rollout) has the encrypted lines, and a LogKey object has
+ * the key.
+ * To get the key, a user sends a dry-run update of the LogKey. The admission policy in the chart's
+ * log-keys.yaml denies it, and puts the key into the error message if the user may get pods/log.
  */
 
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';

@@ -17,7 +17,7 @@ import { oneLine } from '../text/one-line.ts';
 import { Problem } from '../text/problem.ts';
 
 /** The time that a sidecar needs to write one file on a busy node. */
-const FILE_MS = 2;
+const WRITE_MS_PER_FILE = 2;
 
 /** The planner's policy has durations in ms, and no absent fields. `files`: the file count of the largest revision in use. */
 export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
@@ -30,7 +30,7 @@ export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
     })),
     timeoutMs:
       millis(spec.handle.restart?.timeout ?? spec.handle.timeout) +
-      (files > FEW_FILES ? files * FILE_MS : 0),
+      (files > FEW_FILES ? files * WRITE_MS_PER_FILE : 0),
     retries: spec.handle.retries,
     restarts: spec.gates.readiness.restarts,
     maxUnavailable: spec.maxUnavailable,
@@ -46,7 +46,10 @@ export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
   };
 }
 
-/** Bakes that a person wrote never shrink. */
+/**
+ * `releaseBudget` may shorten bake times. It applies only to the default waves, so that it never
+ * shortens a bake time that a user chose.
+ */
 function readReleaseBudget({
   releaseBudget,
   waves,
@@ -69,7 +72,7 @@ function readTrigger({ trigger, sources }: ReloadPolicySpec): Trigger {
   };
 }
 
-type Spec = NonNullable<ReloadPolicySpec['windows']>[number];
+type WindowSpec = NonNullable<ReloadPolicySpec['windows']>[number];
 
 /** A window that opens by a cron schedule, and stays open for `lastsMs`. */
 type Opening = { readonly cron: Cron; readonly lastsMs: Millis };
@@ -82,7 +85,7 @@ const YEARS_AHEAD = 4;
 
 /** A cached result with its input. It is valid until the window opens or closes. */
 export type KnownWindows = {
-  readonly specs: readonly Spec[];
+  readonly specs: readonly WindowSpec[];
   readonly since: Millis;
   readonly window: Window;
 };
@@ -101,7 +104,7 @@ export function windowNow(
 /** Returns `known` while it is valid. A search costs milliseconds, and every reconcile asks. */
 export function knownWindows(
   known: KnownWindows | undefined,
-  specs: readonly Spec[],
+  specs: readonly WindowSpec[],
   now: Millis,
 ): KnownWindows {
   const isCurrent =
@@ -115,7 +118,7 @@ export function knownWindows(
  * Returns whether rollouts may go forward now, and when that changes. Without windows they always may.
  * The result has a `mistake` for an invalid cron or time zone. The API server cannot check these.
  */
-export function windowOf(specs: readonly Spec[] = [], now: Millis): Window {
+export function windowOf(specs: readonly WindowSpec[] = [], now: Millis): Window {
   if (specs.length === 0) return { open: true, changesAt: null };
   const openings: Opening[] = [];
   for (const [index, spec] of specs.entries()) {
@@ -154,7 +157,7 @@ function lastClosingTime({ cron, lastsMs }: Opening, time: Millis): Millis {
 
 /** Returns a Problem if the window is invalid, or never opens. */
 function parseOpening(
-  { cron: text, duration, timeZone }: Spec,
+  { cron: text, duration, timeZone }: WindowSpec,
   index: number,
   now: Millis,
 ): Opening | Problem {

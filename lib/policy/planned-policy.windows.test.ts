@@ -1,13 +1,17 @@
+/** Tests when rollouts may proceed: the cron windows of a policy, and freezes of a namespace. */
+
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { FREEZE_ANNOTATION, freezeIn, freezeOf, knownWindows, windowOf } from './planned-policy.ts';
+
+type Windows = NonNullable<Parameters<typeof windowOf>[0]>;
 
 const BERLIN = 'Europe/Berlin';
 const night = { cron: '0 2 * * *', duration: '3h', timeZone: BERLIN };
 const utc = (cron: string, duration: string) => ({ cron, duration, timeZone: 'UTC' });
 
 /** `open until TIME`, `closed until TIME`, or `… for ever`; to the minute, UTC. */
-function at(now: string, ...windows: Parameters<typeof windowOf>[0] & {}): string {
+function describeWindowAt(now: string, ...windows: Windows): string {
   const answer = windowOf(windows, Date.parse(now));
   if ('mistake' in answer) return answer.mistake;
   const { open, changesAt } = answer;
@@ -18,12 +22,7 @@ function at(now: string, ...windows: Parameters<typeof windowOf>[0] & {}): strin
   return `${open ? 'open' : 'closed'} ${until}`;
 }
 
-const cases: [
-  now: string,
-  windows: Parameters<typeof windowOf>[0] & {},
-  answer: string,
-  why: string,
-][] = [
+const cases: [now: string, windows: Windows, answer: string, why: string][] = [
   ['2026-01-15T12:00:00Z', [], 'open for ever', 'a policy without windows is always open'],
   [
     '2026-01-15T12:00:00Z',
@@ -151,34 +150,37 @@ const cases: [
 
 for (const [now, windows, answer, why] of cases) {
   test(`at ${now} ${windows.map(({ cron, duration }) => `"${cron}" for ${duration}`).join(' and ')}: ${why}`, () =>
-    assert.equal(at(now, ...windows), answer));
+    assert.equal(describeWindowAt(now, ...windows), answer));
 }
 
 test('a window that never closes is open, and is evaluated again soon', () => {
-  assert.equal(at('2026-01-15T12:00:00Z', utc('* * * * *', '1m')), 'open until 2026-01-15T12:21');
+  assert.equal(
+    describeWindowAt('2026-01-15T12:00:00Z', utc('* * * * *', '1m')),
+    'open until 2026-01-15T12:21',
+  );
 });
 
 test('an invalid window is reported with its field instead of throwing', () => {
   const now = '2026-01-15T12:00:00Z';
   assert.equal(
-    at(now, utc('61 2 * * *', '1h')),
+    describeWindowAt(now, utc('61 2 * * *', '1h')),
     'spec.windows[0].cron "61 2 * * *" is not understood: Invalid value for minute: 61',
   );
   assert.match(
-    at(now, night, utc('0 2 * * 8', '1h')),
+    describeWindowAt(now, night, utc('0 2 * * 8', '1h')),
     /^spec\.windows\[1\]\.cron "0 2 \* \* 8" is not understood/,
   );
-  assert.match(at(now, { ...night, timeZone: '+0001' }), /is not understood/);
-  assert.doesNotMatch(at(now, { ...night, timeZone: '+0530' }), /is not understood/);
+  assert.match(describeWindowAt(now, { ...night, timeZone: '+0001' }), /is not understood/);
+  assert.doesNotMatch(describeWindowAt(now, { ...night, timeZone: '+0530' }), /is not understood/);
   assert.match(
-    at(now, { ...night, timeZone: 'Mars/Phobos' }),
+    describeWindowAt(now, { ...night, timeZone: 'Mars/Phobos' }),
     /^spec\.windows\[0\]\.timeZone "Mars\/Phobos" is not understood/,
   );
 });
 
 test('a cron that never opens is refused, with what to do about it', () => {
   const never = (cron: string) =>
-    at('2026-01-15T12:00:00Z', utc('0 18 * * *', '1h'), {
+    describeWindowAt('2026-01-15T12:00:00Z', utc('0 18 * * *', '1h'), {
       ...utc(cron, '1h'),
       timeZone: 'America/New_York',
     });
@@ -192,7 +194,7 @@ test('a cron that never opens is refused, with what to do about it', () => {
 /**
  * Counts the time zone conversions and date lookups of a search. A thousand steps take 5 to 10 ms.
  */
-function stepsOf(search: () => void): number {
+function countSteps(search: () => void): number {
   const zones = mock.method(Intl.DateTimeFormat.prototype, 'formatToParts');
   const days = mock.method(Date, 'UTC');
   search();
@@ -223,7 +225,7 @@ for (const [what, windows] of [
   ],
 ] as const)
   test(`the maximum number of windows is searched in few steps: ${what}`, () => {
-    const steps = stepsOf(() => windowOf(windows, Date.parse('2028-03-01T12:00:00Z')));
+    const steps = countSteps(() => windowOf(windows, Date.parse('2028-03-01T12:00:00Z')));
     assert.ok(steps < 3_000, `${steps} steps`);
   });
 
@@ -259,10 +261,13 @@ for (const [annotation, reason, why] of freezes) {
 }
 
 test("a freeze of the operator's namespace applies to the whole cluster and takes precedence", () => {
-  const of = (namespace: string, reasons: Record<string, string | null>) =>
+  const freezeFor = (namespace: string, reasons: Record<string, string | null>) =>
     freezeOf(namespace, 'system', (it) => reasons[it]);
-  assert.equal(of('shop', { shop: null, other: 'audit' }), null);
-  assert.equal(of('shop', { shop: 'audit' }), 'the namespace shop is frozen: audit');
-  assert.equal(of('shop', { shop: 'audit', system: 'INC-1' }), 'the cluster is frozen: INC-1');
-  assert.equal(of('system', { system: 'INC-1' }), 'the cluster is frozen: INC-1');
+  assert.equal(freezeFor('shop', { shop: null, other: 'audit' }), null);
+  assert.equal(freezeFor('shop', { shop: 'audit' }), 'the namespace shop is frozen: audit');
+  assert.equal(
+    freezeFor('shop', { shop: 'audit', system: 'INC-1' }),
+    'the cluster is frozen: INC-1',
+  );
+  assert.equal(freezeFor('system', { system: 'INC-1' }), 'the cluster is frozen: INC-1');
 });

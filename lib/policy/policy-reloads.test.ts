@@ -1,9 +1,14 @@
+/**
+ * A Reload is the record of one rollout, named `<policy>-<number>`. `lastReloadOf` finds the
+ * highest number in use. In the table, `rollout` is the number in the status of the policy.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lastReloadOf, stripReload } from './policy-reloads.ts';
 import { aPolicy, aReload } from '../../operator/report/history/testing/a-shop.ts';
 
-const of = (rollout: number | null, ...names: readonly string[]) =>
+const lastNumberAmong = (rollout: number | null, ...names: readonly string[]) =>
   lastReloadOf(
     aPolicy(),
     names.map((name) => aReload(name)),
@@ -27,7 +32,7 @@ const cases: readonly (readonly [
 ];
 for (const [why, last, rollout, ...names] of cases) {
   test(`the last Reload of a policy at rollout ${rollout} with ${names.join(', ') || 'none'} is ${last}: ${why}`, () =>
-    assert.equal(of(rollout, ...names), last));
+    assert.equal(lastNumberAmong(rollout, ...names), last));
 }
 
 test('a request for another policy uses up a rollout number if it has the name of that record', () => {

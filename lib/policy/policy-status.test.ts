@@ -1,3 +1,8 @@
+/**
+ * The status of a policy is the operator's only memory. These tests check that the planner's state
+ * (`Progress`) survives a round trip through it, and that it stays small.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -19,7 +24,7 @@ test('the fullest status of two sources is under 16 KiB', () => {
   assert.ok(progress);
   const rewritten = buildStatus({ ...EMPTY_FACTS, progress }, undefined);
   for (const [field, value] of Object.entries(rewritten))
-    if (!MADE_OF_OTHER_FACTS.includes(field))
+    if (!FIELDS_NOT_FROM_PROGRESS.includes(field))
       assert.deepEqual(value, status[field as keyof ReloadPolicyStatus], field);
 });
 
@@ -27,7 +32,7 @@ test('10,000 pods that all refuse and 17 gates that all fail make a status under
   const progress = progressOf(fullStatus());
   assert.ok(progress?.candidate);
   const pods = Array.from({ length: 10_000 }, (_, i) =>
-    refusing(`${i}`.padStart(63, 'p'), progress.candidate ?? ''),
+    aRefusingPod(`${i}`.padStart(63, 'p'), progress.candidate ?? ''),
   );
   const gates = Array.from({ length: 17 }, (_, i) => ({
     gate: `gate-${i}`,
@@ -92,7 +97,12 @@ test('a finding changes the public phase, and the planner still reads its own', 
 
 test('a detached pod that still serves is counted', () => {
   const status = buildStatus(
-    { ...EMPTY_FACTS, progress: INITIAL_PROGRESS, pods: [refusing('web-1', 'r2')], departing: 1 },
+    {
+      ...EMPTY_FACTS,
+      progress: INITIAL_PROGRESS,
+      pods: [aRefusingPod('web-1', 'r2')],
+      departing: 1,
+    },
     undefined,
   );
   assert.deepEqual([status.pods?.total, status.pods?.ready, status.pods?.protected], [2, 2, 0]);
@@ -100,7 +110,7 @@ test('a detached pod that still serves is counted', () => {
 
 test('all that the planner remembers can be written to a status and read back without loss', () => {
   fc.assert(
-    fc.property(progresses(), (progress) => {
+    fc.property(arbitraryProgress(), (progress) => {
       const written = JSON.stringify(buildStatus({ ...EMPTY_FACTS, progress }, undefined));
       assert.equal(readMemory(JSON.parse(written).memory).fault, null);
       assert.deepEqual(progressOf(ReloadPolicyStatus.parse(JSON.parse(written))), progress);
@@ -109,7 +119,7 @@ test('all that the planner remembers can be written to a status and read back wi
 });
 
 /** Status fields that are not derived from the progress of the planner. */
-const MADE_OF_OTHER_FACTS = [
+const FIELDS_NOT_FROM_PROGRESS = [
   'observedGeneration',
   'revisions',
   'pods',
@@ -119,16 +129,16 @@ const MADE_OF_OTHER_FACTS = [
   'conditions',
 ];
 
-/** With a verdict that has no findings. */
+/** Calls the real `buildStatus` with a default verdict, which has no findings. */
 function buildStatus(
   facts: Omit<StatusFacts, 'verdict'>,
   before: undefined,
-  found: Partial<StatusFacts['verdict']> = {},
+  verdictFields: Partial<StatusFacts['verdict']> = {},
 ) {
   const { phase, reasons } = facts.progress;
   const empty = { findings: [], conditions: [], failing: [], protectedCount: 0, changesAt: null };
   return build(
-    { ...facts, verdict: { phase, message: sayReasons(reasons), ...empty, ...found } },
+    { ...facts, verdict: { phase, message: sayReasons(reasons), ...empty, ...verdictFields } },
     before,
   );
 }
@@ -144,20 +154,20 @@ const EMPTY_FACTS = {
   now: 0,
 };
 
-function progresses(): fc.Arbitrary<Progress> {
+function arbitraryProgress(): fc.Arbitrary<Progress> {
   const count = fc.nat(999_999_999);
   const revision = fc
     .bigInt({ min: 0n, max: 2n ** 64n - 1n })
     .map((n) => n.toString(16).padStart(16, '0'));
   const at = fc.integer({ min: 0, max: Date.parse('2999-12-31T23:59:59.999Z') });
-  const words = (maxLength: number) =>
+  const textUpTo = (maxLength: number) =>
     fc.string({ maxLength, unit: 'binary' }).filter((text) => text.length <= maxLength);
   const failure = fc.constantFrom('PodRefused', 'GateFailed', 'DeadlineExceeded');
   const upTo = fc.oneof(
     fc.integer({ min: 1, max: 100_000 }),
     fc.integer({ min: 1, max: 100 }).map((percent) => `${percent}%` as const),
   );
-  return plain({
+  return plainRecord({
     rollout: count,
     wave: count,
     stable: fc.option(revision),
@@ -167,40 +177,48 @@ function progresses(): fc.Arbitrary<Progress> {
     bakeStartedAt: fc.option(at),
     trialStartedAt: fc.option(at),
     waves: fc.array(
-      plain({
+      plainRecord({
         upTo,
         pods: count,
         openedAt: at,
         passedAt: fc.option(at),
-        approvedBy: fc.option(words(APPROVED_BY_MAX)),
+        approvedBy: fc.option(textUpTo(APPROVED_BY_MAX)),
       }),
       {
         maxLength: WAVES_MAX,
       },
     ),
     quarantined: fc.array(
-      plain({ revision, at, reason: failure, message: words(LISTED_MESSAGE_MAX), rollout: count }),
+      plainRecord({
+        revision,
+        at,
+        reason: failure,
+        message: textUpTo(LISTED_MESSAGE_MAX),
+        rollout: count,
+      }),
     ),
     startedBy: fc.option(
       fc.oneof(
-        plain({ kind: fc.constantFrom('Edit' as const, 'Renewal' as const, 'SecondTry' as const) }),
-        plain({
+        plainRecord({
+          kind: fc.constantFrom('Edit' as const, 'Renewal' as const, 'SecondTry' as const),
+        }),
+        plainRecord({
           kind: fc.constantFrom('Retry', 'Undo', 'Rollback'),
-          by: words(BY_MAX),
-          reason: fc.option(words(LISTED_MESSAGE_MAX)),
+          by: textUpTo(BY_MAX),
+          reason: fc.option(textUpTo(LISTED_MESSAGE_MAX)),
         }),
       ),
     ),
     noWaves: fc.constantFrom(null, 'GoingBack'),
-    unhealthy: fc.array(words(60)),
-    takenBack: fc.array(plain({ revision, base: revision }), { maxLength: 3 }),
-    uncured: fc.array(words(60)),
-    canaries: fc.array(words(60)),
+    unhealthy: fc.array(textUpTo(60)),
+    takenBack: fc.array(plainRecord({ revision, base: revision }), { maxLength: 3 }),
+    uncured: fc.array(textUpTo(60)),
+    canaries: fc.array(textUpTo(60)),
     releases: fc.array(
-      plain({
-        owner: words(60),
-        template: words(60),
-        from: words(60),
+      plainRecord({
+        owner: textUpTo(60),
+        template: textUpTo(60),
+        from: textUpTo(60),
         revision,
         rollout: count,
         noWaves: fc.constant(null),
@@ -208,22 +226,22 @@ function progresses(): fc.Arbitrary<Progress> {
       }),
     ),
     earlier: fc.array(
-      plain({ revision, specs: revision, templates: fc.option(revision), leftAt: at }),
+      plainRecord({ revision, specs: revision, templates: fc.option(revision), leftAt: at }),
     ),
     edits: fc.array(
-      plain({
+      plainRecord({
         revision,
         at,
         isFirst: fc.boolean(),
         pods: count,
         ready: count,
         wave: fc.option(fc.integer({ min: 1, max: WAVES_MAX })),
-        message: fc.option(words(LISTED_MESSAGE_MAX)),
+        message: fc.option(textUpTo(LISTED_MESSAGE_MAX)),
       }),
       { maxLength: 3 },
     ),
     progressedAt: fc.option(at),
-    failed: fc.option(plain({ reason: failure, message: words(MESSAGE_MAX) })),
+    failed: fc.option(plainRecord({ reason: failure, message: textUpTo(MESSAGE_MAX) })),
     forgiven: count,
     isCure: fc.boolean(),
     isUrgent: fc.boolean(),
@@ -231,13 +249,13 @@ function progresses(): fc.Arbitrary<Progress> {
     usedMarks: fc.array(fc.stringMatching(/^[0-9a-f]{8}$/), { maxLength: 16 }),
     isAtZero: fc.boolean(),
     actions: fc.array(
-      plain({
+      plainRecord({
         verb: fc.constantFrom('abort', 'pause', 'promote', 'approve'),
         wave: fc.option(fc.integer({ min: 1, max: WAVES_MAX })),
-        by: words(BY_MAX),
-        reason: fc.option(words(LISTED_MESSAGE_MAX)),
+        by: textUpTo(BY_MAX),
+        reason: fc.option(textUpTo(LISTED_MESSAGE_MAX)),
         at,
-        refused: fc.option(words(LISTED_MESSAGE_MAX)),
+        refused: fc.option(textUpTo(LISTED_MESSAGE_MAX)),
       }),
       { maxLength: 4 },
     ),
@@ -247,31 +265,35 @@ function progresses(): fc.Arbitrary<Progress> {
     stableSpecs: fc.option(revision),
     candidateSpecs: fc.option(revision),
     pace: fc.constantFrom('Moving', 'Held', 'Overdue'),
-    request: fc.option(words(253)),
+    request: fc.option(textUpTo(253)),
     outcome: fc.option(fc.constantFrom(...Outcome.options)),
     phase: fc.constantFrom('Healthy', 'Progressing', 'Paused', 'Degraded'),
     reasons: fc.array(
       fc.oneof(
-        plain({ reason: fc.constant('PolicyPaused' as const) }),
-        plain({ reason: fc.constant('AwaitingApproval' as const), wave: count, waves: count }),
-        plain({
+        plainRecord({ reason: fc.constant('PolicyPaused' as const) }),
+        plainRecord({
+          reason: fc.constant('AwaitingApproval' as const),
+          wave: count,
+          waves: count,
+        }),
+        plainRecord({
           reason: fc.constant('PodsBehind' as const),
           revision,
-          names: fc.array(words(253), { maxLength: 4 }),
+          names: fc.array(textUpTo(253), { maxLength: 4 }),
         }),
-        plain({ reason: failure, revision, text: words(LISTED_MESSAGE_MAX) }),
+        plainRecord({ reason: failure, revision, text: textUpTo(LISTED_MESSAGE_MAX) }),
       ),
       { minLength: 1, maxLength: 5 },
     ),
   });
 }
 
-/** A record with a prototype, as all of ours have one. */
-function plain<T>(model: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<T> {
+/** Never generates a null prototype, because `deepEqual` compares prototypes too. */
+function plainRecord<T>(model: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<T> {
   return fc.record<T>(model, { noNullPrototype: true });
 }
 
-function refusing(name: string, revision: string): TargetPod {
+function aRefusingPod(name: string, revision: string): TargetPod {
   const refused = { revision, attempt: '1', at: 0, message: 'x'.repeat(500) };
   return {
     uid: name,

@@ -1,3 +1,8 @@
+/**
+ * Tests the policies that the operator generates for the workloads of a protected namespace. A
+ * policy "leaves" (`mode: Leave`) by replacing its pinned pods with unpinned ones.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -32,12 +37,12 @@ function aPolicy(name: string, spec: object, metadata: object = {}, status: obje
   });
 }
 
-const MARKS = {
+const GENERATED_METADATA = {
   labels: { 'fleetreload.dev/generated': 'deployment-web' },
   ownerReferences: [{ apiVersion: 'apps/v1', ...WEB, uid: 'web-1' }],
 };
 const generated = (spec: object = {}, status: object = {}) =>
-  aPolicy('deployment-web', { className: 'default', ...spec }, MARKS, status);
+  aPolicy('deployment-web', { className: 'default', ...spec }, GENERATED_METADATA, status);
 const bySelector = aPolicy('mine', { targets: { selector: { matchLabels: { app: 'web' } } } });
 const reloading = aPolicy('mine', {
   sources: [{ configMap: { name: 'web' } }],
@@ -46,6 +51,10 @@ const reloading = aPolicy('mine', {
 const optedOut = aWorkload({ annotations: { 'fleetreload.dev/protect': 'false' } });
 const LEAVE = { mode: 'Leave' };
 
+/**
+ * `state` overrides a namespace that has one workload and its generated policy. An expected write
+ * is 'create', 'delete', or the spec of a patch.
+ */
 const CASES: readonly (readonly [
   state: Partial<NamespaceState>,
   writes: readonly unknown[],
@@ -72,7 +81,7 @@ const CASES: readonly (readonly [
     'a user policy takes over pinned pods without replacing them',
   ],
   [
-    { policies: [generated(), aPolicy('copy', {}, MARKS)] },
+    { policies: [generated(), aPolicy('copy', {}, GENERATED_METADATA)] },
     ['delete'],
     "a copy of a generated policy is a person's policy",
   ],
@@ -121,7 +130,7 @@ const CASES: readonly (readonly [
   ],
   [{ workloads: [] }, [], 'a workload that is missing from the cache causes no deletion'],
   [
-    { policies: [aPolicy('deployment-web', {}, { labels: MARKS.labels })] },
+    { policies: [aPolicy('deployment-web', {}, { labels: GENERATED_METADATA.labels })] },
     ['delete'],
     'a generated policy without an owner is deleted',
   ],

@@ -31,6 +31,9 @@ import { cut } from '../text/cut.ts';
 import { type WorkloadId, workloadId } from '../kube/workload-id.ts';
 import { isObject } from '../text/json.ts';
 
+const MAX_CLASS_NAME = 253;
+const MAX_POLICY_NAME = 63;
+
 /** The facts about a workload that decide its protection. `labels` are those of its pod template. */
 export type Protectable = Readonly<ReturnType<typeof readProtectable>>;
 
@@ -70,13 +73,13 @@ export function bindingClassOf({ labels }: Metadata): string | null {
 }
 
 function classIn({ annotations }: Metadata): string | null {
-  return cut(annotations?.[CLASS_ANNOTATION] ?? '', 253) || null;
+  return cut(annotations?.[CLASS_ANNOTATION] ?? '', MAX_CLASS_NAME) || null;
 }
 
 /** `deployment-web`. A policy's name has at most 63 characters, so a long name ends in a hash. */
 export function generatedName({ kind, name }: WorkloadRef): string {
   const whole = `${kind.toLowerCase()}-${name}`;
-  return whole.length <= 63
+  return whole.length <= MAX_POLICY_NAME
     ? whole
     : `${whole.slice(0, 53).replaceAll('.', '-')}-${shortHash(whole, 8)}`;
 }
@@ -138,6 +141,7 @@ export function planGeneratedPolicies(state: NamespaceState): readonly PolicyWri
   ];
 }
 
+/** Returns the next write for one workload's generated policy, or null if none is needed. */
 function planFor(
   workload: Protectable,
   policies: readonly ReloadPolicy[],
@@ -151,14 +155,17 @@ function planFor(
     return isWanted && workload.readsConfig
       ? { kind: 'create', body: generatePolicy(workload, className, state.fieldsOf(workload)) }
       : null;
+  // The caller deletes orphans.
   if (workloadUidOf(policy) === undefined) return null;
 
-  // A policy that replaces pods takes over the pinned pods as they are. The config of an earlier workload of this name must not reach the new one.
+  // A hand-written policy that replaces pods takes over the pinned pods as they are.
   const isTakenOver = handWritten.some((it) => mayReplacePods(it) && !takesNoPods(it));
-  if (isTakenOver || workloadUidOf(policy) !== workload.uid || hasLeft(policy))
-    return { kind: 'delete', policy };
+  // The config of an earlier workload of this name must not reach the new one.
+  const isForEarlierWorkload = workloadUidOf(policy) !== workload.uid;
+  if (isTakenOver || isForEarlierWorkload || hasLeft(policy)) return { kind: 'delete', policy };
 
-  // A pinned pod gets no edit unless a policy replaces it. So the policy leaves before it is deleted, and before it only observes.
+  // A pinned pod reads an immutable copy of its config, so it gets no edit unless a policy replaces
+  // it. `mode: Leave` unpins the pods before the policy is deleted or starts to only observe.
   const isLeaving = policy.spec.mode === 'Leave';
   const mustUnpin = isLeaving
     ? state.isObserving(className)
@@ -168,9 +175,11 @@ function planFor(
   return planUpdate(policy, className, state.fieldsOf(workload));
 }
 
+/** Returns the next write for a policy that has to stop managing its pods. */
 function planLeave(policy: ReloadPolicy): PolicyWrite | null {
   const { spec, status = {} } = policy;
-  // Such pods must not be replaced. Without a policy, their sidecars follow the live sources.
+  // `harm` says that the pods must not be replaced, which `mode: Leave` would do. So they keep
+  // their sidecars, which follow the live sources once the policy is deleted.
   const keepsSidecars = !mayReplacePods(policy) && status.memory?.harm !== undefined;
   if (keepsSidecars) {
     const isUpToDate = status.sourceRevision === status.stableRevision && !isInRollout(policy);
@@ -256,12 +265,13 @@ export function countUnprotected(
   policies: readonly ReloadPolicy[],
 ) {
   const policiesOf = indexPolicies(policies);
-  const ofEach = workloads
+  const policiesPerWorkload = workloads
     .filter(({ readsConfig, isOptedOut }) => readsConfig && !isOptedOut)
     .map(policiesOf);
   return {
-    NoPolicy: ofEach.filter(({ length }) => length === 0).length,
-    NotProtected: ofEach.filter((found) => found.some((policy) => whyUnprotected(policy) !== null))
-      .length,
+    NoPolicy: policiesPerWorkload.filter(({ length }) => length === 0).length,
+    NotProtected: policiesPerWorkload.filter((found) =>
+      found.some((policy) => whyUnprotected(policy) !== null),
+    ).length,
   };
 }

@@ -65,8 +65,9 @@ export function createCheck(
   const { namespace, name: policyName, uid } = policy.metadata;
   const { sources } = content;
   const checker = checkerIn(policy);
+  const nameSuffix = isManual ? `plan-${randomBytes(3).toString('hex')}` : 'preflight';
   /** The Job's name. It is also the prefix of the names of the source copies. */
-  const name = `${shortPolicyName(policyName)}-${isManual ? `plan-${randomBytes(3).toString('hex')}` : 'preflight'}`;
+  const name = `${shortPolicyName(policyName)}-${nameSuffix}`;
   /** Only the operator may set this label. It protects the source copies: without it, a user could swap in good content. */
   const copyLabels = isManual ? {} : { [COPY_LABEL]: 'check' };
   const path = pathOf(JOBS, { namespace, name });
@@ -91,6 +92,7 @@ export function createCheck(
       return failed(
         'no Deployment, StatefulSet or DaemonSet owns the pods, so there is no template to run',
       );
+    // Without the random suffix, the same input always gives the same fingerprint.
     const spec = buildPodSpec(template, '');
     if (spec instanceof Problem) return failed(spec.message);
     const fingerprint = shortHash(JSON.stringify([content.name, checker, spec]), 16);
@@ -110,7 +112,8 @@ export function createCheck(
       const copied = await createSourceCopies(job);
       if (copied.kind === 'failed') return copied;
     }
-    return await judge(job, !hasSecret({ refersTo: referencesIn(spec) }));
+    const mayQuoteOutput = !hasSecret({ refersTo: referencesIn(spec) });
+    return await judge(job, mayQuoteOutput);
   }
 
   /** A command passes if it exits with 0. With `staysUp`, the app passes if it keeps running for that time. */
@@ -236,15 +239,9 @@ export function createCheck(
     const plural = WORKLOADS.find((it) => it.kind === owner.kind)?.plural;
     if (plural === undefined) return null;
     type Workload = { readonly spec: { readonly template: PodManifest } };
-    return (
-      (
-        await findByName<Workload>(
-          kube,
-          pathIn({ apiVersion: 'apps/v1', plural }, namespace),
-          owner.name,
-        )
-      )?.spec.template ?? null
-    );
+    const listPath = pathIn({ apiVersion: 'apps/v1', plural }, namespace);
+    const workload = await findByName<Workload>(kube, listPath, owner.name);
+    return workload?.spec.template ?? null;
   }
 
   function failed(detail: string): Extract<CheckVerdict, { kind: 'failed' }> {

@@ -1,3 +1,8 @@
+/**
+ * A checker pod validates an edit with the app's own image, and runs without our sidecars. These
+ * tests check that `withoutSidecars` undoes an injection.
+ */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
@@ -11,7 +16,10 @@ import { withoutSidecars } from './checker-pod.ts';
 for (const { name, pod, answer } of shapes()) {
   if (answer.kind !== 'injected') continue;
   test(`${name}: removing the sidecars restores the original mounts`, () => {
-    assert.deepEqual(seenIn(shownWithout(answer.pod)), seenIn(shownWithout(pod)));
+    assert.deepEqual(
+      describeMounts(removeSidecars(answer.pod)),
+      describeMounts(removeSidecars(pod)),
+    );
   });
 }
 
@@ -19,7 +27,7 @@ test('a hand-written sidecar is removed too, and its volume mounts the ConfigMap
   const [deployment] = parseAllDocuments(readFileSync('examples/nginx/4-web.yaml', 'utf8'), {
     merge: true,
   });
-  const pod = shownWithout(deployment?.toJS().spec.template);
+  const pod = removeSidecars(deployment?.toJS().spec.template);
   assert.deepEqual(
     allContainers(pod).map(({ name }) => name),
     ['nginx'],
@@ -53,7 +61,7 @@ test('optional sources of a hand-written sidecar stay optional', () => {
   };
   const volumes = [{ name: 'extra', emptyDir: {} }];
   assert.deepEqual(
-    shownWithout({ spec: { initContainers: [sidecar], containers: [{ name: 'app' }], volumes } })
+    removeSidecars({ spec: { initContainers: [sidecar], containers: [{ name: 'app' }], volumes } })
       .spec.volumes,
     [
       {
@@ -64,12 +72,12 @@ test('optional sources of a hand-written sidecar stay optional', () => {
   );
 });
 
-function shownWithout(pod: PodManifest): PodManifest {
+function removeSidecars(pod: PodManifest): PodManifest {
   return withoutSidecars(pod) ?? assert.fail('a sidecar does not say what it fills');
 }
 
 /** The mounts of each container, with the objects and keys behind them. */
-function seenIn(pod: PodManifest): object {
+function describeMounts(pod: PodManifest): object {
   const volumes = new Map((pod.spec.volumes ?? []).map((volume) => [volume.name, volume]));
   return allContainers(pod).map(({ name, volumeMounts = [] }) => ({
     name,

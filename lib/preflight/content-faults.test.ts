@@ -13,7 +13,7 @@ const sources = (files: Files, name = 'web-config') => [
 ];
 const KIB = 'x'.repeat(1024);
 
-for (const [before, after, limits, says, message] of [
+for (const [before, after, limits, expectedFault, why] of [
   [{ a: 'v1' }, { a: 'v2', b: '' }, {}, null, 'an ordinary edit, and a new key that is empty'],
   [{ a: 'v1', b: '1' }, { a: 'v1' }, {}, null, 'a key is removed'],
   [{ a: 'v1' }, {}, {}, null, 'the only key is removed'],
@@ -87,10 +87,10 @@ for (const [before, after, limits, says, message] of [
     'a part of a file has moved to another key',
   ],
 ] as const)
-  test(`${message}: ${says === null ? 'the edit passes' : 'the edit is held'}`, () => {
+  test(`${why}: ${expectedFault === null ? 'the edit passes' : 'the edit is held'}`, () => {
     const fault = compareWithStable(sources(before), sources(after), Preflight.parse(limits));
-    if (says === null) assert.equal(fault, null);
-    else assert.match(fault ?? '', says);
+    if (expectedFault === null) assert.equal(fault, null);
+    else assert.match(fault ?? '', expectedFault);
   });
 
 test('a source that was removed from the policy does not count as emptied', () => {
@@ -100,6 +100,8 @@ test('a source that was removed from the policy does not count as emptied', () =
   );
 });
 
+// A user has undone the change from `base` to `undone`. If the edit `next` contains all of that
+// change again, the result lists its added (+) and removed (-) lines.
 for (const [base, undone, next, expected, why] of [
   [
     { a: 'pool: 9\nlog: 1' },

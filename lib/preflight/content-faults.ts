@@ -17,6 +17,8 @@ const SMALL_BYTES = 16 * 1024;
 const BLANK_BYTES = 1024;
 /** A source up to this size may shrink by any factor. */
 const MAY_SHRINK_BYTES = 1024;
+const MAX_QUOTED_LINES = 2;
+const MAX_QUOTE_LENGTH = 40;
 
 /**
  * Returns what is suspicious in an edit, compared with stable, or null. The message has key names and sizes, never content.
@@ -31,12 +33,16 @@ export function compareWithStable(
     const after = next.find(({ kind, name }) => kind === before.kind && name === before.name);
     return after === undefined
       ? []
-      : [...changesIn(before, after, limits), ...shrinkingIn(before, after, limits)];
+      : [...findEmptiedOrGrown(before, after, limits), ...findShrinkage(before, after, limits)];
   });
   return found.length === 0 ? null : sentence(found);
 }
 
-function changesIn(before: Source, after: Source, { maxGrowth, allow }: Limits): readonly string[] {
+function findEmptiedOrGrown(
+  before: Source,
+  after: Source,
+  { maxGrowth, allow }: Limits,
+): readonly string[] {
   if (after.files.length === 0 && before.files.length > 1 && !allow.includes('Empty'))
     return [
       `${before.kind} ${before.name}: the edit leaves it empty (preflight.allow: Empty allows this)`,
@@ -52,11 +58,8 @@ function changesIn(before: Source, after: Source, { maxGrowth, allow }: Limits):
       return allow.includes('Empty')
         ? []
         : [`${label}: the edit leaves it empty (preflight.allow: Empty allows this)`];
-    if (
-      newFile.bytes.length <= SMALL_BYTES ||
-      newFile.bytes.length <= oldFile.bytes.length * maxGrowthFactor
-    )
-      return [];
+    const isSmall = newFile.bytes.length <= SMALL_BYTES;
+    if (isSmall || newFile.bytes.length <= oldFile.bytes.length * maxGrowthFactor) return [];
     const size = `from ${oldFile.bytes.length} to ${newFile.bytes.length} bytes`;
     return [
       `${label}: the edit makes it grow ${size}, by more than preflight.maxGrowth, which is ${maxGrowth}`,
@@ -64,23 +67,21 @@ function changesIn(before: Source, after: Source, { maxGrowth, allow }: Limits):
   });
 }
 
-/** Blank keys do not count here, because `changesIn` judges them. Removed keys count only if several are removed. */
-function shrinkingIn(before: Source, after: Source, { maxShrink }: Limits): readonly string[] {
+/** Blank keys do not count here, because `findEmptiedOrGrown` judges them. Removed keys count only if several are removed. */
+function findShrinkage(before: Source, after: Source, { maxShrink }: Limits): readonly string[] {
   const sizes = new Map(
     after.files.map((file) => [file.key, isBlank(file) ? 0 : file.bytes.length]),
   );
   const areSeveralRemoved =
     sizes.size > 0 && before.files.filter(({ key }) => !sizes.has(key)).length > 1;
-  const oldBytes = before.files.reduce(
-    (sum, { key, bytes }) => sum + ((sizes.get(key) ?? areSeveralRemoved) ? bytes.length : 0),
-    0,
-  );
+  const isCounted = ({ key }: SourceFile) => {
+    const newSize = sizes.get(key);
+    return newSize === undefined ? areSeveralRemoved : newSize > 0;
+  };
+  const oldBytes = before.files.filter(isCounted).reduce((sum, { bytes }) => sum + bytes.length, 0);
   const newBytes = [...sizes.values()].reduce((sum, size) => sum + size, 0);
-  if (
-    oldBytes <= MAY_SHRINK_BYTES ||
-    newBytes >= oldBytes * (1 - Number.parseInt(maxShrink, 10) / 100)
-  )
-    return [];
+  const minBytes = oldBytes * (1 - Number.parseInt(maxShrink, 10) / 100);
+  if (oldBytes <= MAY_SHRINK_BYTES || newBytes >= minBytes) return [];
   const size = `from ${oldBytes} to ${newBytes} bytes`;
   return [
     `${before.kind} ${before.name}: the edit makes it shrink ${size}, by more than preflight.maxShrink, which is ${maxShrink}`,
@@ -103,40 +104,48 @@ export function findUndoneChange(
 ): string | null {
   const names: string[] = [];
   for (const source of undone) {
-    const [baseFiles, undoneFiles, nextFiles] = [
-      filesOf(base, source),
-      filesOf(undone, source),
-      filesOf(next, source),
-    ];
+    const baseFiles = filesOf(base, source);
+    const undoneFiles = filesOf(undone, source);
+    const nextFiles = filesOf(next, source);
     for (const key of new Set([...baseFiles.keys(), ...undoneFiles.keys()])) {
-      const [baseText, undoneText, nextText] = [
-        baseFiles.get(key),
-        undoneFiles.get(key),
-        nextFiles.get(key),
-      ];
-      if (baseText === undoneText) continue;
-      const [baseLines, undoneLines, nextLines] = [
-        countLines(baseText),
-        countLines(undoneText),
-        countLines(nextText),
-      ];
-      /** 1 if the line was added since `base`, -1 if it was removed, and 0 otherwise. */
-      const change = (counts: ReadonlyMap<string, number>, line: string) =>
-        Math.sign((counts.get(line) ?? 0) - (baseLines.get(line) ?? 0));
-      const changed = [...new Set([...undoneLines.keys(), ...baseLines.keys()])].filter(
-        (line) => change(undoneLines, line) !== 0,
-      );
-      const hasSameChange = (line: string) => change(nextLines, line) === change(undoneLines, line);
-      if (changed.length === 0 ? nextText !== undoneText : !changed.every(hasSameChange))
-        return null;
-      const quote = (line: string) =>
-        ` ${change(undoneLines, line) > 0 ? '+' : '-'}"${firstLine(line, 40)}"`;
+      const texts = {
+        base: baseFiles.get(key),
+        undone: undoneFiles.get(key),
+        next: nextFiles.get(key),
+      };
+      if (texts.base === texts.undone) continue;
+      const quotes = quoteRepeatedChange(texts);
+      if (quotes === null) return null;
       names.push(
-        `${source.kind} ${source.name}, key ${key}${source.kind === 'Secret' ? '' : changed.slice(0, 2).map(quote).join('')}`,
+        `${source.kind} ${source.name}, key ${key}${source.kind === 'Secret' ? '' : quotes}`,
       );
     }
   }
   return names.length === 0 ? null : sentence(names);
+}
+
+/** Three versions of one key's text. Undefined means that the version lacks the key. */
+type KeyVersions = Readonly<Record<'base' | 'undone' | 'next', string | undefined>>;
+
+/** Quotes the first changed lines, as in ` +"a: 2" -"a: 1"`. Null if `next` lacks the change. */
+function quoteRepeatedChange({ base, undone, next }: KeyVersions): string | null {
+  const baseLines = countLines(base);
+  const undoneLines = countLines(undone);
+  const nextLines = countLines(next);
+  /** 1 if the line was added since `base`, -1 if it was removed, and 0 otherwise. */
+  const change = (counts: ReadonlyMap<string, number>, line: string) =>
+    Math.sign((counts.get(line) ?? 0) - (baseLines.get(line) ?? 0));
+  const changed = [...new Set([...undoneLines.keys(), ...baseLines.keys()])].filter(
+    (line) => change(undoneLines, line) !== 0,
+  );
+  const hasSameChange = (line: string) => change(nextLines, line) === change(undoneLines, line);
+  // A change of order or indentation alone leaves the counts equal, so the texts are compared.
+  const isRepeated = changed.length === 0 ? next === undone : changed.every(hasSameChange);
+  if (!isRepeated) return null;
+
+  const quote = (line: string) =>
+    ` ${change(undoneLines, line) > 0 ? '+' : '-'}"${firstLine(line, MAX_QUOTE_LENGTH)}"`;
+  return changed.slice(0, MAX_QUOTED_LINES).map(quote).join('');
 }
 
 function filesOf(sources: readonly Source[], { kind, name }: Source): ReadonlyMap<string, string> {
@@ -147,6 +156,7 @@ function filesOf(sources: readonly Source[], { kind, name }: Source): ReadonlyMa
   );
 }
 
+/** Counts how often each line occurs. Punctuation ends a line too: JSON may be on a single line. */
 function countLines(text = ''): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const line of text.split(/[\n,;{}]/).map((it) => it.trim()))

@@ -1,3 +1,8 @@
+/**
+ * A guessed check runs a command that the user did not write. The guess may be wrong, so a failure
+ * counts only if the stable config passes the same check.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type CheckVerdict, RUNNING } from './checker-job.ts';
@@ -11,12 +16,15 @@ const aCheck = (verdict: CheckVerdict) => ({
   end: async () => undefined,
 });
 
-for (const [ofEdit, ofStable, result, why] of [
+for (const [editVerdict, stableVerdict, result, why] of [
   [FAILS, PASSES, FAILS, 'only the edit fails'],
   [FAILS, FAILS, PASSES, 'stable fails, too'],
   [CANNOT_RUN, PASSES, PASSES, 'the command has not run'],
   [FAILS, RUNNING, RUNNING, 'stable is being checked'],
 ] as const)
   test(`a guessed check is ${result.kind} if ${why}`, async () => {
-    assert.deepEqual(await createGuessedCheck(aCheck(ofEdit), aCheck(ofStable)).poll(), result);
+    assert.deepEqual(
+      await createGuessedCheck(aCheck(editVerdict), aCheck(stableVerdict)).poll(),
+      result,
+    );
   });

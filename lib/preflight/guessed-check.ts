@@ -1,6 +1,9 @@
 /**
- * A profile's check command is a guess: the image may lack the program, or a quota may refuse the
- * pod. A wrong guess must hold no edit. So a failure counts only if stable passes the same check.
+ * Checks a config edit with a command that the user did not write. It comes from a profile, which
+ * is what we know about a program such as nginx.
+ * Such a command is a guess: the image may lack the program, or a quota may refuse the pod. A wrong
+ * guess must not block an edit. So a failure counts only if the stable config passes the same
+ * check.
  */
 
 import type { Checker } from '../../crds/preflight.ts';
@@ -14,29 +17,29 @@ export type Guess = { readonly command: Checker; readonly stable: RevisionConten
 const PASSED: CheckVerdict = { kind: 'passed' };
 
 /** The two checks run one after the other, in Jobs of the same name. */
-export function createGuessedCheck(ofEdit: Check, ofStable: Check): Check {
-  let failure: CheckVerdict | null = null;
+export function createGuessedCheck(editCheck: Check, stableCheck: Check): Check {
+  let editFailure: CheckVerdict | null = null;
   let result: CheckVerdict | null = null;
 
   const poll = async (): Promise<CheckVerdict> => {
     if (result !== null) return result;
-    if (failure === null) {
-      const verdict = await ofEdit.poll();
+    if (editFailure === null) {
+      const verdict = await editCheck.poll();
       if (verdict.kind !== 'failed') return verdict;
       if (!verdict.hasRun) return PASSED;
-      failure = verdict;
+      editFailure = verdict;
     }
 
-    const baseline = await ofStable.poll();
+    const baseline = await stableCheck.poll();
     if (baseline.kind === 'running') return baseline;
-    result = baseline.kind === 'passed' ? failure : PASSED;
+    result = baseline.kind === 'passed' ? editFailure : PASSED;
     return result;
   };
 
   return {
     // Without the chart's value jobGate, the operator may not create Jobs.
     poll: async () => (await poll().catch(nullIfRefused)) ?? PASSED,
-    end: async () => void (await ofEdit.end().catch(nullIfRefused)),
+    end: async () => void (await editCheck.end().catch(nullIfRefused)),
   };
 }
 

@@ -1,3 +1,8 @@
+/**
+ * Tests the checks that an edit must pass before any pod gets it: a JSON Schema, and a command that
+ * runs in a Job. `verdictOn` starts them in the background and returns their current state.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -13,80 +18,80 @@ const SCHEMA = { jsonSchema: [{ source: 'web', key: 'app.conf', schema: { type: 
 const PODS = [{ owner: workloadId('Deployment', 'web') } as Pod];
 
 test('an edit stays passed even if deleting its check Job times out', async () => {
-  const { checks, jobs, pass } = open();
+  const { checks, jobs, pass } = setUp();
   const verdict = () => checks.verdictOn(aPolicy(COMMAND), contentOf('one'), PODS).kind;
   assert.equal(verdict(), 'running');
   await pass(0);
-  jobs.end = 'Complete';
-  jobs.isAnswerLost = true;
+  jobs.condition = 'Complete';
+  jobs.isDeleteAnswerLost = true;
   await pass(1_000);
   assert.equal(verdict(), 'passed');
   await pass(60_000);
-  assert.deepEqual([verdict(), jobs.made, jobs.isThere], ['passed', 1, false]);
+  assert.deepEqual([verdict(), jobs.created, jobs.exists], ['passed', 1, false]);
 });
 
 test('a Job whose deletion failed is deleted when its edit is dropped', async () => {
-  const { checks, jobs, pass } = open();
+  const { checks, jobs, pass } = setUp();
   checks.verdictOn(aPolicy(COMMAND), contentOf('one'), PODS);
   await pass(0);
-  jobs.end = 'Complete';
-  jobs.stays = true;
+  jobs.condition = 'Complete';
+  jobs.isDeleteFailing = true;
   await pass(1_000);
-  jobs.stays = false;
+  jobs.isDeleteFailing = false;
   checks.verdictOn(aPolicy(COMMAND), null, PODS);
   await pass(0);
-  assert.equal(jobs.isThere, false);
+  assert.equal(jobs.exists, false);
 });
 
 test('a check rejects a foreign ConfigMap that has the name of its input', async () => {
-  const { checks, jobs, pass } = open();
+  const { checks, jobs, pass } = setUp();
   const verdict = () => checks.verdictOn(aPolicy(COMMAND), contentOf('bad'), PODS);
-  jobs.reads = { metadata: { labels: {} } };
+  jobs.existingInput = { metadata: { labels: {} } };
   verdict();
   await pass(0);
   assert.match(
     JSON.stringify(verdict()),
     /somebody else created ConfigMap web-preflight-[0-9a-f]{8}-0, which the check would read/,
   );
-  assert.equal(jobs.isThere, false, 'the next Job reads an object of another name');
+  assert.equal(jobs.exists, false, 'the next Job reads an object of another name');
 
-  jobs.reads = { metadata: { labels: { 'fleetreload.dev/copy': 'check' } } };
+  jobs.existingInput = { metadata: { labels: { 'fleetreload.dev/copy': 'check' } } };
   await pass(10_000);
   assert.equal(verdict().kind, 'running', 'a copy from the previous leader is accepted');
-  assert.equal(jobs.made, 2);
+  assert.equal(jobs.created, 2);
 });
 
 test('an edit is validated against its schema only once', async () => {
-  const { checks, judged, pass } = open();
+  const { checks, schemaCheck, pass } = setUp();
   const policy = aPolicy(SCHEMA);
   checks.verdictOn(policy, contentOf('one'), PODS);
   await pass(3_600_000);
   assert.equal(checks.verdictOn(policy, contentOf('one'), PODS).kind, 'failed');
-  assert.equal(judged.times, 1);
+  assert.equal(schemaCheck.times, 1);
 });
 
 test('a schema check that was too slow stops failing when it passes, even before the Job starts', async () => {
-  const { checks, jobs, judged, pass } = open();
+  const { checks, jobs, schemaCheck, pass } = setUp();
   const policy = aPolicy({ ...SCHEMA, ...COMMAND });
   const verdict = () => checks.verdictOn(policy, contentOf('one'), PODS).kind;
-  judged.kind = 'too slow';
+  schemaCheck.kind = 'too slow';
   verdict();
   await pass(0);
   assert.equal(verdict(), 'failed');
-  judged.kind = 'good';
-  jobs.hangs = 'shop';
+  schemaCheck.kind = 'good';
+  jobs.hangingNamespace = 'shop';
   await pass(60_000);
   assert.equal(verdict(), 'running');
 });
 
 test('a namespace with many checks does not delay other namespaces', async () => {
-  const { checks, jobs, pass } = open();
-  jobs.hangs = 'noisy';
+  const { checks, jobs, pass } = setUp();
+  jobs.hangingNamespace = 'noisy';
   for (let i = 0; i < 20; i++)
     checks.verdictOn(aPolicy(COMMAND, `noisy-${i}`, 'noisy'), contentOf('one'), PODS);
   checks.verdictOn(aPolicy(COMMAND, 'web', 'quiet'), contentOf('one'), PODS);
   await pass(0);
-  assert.equal(jobs.made, 1);
+  assert.equal(jobs.created, 1);
 });
 
 function aPolicy(preflight: object, name = 'web', namespace = 'shop'): ReloadPolicy {
@@ -102,65 +107,72 @@ function aPolicy(preflight: object, name = 'web', namespace = 'shop'): ReloadPol
   });
 }
 
-/**
- * `hangs`: a namespace whose API calls never return. `reads`: an existing object with the name of
- * the Job's input.
- */
-function open() {
+/** Tests steer the fake API server through `jobs`, and advance the clock with `pass(ms)`. */
+function setUp() {
   const { time, pass } = passingTime();
   const jobs = {
-    made: 0,
-    isThere: false,
-    end: null as string | null,
-    stays: false,
-    isAnswerLost: false,
-    hangs: '',
-    reads: null as object | null,
+    created: 0,
+    exists: false,
+    /** The condition with which the Job has ended, or null while it runs. */
+    condition: null as string | null,
+    /** A delete times out, and the Job remains. */
+    isDeleteFailing: false,
+    /** A delete times out, although the Job was deleted. */
+    isDeleteAnswerLost: false,
+    /** List requests in this namespace never return. */
+    hangingNamespace: '',
+    /** A ConfigMap that already has the name of the Job's input. */
+    existingInput: null as object | null,
   };
   const template = { spec: { containers: [{ name: 'nginx', volumeMounts: [] }] } };
   let job: object | null = null;
-  const answers = async (path: string) => {
-    if (jobs.hangs !== '' && path.includes(`/${jobs.hangs}/`)) await new Promise(() => {});
+  const hangIfConfigured = async (path: string) => {
+    if (jobs.hangingNamespace !== '' && path.includes(`/${jobs.hangingNamespace}/`))
+      await new Promise(() => {});
   };
   const kube = {
     list: async (path: string) => {
-      await answers(path);
+      await hangIfConfigured(path);
       return {
         metadata: { resourceVersion: '1' },
         items: path.includes('/deployments') ? [{ spec: { template } }] : [],
       };
     },
     get: async (path: string) => {
-      if (path.includes('/configmaps/')) return jobs.reads;
+      if (path.includes('/configmaps/')) return jobs.existingInput;
       return (
         job && {
           ...job,
-          status: { conditions: jobs.end === null ? [] : [{ type: jobs.end, status: 'True' }] },
+          status: {
+            conditions: jobs.condition === null ? [] : [{ type: jobs.condition, status: 'True' }],
+          },
         }
       );
     },
     create: async (path: string, body: { readonly metadata: object }) => {
       if (!path.endsWith('/jobs')) {
-        if (jobs.reads !== null)
+        if (jobs.existingInput !== null)
           throw new KubeError('exists', { status: 409, reason: 'AlreadyExists' });
         return body;
       }
-      jobs.made++;
-      jobs.isThere = true;
-      return (job = { ...body, metadata: { ...body.metadata, uid: `job-${jobs.made}` } });
+      jobs.created++;
+      jobs.exists = true;
+      return (job = { ...body, metadata: { ...body.metadata, uid: `job-${jobs.created}` } });
     },
     remove: async () => {
-      if (jobs.stays) throw new KubeError('no answer', { status: null, reason: 'Timeout' });
+      if (jobs.isDeleteFailing)
+        throw new KubeError('no answer', { status: null, reason: 'Timeout' });
       job = null;
-      jobs.isThere = false;
-      if (jobs.isAnswerLost) throw new KubeError('no answer', { status: null, reason: 'Timeout' });
+      jobs.exists = false;
+      if (jobs.isDeleteAnswerLost)
+        throw new KubeError('no answer', { status: null, reason: 'Timeout' });
       return true;
     },
   };
-  const judged = { times: 0, kind: 'bad' as 'bad' | 'good' | 'too slow' };
+  const schemaCheck = { times: 0, kind: 'bad' as 'bad' | 'good' | 'too slow' };
   const judgeSchemas = async () => {
-    judged.times++;
-    return { kind: judged.kind, message: 'it is no number' } as const;
+    schemaCheck.times++;
+    return { kind: schemaCheck.kind, message: 'it is no number' } as const;
   };
   const checks = createChecks({
     kube: kube as never,
@@ -169,5 +181,5 @@ function open() {
     judgeSchemas,
     time,
   });
-  return { checks, jobs, judged, pass };
+  return { checks, jobs, schemaCheck, pass };
 }

@@ -19,6 +19,7 @@ export type Checks = ReturnType<typeof createChecks>;
 
 type ChecksOptions = {
   readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'remove'>;
+  /** Called with a policy's `namespace/name` when its verdict changes. */
   readonly onNews: (key: string) => void;
   readonly log: Pick<Log, 'warn'>;
   readonly judgeSchemas?: typeof validateInChildProcess;
@@ -100,7 +101,8 @@ export function createChecks({
     const { namespace, uid } = policy.metadata;
     const { jsonSchema, command } = policy.spec.preflight;
     const hasSchemas = jsonSchema.length > 0;
-    if (content === null || (!hasSchemas && (command ?? guess) === undefined)) {
+    const hasChecks = hasSchemas || command !== undefined || guess !== undefined;
+    if (content === null || !hasChecks) {
       forget(uid);
       return PASSED;
     }
@@ -132,6 +134,7 @@ export function createChecks({
     return RUNNING;
   }
 
+  /** Creates the check for a policy without a command of its own: see guessed-check.ts. */
   function checkByGuess(
     policy: ReloadPolicy,
     edit: RevisionContent,

@@ -140,7 +140,8 @@ export type Proof = 'Delivered' | 'Confirmed' | 'Booted' | 'Adopted';
 export type Outcome =
   | {
       readonly kind: 'applied';
-      readonly proof: Proof /** When the app took it, or the files were in place. */;
+      readonly proof: Proof;
+      /** How long ago the app reloaded, or the files were put in place. */
       readonly agoMs: number;
     }
   | {

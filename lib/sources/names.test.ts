@@ -1,3 +1,8 @@
+/**
+ * Tools such as kustomize rename a ConfigMap with each edit. The source `web` then keeps its name,
+ * while its object changes from `web-<old hash>` to `web-<new hash>`.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stripTemplate, type Template } from '../kube/templates.ts';
@@ -7,7 +12,10 @@ import { workloadId } from '../kube/workload-id.ts';
 const [OLD, NEW] = ['web-7c8d9bk4t2', 'web-g5h6f2m9t8'];
 const refs = (...names: readonly string[]) => names.map((name) => `ConfigMap/${name}`);
 
-/** The templates of one Deployment, oldest first. Each has one envFrom entry for each of its names. */
+/**
+ * The templates of one Deployment, oldest first. Each is given as the space-separated names of the
+ * ConfigMaps in its envFrom.
+ */
 function history(owner: string, ...templates: readonly string[]): readonly Template[] {
   return templates.map((names, i) => {
     const spec = {
@@ -28,94 +36,104 @@ function history(owner: string, ...templates: readonly string[]): readonly Templ
   });
 }
 
-const naming = (name: string) => ({
+/** A policy that lists its source in its spec. */
+const policyListing = (name: string) => ({
   spec: { sources: [{ configMap: { name, optional: false } }] },
 });
-const having = (name: string, names: Names = {}) => ({
+/** A policy that lists no sources, and found this one in a pod template earlier. */
+const policyThatFound = (name: string, names: Names = {}) => ({
   spec: { sources: [] },
   status: {
     revisions: [{ sources: [{ kind: 'ConfigMap' as const, name, digest: 'a' }] }],
     memory: { names },
   },
 });
-const ON_OLD = having('web', { 'ConfigMap/web': refs(OLD) });
+const POLICY_ON_OLD = policyThatFound('web', { 'ConfigMap/web': refs(OLD) });
 
+// `objects` are the expected objects of `source`, with the one in use first. It is empty if the
+// source needs no entry.
 for (const [policy, templates, source, objects, why] of [
-  [having('web'), history('a', 'web', 'web'), 'web', [], 'an unchanged name needs no entry'],
   [
-    { spec: ON_OLD.spec },
+    policyThatFound('web'),
+    history('a', 'web', 'web'),
+    'web',
+    [],
+    'an unchanged name needs no entry',
+  ],
+  [
+    { spec: POLICY_ON_OLD.spec },
     history('a', OLD),
     'web',
     [OLD],
     'a source that is found in a template gets its name without the hash',
   ],
   [
-    ON_OLD,
+    POLICY_ON_OLD,
     history('a', OLD, NEW),
     'web',
     [NEW, OLD],
     'the newest template says which object is read',
   ],
-  [ON_OLD, [], 'web', [OLD], 'a source keeps its object when its workload is gone'],
+  [POLICY_ON_OLD, [], 'web', [OLD], 'a source keeps its object when its workload is gone'],
   [
-    naming('web'),
+    policyListing('web'),
     history('a', OLD, NEW),
     'web',
     [NEW, OLD],
     'a source that is named without the hash matches each hash',
   ],
   [
-    naming(NEW),
+    policyListing(NEW),
     history('a', OLD),
     'web',
     [OLD],
     'a policy that is applied before its Deployment makes no edit yet',
   ],
-  [naming(NEW), [], 'web', [NEW], 'without a template, the name in the policy counts'],
+  [policyListing(NEW), [], 'web', [NEW], 'without a template, the name in the policy counts'],
   [
-    having('blue'),
+    policyThatFound('blue'),
     history('a', 'blue', 'green'),
     'blue',
     ['green'],
     'another name in the same place is the same source',
   ],
   [
-    having('blue', { 'ConfigMap/blue': refs('green') }),
+    policyThatFound('blue', { 'ConfigMap/blue': refs('green') }),
     history('a', 'green', 'red'),
     'blue',
     ['red', 'green'],
     'a source outlives its first template',
   ],
   [
-    having('blue'),
+    policyThatFound('blue'),
     history('a', 'blue', 'green blue'),
     'blue',
     [],
     'an entry that is put in front is another source',
   ],
   [
-    having('blue'),
+    policyThatFound('blue'),
     history('a', 'blue green', 'green'),
     'blue',
     [],
     'an entry that moves up is not the one that was removed',
   ],
   [
-    naming('blue'),
+    policyListing('blue'),
     history('a', 'blue', 'green'),
     'blue',
     [],
     'a policy that names its source does not follow to another name',
   ],
   [
-    ON_OLD,
+    POLICY_ON_OLD,
     [...history('a', OLD, NEW), ...history('b', OLD)],
     'web',
     [OLD],
     'a workload never gets the object of another workload',
   ],
   [
-    ON_OLD,
+    POLICY_ON_OLD,
     [...history('a', OLD, NEW), ...history('b', OLD, NEW)],
     'web',
     [NEW, OLD],

@@ -1,6 +1,8 @@
 /**
- * A source keeps its identity when a tool gives its object another name for each content, as kustomize does.
- * Revisions, copies and sidecars use the source's name. Pod templates use the names of objects.
+ * Tracks sources whose object is renamed with each edit, as kustomize does it. The *source*
+ * `ConfigMap/web` keeps its identity while its *object* changes from `ConfigMap/web-7c8d9bk4t2` to
+ * another name. Revisions, copies and sidecars use the source's name. Pod templates use the
+ * object's.
  */
 
 import type { Memory } from '../../crds/memory.ts';
@@ -27,12 +29,12 @@ type Lineage = { readonly objects: readonly [string, ...string[]]; readonly sinc
  * 3. That source then has the object in use first, and the older objects after it.
  */
 export function followNames(policy: PolicyWithNames, templates: readonly Template[]): Names {
-  const namesItsSources = policy.spec.sources.length > 0;
-  const before = namesItsSources ? {} : (policy.status?.memory?.names ?? {});
+  const hasExplicitSources = policy.spec.sources.length > 0;
+  const before = hasExplicitSources ? {} : (policy.status?.memory?.names ?? {});
   const sources = sourcesOfPolicy(policy);
   const known = new Set(sources.map(({ kind, name }) => `${kind}/${name}`));
   const lineages = [...Map.groupBy(templates, ({ owner }) => owner?.key).values()].flatMap((own) =>
-    findLineages(own, !namesItsSources),
+    findLineages(own, { byUsage: !hasExplicitSources }),
   );
   const sourceOf = ({ objects }: Lineage) =>
     objects
@@ -41,18 +43,21 @@ export function followNames(policy: PolicyWithNames, templates: readonly Templat
   // A source that no template uses keeps its object.
   const names = previousObjects(sources, before);
   const inUse = new Set(lineages.map(({ objects }) => objects[0]));
-  for (const [source, all] of Map.groupBy(lineages, sourceOf)) {
-    // A policy that names its sources means these names, whatever else a volume had before.
-    if (namesItsSources && !known.has(source)) continue;
-    const newestFirst = all.toSorted((a, b) => b.since - a.since).map(({ objects }) => objects);
-    // Two workloads may use different objects on purpose. Unless the policy says that they are one source, it keeps its object, and the other is a new source.
-    const kept = [source, before[source]?.[0]].find(
-      (object) => object !== undefined && inUse.has(object) && !namesItsSources,
-    );
-    const [current = source] = kept === undefined ? (newestFirst[0] ?? []) : [kept];
+  for (const [source, ownLineages] of Map.groupBy(lineages, sourceOf)) {
+    // A policy that lists its sources follows no others.
+    if (hasExplicitSources && !known.has(source)) continue;
+    const newestFirst = ownLineages
+      .toSorted((a, b) => b.since - a.since)
+      .map(({ objects }) => objects);
+    // Two workloads may use different objects on purpose. So a source that the policy does not list
+    // keeps its object while a workload uses it, and the other object becomes a new source.
+    const stillUsed = hasExplicitSources
+      ? undefined
+      : [source, before[source]?.[0]].find((object) => object !== undefined && inUse.has(object));
+    const current = stillUsed ?? newestFirst[0]?.[0] ?? source;
     const others = newestFirst
       .flat()
-      .filter((object) => !known.has(object) && (namesItsSources || !inUse.has(object)));
+      .filter((object) => !known.has(object) && (hasExplicitSources || !inUse.has(object)));
     const objects = [...new Set([current, ...others])].slice(0, MAX_OBJECTS);
     if (objects.some((object) => object !== source)) names[source] = objects;
     else delete names[source];
@@ -69,8 +74,15 @@ function previousObjects(sources: readonly Source[], before: Names) {
   return names;
 }
 
-/** `byUsage`: an object with a wholly different name counts too, if it was in the same volume, envFrom entry or variable. */
-function findLineages(templates: readonly Template[], byUsage: boolean): readonly Lineage[] {
+/**
+ * Returns a lineage for each object in the newest template of one workload. An older object belongs
+ * to it if the names differ only in their hash. With `byUsage`, an object with another name counts
+ * too, if it was in the same volume, envFrom entry or variable.
+ */
+function findLineages(
+  templates: readonly Template[],
+  { byUsage }: { readonly byUsage: boolean },
+): readonly Lineage[] {
   const [newest, ...older] = templates.toSorted((a, b) => b.number - a.number);
   const usages = Object.entries(newest?.usages ?? {});
   const stems = new Set(usages.map(([object]) => withoutHash(object)));

@@ -5,7 +5,7 @@ import { type Reading, sourceReader } from './read.ts';
 import { extra, start, web } from './testing/a-reader.ts';
 import { aStore, at } from './testing/a-store.ts';
 
-const nameOf = (reading: Awaited<ReturnType<ReturnType<typeof start>['read']>>) =>
+const nameOrMessage = (reading: Reading) =>
   reading.kind === 'present' ? reading.revision.name : reading.message;
 
 const revisionIn = (reading: Reading) =>
@@ -18,9 +18,9 @@ test('an unchanged source is neither read nor hashed again', async () => {
   assert.equal(revisionIn(await read(web, extra)), revisionIn(first));
   assert.equal(reads(), 1);
   edit('web', { a: '2' });
-  assert.notEqual(nameOf(await read(web, extra)), nameOf(first));
+  assert.notEqual(nameOrMessage(await read(web, extra)), nameOrMessage(first));
   edit('web', { a: '1' });
-  assert.equal(nameOf(await read(web, extra)), nameOf(first));
+  assert.equal(nameOrMessage(await read(web, extra)), nameOrMessage(first));
 });
 
 test('a fresh read sees an edit that the watch has not delivered yet', async () => {
@@ -31,7 +31,10 @@ test('a fresh read sees an edit that the watch has not delivered yet', async () 
   kube.get = async <T>() =>
     ({ metadata: { name: 'web', namespace: 'shop', resourceVersion: '7' }, data: { a: '2' } }) as T;
   assert.equal(revisionIn(await read(web)), revisionIn(first));
-  assert.notEqual(nameOf(await reader.read('shop/web', [web], { isFresh: true })), nameOf(first));
+  assert.notEqual(
+    nameOrMessage(await reader.read('shop/web', [web], { isFresh: true })),
+    nameOrMessage(first),
+  );
   kube.get = get;
 });
 
@@ -47,25 +50,28 @@ test('a fresh reading finds a source that the watch does not know yet, with its 
   kube.get = async <T>() => ({ metadata, data: { a: '2' } }) as T;
   const fresh = await reader.read('shop/web', [extra], { isFresh: true });
   assert.deepEqual(fresh.kind === 'present' && fresh.changes, ['4f1c']);
-  assert.equal(nameOf(await read(extra)), nameOf(fresh));
+  assert.equal(nameOrMessage(await read(extra)), nameOrMessage(fresh));
   kube.get = async () => null;
-  assert.equal(nameOf(await read(extra)), nameOf(without));
+  assert.equal(nameOrMessage(await read(extra)), nameOrMessage(without));
 });
 
 test('another source, or other keys of the same one, make another revision', async () => {
   const { edit, read } = start();
   edit('web', { a: '1', b: '2' });
   const names = [await read(web, extra), await read(web), await read({ ...web, keys: ['a'] })].map(
-    nameOf,
+    nameOrMessage,
   );
   edit('extra', { c: '3' });
-  names.push(nameOf(await read(web, extra)));
+  names.push(nameOrMessage(await read(web, extra)));
   assert.equal(new Set(names).size, 4);
 });
 
 test('a missing required source holds the policy until it exists', async () => {
   const { edit, read } = start();
-  assert.equal(nameOf(await read(web)), 'ConfigMap web does not exist: the pods keep their config');
+  assert.equal(
+    nameOrMessage(await read(web)),
+    'ConfigMap web does not exist: the pods keep their config',
+  );
   edit('web', { a: '1' });
   assert.equal((await read(web)).kind, 'present');
 });
@@ -111,7 +117,7 @@ test('a source over the 64 MiB budget of its namespace is held until another is 
     assert.equal(kind, i < 64 ? 'present' : 'held');
   }
   assert.match(
-    nameOf(await readBy('64', { ...web, name: 'web-64' })),
+    nameOrMessage(await readBy('64', { ...web, name: 'web-64' })),
     /^there is no room for ConfigMap web-64/,
   );
   reader.forget('shop/7');
@@ -138,7 +144,7 @@ test('an automatically renewed source is part of the revision and is listed as r
     return await reader.read('shop/web', [web, { ...extra, optional: false }]);
   };
   const [first, second] = [await readWith('1'), await readWith('2')];
-  assert.notEqual(nameOf(first), nameOf(second));
+  assert.notEqual(nameOrMessage(first), nameOrMessage(second));
   assert.deepEqual(first.kind === 'present' && first.renewed, ['ConfigMap/extra']);
 });
 
@@ -153,7 +159,7 @@ test('sources with too many keys together are refused before any key is digested
   const unusableKey = null as unknown as Buffer;
   const reading = await sourceReader(store, () => '1', unusableKey).read('shop/web', [web, extra]);
   assert.equal(
-    nameOf(reading),
+    nameOrMessage(reading),
     'the sources have 6000 keys together, and a revision is at most 5000',
   );
 });

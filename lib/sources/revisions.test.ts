@@ -1,3 +1,8 @@
+/**
+ * Tests the immutable copies `<source>-<digest>`, in which revisions are stored. Users can create
+ * objects with such names too, so a copy is verified before it is used.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRevisions } from './revisions.ts';
@@ -5,14 +10,16 @@ import type { SourceData } from './source-kinds.ts';
 import { aStore, at, contentOf, key, sourceOf } from './testing/a-store.ts';
 import { Problem } from '../text/problem.ts';
 
+const COPY_LABELS = { 'fleetreload.dev/copy': 'revision' };
+
 test('a stored revision loads with the same content', async () => {
   const store = aStore();
   const revisions = createRevisions(store, key, () => false);
   const revision = contentOf('good');
   assert.equal(await revisions.store('shop', sourceOf('good')), null);
-  const back = await revisions.load('shop', revision.sources);
-  assert.ok(!(back instanceof Problem));
-  assert.equal(back.content, revision.content);
+  const loaded = await revisions.load('shop', revision.sources);
+  assert.ok(!(loaded instanceof Problem));
+  assert.equal(loaded.content, revision.content);
   assert.equal(store.objects.size, 1);
 });
 
@@ -21,7 +28,10 @@ test('a copy whose content does not match the digest in its name is rejected', a
   const revisions = createRevisions(store, key, () => false);
   const { sources } = contentOf('good');
   const name = `web-${sources[0]?.digest}`;
-  store.objects.set(at(name), { metadata: { name, labels: MARK }, data: { 'app.conf': 'evil' } });
+  store.objects.set(at(name), {
+    metadata: { name, labels: COPY_LABELS },
+    data: { 'app.conf': 'evil' },
+  });
   assert.match(
     String(await revisions.store('shop', sourceOf('good'))),
     /does not match the digest in its name/,
@@ -57,11 +67,11 @@ test('a tampered copy is rejected even if it claims another digest key', async (
   const revisions = createRevisions(store, key, () => false);
   const { sources } = contentOf('good');
   await revisions.store('shop', sourceOf('good'));
-  const [[path, kept] = ['', {}]] = store.objects;
-  const { metadata } = kept as { metadata: object };
+  const [[path, copy] = ['', {}]] = store.objects;
+  const { metadata } = copy as { metadata: object };
   const annotations = { 'fleetreload.dev/digest-key': 'deadbeef' };
   store.objects.set(path, {
-    ...kept,
+    ...copy,
     data: { 'app.conf': 'evil' },
     metadata: { ...metadata, annotations },
   });
@@ -93,19 +103,17 @@ test('a copy is ours only if it is labelled, immutable, and named by our digest 
   const store = aStore();
   const { isKept, store: keep } = createRevisions(store, key, () => false);
   await keep('shop', sourceOf('good'));
-  const [kept] = store.objects.values() as Iterable<SourceData>;
-  assert.ok(kept);
-  assert.equal(isKept('ConfigMap', kept), true);
-  const { labels, ...metadata } = kept.metadata;
+  const [copy] = store.objects.values() as Iterable<SourceData>;
+  assert.ok(copy);
+  assert.equal(isKept('ConfigMap', copy), true);
+  const { labels, ...metadata } = copy.metadata;
   assert.ok(labels);
   for (const other of [
-    { ...kept, immutable: false },
-    { ...kept, data: { 'app.conf': 'mine' } },
-    { ...kept, metadata },
-    { ...kept, metadata: { ...metadata, labels, name: 'web-0123456789abcdef' } },
-    { ...kept, metadata: { ...metadata, labels, name: 'web' } },
+    { ...copy, immutable: false },
+    { ...copy, data: { 'app.conf': 'mine' } },
+    { ...copy, metadata },
+    { ...copy, metadata: { ...metadata, labels, name: 'web-0123456789abcdef' } },
+    { ...copy, metadata: { ...metadata, labels, name: 'web' } },
   ])
     assert.equal(isKept('ConfigMap', other), false);
 });
-
-const MARK = { 'fleetreload.dev/copy': 'revision' };

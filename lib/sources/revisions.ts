@@ -29,6 +29,12 @@ export const SOURCE_ANNOTATION = 'fleetreload.dev/source';
 /** This annotation has the fingerprint of the digest key. It tells a restored object from a changed one, and proves nothing about the writer. */
 export const KEY_ANNOTATION = 'fleetreload.dev/digest-key';
 
+/** An object's name has at most 253 characters. These leave room for a digest, or `-stable`. */
+const MAX_PREFIX_LENGTH = 200;
+const MAX_STABLE_PREFIX_LENGTH = 246;
+
+const MAX_CACHE_ENTRIES = 10_000;
+
 /** One source of a revision, as the status lists it. */
 export type SourceRef = {
   readonly kind: SourceKind;
@@ -43,7 +49,7 @@ export type Revisions = ReturnType<typeof createRevisions>;
 
 /** `web-config` with digest 3f2a… is stored in `web-config-3f2a…`. A long name is cut, so that the digest fits. */
 export function keptName(source: string, digest: string): string {
-  return `${shortName(source, 200)}-${digest}`;
+  return `${shortName(source, MAX_PREFIX_LENGTH)}-${digest}`;
 }
 
 /** The start of a name, without dashes and dots at its end. Not a regular expression: `[-.]+$` takes quadratic time. */
@@ -55,13 +61,13 @@ function shortName(name: string, max: number): string {
 
 /** Returns the name of the object that pods start on while the operator does not answer. */
 export function stableName(source: string): string {
-  return `${shortName(source, 246)}-stable`;
+  return `${shortName(source, MAX_STABLE_PREFIX_LENGTH)}-stable`;
 }
 
 /** Like `stableName`, for a source that an older policy has too. Content that passed one policy's gates may have failed the other's. */
 export function stableNameFor(source: string, policy: string): string {
   const name = `${source}${POLICY_INFIX}${policy}`;
-  if (name.length <= 246) return stableName(name);
+  if (name.length <= MAX_STABLE_PREFIX_LENGTH) return stableName(name);
   return stableName(`${ownStablePrefix(source)}${shortHash(name, 16)}`);
 }
 
@@ -75,7 +81,7 @@ export function isStableOf(source: string, object: string): boolean {
 
 /** `web-for-`: each name that `stableNameFor` gives for the source begins with this prefix. */
 function ownStablePrefix(source: string): string {
-  return `${source.slice(0, 200)}${POLICY_INFIX}`;
+  return `${source.slice(0, MAX_PREFIX_LENGTH)}${POLICY_INFIX}`;
 }
 
 const POLICY_INFIX = '-for-';
@@ -91,12 +97,12 @@ export function createRevisions(
   /** Copies that we made a moment ago, and that the watch may not know yet. */
   const recentlyCreated = createExpiring<true>(Infinity, now);
   /** Copies that we have deleted, and that the watch may still show. Each promise ends with its request. */
-  const deletions = createExpiring<Promise<unknown>>(10_000, now);
+  const deletions = createExpiring<Promise<unknown>>(MAX_CACHE_ENTRIES, now);
   const keyFingerprint = keyPrint(digestKey);
   /** Policies with the same sources share one loaded revision. */
   const loadShared = createWeakCache<RevisionContent>();
   /** Copies are immutable, so each is read once. */
-  const ownDigests = createExpiring<string>(10_000, now);
+  const ownDigests = createExpiring<string>(MAX_CACHE_ENTRIES, now);
 
   return {
     /** Stores the copy of one source, or recreates it. Returns null, or a message if the copy is refused or exists with other content. */
@@ -266,7 +272,7 @@ export function pinnedName(source: string, digest: string | null | undefined): s
   return keptName(source, digest ?? ABSENT_DIGEST);
 }
 
-/** The source that was not there when a pod was pinned to this name. Null for other names. */
+/** Returns the source's name if the pin stands for an absent source, and otherwise null. */
 export function absentIn(pin: string): string | null {
   return pin.endsWith(`-${ABSENT_DIGEST}`) ? pin.slice(0, -ABSENT_DIGEST.length - 1) : null;
 }
@@ -282,7 +288,7 @@ export function isPinOf(source: string, name: string): boolean {
   return isPin(name) && withoutDigest(name) === withoutDigest(pinnedName(source, null));
 }
 
-/** Whether it can be the name of an object that pinned pods refer to. */
+/** Whether the name ends in a digest, as the name of a copy does. */
 export function isPin(name: string): boolean {
   return /-[0-9a-f]{16}$/.test(name);
 }

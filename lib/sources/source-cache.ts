@@ -191,7 +191,10 @@ export function keyOfSource({ kind, name }: Pick<Source, 'kind' | 'name'>): stri
   return `${kind}/${name}`;
 }
 
-/** kustomize gives each edit another name, which must not make an old mark new. */
+/**
+ * Digests the annotation `fleetreload.dev/urgent`. The hash in the object's name is left out:
+ * kustomize changes it with each edit, and an old annotation would then look like a new one.
+ */
 function readUrgentMark(name: string, reason = ''): Pick<ReadObject, 'urgentMark'> {
   if (reason === '' || reason === 'false') return {};
   return { urgentMark: shortHash(`${withoutHash(name)} ${reason}`, 8) };

@@ -15,13 +15,13 @@ for (const [text, encoding, bytes] of [
 }
 
 test('a copy keeps user labels and drops tool labels, unless a rule overrides that', () => {
-  const ofPeople = {
+  const userLabels = {
     team: 'shop',
     owner: 'alice',
     'app.kubernetes.io/name': 'web',
     'example.com/cost-center': '42',
   };
-  const ofTools = {
+  const toolLabels = {
     'app.kubernetes.io/instance': 'shop',
     'app.kubernetes.io/part-of': 'argocd',
     'argocd.argoproj.io/secret-type': 'cluster',
@@ -31,7 +31,8 @@ test('a copy keeps user labels and drops tool labels, unless a rule overrides th
     grafana_dashboard: 'shop',
     load_me: 'true',
   };
-  assert.deepEqual(labelsForCopy('ConfigMap', { ...ofPeople, ...ofTools }, []), ofPeople);
+  assert.deepEqual(labelsForCopy('ConfigMap', { ...userLabels, ...toolLabels }, []), userLabels);
+  // `key` is always copied, `key-` is never copied, and `key=value` is added if it is missing.
   const rules = ['load_me', 'owner-', 'team=none', 'tier=config'];
   assert.deepEqual(
     labelsForCopy('ConfigMap', { team: 'shop', owner: 'alice', load_me: '1' }, rules),

@@ -1,4 +1,8 @@
-/** The record on a `<source>-stable` object. A backup has it, unlike the policy's status. */
+/**
+ * The JSON annotation on a `<source>-stable` object, which holds the last good content of a
+ * ConfigMap or Secret. The annotation says whether the source's live content was being kept from
+ * the pods. Unlike the policy's status, it survives a restore from a backup.
+ */
 
 import { z } from 'zod';
 import { parseJson } from '../text/json.ts';

@@ -1,3 +1,9 @@
+/**
+ * Tests the stable copies `<source>-stable`, which hold the last stable config for new sidecars to
+ * start from. `owner('a')` is the policy a. `owner('b', 'web')` is the policy b, which shares the
+ * source web with an older policy.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeError } from '../kube/errors.ts';
@@ -8,12 +14,12 @@ import { owner, versionsOf, web } from './testing/stable-objects.ts';
 
 const tls = { kind: 'Secret' as const, name: 'tls', keys: null, optional: false };
 
-function bothOf(text: string, secret = text): RevisionContent {
-  const of = (kind: SourceKind, name: string, value: string) => {
+function webAndTls(text: string, secret = text): RevisionContent {
+  const aSource = (kind: SourceKind, name: string, value: string) => {
     const files = [{ key: 'k', bytes: Buffer.from(value) }];
     return { kind, name, digest: digestOf(files, key), files };
   };
-  return revisionOf([of('ConfigMap', 'web', text), of('Secret', 'tls', secret)]);
+  return revisionOf([aSource('ConfigMap', 'web', text), aSource('Secret', 'tls', secret)]);
 }
 
 test('two policies with one source have separate stable copies, and the newer one writes both once the older is gone', async () => {
@@ -42,7 +48,7 @@ test('a shared source does not block the stable copies of other sources', async 
   const store = aStore();
   const { writeStable } = createStables(store, key, versionsOf(store));
   assert.equal(await writeStable(owner('a'), contentOf('good')), null);
-  assert.equal(await writeStable(owner('b', 'web'), bothOf('mine')), null);
+  assert.equal(await writeStable(owner('b', 'web'), webAndTls('mine')), null);
   assert.ok(store.objects.has(at('tls-stable', 'secrets')));
 });
 
@@ -171,10 +177,10 @@ test('loadStable ignores objects of another policy or of a user', async () => {
 test('loadStable rejects copies that are half written or edited by hand', async () => {
   const store = aStore();
   const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
-  await writeStable(owner('a'), bothOf('one'));
-  assert.equal((await loadStable(owner('a'), [web, tls]))?.content.name, bothOf('one').name);
+  await writeStable(owner('a'), webAndTls('one'));
+  assert.equal((await loadStable(owner('a'), [web, tls]))?.content.name, webAndTls('one').name);
   const before = store.objects.get(at('web-stable')) ?? {};
-  await writeStable(owner('a'), bothOf('two'));
+  await writeStable(owner('a'), webAndTls('two'));
   const after = store.objects.get(at('web-stable'));
   store.put(at('web-stable'), before);
   assert.equal(await loadStable(owner('a'), [web, tls]), null, 'half written');
@@ -194,9 +200,12 @@ test('a hand-edited copy of a single source is not mistaken for a restore', asyn
 test('stable copies stay consistent when only one of two sources changes', async () => {
   const store = aStore();
   const { writeStable, loadStable } = createStables(store, key, versionsOf(store));
-  await writeStable(owner('a'), bothOf('one'));
-  await writeStable(owner('a'), bothOf('one', 'two'));
-  assert.equal((await loadStable(owner('a'), [web, tls]))?.content.name, bothOf('one', 'two').name);
+  await writeStable(owner('a'), webAndTls('one'));
+  await writeStable(owner('a'), webAndTls('one', 'two'));
+  assert.equal(
+    (await loadStable(owner('a'), [web, tls]))?.content.name,
+    webAndTls('one', 'two').name,
+  );
 });
 
 test('a restore with another digest key finds stable, and that the live content was refused', async () => {
@@ -249,7 +258,7 @@ test('a failed write for one source does not block the others', async () => {
   store.put(at('web-stable'), { metadata: { name: 'web-stable' }, data: {} });
   const problem = await createStables(store, key, versionsOf(store)).writeStable(
     owner('a'),
-    bothOf('good'),
+    webAndTls('good'),
   );
   assert.equal(
     problem?.message,

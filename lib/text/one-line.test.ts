@@ -7,7 +7,7 @@ const policy = (sources: object, revisions: object[] = []) =>
   ({ spec: { sources }, status: { revisions } }) as unknown as ReloadPolicy;
 const web = { configMap: { name: 'web' } };
 
-for (const [why, of, expected] of [
+for (const [why, given, expected] of [
   ['its sources are ConfigMaps', policy([web]), true],
   ['a Secret is among its sources', policy([web, { secret: { name: 'db' } }]), false],
   [
@@ -17,7 +17,7 @@ for (const [why, of, expected] of [
   ],
 ] as const)
   test(`an app ${expected ? 'may' : 'may not'} be quoted where ${why}`, () =>
-    assert.equal(mayQuote(of), expected));
+    assert.equal(mayQuote(given), expected));
 
 for (const [message, expected] of [
   [

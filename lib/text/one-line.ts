@@ -35,15 +35,17 @@ export function escapedStart(text: string, max: number): string {
   return escaped(copyOf(text.slice(0, max)));
 }
 
+const MAX_REASON_LENGTH = 120;
+
 /** Returns the code of a network error, such as `ECONNREFUSED`. For other errors it returns the first line of the message. */
 export function reasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return firstLine(String(error), 120);
+  if (!(error instanceof Error)) return firstLine(String(error), MAX_REASON_LENGTH);
   const { code } = error as { code?: unknown };
-  const isOfNetwork =
+  const isNetworkError =
     typeof code === 'string' && /^E[A-Z_]+$/.test(code) && !code.startsWith('ERR_');
-  return isOfNetwork
+  return isNetworkError
     ? code
-    : firstLine(error.message || (typeof code === 'string' ? code : error.name), 120);
+    : firstLine(error.message || (typeof code === 'string' ? code : error.name), MAX_REASON_LENGTH);
 }
 
 /** The part of a policy's status that lists the sources of stable and the candidate. */
@@ -69,14 +71,16 @@ export function mayQuote({ spec, status }: Quoted): boolean {
   );
 }
 
+const BODY_AFTER_STATUS = /( answered \d{3}): .*$/s;
+/** `answered "…"`, `answered in "…"` or `answered no JSON ("…"`. The last quote may be cut off. */
+const QUOTED_ANSWER = /( answered (?:in |no JSON \()?)"(?:[^"\\]|\\.)*(?:"|$)/gs;
+
 /**
  * Removes the app's own words from a sidecar's message: `POST 127.0.0.1:80/reload answered 500: bad password x` ends at the 500.
  * A sidecar quotes the app unless a source is a Secret. It does not know about the pod's other Secrets.
  */
 export function withoutQuotes(message: string): string {
-  return message
-    .replace(/( answered \d{3}): .*$/s, '$1')
-    .replace(/( answered (?:in |no JSON \()?)"(?:[^"\\]|\\.)*(?:"|$)/gs, '$1…');
+  return message.replace(BODY_AFTER_STATUS, '$1').replace(QUOTED_ANSWER, '$1…');
 }
 
 /**

@@ -1,6 +1,7 @@
 /**
- * What the gate `errors` remembers between the bakes of a rollout. A "baseline" is what a workload's
- * pods showed just before the change reached the last of them. It is lost with the leader.
+ * Keeps the baselines of the gate `errors` between the bakes of a rollout. A baseline is a sample
+ * of a workload's pods, taken just before the change reaches the last of them. The gate compares
+ * with it once no pod is left on stable. Baselines are kept in memory, so a new leader has none.
  */
 
 import type { ErrorsSpec } from '../../../crds/gates/errors.ts';
@@ -25,12 +26,14 @@ export type Baselines = ReturnType<typeof createBaselines>;
 
 type Baseline = {
   readonly at: number;
+  /** The pods' requests and errors before the change. */
   readonly sample: Sample;
+  /** How the youngest of these pods behaved at startup. */
   readonly start: Sample;
   readonly containers: readonly string[];
-  /** Several pods were read, and each had work. So the workload has no single leader. */
+  /** Several pods were read, and all were busy. So the app has no idle standbys. */
   readonly isWorkShared: boolean;
-  /** The last fault that was found. A rollback has to cure it. */
+  /** The last fault found against this baseline. The gate looks for it again after a rollback. */
   blamed?: Finding | undefined;
 };
 
@@ -44,7 +47,7 @@ export function createBaselines(
 ) {
   const byOwner = new Map<string, Baseline>();
   /** By workload: the last rollout in which a pod on the candidate had work. */
-  const workedIn = new Map<string, number>();
+  const lastBusyRollout = new Map<string, number>();
 
   return {
     reader,
@@ -62,23 +65,24 @@ export function createBaselines(
         policy,
         groups.flatMap(({ pods }) => pods),
       );
-      await Promise.all(groups.map((group) => takeOfGroup(group, signal)));
+      await Promise.all(groups.map((group) => takeBaseline(group, signal)));
     },
 
+    /** Records that the candidate is able to do work, if one of these pods was busy. */
     noteWork: (owner: string, rollout: number, canaries: readonly Sample[]): void => {
-      if (canaries.some(hasWork)) workedIn.set(owner, rollout);
+      if (canaries.some(hasWork)) lastBusyRollout.set(owner, rollout);
     },
 
     /** Whether the change is the likely cause if these pods are idle. */
     mustWork: ({ owner, pods, isWhole }: Group, rollout: number): boolean => {
       const baseline = byOwner.get(owner);
-      if (baseline === undefined || workedIn.get(owner) === rollout) return false;
+      if (baseline === undefined || lastBusyRollout.get(owner) === rollout) return false;
       const isRecent = now() - baseline.at < STALE_SECONDS * 1000;
       return isRecent && pods.length > 1 && (isWhole || baseline.isWorkShared);
     },
   };
 
-  async function takeOfGroup({ owner, pods }: Group, signal: AbortSignal): Promise<void> {
+  async function takeBaseline({ owner, pods }: Group, signal: AbortSignal): Promise<void> {
     const containers = reader.commonContainers(pods);
     const samples = await Promise.all(
       pods.map((pod) => reader.readRecentPast(pod, { containers, signal })),
@@ -87,7 +91,7 @@ export function createBaselines(
     const isWorkShared = pods.length >= MIN_SHARING_PODS && samples.every(hasWork);
     byOwner.set(owner, {
       at: now(),
-      sample: withoutThinTallies(sumSamples(samples)),
+      sample: clearSparseTallies(sumSamples(samples)),
       start,
       containers,
       isWorkShared,
@@ -101,9 +105,16 @@ function hasWork({ tallies }: Sample): boolean {
   );
 }
 
-/** A baseline stands in for stable in every interval, so a few requests would soon look like many. */
-function withoutThinTallies({ tallies, lines }: Sample): Sample {
-  const isThin = (tally: Tally) => Math.max(countAnswers(tally), countTimed(tally)) < MIN_REQUESTS;
+/**
+ * Clears the counts of sources that saw too few requests. The same baseline is counted again in
+ * every interval, so a few requests would soon add up to what looks like solid evidence.
+ */
+function clearSparseTallies({ tallies, lines }: Sample): Sample {
+  const isSparse = (tally: Tally) =>
+    Math.max(countAnswers(tally), countTimed(tally)) < MIN_REQUESTS;
   const { answers, durations } = NO_TALLY;
-  return { tallies: tallies.map((it) => (isThin(it) ? { ...it, answers, durations } : it)), lines };
+  return {
+    tallies: tallies.map((it) => (isSparse(it) ? { ...it, answers, durations } : it)),
+    lines,
+  };
 }

@@ -1,6 +1,8 @@
 /**
- * Gathers what the pods of one workload show in one bake. The canary is compared with pods on stable,
- * or else with a baseline from before the change. This file is pure. judge-comparison.ts judges the result.
+ * Accumulates the samples of one workload during one bake. A comparison has two sides: the canary,
+ * and either pods on stable or a baseline from before the change. Both are counted for each signal
+ * (a kind of fault, such as 5xx responses). This file is pure. judge-comparison.ts judges the
+ * result.
  */
 
 import { extendStreak, type Streak } from './gross-faults.ts';
@@ -28,11 +30,16 @@ import { ACCESS_LOG } from './samples/sample-log.ts';
 
 export type Comparison = {
   readonly intervals: number;
+  /** One statistical test for each signal. */
   readonly tests: readonly Test[];
+  /** The signals with a gross fault in every interval so far: see gross-faults.ts. */
   readonly streaks: readonly Streak[];
 };
 
-/** The samples of one interval. `fresh` is the part of `stable` that is as new as the canary. */
+/**
+ * The samples of one interval. `fresh` covers the pods of `stable` that have just started or
+ * reloaded, and so are warming up like the canary.
+ */
 export type Round = { readonly canary: Sample; readonly stable: Sample; readonly fresh?: Sample };
 
 export const NEW_COMPARISON: Comparison = { intervals: 0, tests: [], streaks: [] };
@@ -40,7 +47,10 @@ export const NEW_COMPARISON: Comparison = { intervals: 0, tests: [], streaks: []
 /** A comparison that counts its first interval, too. */
 export const AFTER_WARM_UP: Comparison = { ...NEW_COMPARISON, intervals: 1 };
 
-/** The first interval is left to the app's warm-up: it can only begin a streak of gross faults. */
+/**
+ * Adds one interval. The tests ignore the first interval, because the app may be warming up.
+ * Streaks can begin only in that interval.
+ */
 export function addRound({ intervals, tests, streaks }: Comparison, round: Round): Comparison {
   const sides = chooseSources(round);
   const signals = listSignals(sides.canary);
@@ -83,7 +93,7 @@ function countSides(signal: Signal, { canary, stable, fresh }: Sides): Counts | 
   return counts.canary[signal.per] > 0 && counts.stable[signal.per] > 0 ? counts : null;
 }
 
-/** All sides are read by the same sources. */
+/** Picks the counter, histogram or log to read. All sides use the same, to stay comparable. */
 function chooseSources({ canary, stable, fresh = NO_SAMPLE }: Round): Sides {
   const shared = stable.tallies.filter(({ source }) => findTally(canary, source) !== NO_TALLY);
   const counters = stable.tallies.filter(({ isLog, seconds }) => !isLog && seconds > 0);
@@ -99,12 +109,15 @@ function chooseSources({ canary, stable, fresh = NO_SAMPLE }: Round): Sides {
   return { canary: sideOf(canary), stable: sideOf(stable), fresh: sideOf(fresh) };
 }
 
-/** A source that sees only a few of the requests, such as those of an admin port, is passed over. */
+/**
+ * Returns the best-ranked source that sees more than a quarter as many requests as the busiest one.
+ * That rules out sources such as the counter of an admin port.
+ */
 function findBestSource(
   tallies: readonly Tally[],
   count: (tally: Tally) => number,
 ): string | undefined {
-  // A baseline may have a counter's totals since the pod's start. The last minute says more.
+  // Prefer recent counts to a counter's totals since the pod's start, which have `seconds` 0.
   const recent = tallies.filter((tally) => tally.seconds > 0 && count(tally) >= MIN_REQUESTS);
   const usable = (recent.length > 0 ? recent : tallies).toSorted((a, b) => a.rank - b.rank);
   const most = Math.max(...usable.map(count));

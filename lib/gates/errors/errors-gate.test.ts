@@ -1,3 +1,8 @@
+/**
+ * Tests the errors gate with fake logs and metrics. By default web-7 is the canary, and web-1 and
+ * web-2 are the control: the pods on stable that it is compared with.
+ */
+
 import assert from 'node:assert/strict';
 import type { RequestListener } from 'node:http';
 import { Readable } from 'node:stream';

@@ -36,9 +36,11 @@ export const errors: GateRunner<ErrorsEntry> = {
 /** The gate of one bake. `baselines` may outlive it. */
 export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines): Gate {
   const { reader } = baselines;
+  /** By workload. A comparison with a baseline has the key `before WORKLOAD`. */
   const comparisons = new Map<string, Comparison>();
+  /** How a pod on stable behaved at startup. It is read once, when the canary fails grossly. */
   const startsByOwner = new Map<string, Sample>();
-  let lastRead: readonly ChosenPod[] = [];
+  let podsOfLastRound: readonly ChosenPod[] = [];
 
   return {
     name: spec.name,
@@ -59,10 +61,10 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
         workloads.map((it) =>
           it.stable.length > 0
             ? compareWithStable(it, measure, signal)
-            : compareWithBefore(it.canary, measure, signal),
+            : compareWithBaseline(it.canary, measure, signal),
         ),
       );
-      lastRead = chosen;
+      podsOfLastRound = chosen;
 
       const verdict = findWorst(verdicts) ?? NOTHING_TO_COMPARE;
       const lacksLogs = verdict.state === 'not judged' && reader.isLogForbidden();
@@ -79,12 +81,17 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
   ): Promise<Verdict> {
     const { owner, pods } = canary;
     const scope = { containers: reader.commonContainers([...pods, ...stable]), signal };
-    const [ofCanary, ofStable] = await Promise.all([read(pods, scope), read(stable, scope)]);
-    const ofFresh = ofStable.filter((_, i) => measure.fresh?.includes(stable[i]?.uid ?? ''));
-    baselines.noteWork(owner, measure.rollout, ofCanary);
-    const comparison = compare(owner, ofCanary, {
-      stable: sumSamples(ofStable),
-      fresh: sumSamples(ofFresh),
+    const [canarySamples, stableSamples] = await Promise.all([
+      read(pods, scope),
+      read(stable, scope),
+    ]);
+    const freshSamples = stableSamples.filter((_, i) =>
+      measure.fresh?.includes(stable[i]?.uid ?? ''),
+    );
+    baselines.noteWork(owner, measure.rollout, canarySamples);
+    const comparison = extendComparison(owner, canarySamples, {
+      stable: sumSamples(stableSamples),
+      fresh: sumSamples(freshSamples),
     });
 
     const isFailingGrossly = comparison.streaks.some((streak) => streak.signal.isFailure);
@@ -98,7 +105,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     });
   }
 
-  async function compareWithBefore(
+  async function compareWithBaseline(
     group: Group,
     measure: Measure,
     signal: AbortSignal,
@@ -112,15 +119,17 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
       .filter((it) => baseline.containers.includes(it));
     const samples = await read(pods, { containers, signal });
     const key = `before ${owner}`;
-    // A warm-up of the pods that went back would explain the fault, so it counts.
+    // After a rollback, the first interval counts too. If the rolled-back pods show the fault while
+    // they warm up, the edit was not its cause.
     if (isAfterRollback && !comparisons.has(key)) comparisons.set(key, AFTER_WARM_UP);
-    const comparison = compare(key, samples, { stable: baseline.sample });
+    const comparison = extendComparison(key, samples, { stable: baseline.sample });
     const names = { canary: namesOf(pods), stable: 'before' } as const;
     if (isAfterRollback)
       return baseline.blamed ? judgeReturn(comparison, baseline.blamed, names) : NOTHING_TO_COMPARE;
 
     baselines.noteWork(owner, rollout, samples);
-    // The traffic may simply have ended. Only a rollback can tell, and only if another try may follow.
+    // Pods may be idle because the traffic has ended, which only a rollback can show. So idleness
+    // is a fault only if the edit would be rolled back and could then be tried again.
     const mustWork = !isLastTry && !isReportOnly && baselines.mustWork(group, rollout);
     const circumstances = { ...names, start: baseline.start, isLastTry, mustWork };
     baseline.blamed = findFault(comparison, circumstances);
@@ -128,7 +137,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
   }
 
   function read(pods: readonly ChosenPod[], scope: Scope): Promise<readonly Sample[]> {
-    const isNew = ({ uid }: ChosenPod) => !lastRead.some((it) => it.uid === uid);
+    const isNew = ({ uid }: ChosenPod) => !podsOfLastRound.some((it) => it.uid === uid);
     return Promise.all(
       pods.map((pod) =>
         isNew(pod) ? reader.beginInterval(pod, scope) : reader.readInterval(pod, scope),
@@ -136,7 +145,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     );
   }
 
-  function compare(
+  function extendComparison(
     key: string,
     canaries: readonly Sample[],
     others: Omit<Round, 'canary'>,

@@ -1,4 +1,8 @@
-/** A fault is "gross" if the canary fails most of its work, and stable fails almost none. */
+/**
+ * Detects gross faults: the canary fails most of its work, while pods on stable fail almost none.
+ * Such a fault can stop an edit before sequential-test.ts has enough evidence.
+ * docs/concepts/errors.md calls these faults "severe".
+ */
 
 import { ACCESS_LOG } from './samples/sample-log.ts';
 import { countAnswers, findTally, NO_TALLY, type Sample } from './samples/sample.ts';
@@ -14,24 +18,33 @@ export type Streak = {
 
 /** The canary's rate is at least this many times that of stable. */
 const GROSS_FACTOR = 10;
+/**
+ * A worker logs an entry or two when it takes a job, and one more when the job fails. So most jobs
+ * are failing if more than this share of the log entries are errors.
+ */
+const FAILING_LOG_SHARE = 0.25;
+/**
+ * A log with nothing but errors does not show how much work succeeds, so it needs a higher rate.
+ */
+const MIN_ERRORS_PER_SECOND = { mixedLog: 0.3, onlyErrors: 1 };
 
 export function isGross(signal: Signal, counts: Counts): boolean {
   const { canary, stable } = counts;
-  const isFarAhead = (per: Signal['per']) =>
+  const isFarWorse = (per: Signal['per']) =>
     canary.errors / canary[per] >= (GROSS_FACTOR * stable.errors) / stable[per];
-  // A canary that logs only its failures is not ahead per second.
-  const isTrusted = !canary.isLog || isFarAhead('seconds');
+  // A canary that logs only its failures seems to fail every request. So counts from a log must
+  // also be far worse per second.
+  const isTrusted = !canary.isLog || isFarWorse('seconds');
   return (
-    failsMostly(signal, canary) && isFarAhead(signal.per) && isTrusted && hasLead(signal, counts)
+    failsMostly(signal, canary) && isFarWorse(signal.per) && isTrusted && hasLead(signal, counts)
   );
 }
 
-/** A worker logs an entry or two when it takes a job, and one more when the job fails. */
 function failsMostly({ per }: Signal, { errors, requests, seconds }: Count): boolean {
   if (per === 'requests') return errors > requests / 2;
-  // A program that logs nothing but errors does not show how much of its work succeeds.
-  const minPerSecond = errors === requests ? 1 : 0.3;
-  return errors > requests / 4 && errors >= minPerSecond * seconds;
+  const minPerSecond =
+    errors === requests ? MIN_ERRORS_PER_SECOND.onlyErrors : MIN_ERRORS_PER_SECOND.mixedLog;
+  return errors > requests * FAILING_LOG_SHARE && errors >= minPerSecond * seconds;
 }
 
 /** Returns the streak with one more interval, or null if that interval ends it. */
@@ -53,8 +66,8 @@ export function judgeStart(streak: Streak, start: Sample): 'clean' | 'failed' | 
   const statuses = countAnswers(logged) > 0 ? logged : findTally(start, total.canary.source);
   const side = { statuses, timed: NO_TALLY, work: NO_TALLY, lines: start.lines };
   const count = signal.count(side, side, side);
-  const wasSeen = signal.per === 'requests' ? count.requests >= MIN_REQUESTS : count.seconds > 0;
-  if (!wasSeen) return 'unknown';
+  const hasData = signal.per === 'requests' ? count.requests >= MIN_REQUESTS : count.seconds > 0;
+  if (!hasData) return 'unknown';
   if (count.errors < MIN_ERRORS) return 'clean';
   // A counter does not say when its errors happened.
   if (count.seconds === 0) return 'unknown';

@@ -1,3 +1,8 @@
+/**
+ * Tests the verdict of the errors gate. As the evidence against the canary grows, the state goes
+ * from `alike` through `rising` and `suspect` to `certain`.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { addRound, AFTER_WARM_UP, NEW_COMPARISON } from './comparison.ts';
@@ -9,10 +14,16 @@ import { type Circumstances, judgeComparison } from './judge-comparison.ts';
 const SIDES = { canary: ['web-7'], stable: ['web-1', 'web-2', 'web-3', 'web-4'] };
 
 /** Errors and requests of one canary, and of four pods on stable, in 10 s. */
-type Interval = readonly [a: number, n: number, b: number, m: number];
+type Interval = readonly [
+  canaryErrors: number,
+  canaryRequests: number,
+  stableErrors: number,
+  stableRequests: number,
+];
 const times = <It = Interval>(count: number, it: NoInfer<It>) =>
   Array.from({ length: count }, () => it);
 
+/** Turns counts into the sample that one kind of log or metric would give. */
 type Source = (errors: number, requests: number, seconds: number) => Sample;
 const logOf =
   (bad: string, good = 'GET /a 200 3 ms'): Source =>
@@ -33,14 +44,14 @@ function judge(
   given: Partial<Circumstances> = {},
   from = AFTER_WARM_UP,
 ) {
-  const rounds = intervals.map(([a, n, b, m]) => ({
-    canary: source(a, n, 10),
-    stable: source(b, m, 40),
+  const rounds = intervals.map(([canaryErrors, canaryRequests, stableErrors, stableRequests]) => ({
+    canary: source(canaryErrors, canaryRequests, 10),
+    stable: source(stableErrors, stableRequests, 40),
   }));
   return judgeComparison(rounds.reduce(addRound, from), { ...SIDES, ...given });
 }
 
-for (const [why, signal, intervals, state] of [
+for (const [why, source, intervals, state] of [
   ['four intervals with many more errors', COUNTER, times(4, [50, 160, 1, 640]), 'suspect'],
   ['eight intervals with many more errors', COUNTER, times(8, [50, 160, 1, 640]), 'certain'],
   [
@@ -137,14 +148,15 @@ for (const [why, signal, intervals, state] of [
   ],
   ['a silent log', LINES, times(12, [0, 0, 0, 0]), 'not judged'],
 ] as const)
-  test(`${state}: ${why}`, () => assert.equal(judge(signal, intervals).state, state));
+  test(`${state}: ${why}`, () => assert.equal(judge(source, intervals).state, state));
 
 const ALL_FAIL = times(2, [20, 20, 0, 80]);
-const CLEAN = { start: ACCESS(0, 100, 60) };
+const CLEAN_START = { start: ACCESS(0, 100, 60) };
+/** Compares the canary with a baseline from before the change, instead of with pods on stable. */
 const BEFORE = { stable: 'before' } as const;
 
 for (const [why, source, intervals, given, state] of [
-  ['stable had a clean start', ACCESS, ALL_FAIL, CLEAN, 'certain'],
+  ['stable had a clean start', ACCESS, ALL_FAIL, CLEAN_START, 'certain'],
   [
     'stable has never failed, by its counters',
     COUNTER,
@@ -158,7 +170,7 @@ for (const [why, source, intervals, given, state] of [
   ['the start is unknown, in the last try', ACCESS, ALL_FAIL, { isLastTry: true }, 'rising'],
   ['stable had no traffic at its start', ACCESS, ALL_FAIL, { start: ACCESS(0, 0, 60) }, 'suspect'],
   ['all fail, as they did before', ACCESS, times(3, [20, 20, 80, 80]), BEFORE, 'not judged'],
-  ['one interval is not enough', ACCESS, times(1, [20, 20, 0, 80]), CLEAN, 'rising'],
+  ['one interval is not enough', ACCESS, times(1, [20, 20, 0, 80]), CLEAN_START, 'rising'],
   [
     'the errors are fading',
     ACCESS,
@@ -166,12 +178,12 @@ for (const [why, source, intervals, given, state] of [
       [20, 20, 0, 80],
       [8, 20, 0, 80],
     ],
-    CLEAN,
+    CLEAN_START,
     'rising',
   ],
-  ['the errors began later', ACCESS, [[0, 20, 0, 80], ...ALL_FAIL], CLEAN, 'rising'],
-  ['the canary logs only its failures', ACCESS, times(2, [10, 10, 40, 4000]), CLEAN, 'alike'],
-  ['slow answers may be a warm-up', SLOW, ALL_FAIL, CLEAN, 'rising'],
+  ['the errors began later', ACCESS, [[0, 20, 0, 80], ...ALL_FAIL], CLEAN_START, 'rising'],
+  ['the canary logs only its failures', ACCESS, times(2, [10, 10, 40, 4000]), CLEAN_START, 'alike'],
+  ['slow answers may be a warm-up', SLOW, ALL_FAIL, CLEAN_START, 'rising'],
   ['all fail, unlike before', ACCESS, ALL_FAIL, BEFORE, 'certain'],
   ['a third fail, unlike before', ACCESS, times(12, [30, 90, 0, 360]), BEFORE, 'alike'],
   [

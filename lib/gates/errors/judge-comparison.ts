@@ -1,4 +1,14 @@
-/** Judges a comparison. This file is pure. docs/concepts/errors.md has the measured error rates. */
+/**
+ * Turns a comparison into the verdict of the gate `errors`. The canary is `alike` if no signal
+ * finds a fault. As the evidence of a fault grows, the verdict becomes `rising`, `suspect`, then
+ * `certain`.
+ *
+ * Evidence comes from statistical tests (sequential-test.ts), and from streaks of intervals in
+ * which most work failed (gross-faults.ts). `stable === 'before'` means that the canary is compared
+ * with a baseline from before the change.
+ *
+ * This file is pure. docs/concepts/errors.md explains the rules, and how often they are right.
+ */
 
 import type { Comparison as Verdict } from '../../model/situation.ts';
 import { notJudged } from '../gate.ts';
@@ -22,13 +32,15 @@ import { chartRates, type PodNames, sayAlike, sayFault, sayNoData } from './verd
 export type Circumstances = PodNames & {
   /** What a pod on stable showed at its own start. */
   readonly start?: Sample | undefined;
-  /** A failure would be final, so it may not rest on a start that is unknown. */
+  /**
+   * A failure would be final, so a streak is conclusive only if stable is known to start cleanly.
+   */
   readonly isLastTry?: boolean | undefined;
   /** The canary stands for the whole workload, so no other pod can have taken its work. */
   readonly mustWork?: boolean;
 };
 
-/** What one signal says against the canary. */
+/** The result of one signal, with the counts that it is based on. */
 export type Finding = {
   readonly signal: Signal;
   readonly state: TestState;
@@ -37,7 +49,7 @@ export type Finding = {
 
 const WORST_FIRST = ['certain', 'suspect', 'rising', 'alike', 'not judged'];
 /** A gross fault needs no more evidence after this many intervals and errors. */
-const QUICK = { intervals: 2, errors: 10 };
+const CONCLUSIVE_STREAK = { intervals: 2, errors: 10 };
 /** After a rollback, a queue's consumers or a new leader may need this many intervals to resume. */
 const RESUME_INTERVALS = 5;
 /** A rollback has not helped if this share of the error rate remains. */
@@ -45,44 +57,49 @@ const UNCURED_SHARE = 0.25;
 /** The least evidence for a cure: errors on stable, good results on the canary, and the ratio of the rates. */
 const CURE = { stableErrors: 10, canarySuccesses: 3, factor: 10 };
 
-export function judgeComparison(comparison: Comparison, given: Circumstances): Verdict {
-  const fault = findFault(comparison, given);
-  if (fault !== undefined) return describeFault(comparison, fault, given);
+export function judgeComparison(comparison: Comparison, circumstances: Circumstances): Verdict {
+  const fault = findFault(comparison, circumstances);
+  if (fault !== undefined) return describeFault(comparison, fault, circumstances);
 
   const usable = comparison.tests.filter(hasEnoughData);
-  const judging = usable.filter(({ signal }) => signal.topic !== 'work');
+  const decidingTests = usable.filter(({ signal }) => signal.topic !== 'work');
   const idle = usable.find(
     ({ signal, total }) => signal.topic === 'work' && isGross(signal, total),
   );
-  const hasRequests = judging.some(({ signal }) => signal.per === 'requests');
-  if (idle !== undefined && !hasRequests) return notJudged(sayFault(idle, given));
-  const [main] = judging;
+  const hasRequests = decidingTests.some(({ signal }) => signal.per === 'requests');
+  if (idle !== undefined && !hasRequests) return notJudged(sayFault(idle, circumstances));
+  const [main] = decidingTests;
   if (main === undefined) return notJudged(sayNoData(comparison));
 
   const { errors, requests } = recentCounts(main).canary;
   const isOutage = main.signal.per === 'requests' && errors > requests / 2;
-  if (isOutage && given.stable === 'before') return notJudged(sayFault(main, given));
+  if (isOutage && circumstances.stable === 'before')
+    return notJudged(sayFault(main, circumstances));
 
-  const isCure = given.stable !== 'before' && failsOnlyOnStable(main);
+  const isCure = circumstances.stable !== 'before' && failsOnlyOnStable(main);
   return {
     kind: 'compared',
     state: 'alike',
-    message: sayAlike(main, judging, given),
+    message: sayAlike(main, decidingTests, circumstances),
     rates: chartRates(main),
     ...(isCure && { failsOnlyOnStable: true }),
   };
 }
 
-/** The finding that says most against the canary, if any does. */
+/** Returns the fault with the strongest evidence, or undefined if there is none. */
 export function findFault(
   { tests, streaks }: Comparison,
-  given: Circumstances,
+  circumstances: Circumstances,
 ): Finding | undefined {
   const findings = [
-    ...tests.filter(hasEnoughData).map((test) => ({ ...test, state: judgeTest(test, given) })),
-    ...streaks.map((streak) => ({ ...streak, state: judgeStreak(streak, given) })),
+    ...tests
+      .filter(hasEnoughData)
+      .map((test) => ({ ...test, state: judgeTest(test, circumstances) })),
+    ...streaks.map((streak) => ({ ...streak, state: judgeStreak(streak, circumstances) })),
   ];
-  return findWorst(findings.filter((it) => it.state !== 'alike' && !isHarmlessIdling(it, given)));
+  return findWorst(
+    findings.filter((it) => it.state !== 'alike' && !isHarmlessIdling(it, circumstances)),
+  );
 }
 
 /** After a rollback: `certain` if the fault that caused it is still there, so the edit was not its cause. */
@@ -108,9 +125,11 @@ export function findWorst<It extends Pick<Verdict, 'state'>>(all: readonly It[])
 function judgeTest(test: Test, { stable }: Circumstances): TestState {
   const { signal, total } = test;
   const recent = recentCounts(test);
-  // Other things change with time, too. So against a baseline, only a gross and lasting fault counts.
+  // Traffic and dependencies also change over time. So against a baseline, a fault counts only if
+  // it is gross in the most recent intervals.
   const isClear = stable === 'before' ? isGross(signal, recent) : hasLead(signal, total);
-  // Slow answers that fade are a warm-up. Work that stops halfway is traffic that has ended.
+  // Slowness and idleness must show both recently and over the whole bake. Otherwise the likely
+  // cause is a warm-up, or traffic that has ended.
   const isSteady = signal.isFailure || (hasLead(signal, recent) && hasLead(signal, total));
   return isClear && isSteady ? weighEvidence(test) : 'alike';
 }
@@ -122,13 +141,15 @@ function judgeStreak(
   const { signal, total, intervals } = streak;
   if (total.canary.errors < MIN_ERRORS) return 'alike';
   const isStableKnown = signal.per === 'seconds' || total.stable.requests >= MIN_REQUESTS;
-  const hasLasted = intervals >= QUICK.intervals && total.canary.errors >= QUICK.errors;
+  const hasLasted =
+    intervals >= CONCLUSIVE_STREAK.intervals && total.canary.errors >= CONCLUSIVE_STREAK.errors;
   if (!signal.isFailure || !isStableKnown || !hasLasted) return 'rising';
 
   const startOfStable = judgeStart(streak, start);
   if (startOfStable === 'clean') return 'certain';
   if (startOfStable === 'failed' || isLastTry) return 'rising';
-  // The start is unknown. Going back will show it: in a second try, or in the check after a rollback.
+  // We do not know whether pods on stable also fail at startup. Rolling back will show that, either
+  // in the second try or in `judgeReturn`.
   return stable === 'before' ? 'certain' : 'suspect';
 }
 

@@ -6,7 +6,10 @@
 
 import { addCounts, type Count, NO_COUNT, rateOf, type Signal } from './signals/signal-kind.ts';
 
-/** `fresh`: the part of `stable` that is as new as the canary. Only a second try has such a pod. */
+/**
+ * `fresh` covers the pods of `stable` that have just started or reloaded, and so are warming up
+ * like the canary. Such pods exist only in the second try of an edit.
+ */
 export type Counts = { readonly canary: Count; readonly stable: Count; readonly fresh: Count };
 
 export type Test = {
@@ -14,7 +17,7 @@ export type Test = {
   readonly total: Counts;
   /** For how many intervals in a row the signal has not applied. */
   readonly skipped?: number;
-  /** For each of `FACTORS`: how much better it explains the errors than `TOLERATED_FACTOR`. */
+  /** The likelihood ratio of each hypothesis in `FACTORS` against `TOLERATED_FACTOR`. */
   readonly ratios: readonly number[];
   /** The last intervals, oldest first. */
   readonly intervals: readonly (Counts & { readonly evidence: number })[];
@@ -63,12 +66,13 @@ export function sumCounts(all: readonly Counts[]): Counts {
   );
 }
 
-/** Both sides of the interval must have data. */
+/** Updates the evidence with one interval. Both the canary and stable must have data in it. */
 export function addInterval(test: Test, counts: Counts): Test {
   const { signal } = test;
   const { canary, stable } = counts;
-  // A canary that logs only its failures seems to fail every request. Its errors per second show
-  // that nothing has changed.
+  // How many errors the canary would have for each error on stable, if their rates were equal. A
+  // canary that logs only its failures seems to have few requests, so for a log the ratio of the
+  // observed times is a lower bound.
   const weight = Math.max(
     canary[signal.per] / stable[signal.per],
     canary.isLog ? canary.seconds / stable.seconds : 0,
@@ -97,7 +101,7 @@ export function skipInterval(test: Test): Test {
 
 export function hasEnoughData({ signal, total: { canary, stable } }: Test): boolean {
   if (signal.per === 'requests') return Math.min(canary.requests, stable.requests) >= MIN_REQUESTS;
-  // A silent log shows nothing. The user's own counter or pattern shows that there is no error.
+  // An empty log is no evidence. A zero from the user's own counter or pattern is.
   return canary.seconds > 0 && (!canary.isLog || canary.requests > 0);
 }
 
@@ -115,7 +119,7 @@ export function recentCounts({ intervals }: Test): Counts {
   return sumCounts(intervals.slice(-RISING_INTERVALS));
 }
 
-/** The canary's rate leads by the signal's margin, and no warm-up explains that. */
+/** Whether the canary's error rate exceeds stable's by `minLead`, and no warm-up explains that. */
 export function hasLead(signal: Signal, { canary, stable, fresh }: Counts): boolean {
   const excess = (count: Count) => rateOf(signal, count) - rateOf(signal, stable);
   const isWarmUp = fresh.errors > 0 && FRESH_FACTOR * excess(fresh) > excess(canary);

@@ -18,28 +18,31 @@ export function sayFault(
   names: PodNames,
 ): string {
   const { canary, stable } = total;
-  const who = names.canary.length === 1 ? names.canary[0] : counted(names.canary.length, 'pod');
+  const subject =
+    names.canary.length === 1 ? names.canary[0] : pluralize(names.canary.length, 'pod');
   const by = `by ${canary.source}`;
   if (signal.topic === 'work') {
     const usually = names.stable === 'before' ? 'before the change' : 'on stable';
-    const done = whole(canary.requests - canary.errors);
-    return `${who} did almost no work: ${done}, against ${whole(canary.requests)} ${usually}, ${by}`;
+    const done = formatCount(canary.requests - canary.errors);
+    return `${subject} did almost no work: ${done}, against ${formatCount(canary.requests)} ${usually}, ${by}`;
   }
   const rate = (count: Count) => `${shownRate(signal, count)} ${RATE_UNITS[unitOf(signal)]}`;
   const amount = ({ errors, requests }: Count) =>
-    signal.per === 'seconds' ? whole(errors) : `${whole(errors)} of ${whole(requests)}`;
+    signal.per === 'seconds'
+      ? formatCount(errors)
+      : `${formatCount(errors)} of ${formatCount(requests)}`;
   const noun = signal.per === 'seconds' ? 'errors' : 'requests';
   const past = stable.seconds > 0 ? 'before the change' : 'from its start until the change';
   const others =
     names.stable === 'before'
       ? `${past} it was ${rate(stable)}`
-      : `${counted(names.stable.length, 'pod')} on stable ${signal.verb} ${amount(stable)}`;
-  return `${who} ${signal.verb} ${amount(canary)} ${noun} (${rate(canary)}); ${others}, ${by}`;
+      : `${pluralize(names.stable.length, 'pod')} on stable ${signal.verb} ${amount(stable)}`;
+  return `${subject} ${signal.verb} ${amount(canary)} ${noun} (${rate(canary)}); ${others}, ${by}`;
 }
 
 /** `640 requests, 3 failed; errors and latency like stable, by the access log`. */
 export function sayAlike(main: Test, judging: readonly Test[], names: PodNames): string {
-  // A difference that is too small or too short to refuse the edit is still a difference.
+  // Mention a difference even if it is too small or too brief to refuse the edit.
   const differing = judging.find(isVisiblyWorse);
   if (differing !== undefined) return `tolerated: ${sayFault(differing, names)}`;
   const topics = [...new Set(judging.map(({ signal }) => signal.topic))].join(' and ');
@@ -51,12 +54,16 @@ export function sayAlike(main: Test, judging: readonly Test[], names: PodNames):
   return `${sayAmount(main)}; ${topics} ${isBetter ? 'no worse than' : 'like'} ${other}, by ${canary.source}`;
 }
 
-const VISIBLE = { errors: 10, factor: 3 };
+/**
+ * A difference is worth mentioning from this many errors, and above this ratio of the rates. `lead`
+ * caps the difference of the rates that a signal requires.
+ */
+const VISIBLE = { errors: 10, factor: 3, lead: 0.1 };
 
 function isVisiblyWorse({ signal, total }: Test): boolean {
   const { canary, stable } = total;
   const isMultiple = rateOf(signal, canary) > VISIBLE.factor * rateOf(signal, stable);
-  const minLead = Math.min(signal.minLead, 0.1);
+  const minLead = Math.min(signal.minLead, VISIBLE.lead);
   return canary.errors >= VISIBLE.errors && isMultiple && hasLead({ ...signal, minLead }, total);
 }
 
@@ -64,10 +71,10 @@ function sayAmount({ signal, total: { canary } }: Test): string {
   const { errors, requests, isLog } = canary;
   if (signal.per === 'seconds')
     return isLog
-      ? `${counted(requests, 'log line')}, ${counted(errors, 'error')}`
-      : counted(errors, 'error');
-  const failed = signal.isFailure && errors > 0 ? `, ${whole(errors)} failed` : '';
-  return `${counted(requests, 'request')}${failed}`;
+      ? `${pluralize(requests, 'log line')}, ${pluralize(errors, 'error')}`
+      : pluralize(errors, 'error');
+  const failed = signal.isFailure && errors > 0 ? `, ${formatCount(errors)} failed` : '';
+  return `${pluralize(requests, 'request')}${failed}`;
 }
 
 export function sayNoData({ intervals, tests }: Comparison): string {
@@ -75,7 +82,7 @@ export function sayNoData({ intervals, tests }: Comparison): string {
   const requests = tests[0]?.total.canary.requests ?? 0;
   return requests === 0
     ? 'too few requests or log lines to compare'
-    : `only ${counted(requests, 'request')} to compare`;
+    : `only ${pluralize(requests, 'request')} to compare`;
 }
 
 export function chartRates({ signal, intervals }: Test): NonNullable<Verdict['rates']> {
@@ -90,14 +97,15 @@ function unitOf({ per }: Signal) {
   return per === 'seconds' ? 'PerPodPerMinute' : 'Percent';
 }
 
+/** The rate in the unit of `unitOf`, with two significant digits. */
 function shownRate(signal: Signal, count: Count): number {
   return Number(((signal.per === 'seconds' ? 60 : 100) * rateOf(signal, count)).toPrecision(2));
 }
 
-function counted(count: number, noun: string): string {
-  return `${whole(count)} ${noun}${count === 1 ? '' : 's'}`;
+function pluralize(count: number, noun: string): string {
+  return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-function whole(count: number): string {
+function formatCount(count: number): string {
   return count.toFixed(0).replace(/\B(?=(\d{3})+$)/g, ',');
 }

@@ -7,10 +7,15 @@ import { turnedClock } from '../../process/testing/turned-clock.ts';
 import { createAsk } from '../../http/ask.ts';
 import type { GateContext } from '../gate.ts';
 import { type Expression, expressionOf, httpGate } from './http.ts';
-import { aBake as withControl, aServer, podsAt } from '../testing/a-bake.ts';
+import { aBake as aBakeWithControl, aServer, podsAt } from '../testing/a-bake.ts';
 import { Problem } from '../../text/problem.ts';
 
-const answers: readonly [string, object, string, string | null][] = [
+const answers: readonly [
+  title: string,
+  spec: object,
+  statusAndBody: string,
+  failure: string | null,
+][] = [
   ['any 2xx passes if no match is required', {}, '204 ', null],
   [
     'an error quotes the first line of its body',
@@ -83,7 +88,7 @@ const answers: readonly [string, object, string, string | null][] = [
 ];
 for (const [title, spec, answer, expected] of answers) {
   test(title, async (t) => {
-    const { outcome } = await measured(t, spec, (_, response) => {
+    const { outcome } = await measureOnePod(t, spec, (_, response) => {
       response.writeHead(Number(answer.slice(0, 3))).end(answer.slice(4));
     });
     assert.equal(outcome.kind === 'answers' && outcome.asked.join(), 'uid-1');
@@ -93,14 +98,14 @@ for (const [title, spec, answer, expected] of answers) {
 
 test('the response is not quoted if a source is a Secret', async (t) => {
   const secret = { sources: [{ secret: { name: 'tls' } }] };
-  const failing = await measured(
+  const failing = await measureOnePod(
     t,
     {},
     (_, response) => response.writeHead(500).end('bad password hunter2'),
     secret,
   );
   assert.deepEqual(failureMessages(failing.outcome), ['web-1:8080/health answered 500']);
-  const other = await measured(
+  const other = await measureOnePod(
     t,
     { expect: { matches: '^ok$' } },
     (_, response) => response.end('hunter2'),
@@ -120,7 +125,7 @@ test('the response is not quoted if the pod uses a Secret that is in no policy',
     ip: '127.0.0.1',
     ...(uid === 'a' && { refersTo: ['Secret/db'] }),
   });
-  const outcome = await gateOn(server.port, {}, podOf).measure(
+  const outcome = await gateOn(server.port, {}, { podOf }).measure(
     aBake({ measure: { canary: ['a', 'b'] } }),
     never,
   );
@@ -131,7 +136,7 @@ test('the response is not quoted if the pod uses a Secret that is in no policy',
 });
 
 test('a long path is truncated to leave room for the response', async (t) => {
-  const { outcome } = await measured(t, { path: `/${'deep/'.repeat(40)}` }, (_, response) =>
+  const { outcome } = await measureOnePod(t, { path: `/${'deep/'.repeat(40)}` }, (_, response) =>
     response.writeHead(500).end('out of memory'),
   );
   assert.match(
@@ -146,7 +151,7 @@ test('each pod is probed separately, and a pod without an IP is skipped', async 
     name: uid,
     ip: { a: '127.0.0.1', b: '127.0.0.2' }[uid] ?? null,
   });
-  const outcome = await gateOn(server.port, {}, podOf).measure(
+  const outcome = await gateOn(server.port, {}, { podOf }).measure(
     aBake({ measure: { canary: ['a', 'b', 'new'] } }),
     never,
   );
@@ -158,17 +163,17 @@ test('only the first 256 canary pods with an IP are probed', async () => {
   const canary = Array.from({ length: 300 }, (_, index) => `uid-${index}`);
   const pods = podsAt('127.0.0.1');
   const podOf = (uid: string) => (uid === 'uid-0' ? { name: 'web-0', ip: null } : pods(uid));
-  const outcome = await gateOn(1, {}, podOf, async () => ({
-    kind: 'answer',
-    status: 200,
-    body: '',
-  })).measure(aBake({ measure: { canary } }), never);
+  const ask: GateContext['ask'] = async () => ({ kind: 'answer', status: 200, body: '' });
+  const outcome = await gateOn(1, {}, { podOf, ask }).measure(
+    aBake({ measure: { canary } }),
+    never,
+  );
   assert.deepEqual(outcome, { kind: 'answers', asked: canary.slice(1, 257), wrong: [] });
 });
 
 test('a pod with an IPv6 address is probed', async (t) => {
   const server = await aServer(t, (_, response) => response.end('ok'), { host: '::1' });
-  const outcome = await gateOn(server.port, {}, podsAt('::1')).measure(aBake(), never);
+  const outcome = await gateOn(server.port, {}, { podOf: podsAt('::1') }).measure(aBake(), never);
   assert.deepEqual(failureMessages(outcome), []);
 });
 
@@ -201,8 +206,6 @@ test('with a login, each sidecar sends the probe, and the operator reads no Secr
   const outcome = await gateOn(
     9090,
     { auth: AUTH, expect: { matches: '^ok$' } },
-    undefined,
-    undefined,
     { askPod },
   ).measure(aBake(), never);
   const wrong = [{ pod: 'web-2', message: 'web-2: GET 127.0.0.1:9090/health answered 500' }];
@@ -225,10 +228,7 @@ test('for pods without a sidecar, the operator reads the login and the CA, and d
     'secrets/login': { username: 'demo', password: 'hunter2' },
     'configmaps/own-ca': { 'ca.crt': authority.cert },
   });
-  const outcome = await gateOn(server.port, spec, undefined, undefined, { kube }).measure(
-    restarting(),
-    never,
-  );
+  const outcome = await gateOn(server.port, spec, { kube }).measure(aBakeWithoutSidecars(), never);
   assert.deepEqual(failureMessages(outcome), ['web-1:8080/health answered 500']);
   assert.equal(
     server.asked[0]?.headers.authorization,
@@ -243,18 +243,16 @@ test('a CA is parsed once under the namespace limiter, and rejected if it exceed
   });
   const inTurn = t.mock.fn(pLimit(1));
   const measure = (ca: string) => {
-    const edge = {
+    const context = {
       kube: aKube({ 'configmaps/own-ca': { 'ca.crt': ca } }),
       inTurn: inTurn as GateContext['inTurn'],
     };
     const gate = gateOn(
       server.port,
       { scheme: 'HTTPS', ca: { configMap: { name: 'own-ca' } } },
-      undefined,
-      undefined,
-      edge,
+      context,
     );
-    return gate.measure(restarting(), never);
+    return gate.measure(aBakeWithoutSidecars(), never);
   };
   assert.deepEqual(failureMessages(await measure(authority.cert)), []);
   assert.equal(inTurn.mock.callCount(), 1);
@@ -270,7 +268,7 @@ test('a CA is parsed once under the namespace limiter, and rejected if it exceed
 test('a missing login Secret is reported as a mistake, and no pod is probed', async (t) => {
   const server = await aServer(t, (_, response) => response.end());
   const outcome = await gateOn(server.port, { auth: { ...AUTH, type: 'Bearer' } }).measure(
-    restarting(),
+    aBakeWithoutSidecars(),
     never,
   );
   assert.deepEqual(outcome, {
@@ -281,7 +279,7 @@ test('a missing login Secret is reported as a mistake, and no pod is probed', as
   assert.deepEqual(server.asked, []);
 });
 
-function restarting() {
+function aBakeWithoutSidecars() {
   const bake = aBake({ measure: { canary: ['uid-1'] } });
   const { spec } = bake.policy;
   return {
@@ -312,7 +310,7 @@ function aKube(
 }
 
 const [RESET, WRONG] = ['reset', 'wrong'];
-for (const [title, { canary, stable, inside = 'answered 500', handle }, expected] of [
+for (const [title, { canary, stable, sidecarFailure = 'answered 500', handle }, expected] of [
   ['only the canary fails', { canary: WRONG, stable: 'ok' }, /^web-1:8080\/health answered 500/],
   [
     'only the canary resets',
@@ -334,11 +332,15 @@ for (const [title, { canary, stable, inside = 'answered 500', handle }, expected
     { canary: RESET, handle: { restart: {} } },
     /^hold: the pods cannot be reached/,
   ],
-  ['the sidecar gets the right answer', { canary: RESET, stable: RESET, inside: null }, /^$/],
+  [
+    'the sidecar gets the right answer',
+    { canary: RESET, stable: RESET, sidecarFailure: null },
+    /^$/,
+  ],
   ['the sidecar gets a wrong answer', { canary: RESET }, /^web-1: answered 500$/],
 ] as readonly [
   string,
-  { canary: string; stable?: string; inside?: string | null; handle?: object },
+  { canary: string; stable?: string; sidecarFailure?: string | null; handle?: object },
   RegExp,
 ][])
   test(`a failure of the canary is compared with stable: ${title}`, async (t) => {
@@ -352,9 +354,13 @@ for (const [title, { canary, stable, inside = 'answered 500', handle }, expected
       measure: { canary: ['uid-1'], control: stable ? ['uid-3'] : [] },
       ...(handle && { handle }),
     });
-    const outcome = await gateOn(server.port, {}, undefined, undefined, {
-      askPod: async () => inside,
-    }).measure(bake, never);
+    const outcome = await gateOn(
+      server.port,
+      {},
+      {
+        askPod: async () => sidecarFailure,
+      },
+    ).measure(bake, never);
     assert.match(
       outcome.kind === 'unknown' && outcome.mistake
         ? `hold: ${outcome.message}`
@@ -364,11 +370,11 @@ for (const [title, { canary, stable, inside = 'answered 500', handle }, expected
   });
 
 /** No pod is on stable, unless the test names one. */
-function aBake(given: Parameters<typeof withControl>[0] = {}) {
-  return withControl({ ...given, measure: { control: [], ...given.measure } });
+function aBake(given: Parameters<typeof aBakeWithControl>[0] = {}) {
+  return aBakeWithControl({ ...given, measure: { control: [], ...given.measure } });
 }
 
-async function measured(
+async function measureOnePod(
   t: TestContext,
   spec: object,
   answer: http.RequestListener,
@@ -385,17 +391,17 @@ async function measured(
 function gateOn(
   port: number,
   spec: object,
-  podOf: Parameters<typeof httpGate>[1]['podOf'] = podsAt('127.0.0.1'),
-  ask = createAsk(turnedClock(), () => true),
-  more: Partial<Parameters<typeof httpGate>[1]> = {},
+  overrides: Partial<Parameters<typeof httpGate>[1]> = {},
 ) {
   const { policy } = aBake({
     gates: { http: [{ name: 'health', port, path: '/health', ...spec }] },
   });
   const [parsed] = policy.spec.gates.http ?? [];
   assert.ok(parsed);
+  const podOf = podsAt('127.0.0.1');
+  const ask = createAsk(turnedClock(), () => true);
   const askPod = async () => 'answered 500';
-  return httpGate(parsed, { kube: aKube({}), ask, podOf, inTurn: pLimit(1), askPod, ...more });
+  return httpGate(parsed, { kube: aKube({}), ask, podOf, inTurn: pLimit(1), askPod, ...overrides });
 }
 
 /** The failure messages, with the random port replaced by 8080. */
@@ -408,7 +414,7 @@ function failureMessages(
     : [];
 }
 
-const matchCases: readonly [string, string, string, string][] = [
+const matchCases: readonly [expression: string, body: string, expected: string, title: string][] = [
   ['^(ok|warm)$', 'warm', 'matches', 'an anchored expression matches the whole text'],
   ['state: ok', 'a\nstate: ok\nb', 'matches', 'an unanchored expression matches anywhere'],
   ['^ok$', 'nok', 'differs', 'an anchored expression does not match a substring'],

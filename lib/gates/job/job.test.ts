@@ -84,7 +84,12 @@ test('a completed Job is reported as succeeded', async () => {
   assert.deepEqual(await poll(), { kind: 'job', state: 'succeeded', words: '' });
 });
 
-const failures: readonly [string, object, readonly object[], string][] = [
+const failures: readonly [
+  title: string,
+  condition: object,
+  pods: readonly object[],
+  words: string,
+][] = [
   [
     'its last lines',
     { type: 'Failed', reason: 'BackoffLimitExceeded' },
@@ -130,10 +135,8 @@ for (const [title, condition, pods, words] of failures) {
     await poll();
     kube.end(condition, pods);
     assert.deepEqual(await poll(), { kind: 'job', state: 'failed', words });
-    assert.deepEqual(
-      kube.listed,
-      title.startsWith('that') ? [] : ['batch.kubernetes.io/controller-uid=job-1'],
-    );
+    const hasTimedOut = title === 'that it was too slow';
+    assert.deepEqual(kube.listed, hasTimedOut ? [] : ['batch.kubernetes.io/controller-uid=job-1']);
   });
 }
 
@@ -216,7 +219,7 @@ test('a Job of that name that is not ours is left alone', async () => {
   }
 });
 
-const refusals: readonly [string, KubeError, string, boolean][] = [
+const refusals: readonly [title: string, error: KubeError, message: string, mistake: boolean][] = [
   [
     'the operator may not create Jobs',
     refusal(

@@ -86,15 +86,10 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
     runningJobUid = condition === null ? job.metadata.uid : null;
     if (condition === null) return RUNNING;
     if (condition.type === 'Complete') return { kind: 'job', state: 'succeeded', words: '' };
-    // The Job's output is quoted only if neither the policy nor the Job has a Secret, which the output could contain.
     const words =
       condition.reason === 'DeadlineExceeded'
         ? `it ran for longer than ${spec.timeout}`
-        : await readLastOutput(
-            kube,
-            job,
-            mayQuote(bake.policy) && !hasSecret({ refersTo: referencesIn(spec.template.spec) }),
-          );
+        : await readLastOutput(kube, job, mayQuoteOutput(spec, bake.policy));
     return {
       kind: 'job',
       state: 'failed',
@@ -118,6 +113,11 @@ export function jobGate(spec: JobSpec, { kube, podOf }: Pick<GateContext, 'kube'
 }
 
 const RUNNING: Outcome = { kind: 'job', state: 'running', words: '' };
+
+/** The Job's output could contain a Secret, if the policy or the Job has one. */
+function mayQuoteOutput({ template }: JobSpec, policy: ReloadPolicy): boolean {
+  return mayQuote(policy) && !hasSecret({ refersTo: referencesIn(template.spec) });
+}
 
 function jobPath(bake: Bake): string {
   return pathOf(JOBS, { namespace: bake.policy.metadata.namespace, name: jobName(bake) });

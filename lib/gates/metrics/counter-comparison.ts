@@ -1,4 +1,8 @@
-/** Compares counters that Prometheus has scraped. They rise in steps, and each pod is scraped at another moment. */
+/**
+ * Compares the error counters of the canary and of stable for the gate `metrics`, with the
+ * statistics of the gate `errors`. A round is one poll of Prometheus. A counter changes only when
+ * its pod is scraped, and each pod is scraped at a different time, so some rounds have no new data.
+ */
 
 import { addRound, AFTER_WARM_UP } from '../errors/comparison.ts';
 import { sampleCounts } from '../errors/samples/sample-page.ts';
@@ -11,45 +15,45 @@ type Sides = { readonly canary: readonly string[]; readonly stable: readonly str
 /** The default scrape interval of Prometheus. Few people set a longer one. */
 export const MAX_SCRAPE_MS = 60_000;
 
-/** `totals`: the errors of the canary and of stable, and then their requests, if these are counted. `at` is in milliseconds. */
-type Round = { readonly sides: Sides; readonly at: number; readonly totals: readonly number[] };
+type Round = {
+  readonly sides: Sides;
+  /** In milliseconds. */
+  readonly at: number;
+  /** Canary errors and stable errors. Then canary requests and stable requests, if counted. */
+  readonly totals: readonly number[];
+};
 
-/** Returns a function that takes the rounds of one bake in their order, and answers the verdict so far. */
+/** Returns a function that takes each round of a bake in order, and returns the verdict so far. */
 export function createCounterComparison(per: 'requests' | 'seconds'): (round: Round) => Outcome {
-  // One side may have two scrapes in an interval, and the other side one. Requests show that. Without them, the mean of two intervals evens it out.
-  const span = per === 'requests' ? 1 : 2;
-  /** The last `span` rounds that ended an interval, oldest first. */
-  let counted: readonly Round[] = [];
+  // One side may be scraped twice in an interval, and the other side once. Dividing by requests
+  // cancels that out. Without requests, we average over two intervals.
+  const windowSize = per === 'requests' ? 1 : 2;
+  /** The last `windowSize` rounds that ended an interval, oldest first. */
+  let recentRounds: readonly Round[] = [];
   let lastErrorAt = Number.NEGATIVE_INFINITY;
   let comparison = AFTER_WARM_UP;
+
   return (round) => {
     const { sides, at } = round;
-    const [first, last] = [counted[0], counted.at(-1)];
-    const rises = risesSince(last, round);
-    if (rises[0] !== 0) lastErrorAt = at;
-    // A round without a scrape does not show that the canary is free of errors. Its rise counts in a later round.
-    const isScraped =
+    const [oldest] = recentRounds;
+    const increases = increasesSince(recentRounds.at(-1), round);
+    const [newCanaryErrors, _newStableErrors, ...newRequests] = increases;
+    if (newCanaryErrors !== 0) lastErrorAt = at;
+
+    // A round without a new scrape would look free of errors, so it is merged into a later round.
+    const hasNewScrape =
       per === 'requests'
-        ? rises.slice(2).every((rise) => rise > 0)
-        : rises[0] !== 0 || at > lastErrorAt + MAX_SCRAPE_MS;
-    // Other pods, or a counter that was reset: the totals cannot be compared with the last ones.
-    if (
-      !first ||
-      JSON.stringify(first.sides) !== JSON.stringify(sides) ||
-      !rises.every((rise) => rise >= 0 && Number.isFinite(rise))
-    )
-      counted = [round];
-    else if (isScraped) {
-      const means = risesSince(first, round).map((rise) => rise / span);
-      const seconds = (at - first.at) / 1000 / span;
-      const sample = (i: number, pods: readonly string[]) =>
-        sampleCounts('prometheus.errors', means[i] ?? 0, means[i + 2], seconds * pods.length);
-      if (counted.length === span)
-        comparison = addRound(comparison, {
-          canary: sample(0, sides.canary),
-          stable: sample(1, sides.stable),
-        });
-      counted = [...counted, round].slice(-span);
+        ? newRequests.every((count) => count > 0)
+        : newCanaryErrors !== 0 || at > lastErrorAt + MAX_SCRAPE_MS;
+    const wasReset = !increases.every((increase) => increase >= 0 && Number.isFinite(increase));
+
+    if (oldest === undefined || !hasSamePods(oldest, round) || wasReset) {
+      // There are no earlier totals that these can be compared with.
+      recentRounds = [round];
+    } else if (hasNewScrape) {
+      if (recentRounds.length === windowSize)
+        comparison = addRound(comparison, meanSamples(oldest, round, windowSize));
+      recentRounds = [...recentRounds, round].slice(-windowSize);
     }
     return comparison === AFTER_WARM_UP
       ? notJudged('no pods were compared yet')
@@ -57,6 +61,22 @@ export function createCounterComparison(per: 'requests' | 'seconds'): (round: Ro
   };
 }
 
-function risesSince(earlier: Round | undefined, { totals }: Round): readonly number[] {
+function hasSamePods(a: Round, b: Round): boolean {
+  return JSON.stringify(a.sides) === JSON.stringify(b.sides);
+}
+
+/** The samples of an average interval between two rounds that are `intervals` apart. */
+function meanSamples(from: Round, to: Round, intervals: number) {
+  const means = increasesSince(from, to).map((increase) => increase / intervals);
+  const [canaryErrors = 0, stableErrors = 0, canaryRequests, stableRequests] = means;
+  const seconds = (to.at - from.at) / 1000 / intervals;
+  const source = 'prometheus.errors';
+  return {
+    canary: sampleCounts(source, canaryErrors, canaryRequests, seconds * to.sides.canary.length),
+    stable: sampleCounts(source, stableErrors, stableRequests, seconds * to.sides.stable.length),
+  };
+}
+
+function increasesSince(earlier: Round | undefined, { totals }: Round): readonly number[] {
   return totals.map((total, i) => total - (earlier?.totals[i] ?? 0));
 }

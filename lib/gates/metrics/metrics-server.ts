@@ -69,6 +69,7 @@ export function sendsSecret({ token, basicAuth, headers = [] }: ServerAccess): b
   );
 }
 
+/** Builds the request headers. If a header has a `secret`, its content is appended to `value`. */
 async function readHeaders(
   { token, basicAuth, headers: wanted = [] }: ServerAccess,
   read: (secret: {
@@ -77,10 +78,8 @@ async function readHeaders(
   }) => ReturnType<typeof readSecretFor>,
 ): Promise<Readonly<Record<string, string>> | Problem> {
   const headers: Record<string, string> = { accept: 'application/json' };
-  for (const { name, secret, value = '' } of [
-    ...wanted,
-    ...(token ? [{ name: 'authorization', value: 'Bearer ', ...token }] : []),
-  ]) {
+  const bearer = token ? [{ name: 'authorization', value: 'Bearer ', ...token }] : [];
+  for (const { name, secret, value = '' } of [...wanted, ...bearer]) {
     // A proxy routes by this header. It could pass a Secret on to another server than the one that the Secret names.
     if (name.toLowerCase() === 'host')
       return new Problem('the header Host cannot be set: remove it from headers');

@@ -113,7 +113,11 @@ test('a basic login and headers are sent only from a Secret that allows the addr
 
 type Rounds = readonly (readonly (number | null)[])[];
 
-/** The outcome of each round. A round has the totals of errors on the canary and on stable, and then those of requests, if any. Null: no series. */
+/**
+ * Measures once per round, and returns the outcomes. A round has the totals of the counters:
+ * `[canaryErrors, stableErrors]`, optionally followed by `canaryRequests, stableRequests`. Null
+ * means that Prometheus has no such series.
+ */
 async function compareRounds(t: TestContext, rounds: Rounds, intervalSeconds = 10) {
   const totals = rounds.flat();
   const { port } = await aServer(t, (_request, response) => {
@@ -197,6 +201,7 @@ for (const [why, round, expected] of [
     assert.deepEqual(outcomes.at(-1), { kind: 'values', values: [] });
   });
 
+// The examples are read from the guide, so that the guide stays correct.
 const [DATADOG, CLOUDWATCH] = parse(
   /^gates:\n {2}metrics:\n {4}- name: datadog[^`]*/m.exec(
     readFileSync('docs/guides/rollouts.md', 'utf8'),
@@ -366,16 +371,16 @@ for (const [title, data, expected] of secrets) {
 
 test('a closed port, a reset, another protocol and any other web server all give the same error', async (t) => {
   const closed = await aServer(t, () => {}, { host: '127.0.0.2' });
-  const silent = await aServer(t, (from) => from.socket.resetAndDestroy());
-  const strange = await aServer(t, (from) => void from.socket.end('hello\r\n\r\n'));
-  const endless = await aServer(t, (_, to) => to.end(Buffer.alloc(1024 * 1024 + 1)));
+  const resetting = await aServer(t, (request) => request.socket.resetAndDestroy());
+  const notHttp = await aServer(t, (request) => void request.socket.end('hello\r\n\r\n'));
+  const oversized = await aServer(t, (_, response) => response.end(Buffer.alloc(1024 * 1024 + 1)));
   const web = (status: number, body: string) =>
-    aServer(t, (_, to) => to.writeHead(status).end(body));
+    aServer(t, (_, response) => response.writeHead(status).end(body));
   const servers = [
     closed,
-    silent,
-    strange,
-    endless,
+    resetting,
+    notHttp,
+    oversized,
     await web(200, '<html>'),
     await web(200, 'null'),
     await web(302, ''),
@@ -386,7 +391,7 @@ test('a closed port, a reset, another protocol and any other web server all give
   ];
   for (const address of [
     ...servers.map(({ port }) => `http://127.0.0.1:${port}`),
-    `https://127.0.0.1:${strange.port}`,
+    `https://127.0.0.1:${notHttp.port}`,
   ])
     assert.deepEqual(await gate({ address }).measure(aBake(), never), unreadable(address));
 });
@@ -451,8 +456,8 @@ function gate(
   });
 }
 
-/** A fake API server with one Secret, which may be sent to the origin `sendable`. */
-function aKube(data: Record<string, string> | Error | null, sendable: string | null = null) {
+/** A fake API server with one Secret, which may be sent to `allowedOrigin`. */
+function aKube(data: Record<string, string> | Error | null, allowedOrigin: string | null = null) {
   const asked: string[] = [];
   const other = () => Promise.reject(new Error('not asked for'));
   return {
@@ -462,7 +467,7 @@ function aKube(data: Record<string, string> | Error | null, sendable: string | n
       if (data instanceof Error) throw data;
       if (data === null) return null;
       const metadata =
-        sendable === null ? {} : { annotations: { 'fleetreload.dev/send-to': sendable } };
+        allowedOrigin === null ? {} : { annotations: { 'fleetreload.dev/send-to': allowedOrigin } };
       return {
         metadata,
         data: Object.fromEntries(
@@ -520,7 +525,13 @@ for (const [title, body, expected] of values) {
     assert.deepEqual(read(200, body), { kind: 'values', values: expected }));
 }
 
-const unknowns: readonly [string, number, string, string, boolean][] = [
+const unknowns: readonly [
+  title: string,
+  status: number,
+  body: string,
+  message: string,
+  mistake: boolean,
+][] = [
   [
     'a syntax error',
     400,

@@ -60,7 +60,10 @@ function chooseReader({ prometheus, json }: MetricsSpec, podOf: PodOf): Reader {
     askPrometheus(server, expandQuery(prometheus?.query ?? '', measure, podOf));
 }
 
-/** The first query waits for one interval, because the server has no data of the bake before that. Counters are noted at once. */
+/**
+ * The first query waits for one interval, because the server has no data of the bake before that.
+ * Counters are queried at once, to get their starting values.
+ */
 export function metricsGate(
   spec: MetricsSpec,
   context: Pick<GateContext, 'kube' | 'ask' | 'inTurn' | 'podOf'>,
@@ -121,7 +124,8 @@ function compareCounters({ errors = '', requests }: PrometheusSpec, podOf: PodOf
         );
       totals.push(outcome.values[0]);
     }
-    // A counter of errors often exists only after the first error. If the canary has none, it is taken as 0 only if its requests are scraped.
+    // An error counter often appears only with the first error. So the last pair of queries, which
+    // counts requests if there is such a counter, shows whether each side is being scraped.
     const [hasCanary, hasStable] = totals.slice(-2).map((total) => total !== undefined);
     const at = Date.now();
     if (hasCanary && (hasStable || requests === undefined))
@@ -167,6 +171,7 @@ async function askJson(
       return unknown(`${origin} did not return JSON: see json.url and its login`);
     let value = atPath(body, jsonPath);
     while (Array.isArray(value)) value = value.at(-1);
+    // Wrap the value as a Prometheus sample, [time, text], to parse it in the same way.
     return readSamples([{ value: [0, typeof value === 'number' ? String(value) : value] }]);
   });
 }

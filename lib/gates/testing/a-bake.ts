@@ -1,3 +1,8 @@
+/**
+ * Fixtures for the tests of gates: a bake, its pods, and an HTTP server. A bake is the period in
+ * which the gates check the pods that one wave has updated.
+ */
+
 import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
@@ -8,9 +13,7 @@ import type { Bake } from '../gate.ts';
 
 type ABake = Bake & { readonly policy: ReloadPolicy };
 
-/* For the tests of this folder: a policy with gates, and the bake of one of its waves. */
-
-type Given = {
+type BakeOverrides = {
   readonly gates?: object;
   readonly sources?: readonly object[];
   readonly measure?: Partial<Bake['measure']>;
@@ -20,14 +23,17 @@ type Given = {
 
 export const SINCE = Date.parse('2026-11-24T12:00:00Z');
 
-/** Rollout 3 of shop/web bakes its first wave: web-1 and web-2 have c2, web-3 has stable. */
+/**
+ * By default, rollout 3 of shop/web is baking its first wave. web-1 and web-2 run the candidate
+ * revision, and web-3 runs the stable one.
+ */
 export function aBake({
   gates = {},
   sources = [{ configMap: { name: 'app' } }],
   measure = {},
   metadata = {},
   handle,
-}: Given = {}): ABake {
+}: BakeOverrides = {}): ABake {
   return {
     policy: ReloadPolicy.parse({
       apiVersion: 'fleetreload.dev/v1alpha1',
@@ -58,13 +64,16 @@ export function aBake({
   };
 }
 
-/** `uid-1` is the pod web-1; all of them have that address. */
+/** Returns a pod lookup in which `uid-<n>` is the pod `web-<n>`. Every pod has the address `ip`. */
 export function podsAt(ip: string | null) {
   return (uid: string) =>
     uid.startsWith('uid-') ? { name: uid.replace('uid', 'web'), ip } : undefined;
 }
 
-/** A real server on loopback that ends with the test; `asked` has what came, in order. */
+/**
+ * Starts a server that closes when the test ends. `asked` lists the requests received so far, and
+ * `next` waits for another one.
+ */
 export async function aServer(
   test: TestContext,
   answer: http.RequestListener,

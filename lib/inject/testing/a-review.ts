@@ -1,4 +1,6 @@
-/** A review of a new pod, as the API server sends it, with more or other fields of its request. */
+/** Builds and reads AdmissionReviews, for the tests of the webhook. */
+
+/** The JSON that the API server sends for a new pod. `request` adds or overrides fields. */
 export function aReview(request: object = {}): string {
   return JSON.stringify({
     apiVersion: 'admission.k8s.io/v1',
@@ -28,7 +30,7 @@ export const aPod = {
   spec: { containers: [{ name: 'nginx', image: 'localhost/nginx:1' }] },
 };
 
-/** What the answer says. */
+/** Parses the webhook's response, and decodes its JSON patch. `patch` is null if there is none. */
 export function answerIn(body: string): {
   readonly uid: string;
   readonly allowed: boolean;

@@ -1,3 +1,9 @@
+/**
+ * Loads the test cases for sidecar injection ("shapes") from ../golden/. Each file has a comment on
+ * its first line, then the input (`policy`, `pod`, and optionally `status`), then `---` and the
+ * expected result.
+ */
+
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
 import { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
@@ -5,13 +11,13 @@ import { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { inject, type Injection } from '../inject.ts';
 import type { PodManifest } from '../../kube/pod-spec.ts';
 
-/** A pod and the policy that may select it, as golden/NAME.yaml has them, and what becomes of it. */
 export type Shape = {
   readonly name: string;
-  /** What the shape is there for. */
+  /** The purpose of the case, from the file's first line. */
   readonly why: string;
   readonly policy: ReloadPolicy;
   readonly pod: PodManifest;
+  /** The expected result of `inject`. */
   readonly answer: Injection;
 };
 
@@ -21,34 +27,39 @@ export const OPTIONS = {
 };
 
 const FOLDER = new URL('../golden/', import.meta.url);
-const ANSWER = '---\n';
+const DOCUMENT_SEPARATOR = '---\n';
 
-/** All of them, in the order of their names. With UPDATE=1 the answers are first written anew: read the diff before you commit it. */
+/**
+ * Returns all cases, sorted by file name. With UPDATE=1, the expected results are regenerated
+ * first: review the diff before you commit it.
+ */
 export function shapes(): readonly Shape[] {
   return readdirSync(FOLDER)
     .toSorted()
     .map((file) => {
-      if (process.env.UPDATE) rewrite(new URL(file, FOLDER));
-      const [given = '', answer = ''] = readFileSync(new URL(file, FOLDER), 'utf8').split(ANSWER);
+      if (process.env.UPDATE) updateGoldenFile(new URL(file, FOLDER));
+      const [inputYaml = '', answer = ''] = readFileSync(new URL(file, FOLDER), 'utf8').split(
+        DOCUMENT_SEPARATOR,
+      );
       return {
         name: file.replace('.yaml', ''),
-        why: given.slice(2, given.indexOf('\n')),
-        ...givenIn(given),
+        why: inputYaml.slice('# '.length, inputYaml.indexOf('\n')),
+        ...parseInput(inputYaml),
         answer: parse(answer),
       };
     });
 }
 
-function rewrite(file: URL): void {
-  const [given = ''] = readFileSync(file, 'utf8').split(ANSWER);
-  const { pod, policy } = givenIn(given);
+function updateGoldenFile(file: URL): void {
+  const [inputYaml = ''] = readFileSync(file, 'utf8').split(DOCUMENT_SEPARATOR);
+  const { pod, policy } = parseInput(inputYaml);
   writeFileSync(
     file,
-    `${given}${ANSWER}${stringify(inject(pod, [policy], OPTIONS), { lineWidth: 0 })}`,
+    `${inputYaml}${DOCUMENT_SEPARATOR}${stringify(inject(pod, [policy], OPTIONS), { lineWidth: 0 })}`,
   );
 }
 
-function givenIn(text: string): { readonly policy: ReloadPolicy; readonly pod: PodManifest } {
+function parseInput(text: string): { readonly policy: ReloadPolicy; readonly pod: PodManifest } {
   const { policy, status, pod } = parse(text);
   return {
     policy: { ...aPolicy(policy), ...(status && { status: ReloadPolicyStatus.parse(status) }) },
@@ -56,7 +67,7 @@ function givenIn(text: string): { readonly policy: ReloadPolicy; readonly pod: P
   };
 }
 
-/** It selects `app: web`. */
+/** Builds the policy shop/web. By default it selects pods with the label `app: web`. */
 export function aPolicy(spec: object, metadata: object = {}): ReloadPolicy {
   return ReloadPolicy.parse({
     apiVersion: 'fleetreload.dev/v1alpha1',

@@ -1,33 +1,47 @@
+/** Builds oversized pods, to test the limits on what the operator caches of a pod. */
+
 import type { RawPod } from '../pods.ts';
 
 export const many = <T>(count: number, make: (i: number) => T): T[] =>
   Array.from({ length: count }, (_, i) => make(i));
 
-/** Everything that people write of a pod is long, and there is much of it. `i`: no two are alike. */
-export function aLargePod(i: number, long: string, count: number): RawPod {
+/**
+ * A pod with `count` containers, and about as many labels and variables. `padding` lengthens its
+ * annotations, label keys and references. `podIndex` makes these differ from pod to pod.
+ */
+export function aLargePod(podIndex: number, padding: string, count: number): RawPod {
   const annotations = {
-    'fleetreload.dev/slot': `${long}${i}`,
-    'fleetreload.dev/left-out': `${long}${i}`,
-    more: `${long}${i}`,
+    'fleetreload.dev/slot': `${padding}${podIndex}`,
+    'fleetreload.dev/left-out': `${padding}${podIndex}`,
+    more: `${padding}${podIndex}`,
   };
   const env = many(count, (n) => ({
     name: `V${n}`,
-    valueFrom: { configMapKeyRef: { name: `${i}-${n}`, key: `${long.slice(0, 1_000)}${n}` } },
+    valueFrom: {
+      configMapKeyRef: { name: `${podIndex}-${n}`, key: `${padding.slice(0, 1_000)}${n}` },
+    },
   }));
   return {
     metadata: {
-      name: `web-${i}`,
+      name: `web-${podIndex}`,
       namespace: 'shop',
-      uid: `${i}`,
+      uid: `${podIndex}`,
       resourceVersion: '1',
       labels: {
         app: 'web',
-        ...Object.fromEntries(many(count, (n) => [`${long.slice(0, 1_000)}${i}-${n}`, `${n}`])),
+        ...Object.fromEntries(
+          many(count, (n) => [`${padding.slice(0, 1_000)}${podIndex}-${n}`, `${n}`]),
+        ),
         'pod-template-hash': 'abc',
       },
       annotations,
       ownerReferences: [
-        { controller: true, apiVersion: 'apps/v1', kind: 'ReplicaSet', name: `${long}${i}-abc` },
+        {
+          controller: true,
+          apiVersion: 'apps/v1',
+          kind: 'ReplicaSet',
+          name: `${padding}${podIndex}-abc`,
+        },
       ],
     },
     spec: {
@@ -36,7 +50,7 @@ export function aLargePod(i: number, long: string, count: number): RawPod {
         name: `app-${n}`,
         env:
           n === 0
-            ? [...env, { name: 'S', valueFrom: { secretKeyRef: { name: long, key: 'a' } } }]
+            ? [...env, { name: 'S', valueFrom: { secretKeyRef: { name: padding, key: 'a' } } }]
             : [],
       })),
     },

@@ -1,7 +1,13 @@
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import type { Time } from '../queue.ts';
 
-/** For the tests of what works by a queue: time passes by `pass` alone, and whoever is woken by it does its work before more of it passes. */
+/** The turns of the event loop that pending asynchronous work is given to finish. */
+const SETTLE_TURNS = 10;
+
+/**
+ * A fake clock for tests of code that uses the work queue. Time advances only through `pass(ms)`,
+ * which fires the due timers in order, and lets the work of each one run before it fires the next.
+ */
 export function passingTime(): {
   readonly time: Time;
   readonly pass: (ms: number) => Promise<void>;
@@ -14,7 +20,7 @@ export function passingTime(): {
     return () => timers.delete(timer);
   };
   const settle = async () => {
-    for (let i = 0; i < 10; i++) await turn();
+    for (let i = 0; i < SETTLE_TURNS; i++) await setImmediate();
   };
   const pass = async (ms: number) => {
     const end = now + ms;

@@ -1,3 +1,5 @@
+/** Test fixtures: a fake API server for ConfigMaps and Secrets, and sample content. */
+
 import { KubeError } from '../../kube/errors.ts';
 import {
   digestOf,
@@ -7,46 +9,49 @@ import {
   type SourceKind,
 } from '../content.ts';
 
+/** The key for content digests. */
 export const key = Buffer.alloc(32, 7);
 
+/** A revision whose only source is `sourceOf(text, kind)`. */
 export function contentOf(text: string, kind: SourceKind = 'ConfigMap'): RevisionContent {
   return revisionOf([sourceOf(text, kind)]);
 }
 
-/** A collection of objects by their path; what the API server keeps of them is what it was given, with a resourceVersion. */
+/** Stores objects by their API path. Each write gets a new resourceVersion. */
 export function aStore() {
   const objects = new Map<string, object>();
   let version = 0;
-  const kept = (body: object) => {
+  const withNextVersion = (body: object) => {
     const { metadata } = body as { metadata: object };
     return { ...body, metadata: { ...metadata, resourceVersion: String(++version) } };
   };
   const nameOf = (body: object) => (body as { metadata: { name: string } }).metadata.name;
   return {
     objects,
-    /** As somebody else writes it. */
-    put: (path: string, body: object) => void objects.set(path, kept(body)),
+    /** Writes an object as another client would. */
+    put: (path: string, body: object) => void objects.set(path, withNextVersion(body)),
     get: async <T>(path: string) => (objects.get(path) as T | undefined) ?? null,
     create: async <T>(path: string, body: object) => {
-      const at = `${path}/${nameOf(body)}`;
-      if (objects.has(at)) throw new KubeError('exists', { status: 409, reason: 'AlreadyExists' });
-      const made = kept(body);
-      objects.set(at, made);
-      return made as T;
+      const objectPath = `${path}/${nameOf(body)}`;
+      if (objects.has(objectPath))
+        throw new KubeError('exists', { status: 409, reason: 'AlreadyExists' });
+      const stored = withNextVersion(body);
+      objects.set(objectPath, stored);
+      return stored as T;
     },
     replace: async <T>(path: string, body: object) => {
-      const made = kept(body);
-      objects.set(path, made);
-      return made as T;
+      const stored = withNextVersion(body);
+      objects.set(path, stored);
+      return stored as T;
     },
   };
 }
 
-/** Where it keeps an object. */
+/** The API path of an object in the namespace `shop`. */
 export const at = (name: string, plural = 'configmaps') =>
   `/api/v1/namespaces/shop/${plural}/${name}`;
 
-/** The only source of `contentOf`. */
+/** The source `web`, with the text in its one key, `app.conf`. */
 export function sourceOf(text: string, kind: SourceKind = 'ConfigMap'): SourceContent {
   const files = [{ key: 'app.conf', bytes: Buffer.from(text) }];
   return { kind, name: 'web', digest: digestOf(files, key), files };

@@ -1,17 +1,19 @@
+/** Fixtures for the tests of the `<source>-stable` objects: see ../stable.ts. */
+
 import type { SourceKind } from '../content.ts';
 import type { StableOwner } from '../stable.ts';
 import { type aStore, at } from './a-store.ts';
 
-/** `second`: an older policy has that source too. */
-export const owner = (policy: string, second?: string): StableOwner => ({
+/** A policy in the namespace `shop`. `sharedSource` is a source that an older policy has too. */
+export const owner = (policy: string, sharedSource?: string): StableOwner => ({
   namespace: 'shop',
   policy,
-  isSecondOn: ({ name }) => name === second,
+  isSecondOn: ({ name }) => name === sharedSource,
 });
 
 export const web = { kind: 'ConfigMap' as const, name: 'web', keys: null, optional: false };
 
-/** A watch that knows what the store has. */
+/** Stands in for the watch: looks up an object's resourceVersion in the store, without any lag. */
 export function versionsOf({ objects }: ReturnType<typeof aStore>) {
   return (kind: SourceKind, _: string, name: string) => {
     const object = objects.get(at(name, kind === 'Secret' ? 'secrets' : 'configmaps')) as {

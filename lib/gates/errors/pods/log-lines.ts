@@ -3,26 +3,32 @@
 export const MAX_LOG_BYTES = 256 * 1024;
 /** With this limit the kubelet reads a log from its end, and not from its start. */
 export const MAX_LOG_LINES = 1000;
-const START_MS = 60_000;
+const STARTUP_PERIOD_MS = 60_000;
 
 /** Whole lines of a log, and the time in which they were written. */
 export type LogLines = { readonly lines: readonly string[]; readonly seconds: number };
 
-/** The last `askedSeconds` of a log. If it reached a limit, it stands only for the time between its lines. */
+/**
+ * Parses the last `askedSeconds` of a log. If a limit has truncated the log, `seconds` is the time
+ * from its first line to its last. Returns null if that time is zero or unknown.
+ */
 export function parseLog(log: string, limitBytes: number, askedSeconds: number): LogLines | null {
   const stamped = log.split('\n').slice(0, -1);
-  const isCut = stamped.length >= MAX_LOG_LINES || Buffer.byteLength(log) >= limitBytes;
-  const seconds = isCut ? (timeOf(stamped.at(-1)) - timeOf(stamped[0])) / 1000 : askedSeconds;
+  const isTruncated = stamped.length >= MAX_LOG_LINES || Buffer.byteLength(log) >= limitBytes;
+  const seconds = isTruncated ? (timeOf(stamped.at(-1)) - timeOf(stamped[0])) / 1000 : askedSeconds;
   return withoutStamps(stamped, seconds);
 }
 
 /** The first minute after `readyAt`, from the beginning of a log. Null if the log lacks that time. */
 export function parseStart(log: string, limitBytes: number, readyAt: number): LogLines | null {
   const stamped = log.split('\n').slice(0, -1);
-  const mayBeRotated = timeOf(stamped[0]) > readyAt + START_MS;
+  const mayBeRotated = timeOf(stamped[0]) > readyAt + STARTUP_PERIOD_MS;
   if (mayBeRotated) return null;
-  const isCut = Buffer.byteLength(log) >= limitBytes;
-  const end = Math.min(readyAt + START_MS, isCut ? timeOf(stamped.at(-1)) : Infinity);
+  const isTruncated = Buffer.byteLength(log) >= limitBytes;
+  const end = Math.min(
+    readyAt + STARTUP_PERIOD_MS,
+    isTruncated ? timeOf(stamped.at(-1)) : Infinity,
+  );
   const inTime = stamped.filter((line) => timeOf(line) >= readyAt && timeOf(line) <= end);
   return withoutStamps(inTime, (end - readyAt) / 1000);
 }

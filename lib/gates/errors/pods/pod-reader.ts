@@ -1,4 +1,9 @@
-/** Reads the metrics pages and logs of pods, and returns only numbers. A failed read gives no data. */
+/**
+ * Reads the metrics pages and logs of pods for the gate `errors`, and reduces them to samples,
+ * which hold only counts. A failed read gives an empty sample. Counters are cumulative, so the
+ * reader remembers each pod's last pages to compute their increase. Call `select` before reading a
+ * pod.
+ */
 
 import { text } from 'node:stream/consumers';
 import { RE2JS } from 're2js';
@@ -23,7 +28,9 @@ const BASELINE_SECONDS = 60;
 export const STALE_SECONDS = 600;
 const MAX_PAGE_BYTES = 2 * 1024 * 1024;
 const TIMEOUT_MS = 3_000;
-/** A port that a NetworkPolicy closes costs a timeout in each round. */
+/**
+ * Give up on a page after this many failures in a row: a blocked port costs a timeout each round.
+ */
 const MAX_PAGE_FAILURES = 2;
 /** RE2's time is the size of the pattern times the length of the text. This many steps take about 0.1 s. */
 const MAX_PATTERN_STEPS = 2_000_000;
@@ -47,11 +54,12 @@ export function createPodReader(
   { kube, ask, inTurn, countersOf }: ReaderContext,
   now: () => number,
 ) {
-  const known = new Map<string, KnownPod>();
+  const knownPods = new Map<string, KnownPod>();
+  // The user's `counter` and `pattern` replace the default signals. With neither, both are read.
   const readsPages = counter !== undefined || pattern === undefined;
   const readsLogs = pattern !== undefined || counter === undefined;
   let isLogForbidden = false;
-  let compiled: RE2JS | undefined;
+  let compiledPattern: RE2JS | undefined;
 
   return {
     isLogForbidden: () => isLogForbidden,
@@ -59,12 +67,13 @@ export function createPodReader(
     /** Looks new pods up, and forgets all others. The operator's cache has no annotations or ports. */
     select: async (policy: ReloadPolicy, pods: readonly ChosenPod[]): Promise<void> => {
       const { namespace } = policy.metadata;
-      for (const uid of known.keys()) if (!pods.some((pod) => pod.uid === uid)) known.delete(uid);
-      for (const { uid, name } of pods.filter((pod) => !known.has(pod.uid))) {
+      for (const uid of knownPods.keys())
+        if (!pods.some((pod) => pod.uid === uid)) knownPods.delete(uid);
+      for (const { uid, name } of pods.filter((pod) => !knownPods.has(pod.uid))) {
         const manifest = await findByName<PodManifest>(kube, pathIn(PODS, namespace), name);
         if (manifest === undefined) continue;
         const counters = countersOf?.(policy, uid);
-        known.set(uid, {
+        knownPods.set(uid, {
           ...sourcesIn(manifest, counter, counters),
           namespace,
           counters,
@@ -77,12 +86,12 @@ export function createPodReader(
     /** A new template may have other containers. Only those that all pods have are compared. */
     commonContainers: (pods: readonly ChosenPod[]): readonly string[] =>
       pods
-        .map(({ uid }) => known.get(uid)?.containers ?? [])
+        .map(({ uid }) => knownPods.get(uid)?.containers ?? [])
         .reduce((common, names) => common.filter((name) => names.includes(name))),
 
     /** Begins a pod's first interval, so that nothing from before the bake is counted. */
     beginInterval: async (pod: ChosenPod, scope: Scope): Promise<Sample> => {
-      const state = known.get(pod.uid);
+      const state = knownPods.get(pod.uid);
       if (state !== undefined) state.pageFailures = 0;
       await readPages(pod, scope);
       return NO_SAMPLE;
@@ -91,7 +100,7 @@ export function createPodReader(
     readInterval: async (pod: ChosenPod, scope: Scope): Promise<Sample> => {
       const [pages, logs] = await Promise.all([
         readPages(pod, scope),
-        readLogEnds(pod, scope, INTERVAL_SECONDS),
+        readLogTails(pod, scope, INTERVAL_SECONDS),
       ]);
       const [before, after] = [pages.at(-2), pages.at(-1)];
       if (before === undefined || after === undefined) return logs;
@@ -102,7 +111,7 @@ export function createPodReader(
     readRecentPast: async (pod: ChosenPod, scope: Scope): Promise<Sample> => {
       const [pages, logs] = await Promise.all([
         readPages(pod, scope),
-        readLogEnds(pod, scope, BASELINE_SECONDS),
+        readLogTails(pod, scope, BASELINE_SECONDS),
       ]);
       const [first, last] = [pages[0], pages.at(-1)];
       if (first === undefined || last === undefined) return logs;
@@ -120,14 +129,17 @@ export function createPodReader(
       const logs = await readLogs(pod, scope, {}, (log, limit) =>
         parseStart(log, limit, pod.firstReadyAt),
       );
-      const totals = known.get(pod.uid)?.pages.at(-1)?.totals ?? NO_SAMPLE;
+      const totals = knownPods.get(pod.uid)?.pages.at(-1)?.totals ?? NO_SAMPLE;
       return sumSamples(logs.includes(NO_SAMPLE) ? [totals] : [totals, sumContainers(logs)]);
     },
   };
 
-  /** Reads the page once more. As in a kubelet's probe, a certificate is not checked. */
+  /**
+   * Scrapes the pod, and returns its recent pages with the new one last. As in a kubelet's probe,
+   * the certificate is not checked.
+   */
   async function readPages({ uid, ip }: ChosenPod, { signal }: Scope): Promise<KnownPod['pages']> {
-    const pod = known.get(uid);
+    const pod = knownPods.get(uid);
     if (!readsPages || ip === null || !pod?.page || pod.pageFailures >= MAX_PAGE_FAILURES)
       return [];
     const { scheme, port, path } = pod.page;
@@ -155,7 +167,7 @@ export function createPodReader(
   }
 
   /** `sinceSeconds` is relative, so the node's clock may differ from ours. */
-  async function readLogEnds(pod: ChosenPod, scope: Scope, sinceSeconds: number): Promise<Sample> {
+  async function readLogTails(pod: ChosenPod, scope: Scope, sinceSeconds: number): Promise<Sample> {
     const range = { sinceSeconds, tailLines: MAX_LOG_LINES };
     return sumContainers(
       await readLogs(pod, scope, range, (log, limit) => parseLog(log, limit, sinceSeconds)),
@@ -170,10 +182,10 @@ export function createPodReader(
     parse: (log: string, limitBytes: number) => LogLines | null,
   ): Promise<readonly Sample[]> {
     if (!readsLogs || isLogForbidden) return [];
-    if (pattern !== undefined) compiled ??= RE2JS.compile(pattern);
+    if (pattern !== undefined) compiledPattern ??= RE2JS.compile(pattern);
     const limitBytes = Math.min(
       MAX_LOG_BYTES,
-      Math.ceil(MAX_PATTERN_STEPS / (compiled?.programSize() ?? 1)),
+      Math.ceil(MAX_PATTERN_STEPS / (compiledPattern?.programSize() ?? 1)),
     );
     const samples = containers.map(async (container) => {
       const log = await fetchLog(pod, { ...range, container, limitBytes }, signal);
@@ -187,7 +199,7 @@ export function createPodReader(
     query: object,
     signal: AbortSignal,
   ): Promise<string | null> {
-    const namespace = known.get(uid)?.namespace;
+    const namespace = knownPods.get(uid)?.namespace;
     if (namespace === undefined) return null;
     const options = {
       query: { ...query, watch: undefined, timestamps: true },
@@ -205,8 +217,8 @@ export function createPodReader(
 
   function countLog(log: LogLines | null): Sample {
     if (log === null) return NO_SAMPLE;
-    if (compiled === undefined) return sampleLog(log.lines, log.seconds);
-    const matches = log.lines.filter((line) => compiled?.matcher(line).find()).length;
+    if (compiledPattern === undefined) return sampleLog(log.lines, log.seconds);
+    const matches = log.lines.filter((line) => compiledPattern?.matcher(line).find()).length;
     return sampleCounts('gates.errors.pattern', matches, undefined, log.seconds);
   }
 }

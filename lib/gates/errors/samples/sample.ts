@@ -1,4 +1,7 @@
-/** What some pods showed in some time, as numbers. A sample holds no text of a log. */
+/**
+ * A sample has the counts of responses ("answers"), durations and error lines of one or more pods
+ * over a period. It never holds the text of a log. This file adds and subtracts samples.
+ */
 
 import { GOOD } from './statuses.ts';
 
@@ -87,12 +90,16 @@ export function increase(before: Sample, after: Sample, seconds: number): Sample
   };
 }
 
-/** Good answers alone may fall: an app's own counter can have several errors for one request. */
+/**
+ * Whether a counter was reset. A drop in good answers does not show that: for an app's own counters
+ * they are requests minus errors, and one request can have several errors.
+ */
 function hasFallen(rise: Tally): boolean {
   const failures = [...rise.answers].flatMap(([status, count]) => (status === GOOD ? [] : count));
   return Math.min(countAnswers(rise), ...failures, ...rise.durations.values()) < 0;
 }
 
+/** Adds the counts of `b` to those of `a`, or subtracts them if `sign` is -1. */
 function combine(a: Tally, b: Tally, sign: 1 | -1): Tally {
   const answers = new Map(a.answers);
   const durations = new Map(a.durations);

@@ -1,4 +1,7 @@
-/** Log lines at error level, or matches of the user's own pattern. */
+/**
+ * Two signals of the gate `errors`. Both count log lines at error level, or what the user's own
+ * pattern or error counter reports. The canary's request rate decides which one applies.
+ */
 
 import { countAnswers } from '../samples/sample.ts';
 import { GOOD } from '../samples/statuses.ts';
@@ -21,28 +24,32 @@ export const errorLines: Signal = {
   count: countLines,
 };
 
-/** For a busy pod. A few new error lines stop nothing while its requests succeed. */
+/**
+ * For a busy pod: errors that are logged although the requests succeed. A few of those must not
+ * stop an edit, so the required lead is large.
+ */
 export const errorsBesideAnswers: Signal = {
   verb: 'logged an error for',
   topic: 'errors',
   per: 'requests',
   minLead: 0.5,
-
   // Some programs count a failed request as a good one, as older versions of CoreDNS do.
   isFailure: true,
   atStart: errorLines,
   appliesTo: isBusy,
   count: (side, _stable, canary) => {
     const { lines } = side;
-    // A baseline's totals do not say how many requests its lines belong to. The canary's rate stands in.
+    // A baseline may have only a counter's lifetime totals (`seconds` is 0). Its request rate is
+    // then unknown, so assume that of the canary.
     const { statuses } = side.statuses.seconds > 0 ? side : canary;
     if (lines.seconds === 0 || statuses.seconds === 0) return countIn(statuses, 0, 0);
     const requests = countAnswers(statuses);
     const good = statuses.answers.get(GOOD) ?? 0;
-    // The log may cover another time than the counter.
+    const failed = requests - good;
+    // Scale the error lines to the period in which the requests were counted.
     const logged = lines.errors * (statuses.seconds / lines.seconds);
-    // A failed request explains one line, and has its own signal.
-    const unexplained = Math.max(0, Math.min(good, logged - (requests - good)));
+    // Subtract one line for each failed request, because failing-status.ts counts those.
+    const unexplained = Math.max(0, Math.min(good, logged - failed));
     return { ...countIn(statuses, unexplained, requests), source: countLines(side).source };
   },
 };

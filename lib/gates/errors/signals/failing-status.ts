@@ -1,4 +1,7 @@
-/** Answers with a status that means failure. */
+/**
+ * The signals of the gate `errors` that count responses by status: server errors such as 5xx, and
+ * rejections such as 403. A lead is the canary's share of such responses minus that of stable.
+ */
 
 import { countAnswers } from '../samples/sample.ts';
 import { GOOD, SERVER_ERROR } from '../samples/statuses.ts';
@@ -27,7 +30,11 @@ export function rejections(status: string): Signal {
   };
 }
 
-/** Refuses nothing. It keeps a verdict from saying "like stable" about rejections that were excused. */
+/**
+ * All rejections together. This signal never fails the gate, because its lead cannot be reached. It
+ * makes the verdict say "tolerated" instead of "like stable" when `hasExtraClient` has excused
+ * them.
+ */
 export const allRejections: Signal = {
   ...serverErrors,
   verb: 'rejected',
@@ -44,17 +51,29 @@ function countStatus(status: string): Signal['count'] {
     countIn(statuses, statuses.answers.get(status) ?? 0, countAnswers(statuses));
 }
 
+/** Traffic has to be about this many times the expected rate to suggest an extra client. */
+const EXTRA_TRAFFIC_FACTOR = 1.5;
+/** A canary still serves its users if it has more than this share of stable's good responses. */
+const MIN_SHARE_OF_STABLE = 0.15;
+/** If stable's rate is unknown, this share of the canary's own responses must be good. */
+const MIN_GOOD_SHARE = 0.05;
+
 /**
  * A scanner adds bad requests to the good ones, and a bad edit turns good requests into bad ones.
  * So a canary that has far more traffic than stable, and still serves its users, is not at fault.
  */
 function hasExtraClient(canary: Side, stable: Side): boolean {
-  const all = ({ statuses }: Side) => countAnswers(statuses) / statuses.seconds;
-  const good = ({ statuses }: Side) => (statuses.answers.get(GOOD) ?? 0) / statuses.seconds;
-  const isMostlyGood = all(canary) < 1.5 * good(canary);
+  const totalRate = ({ statuses }: Side) => countAnswers(statuses) / statuses.seconds;
+  const goodRate = ({ statuses }: Side) => (statuses.answers.get(GOOD) ?? 0) / statuses.seconds;
+  const isMostlyGood = totalRate(canary) < EXTRA_TRAFFIC_FACTOR * goodRate(canary);
   if (isMostlyGood) return false;
   const isUsualRateKnown = stable.statuses.seconds > 0;
   if (!isUsualRateKnown)
-    return good(canary) >= Math.max(MIN_REQUESTS_PER_SECOND, 0.05 * all(canary));
-  return all(canary) > 1.5 * all(stable) && good(canary) > 0.15 * good(stable);
+    return (
+      goodRate(canary) >= Math.max(MIN_REQUESTS_PER_SECOND, MIN_GOOD_SHARE * totalRate(canary))
+    );
+  return (
+    totalRate(canary) > EXTRA_TRAFFIC_FACTOR * totalRate(stable) &&
+    goodRate(canary) > MIN_SHARE_OF_STABLE * goodRate(stable)
+  );
 }

@@ -7,7 +7,7 @@ import type { Side, Signal } from './signal-kind.ts';
 import { slowAnswers } from './slow-answers.ts';
 import { stoppedWork } from './stopped-work.ts';
 
-/** Of two signals that say the same against the canary, a verdict names the earlier one. */
+/** The order matters: if two signals reach the same state, the verdict names the earlier one. */
 export function listSignals({ statuses }: Side): readonly Signal[] {
   const rejected = [...statuses.answers.keys()].filter((it) => it !== GOOD && it !== SERVER_ERROR);
   return [

@@ -1,4 +1,8 @@
-/** A signal is one way in which a pod can do badly. All signals share sequential-test.ts. */
+/**
+ * A signal is one kind of fault that the gate `errors` looks for, such as 5xx or slow responses. It
+ * counts errors on each side of a comparison: the canary, and the pods on stable.
+ * sequential-test.ts then decides whether the canary has significantly more.
+ */
 
 import type { Lines, Tally } from '../samples/sample.ts';
 
@@ -9,15 +13,19 @@ export type Signal = {
   readonly topic: 'errors' | 'latency' | 'work';
   /** Whether errors are compared as a share of the requests, or per second. */
   readonly per: 'requests' | 'seconds';
-  /** The least difference between the two sides, as a share of the requests. */
+  /** By how much the canary's error rate must exceed stable's. 0.01 is 1% of the requests. */
   readonly minLead: number;
-  /** Each error is a failed request or job, so a gross fault need not wait for the test. */
+  /**
+   * True if an error is a failed request or job. Only then can gross-faults.ts stop an edit early.
+   */
   readonly isFailure: boolean;
-  /** The signal that judges a pod's start in place of this one. */
+  /** The signal to use instead when checking how a pod on stable behaved at startup. */
   readonly atStart?: Signal;
   /** Without this function, the signal counts in every interval. */
   readonly appliesTo?: (canary: Side, stable: Side) => boolean;
-  /** Counts one side. `stable` shows what is usual. */
+  /**
+   * Counts the errors of `side`. `stable` and `canary` give reference values, such as the latency.
+   */
   readonly count: (side: Side, stable: Side, canary: Side) => Count;
 };
 
@@ -37,7 +45,7 @@ export type Count = Pick<Tally, 'source' | 'isLog' | 'seconds'> & {
 
 export const NO_COUNT: Count = { source: '', isLog: false, seconds: 0, errors: 0, requests: 0 };
 
-/** For each pod. Fewer requests may be only probes, on a path that we do not know. */
+/** A pod below this rate is not busy: its requests may all be probes that we do not recognize. */
 export const MIN_REQUESTS_PER_SECOND = 0.5;
 
 export function countIn(

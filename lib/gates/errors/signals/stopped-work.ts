@@ -1,6 +1,7 @@
 /**
- * Work that stable does, and the canary does not: requests, jobs, or else log entries. The work that
- * is missing counts as errors. judge-comparison.ts decides whether an idle canary is a fault.
+ * The signal for a canary that is idle while pods on stable are busy. Work is measured in requests
+ * or jobs, or in log entries if there are none. Each missing unit of work counts as one error.
+ * judge-comparison.ts decides whether an idle canary is a fault.
  */
 
 import { countAnswers, NO_TALLY } from '../samples/sample.ts';
@@ -30,13 +31,15 @@ export const stoppedWork: Signal = {
   },
 };
 
-/** For each pod and second. It is 0 if the time is unknown. */
+/** The work of one pod on stable per second, or 0 if the sample's period is unknown. */
 function usualRate(stable: Side): number {
   const { requests, seconds } = countWork(stable, stable);
   return seconds === 0 ? 0 : requests / seconds;
 }
 
+/** Returns the amount of work in the field `requests`. */
 function countWork({ work, lines }: Side, stable: Side): Count {
+  // With `isLog`, idleness is only reported, and never fails the gate.
   const untrusted = { isLog: true, seconds: lines.seconds };
   if (countAnswers(stable.work) === 0)
     return countIn({ ...untrusted, source: 'log lines' }, 0, lines.calm);
