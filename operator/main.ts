@@ -12,7 +12,7 @@ import {
   VERSION,
   runProgram,
 } from '../lib/process/process.ts';
-import { createLink } from './link/link.ts';
+import { createLink, type SeenPod } from './link/link.ts';
 import { tokenReview } from './link/authenticate.ts';
 import { createMetrics } from './report/metrics/registry.ts';
 import { type Options, parseOptions } from './options.ts';
@@ -77,7 +77,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
   });
   /** While this replica leads, these keep the webhook's certificate and the API server's CA bundle up to date. */
   let syncers: Syncer[] = [];
-  // The callbacks run on later renewals, when `link` and `slotPort` exist.
+  // The callbacks run on later renewals, when `link` and `slotServer` exist.
   const ca = await createCa({
     kube,
     namespace,
@@ -88,7 +88,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     log,
     onServing: (serving) => {
       link.serve(serving);
-      slotPort.serve(serving);
+      slotServer.serve(serving);
       metrics.serves(serving.cert, ca.bundle);
     },
     onBundle: (bundle) => {
@@ -104,15 +104,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     groups: options.linkGroups,
     serving: ca.serving,
     review: tokenReview(kube),
-    podOf: (address) => {
-      const pod = watches.podAt(address);
-      // No policy would send this sidecar an edit. Without a connection, it follows the live sources.
-      if (pod?.hasLiveVolumes && watches.policiesOf(pod).length === 0) return undefined;
-      // `managed` is set only for a pod with a single sidecar. For the link, a pod with several sidecars is managed too.
-      return pod === undefined || pod.managed || pod.sidecars === undefined
-        ? pod
-        : { ...pod, managed: true };
-    },
+    podOf: (address) => findSidecarPod(watches, address),
     redact: createRedactor(watches, machineClock),
     onChange: lead.linkChanged,
     onAck: lead.acked,
@@ -136,7 +128,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
     return missing.length === 0 ? null : `waiting for the first list of ${missing.join(', ')}`;
   };
   // The server that the webhook asks which revision a new pod starts with.
-  const slotPort = await serveSlots({
+  const slotServer = await serveSlots({
     port: options.slotPort,
     serving: ca.serving,
     token,
@@ -207,11 +199,25 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
   writeTerminationMessage(election.identity);
   await election.ended;
   ca.stop();
-  await Promise.all([lead.resign(), link.close(), slotPort.close()]);
+  await Promise.all([lead.resign(), link.close(), slotServer.close()]);
   for (const http of httpServers) void http.close();
   await traces?.stop();
   await Promise.all([kube.close(), leaseKube.close()]);
   log.info({}, 'fleet-reload ended');
+}
+
+/** Returns the pod of the sidecar at that link address. Undefined makes the link refuse it. */
+function findSidecarPod(
+  watches: ReturnType<typeof createWatches>,
+  address: string,
+): SeenPod | undefined {
+  const pod = watches.podAt(address);
+  if (pod === undefined) return undefined;
+  // No policy would send this sidecar an edit. Without a connection, it follows the live sources.
+  if (pod.hasLiveVolumes && watches.policiesOf(pod).length === 0) return undefined;
+  // `managed` is set only for a pod with a single sidecar. For the link, a pod with several
+  // sidecars is managed too.
+  return pod.managed || pod.sidecars === undefined ? pod : { ...pod, managed: true };
 }
 
 function serviceNames(service: string, namespace: string): readonly string[] {

@@ -157,12 +157,9 @@ const MINUTE_MS = 60_000;
 
 function validate(options: Options): readonly string[] {
   const errors: string[] = [];
-  if (
-    !(
-      options.leaseDurationMs > options.renewDeadlineMs &&
-      options.renewDeadlineMs > options.retryPeriodMs
-    )
-  )
+  const { leaseDurationMs, renewDeadlineMs, retryPeriodMs } = options;
+  const areLeaseTimesOrdered = leaseDurationMs > renewDeadlineMs && renewDeadlineMs > retryPeriodMs;
+  if (!areLeaseTimesOrdered)
     errors.push(
       '--lease-duration must be longer than --renew-deadline, and that longer than --retry-period',
     );

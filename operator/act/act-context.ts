@@ -10,7 +10,7 @@ import type { Metrics } from '../report/metrics/registry.ts';
 import type { ReportContext } from '../report/report-context.ts';
 import type { Traces } from '../report/traces/traces.ts';
 
-/** What `act/` needs of the leader. */
+/** The clients and caches that the leading replica passes to `act/`, which carries out a plan. */
 export type ActContext = Pick<
   ObserveContext,
   | 'namespace'

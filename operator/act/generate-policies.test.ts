@@ -1,3 +1,8 @@
+/**
+ * The first pods of a new workload may be created before its generated policy. `deferMs` says how
+ * long they may wait for it: at most until the workload is 20 s old.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readProtectable } from '../../lib/policy/protection.ts';

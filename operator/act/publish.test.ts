@@ -1,3 +1,5 @@
+/** Tests how assignments (the revision that each pod should run) are sent to the sidecars. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
@@ -32,18 +34,22 @@ test('the app may run as a native sidecar', () => {
 
 test('only the candidate is sent with its files; deleted and replaced pods get no assignment', async () => {
   const [stable, candidate] = [contentOf('one'), contentOf('two')];
-  const seen = ['forward', 'back', 'gone', 'another', 'unclaimed'].map((uid) => podWithUid(uid));
-  const now = [
+  const observedPods = ['forward', 'back', 'gone', 'another', 'unclaimed'].map((uid) =>
+    podWithUid(uid),
+  );
+  // Since the observation, `gone` was deleted, `another` was replaced by a pod of the same name,
+  // and `unclaimed` got other labels. `forward` moves to the candidate, and `back` to stable.
+  const currentPods = [
     podWithUid('forward'),
     podWithUid('back'),
     { ...podWithUid('new'), name: 'web-another' },
     podWithUid('unclaimed', 'api'),
   ];
-  const { assigned, context } = aContext(now, () => true);
+  const { assigned, context } = aContext(currentPods, () => true);
   await publish(
-    observedWith(seen, [stable, candidate]),
+    observedWith(observedPods, [stable, candidate]),
     {
-      assignments: seen.map(({ uid, name }) => ({
+      assignments: observedPods.map(({ uid, name }) => ({
         uid,
         pod: name,
         revision: uid === 'back' ? stable.name : candidate.name,

@@ -64,7 +64,6 @@ export async function record(
   const activeRevisions = [progress.stable, progress.candidate];
   const findRevision = (name: string | null) =>
     contents.find((it) => it.name === name) ?? before?.revisions?.find((it) => it.name === name);
-  const files = maxFilesIn(contents);
   const input = collectStatusInput(observed, context);
 
   // A failed read is never a change.
@@ -73,24 +72,7 @@ export async function record(
   const facts: StatusFacts = {
     progress,
     ...observed.judged,
-    memory: {
-      version: MEMORY_VERSION,
-      epoch: context.lead.transitions(),
-      digestKey: context.revisions.digestKey,
-      ...(files > FEW_FILES && { files }),
-      names: observed.names,
-      ...(situation.harm && { harm: situation.harm }),
-      ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
-      restless: observed.restless.toSorted(),
-      renewed: renewedSources(observed, progress),
-      podSpecs: knownPodSpecs(observed),
-      otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
-      users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
-      exemptions: exempted.exemptions.slice(0, EXEMPTIONS_MAX),
-      containerBounds: alwaysReplacesPods(policy)
-        ? {}
-        : joinBounds(context.limitRanges.list(policy.metadata.namespace)),
-    },
+    memory: buildMemory(observed, { progress, exempted }, context),
     revisions: activeRevisions.flatMap((name) => findRevision(name) ?? []),
     observed: observed.observedSources,
     deliveries: input.deliveries,
@@ -114,6 +96,34 @@ export async function record(
   // Deleting a workload starts a reconcile, and also deletes its generated policy.
   const updated = await writeStatus(status, observed, context).catch(nullIf('NotFound'));
   return updated && { policy: updated, status, requeueAt: changesAt };
+}
+
+/** Builds `status.memory`, except for the planner's progress. crds/memory.ts has the schema. */
+function buildMemory(
+  observed: Observed,
+  { progress, exempted }: Pick<Plan, 'progress' | 'exempted'>,
+  context: ActContext,
+): StatusFacts['memory'] {
+  const { policy, situation, contents } = observed;
+  const files = maxFilesIn(contents);
+  return {
+    version: MEMORY_VERSION,
+    epoch: context.lead.transitions(),
+    digestKey: context.revisions.digestKey,
+    ...(files > FEW_FILES && { files }),
+    names: observed.names,
+    ...(situation.harm && { harm: situation.harm }),
+    ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
+    restless: observed.restless.toSorted(),
+    renewed: renewedSources(observed, progress),
+    podSpecs: knownPodSpecs(observed),
+    otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
+    users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
+    exemptions: exempted.exemptions.slice(0, EXEMPTIONS_MAX),
+    containerBounds: alwaysReplacesPods(policy)
+      ? {}
+      : joinBounds(context.limitRanges.list(policy.metadata.namespace)),
+  };
 }
 
 /** Replaces the status. The patch fails if the policy has changed since it was read. */
@@ -171,11 +181,11 @@ function statusPreconditions(
     wave,
   } = status;
   // The API server compares JSON as text, and escapes some characters only in its own copy. A test of such a message would never hold.
-  const plainMessage = !/[^ -~]|[<>&]/.test(message ?? '') && { message };
+  const mayBeEscaped = /[^ -~]|[<>&]/.test(message ?? '');
   const testedFields = {
     observedGeneration,
     phase,
-    ...plainMessage,
+    ...(!mayBeEscaped && { message }),
     stableRevision,
     candidateRevision,
     rollout,
@@ -250,14 +260,15 @@ function urgentFields(status: ReloadPolicyStatus | undefined) {
     memory = {},
     ...others
   } = uncounted;
-  const { epoch: _epoch, writes: _writes, progress = {}, exemptions = [], ...notes } = memory;
-  const { progressedAt: _at, edits = [], ...remembered } = progress as Partial<Progress>;
+  const { epoch: _epoch, writes: _writes, progress = {}, exemptions = [], ...otherMemory } = memory;
+  const { progressedAt: _at, edits = [], ...otherProgress } = progress as Partial<Progress>;
   return [
     others,
-    notes,
+    otherMemory,
+    // A finding is compared by its code alone, because its text may contain counts.
     reasons.map((it) => FINDINGS.find((code) => code === it.reason) ?? it),
     conditions.map(({ message: _text, ...condition }) => condition),
-    remembered,
+    otherProgress,
     // A gate that compares errors has new rates every 10 s.
     gates.filter(({ rates }) => rates !== undefined),
     waves.map(({ pods: _reached, ...wave }) => wave),

@@ -1,3 +1,8 @@
+/**
+ * Tests the two ways to replace a pod: evicting it, and detaching it. A detached pod was taken out
+ * of its ReplicaSet, and keeps serving until its successor is Ready.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeError } from '../../lib/kube/errors.ts';
@@ -16,7 +21,7 @@ import { workloadId } from '../../lib/kube/workload-id.ts';
 const DENIED =
   'POST /api/v1/namespaces/shop/pods/web-1/eviction: 403 Forbidden: admission webhook "drain" denied the request';
 
-for (const [error, refused, why] of [
+for (const [error, recordedRefusal, why] of [
   [
     { status: 403, reason: 'Forbidden' },
     'admission webhook "drain" denied the request',
@@ -39,7 +44,7 @@ for (const [error, refused, why] of [
     // The clock is at 1 s, and the retry is due 5 s later.
     assert.equal(await evict('web-1', 'web-2'), 1_000 + 5_000);
     assert.deepEqual(evicted, ['web-2']);
-    assert.equal(cache.unreplaced.get('p')?.get('web-1'), refused);
+    assert.equal(cache.unreplaced.get('p')?.get('web-1'), recordedRefusal);
   });
 
 test('no retry is scheduled when all evictions succeed', async () => {
@@ -56,6 +61,7 @@ test('the reconcile fails if the API server is unreachable', async () => {
   assert.deepEqual(evicted, []);
 });
 
+/** `errors` fails the evictions of the named pods. `evict` returns the time to retry, or null. */
 function aCluster(errors: Readonly<Record<string, KubeError>>) {
   const evicted: string[] = [];
   const cache = createLeaderCache(Date.now);
@@ -110,8 +116,8 @@ const POD = '/api/v1/namespaces/shop/pods/old';
 const REATTACHED = `patch ${POD} {"metadata":{"uid":"old","labels":{"pod-template-hash":"5d9c7b"},"ownerReferences":null,"annotations":{"cluster-autoscaler.kubernetes.io/safe-to-evict":null}}}`;
 const DELETED = `remove ${POD}`;
 
-const restarts = aPolicy({ handle: { restart: {} } });
-const signals = aPolicy({
+const restartPolicy = aPolicy({ handle: { restart: {} } });
+const signalPolicy = aPolicy({
   sources: [{ configMap: { name: 'web' } }],
   handle: { signal: { process: 'nginx' } },
 });
@@ -120,7 +126,7 @@ const selectsOtherPods = aPolicy({
   targets: { selector: { matchLabels: { app: 'other' } } },
 });
 const inConflict = {
-  ...restarts,
+  ...restartPolicy,
   status: { reasons: [{ reason: 'PolicyConflict' }] },
 } as unknown as ReloadPolicy;
 
@@ -129,10 +135,10 @@ const OUTCOMES: Record<string, string> = {
   [DELETED]: 'deleted',
 };
 
-for (const [policies, ready, calls, why] of [
-  [[restarts], true, [], 'its policy replaces it'],
+for (const [policies, isSuccessorReady, expectedWrites, why] of [
+  [[restartPolicy], true, [], 'its policy replaces it'],
   [[], false, [REATTACHED], 'its policy was deleted, and its successor is not Ready'],
-  [[signals], false, [REATTACHED], 'its policy has another handle'],
+  [[signalPolicy], false, [REATTACHED], 'its policy has another handle'],
   [[selectsOtherPods], false, [REATTACHED], 'its policy selects other pods'],
   [
     [inConflict],
@@ -142,60 +148,60 @@ for (const [policies, ready, calls, why] of [
   ],
   [[], true, [DELETED], 'its policy was deleted, and its successor is Ready'],
 ] as const)
-  test(`a detached pod is ${OUTCOMES[calls[0] ?? ''] ?? 'left alone'}: ${why}`, async () => {
-    const { context, called, pass } = setUp();
-    context.entries = policies;
-    if (ready) context.successor = { ...context.successor, readySince: 1 };
+  test(`a detached pod is ${OUTCOMES[expectedWrites[0] ?? ''] ?? 'left alone'}: ${why}`, async () => {
+    const { state, writes, pass } = setUp();
+    state.policies = policies;
+    if (isSuccessorReady) state.successor = { ...state.successor, readySince: 1 };
     await pass(10_000);
-    assert.deepEqual(called, calls);
+    assert.deepEqual(writes, expectedWrites);
   });
 
 test('a detached pod is reattached after its policy is deleted, without any pod event', async () => {
-  const { context, called, pass } = setUp();
-  context.entries = [restarts];
+  const { state, writes, pass } = setUp();
+  state.policies = [restartPolicy];
   await pass(60_000);
-  assert.deepEqual(called, []);
-  context.entries = [];
+  assert.deepEqual(writes, []);
+  state.policies = [];
   await pass(10_000);
-  assert.deepEqual(called, [REATTACHED]);
+  assert.deepEqual(writes, [REATTACHED]);
 });
 
 test('if the Deployment has a newer template, a detached pod stays until a pod of that template is Ready', async () => {
-  const { context, called, pass } = setUp();
-  context.successor = { ...context.successor, templateHash: '77aa' };
+  const { state, writes, pass } = setUp();
+  state.successor = { ...state.successor, templateHash: '77aa' };
   await pass(10_000);
-  assert.deepEqual(called, []);
-  context.successor = { ...context.successor, readySince: 1 };
+  assert.deepEqual(writes, []);
+  state.successor = { ...state.successor, readySince: 1 };
   await pass(10_000);
-  assert.deepEqual(called, [DELETED]);
+  assert.deepEqual(writes, [DELETED]);
 });
 
 test('a failed delete of a detached pod is retried', async () => {
-  const { context, called, pass } = setUp();
-  context.successor = { ...context.successor, readySince: 1 };
-  context.fails = new KubeError('too many requests', { status: 429, reason: 'TooManyRequests' });
+  const { state, writes, pass } = setUp();
+  state.successor = { ...state.successor, readySince: 1 };
+  state.writeError = new KubeError('too many requests', { status: 429, reason: 'TooManyRequests' });
   await pass(10_000);
-  context.fails = null;
+  state.writeError = null;
   await pass(10_000);
-  assert.deepEqual(called, [DELETED, DELETED]);
+  assert.deepEqual(writes, [DELETED, DELETED]);
 });
 
 test('a detached pod is deleted if its Deployment is gone, and kept if the operator may not list Deployments', async () => {
-  const { context, called, pass } = setUp();
-  context.workload = undefined;
+  const { state, writes, pass } = setUp();
+  state.workload = undefined;
   await pass(10_000);
-  assert.deepEqual(called, []);
-  context.deployments = [];
+  assert.deepEqual(writes, []);
+  state.deployments = [];
   await pass(10_000);
-  assert.deepEqual(called, [DELETED]);
+  assert.deepEqual(writes, [DELETED]);
 });
 
 test('the Deployment becomes the controller of a detached pod only after the ReplicaSet has orphaned it', async () => {
-  const { context, called, pass, touch } = setUp();
-  context.entries = [restarts];
+  const { state, writes, pass, touch } = setUp();
+  state.policies = [restartPolicy];
   await pass(10_000);
-  assert.deepEqual(called, []);
-  context.old = { ...context.old, isOrphan: true };
+  assert.deepEqual(writes, []);
+  state.old = { ...state.old, isOrphan: true };
   touch('shop/old');
   await pass(1);
   const deployment = {
@@ -210,10 +216,10 @@ test('the Deployment becomes the controller of a detached pod only after the Rep
     { op: 'test', path: '/metadata/labels/pod-template-hash', value: 'detached-5d9c7b' },
     { op: 'add', path: '/metadata/ownerReferences', value: [deployment] },
   ];
-  assert.deepEqual(called, [`patch ${POD} ${JSON.stringify(patch)}`]);
+  assert.deepEqual(writes, [`patch ${POD} ${JSON.stringify(patch)}`]);
 });
 
-/** The pod `old` of Deployment `web`, which wants one pod and has made `new`. */
+/** Deployment `web` has one replica, the detached pod `old`, and its unready successor `new`. */
 function setUp() {
   const old: Pod = {
     uid: 'old',
@@ -236,17 +242,18 @@ function setUp() {
   };
   const { isDetached: _, readySince: __, ...successor } = { ...old, uid: 'new', name: 'new' };
   const state = {
-    entries: [] as readonly ReloadPolicy[],
+    policies: [] as readonly ReloadPolicy[],
     old,
     successor: successor as Pod,
     workload: { uid: 'd', wanted: 1, minReadyMs: 0 } as Workload | undefined,
+    /** Null if the operator may not list Deployments. */
     deployments: null as readonly object[] | null,
-    fails: null as Error | null,
+    writeError: null as Error | null,
   };
-  const called: string[] = [];
-  const call = async (text: string) => {
-    called.push(text);
-    if (state.fails !== null) throw state.fails;
+  const writes: string[] = [];
+  const recordWrite = async (text: string) => {
+    writes.push(text);
+    if (state.writeError !== null) throw state.writeError;
   };
   const clock = passingTime();
   const context = {
@@ -256,17 +263,17 @@ function setUp() {
           throw new KubeError('no right', { status: 403, reason: 'Forbidden' });
         return { items: state.deployments };
       },
-      patch: (path: string, body: object) => call(`patch ${path} ${JSON.stringify(body)}`),
-      create: (path: string) => call(`create ${path}`),
-      remove: (path: string) => call(`remove ${path}`),
+      patch: (path: string, body: object) => recordWrite(`patch ${path} ${JSON.stringify(body)}`),
+      create: (path: string) => recordWrite(`create ${path}`),
+      remove: (path: string) => recordWrite(`remove ${path}`),
     },
     pods: { get: () => state.old, list: () => [state.old, state.successor] },
-    policies: { list: () => state.entries.map((policy) => ({ kind: 'policy', policy })) },
+    policies: { list: () => state.policies.map((policy) => ({ kind: 'policy', policy })) },
     workloadOf: () => state.workload,
     lead: { isLeading: () => true },
     log: { info: () => {}, warn: () => {} },
     now: clock.time.now,
   };
   const { touch } = createDetached(context as unknown as DetachedContext, clock.time);
-  return { context: state, called, pass: clock.pass, touch };
+  return { state, writes, pass: clock.pass, touch };
 }

@@ -15,7 +15,7 @@ import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/po
 import { matches } from '../../lib/kube/selector.ts';
 import { withoutRenewed } from '../../lib/inject/pin.ts';
 
-/** After a failure, a pod is tried again this often: no watch tells when a webhook allows it. */
+/** The delay before a failed replacement is retried. No watch reports when it would be admitted. */
 const RETRY_MS: Millis = 5_000;
 
 export type RestartContext = Pick<
@@ -30,7 +30,7 @@ function isCatchingUp({ isCaughtUp = false, leaderSince, now }: Observed['situat
   return !isCaughtUp && now < leaderSince + CATCH_UP_MS;
 }
 
-/** A new pod should wait a moment, because the next reconcile will have a better offer. */
+/** Whether the webhook should delay a new pod: the slots that we offer it are about to change. */
 function isAboutToChange(
   situation: Observed['situation'],
   { candidate, reasons }: Plan['progress'],
@@ -42,7 +42,7 @@ function isAboutToChange(
 }
 
 /** Tells the webhook which revisions new pods start with, and how many of them may start on the candidate (the slots). */
-function offer(
+function offerSlots(
   { policy, contents, selected, references, names, situation, templates, succession }: Observed,
   { progress, isRenewalStopped }: Pick<Plan, 'progress' | 'isRenewalStopped'>,
   { slots, startsOn }: Restarts,
@@ -78,15 +78,33 @@ export async function restart(
   restarts: Restarts,
   context: RestartContext,
 ): Promise<Millis | null> {
-  offer(observed, planned, restarts, context);
-  const { replace, deleteDetached, evictDetached, reattach } = restarts;
+  offerSlots(observed, planned, restarts, context);
   const { policy, selected } = observed;
+  const refused = new Map<string, string>();
+  let isDone = true;
+  for (const step of listSteps(restarts, context)) {
+    const pod = selected.find(({ uid }) => uid === step.uid);
+    if (!context.lead.isLeading()) return null;
+    if (pod === undefined) continue;
+    const tried = await tryTo(step.what, pod, () => step.run(pod), context);
+    if (tried.kind !== 'done') isDone = false;
+    if (tried.kind === 'refused') refused.set(step.uid, tried.message);
+  }
+  context.cache.unreplaced.set(policy.metadata.uid, refused);
+  return isDone ? null : context.now() + RETRY_MS;
+}
+
+/** The planned operations on pods, in the order in which they run. `what` is for the log. */
+function listSteps(
+  { replace, deleteDetached, evictDetached, reattach }: Restarts,
+  context: RestartContext,
+) {
   const ways = {
     detach: (pod: Pod) => detachPod(pod, context.kube, guardAgainstAdoption(pod, context)),
     evict: (pod: Pod) => evictOrDelete(pod, context),
     delete: (pod: Pod) => deletePod(pod, context.kube),
   };
-  const steps = [
+  return [
     ...replace.map((it) => ({
       uid: it.uid,
       what: it.way,
@@ -108,18 +126,6 @@ export async function restart(
       run: (pod: Pod) => evictOrDelete(pod, context),
     })),
   ];
-  const refused = new Map<string, string>();
-  let isDone = true;
-  for (const step of steps) {
-    const pod = selected.find(({ uid }) => uid === step.uid);
-    if (!context.lead.isLeading()) return null;
-    if (pod === undefined) continue;
-    const tried = await tryTo(step.what, pod, () => step.run(pod), context);
-    if (tried.kind !== 'done') isDone = false;
-    if (tried.kind === 'refused') refused.set(step.uid, tried.message);
-  }
-  context.cache.unreplaced.set(policy.metadata.uid, refused);
-  return isDone ? null : context.now() + RETRY_MS;
 }
 
 export async function deletePod(
@@ -181,8 +187,10 @@ export function asController(deployment: Pod['owner'], uid: string): object {
 const BUDGET_LAG_MS: Millis = 3_000;
 
 /**
- * In a namespace that has lost its label, we may delete a pinned pod, but not evict it. So a dry run asks the
- * budgets first. It reserves nothing, so the namespace's next pod waits until the budgets have counted this one.
+ * Removes a pod, and respects its PodDisruptionBudgets.
+ * In a namespace that has lost our label, we may delete a pinned pod, but not evict it. There, a
+ * dry-run eviction checks the budgets before the delete. A dry run reserves nothing, so the
+ * namespace's next pod waits until the budgets have counted this one.
  */
 export async function evictOrDelete(
   pod: Pod,

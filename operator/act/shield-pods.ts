@@ -1,7 +1,9 @@
 /**
- * Annotates the pods that a refused template must not reach. Their controller can then delete them
- * only with the webhook's consent, so they stay while the webhook is away. The annotation names the
- * workload's generation, by which the webhook recognizes a fix or a scaling without a leader.
+ * Shields the old pods of a StatefulSet or DaemonSet whose newest template has failed.
+ * The shield is an annotation. The controller can delete an annotated pod only if our webhook
+ * allows it, so the pod survives while the webhook is down. The annotation's value is the
+ * workload's generation. It lets the webhook recognize a fix or a scaling without asking the
+ * leader.
  */
 
 import { REFUSED_ANNOTATION } from '../../lib/kube/pod-marks.ts';
@@ -24,20 +26,20 @@ export async function shieldPods(
   shielded: Plan['shielded'],
   context: ShieldContext,
 ): Promise<Millis | null> {
-  // The plan may be about the template before the present generation.
+  // While a workload is changing, the plan may still refer to its previous template.
   if (situation.isChanging) return null;
-  // Another policy may select the same pods, and hold their releases.
+  // Skip workloads whose releases this policy does not control: another policy may shield them.
   const bounded = situation.workloads.filter(({ ownPace }) => ownPace !== 'Unbounded');
   const owners = new Set<string | undefined>(bounded.map(({ name }) => name));
-  const generationFor = ({ name, owner }: Pod) =>
+  const wantedGeneration = ({ name, owner }: Pod) =>
     owner !== null && shielded.has(name) ? workloadOf(owner.key)?.generation : undefined;
-  const due = pods
+  const outdated = pods
     .values()
-    .filter((pod) => pod.refusedGeneration !== generationFor(pod) && owners.has(pod.owner?.key))
+    .filter((pod) => pod.refusedGeneration !== wantedGeneration(pod) && owners.has(pod.owner?.key))
     .take(WRITES_PER_RECONCILE)
     .toArray();
-  for (const pod of due) await writeShield(pod, generationFor(pod), context);
-  return due.length === 0 ? null : context.now() + RETRY_MS;
+  for (const pod of outdated) await writeShield(pod, wantedGeneration(pod), context);
+  return outdated.length === 0 ? null : context.now() + RETRY_MS;
 }
 
 /** Without a generation, the annotation is removed. Throws if the API server does not answer. */

@@ -1,4 +1,8 @@
-/** A safety net: removes the bounds on the sizes of ReplicaSets that no rollout will lift, so that no Deployment stays blocked. */
+/**
+ * A safety net that keeps workloads from staying blocked. During a rollout, the operator labels
+ * ReplicaSets with a *bound*: a floor or cap on their size, which the webhook enforces. This file
+ * periodically removes the bounds that no rollout will lift.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy } from '../../lib/inject/claim.ts';
@@ -56,6 +60,7 @@ export function sweepBounds(
       );
       // A refusal for one set does not stop the others.
       await removeBound(kube, set).catch(warn);
+      // The policies may have changed during the request.
       policiesOf = indexNow();
     }
   }
@@ -74,6 +79,10 @@ export function sweepBounds(
     }
   }
 
+  /**
+   * Whether a Deployment that has a policy keeps its bounds. If the webhook is down or the policy's
+   * reconciles keep failing, only a failed or paused rollout keeps them.
+   */
   function staysBounded(policy: ReloadPolicy, sets: readonly Template[]): boolean {
     const failingSince = cache.failingSince.get(policy.metadata.uid) ?? Number.POSITIVE_INFINITY;
     const isStatusCurrent = now() < failingSince + UNATTENDED_MS;

@@ -1,3 +1,8 @@
+/**
+ * A bound is a floor or cap on the size of a ReplicaSet, stored in a label as `<role>.<pods>`.
+ * These tests cover writing bounds, and the sweep that removes those that no rollout will lift.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
@@ -14,51 +19,58 @@ const POLICY = aPolicy({ handle: { restart: {} } });
 const MINUTE_MS = 60_000;
 const NOW = 60 * MINUTE_MS;
 
-// Times are minutes before now.
-for (const [phase, failingFor, bound, age, stays, why] of [
-  ['Progressing', null, 'candidate.1', 30, true, 'a bound stays while the reconciles succeed'],
-  [
-    'Progressing',
-    9,
-    'candidate.1',
-    30,
-    true,
-    'a bound stays while the reconciles have failed for less than ten minutes',
-  ],
-  [
-    'Progressing',
-    11,
-    'candidate.1',
-    30,
-    false,
-    'a release is no longer held once reconciles have failed for ten minutes',
-  ],
-  [
-    'Paused',
-    11,
-    'candidate.1',
-    30,
-    true,
-    'a release that waits for a person stays held when the reconciles fail',
-  ],
-  [
-    'Degraded',
-    11,
-    'refused.0',
-    30,
-    true,
-    'a refused template stays refused when the reconciles fail',
-  ],
-  [
-    'Degraded',
-    11,
-    'candidate.0',
-    5,
-    false,
-    'a template that no reconcile has seen does not wait for ever',
-  ],
+// `failingMinutes` is how long reconciles have been failing. `ageMinutes` is the ReplicaSet's age.
+for (const { title, phase, failingMinutes, bound, ageMinutes, stays } of [
+  {
+    title: 'a bound stays while the reconciles succeed',
+    phase: 'Progressing',
+    failingMinutes: null,
+    bound: 'candidate.1',
+    ageMinutes: 30,
+    stays: true,
+  },
+  {
+    title: 'a bound stays while the reconciles have failed for less than ten minutes',
+    phase: 'Progressing',
+    failingMinutes: 9,
+    bound: 'candidate.1',
+    ageMinutes: 30,
+    stays: true,
+  },
+  {
+    title: 'a release is no longer held once reconciles have failed for ten minutes',
+    phase: 'Progressing',
+    failingMinutes: 11,
+    bound: 'candidate.1',
+    ageMinutes: 30,
+    stays: false,
+  },
+  {
+    title: 'a release that waits for a person stays held when the reconciles fail',
+    phase: 'Paused',
+    failingMinutes: 11,
+    bound: 'candidate.1',
+    ageMinutes: 30,
+    stays: true,
+  },
+  {
+    title: 'a refused template stays refused when the reconciles fail',
+    phase: 'Degraded',
+    failingMinutes: 11,
+    bound: 'refused.0',
+    ageMinutes: 30,
+    stays: true,
+  },
+  {
+    title: 'a template that no reconcile has seen does not wait for ever',
+    phase: 'Degraded',
+    failingMinutes: 11,
+    bound: 'candidate.0',
+    ageMinutes: 5,
+    stays: false,
+  },
 ] as const)
-  test(why, async (t) => {
+  test(title, async (t) => {
     const policy = { ...POLICY, status: { stableRevision: 'a', phase } };
     const labels = POLICY.spec.targets.selector?.matchLabels;
     const set = {
@@ -67,7 +79,7 @@ for (const [phase, failingFor, bound, age, stays, why] of [
       owner: workloadId('Deployment', 'web'),
       labels,
       bound: parseBound(bound),
-      since: NOW - age * MINUTE_MS,
+      since: NOW - ageMinutes * MINUTE_MS,
     };
     const patched: string[] = [];
     const context = {
@@ -77,7 +89,7 @@ for (const [phase, failingFor, bound, age, stays, why] of [
       webhookPods: { areDown: () => false },
       cache: {
         failingSince: new Map(
-          failingFor === null ? [] : [[POLICY.metadata.uid, NOW - failingFor * MINUTE_MS]],
+          failingMinutes === null ? [] : [[POLICY.metadata.uid, NOW - failingMinutes * MINUTE_MS]],
         ),
       },
       lead: { isLeading: () => true },
@@ -107,7 +119,10 @@ test('a new bound on a full ReplicaSet also brings its desired-replicas up to da
   assert.match(patches.get('a-1') ?? '', /desired-replicas","value":"1"/);
 });
 
-/** Each set has the one pod that its Deployment wants. Its first letter names that Deployment. */
+/**
+ * Writes a floor to each named ReplicaSet, which is at its full size of one pod. The first letter
+ * of a name is its Deployment. The write fails if the name ends in `refused`.
+ */
 async function writeFloors(names: readonly string[]) {
   const templates = names.map((name) => ({
     name,

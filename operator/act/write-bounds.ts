@@ -76,13 +76,16 @@ function setPatch(set: Template, { bound, size }: SetChange, { wanted, surge }: 
     { op: 'add', path: annotation(SET_ANNOTATIONS.desired), value: `${wanted}` },
     { op: 'add', path: annotation(SET_ANNOTATIONS.max), value: `${wanted + surge}` },
   ];
+  // A set at full size gets the annotations even if its size stays: our write can make the
+  // controller's own update of them fail, and the controller does not retry.
+  const needsSizing = size !== set.size || size === wanted;
   return [
     { op: 'test', path: '/spec/replicas', value: set.size },
     { op: 'test', path: annotation(SET_ANNOTATIONS.revision), value: `${set.number}` },
     { op: 'test', path: label, value: set.bound === undefined ? null : formatBound(set.bound) },
+    // `remove` fails on a missing label, so the label is always added first.
     { op: 'add', path: label, value: bound === null ? '' : formatBound(bound) },
     ...(bound === null ? [{ op: 'remove', path: label }] : []),
-    // This write can make the controller's own update of the annotations fail, which it never repeats.
-    ...(size !== set.size || size === wanted ? sizing : []),
+    ...(needsSizing ? sizing : []),
   ];
 }

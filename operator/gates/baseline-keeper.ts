@@ -1,4 +1,8 @@
-/** Keeps the baselines of the gate `errors` for each policy, for as long as its plan asks for them. */
+/**
+ * Keeps each policy's baselines for the gate `errors`, for as long as the plan asks for them.
+ * That gate compares pods on the new config with pods on the old one. A *baseline* records the
+ * errors of the old pods just before a rollout reaches the last of them.
+ */
 
 import { errors } from '../../crds/gates/errors.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -7,18 +11,27 @@ import type { GateContext } from '../../lib/gates/gate.ts';
 import type { BaselinePlan } from '../../lib/model/situation.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
 
-/** A log is deleted with its pod, so the wave waits this long for the read. A slower read continues. */
+/**
+ * A log is deleted with its pod, so a wave waits this long for the logs to be read. A slower read
+ * continues in the background.
+ */
 const MAX_WAIT_MS = 1_000;
 const TIMEOUT_MS = 15_000;
 
-type Kept = { readonly key: string; readonly baselines: Baselines; takenIn: number | null };
+type Entry = {
+  /** The stable revision and the gate's settings. A change of either discards the baselines. */
+  readonly key: string;
+  readonly baselines: Baselines;
+  /** The last rollout in which the pods were read. They are read once per rollout. */
+  readInRollout: number | null;
+};
 
 export function createBaselineKeeper(
   contextOf: (namespace: string) => GateContext,
   withLimit: (namespace: string, read: () => Promise<void>) => Promise<void>,
   { clock, log }: { readonly clock: Clock; readonly log: Pick<Log, 'warn'> },
 ) {
-  const byUid = new Map<string, Kept>();
+  const byUid = new Map<string, Entry>();
 
   return {
     get: (uid: string): Baselines | undefined => byUid.get(uid)?.baselines,
@@ -28,35 +41,35 @@ export function createBaselineKeeper(
     keep: async (policy: ReloadPolicy, plan: BaselinePlan | null): Promise<void> => {
       const { uid, namespace, name } = policy.metadata;
       if (plan === null) return void byUid.delete(uid);
-      const kept = findOrCreate(policy, plan);
-      if (plan.pods.length === 0 || kept.takenIn === plan.rollout) return;
-      kept.takenIn = plan.rollout;
+      const entry = findOrCreate(policy, plan);
+      if (plan.pods.length === 0 || entry.readInRollout === plan.rollout) return;
+      entry.readInRollout = plan.rollout;
 
-      const { promise, resolve } = Promise.withResolvers<void>();
-      const cancel = clock.after(MAX_WAIT_MS, resolve);
+      const { promise: waitEnded, resolve: endWait } = Promise.withResolvers<void>();
+      const cancelTimer = clock.after(MAX_WAIT_MS, endWait);
       const signal = AbortSignal.timeout(TIMEOUT_MS);
       const read = async () => {
         signal.throwIfAborted();
-        await kept.baselines.take(policy, plan.pods, signal);
+        await entry.baselines.take(policy, plan.pods, signal);
       };
       void withLimit(namespace, read)
         .catch((err: unknown) =>
           log.warn({ namespace, policy: name, err }, 'the baseline could not be read'),
         )
-        .finally(resolve);
-      await promise;
-      cancel();
+        .finally(endWait);
+      await waitEnded;
+      cancelTimer();
     },
   };
 
-  function findOrCreate({ metadata, spec }: ReloadPolicy, { stable }: BaselinePlan): Kept {
+  function findOrCreate({ metadata, spec }: ReloadPolicy, { stable }: BaselinePlan): Entry {
     const gate = spec.gates.errors ?? errors.byDefault;
     const key = JSON.stringify([stable, gate.counter, gate.pattern]);
     const found = byUid.get(metadata.uid);
     if (found?.key === key) return found;
     const baselines = createBaselines(gate, contextOf(metadata.namespace), () => clock.now());
-    const kept = { key, baselines, takenIn: null };
-    byUid.set(metadata.uid, kept);
-    return kept;
+    const entry = { key, baselines, readInRollout: null };
+    byUid.set(metadata.uid, entry);
+    return entry;
   }
 }

@@ -1,3 +1,9 @@
+/**
+ * Tests when gates are measured. A gate is a check that a wave must pass for a period, its bake.
+ * `keep` states which bake to measure, as a reconcile does, and `answer` completes the oldest
+ * pending measurement.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';

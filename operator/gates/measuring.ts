@@ -46,7 +46,7 @@ export function createGates(options: GatesOptions) {
         options.kube.get(path, { maxSize: MAX_OBJECT_SIZE, ...callOptions }),
     },
     ask: (request, signal) => requests.run(namespace, () => ask(request, signal)),
-    // The operator does its other work between two turns.
+    // CPU-heavy work runs one piece at a time, and yields to the event loop before each piece.
     inTurn: (work) => cpu.run(namespace, () => setImmediate().then(work)),
   });
   const withLimit = (gate: Gate, namespace: string): Gate => ({
@@ -93,6 +93,7 @@ type MeasuringOptions = {
 type Measuring = { bake: Bake; spec: string; readonly gates: Map<string, RunningGate> };
 type RunningGate = { readonly gate: Gate; readonly rounds: Rounds };
 
+/** Starts and stops the periodic measurements of each policy as its bakes begin and end. */
 export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions) {
   const byUid = new Map<string, Measuring>();
   let isStopped = false;
@@ -222,15 +223,14 @@ function measureInRounds(gate: Gate, bakeOf: () => Bake, clock: Clock, onNews: (
       const measurement = { ...outcome, at: clock.now() };
       const isStillRunning = isRunning(measurement) && isRunning(measurements.at(-1));
       // Polls of a Job that still runs replace each other, so that they do not push out earlier results.
-      measurements = [
-        ...(isStillRunning ? measurements.slice(0, -1) : measurements),
-        measurement,
-      ].slice(-MAX_MEASUREMENTS);
+      const earlier = isStillRunning ? measurements.slice(0, -1) : measurements;
+      measurements = [...earlier, measurement].slice(-MAX_MEASUREMENTS);
       const everyMs =
         measurement.kind === 'unknown'
           ? Math.max(gate.everyMs, MIN_PAUSE_AFTER_UNKNOWN_MS)
           : gate.everyMs;
-      if (measurement.kind !== 'job' || isRunning(measurement))
+      const hasJobEnded = measurement.kind === 'job' && !isRunning(measurement);
+      if (!hasJobEnded)
         cancel = clock.after(clampDelay(startedAt + everyMs - clock.now(), everyMs), runRound);
       // A Job that is still running needs no reconcile.
       if (!isStillRunning) onNews();

@@ -1,3 +1,9 @@
+/**
+ * Tests which connections the link (the operator's WebSocket server for sidecars) accepts.
+ * `leading()` starts a link that leads. `dial` only connects, and `join` also sends the hello.
+ * `counted` lists the metrics that were incremented.
+ */
+
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
@@ -26,7 +32,7 @@ import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 
 const noBytes = () => Buffer.alloc(0);
 
-for (const [what, authorization, given, says, counted] of [
+for (const [what, authorization, overrides, response, metric] of [
   ['no token', undefined, {}, '401 no bearer token, or one that is too long', 'refused no_token'],
   [
     'an invalid token',
@@ -70,14 +76,14 @@ for (const [what, authorization, given, says, counted] of [
   string,
   string,
 ])[])
-  test(`a connection with ${what} is rejected: ${says}`, async () => {
-    const harness = await leading(given);
+  test(`a connection with ${what} is rejected: ${response}`, async () => {
+    const harness = await leading(overrides);
     const headers = authorization === undefined ? {} : { authorization };
     assert.equal(
       await refusal(new WebSocket(harness.url, SUBPROTOCOL, { ...harness.tls, headers })),
-      says,
+      response,
     );
-    assert.equal(harness.counted.at(-1), counted);
+    assert.equal(harness.counted.at(-1), metric);
     assert.equal(harness.streams(), 0);
     await harness.link.close();
   });
@@ -215,9 +221,9 @@ test('the stream of a deleted pod is closed', async () => {
 });
 
 test('while a pod is connected, its token is rejected from other addresses, but always accepted from the pod IP', async () => {
-  const own = '127.0.0.3';
+  const podIp = '127.0.0.3';
   const { link, dial, join, counted, logged } = await leading({
-    podOf: (uid) => ({ ...aPod(uid), managed: true, ip: own }),
+    podOf: (uid) => ({ ...aPod(uid), managed: true, ip: podIp }),
   });
   const first = await join('1');
   assert.equal(
@@ -238,11 +244,11 @@ test('while a pod is connected, its token is rejected from other addresses, but 
       },
     ],
   );
-  const itself = aSidecar(dial(tokenOf('1'), { localAddress: own }));
-  await itself.opened;
+  const fromPodIp = aSidecar(dial(tokenOf('1'), { localAddress: podIp }));
+  await fromPodIp.opened;
   assert.deepEqual(await first.closed, { code: 1006, says: '' });
-  itself.stream.close();
-  await itself.closed;
+  fromPodIp.stream.close();
+  await fromPodIp.closed;
   await until(() => counted.at(-1) === 'ended closed');
   await aSidecar(dial(tokenOf('1'), { localAddress: '127.0.0.2' })).opened;
   await link.close();

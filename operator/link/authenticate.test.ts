@@ -1,3 +1,8 @@
+/**
+ * Tests how a sidecar's ServiceAccount token is checked. A review is a TokenReview request to the
+ * API server. Tests create distinct tokens by varying the expiry time.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {

@@ -1,3 +1,5 @@
+/** An epoch is [Lease transitions, sequence number]. `isBelievable` compares a pod's with ours. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { higherEpoch, isBelievable } from './epochs.ts';

@@ -1,6 +1,11 @@
+/**
+ * An epoch is the pair [Lease transitions, sequence number]. Sidecars refuse an epoch below the
+ * highest that they have seen, so a leader whose Lease was recreated must raise its transitions.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Epoch as Seen } from '../../lib/protocol/protocol.ts';
+import type { Epoch } from '../../lib/protocol/protocol.ts';
 import { createEpoch } from './epochs.ts';
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 
@@ -17,7 +22,7 @@ test('the Lease is immediately raised above a higher epoch that pods report', as
 
 test('a pod that forges ever higher epochs raises the Lease ten times, then once a minute', async () => {
   const { epoch, context, raised, clock } = anEpoch();
-  context.claim = (ours) => [ours + 100, 0];
+  context.forge = (ours) => [ours + 100, 0];
   epoch.checkPods();
   for (let i = 0; i < 50; i++) {
     await settled();
@@ -35,12 +40,12 @@ test('a pod that forges ever higher epochs raises the Lease ten times, then once
 
 test('an epoch from a policy status is not subject to the rate limit for pods', async () => {
   const { epoch, context, raised } = anEpoch();
-  context.claim = (ours) => [ours + 100, 0];
+  context.forge = (ours) => [ours + 100, 0];
   for (let i = 0; i < 20; i++) {
     epoch.checkPods();
     await settled();
   }
-  context.claim = null;
+  context.forge = null;
   await epoch.raiseAbove(5_000);
   assert.equal(raised.at(-1), 5_001);
   await assert.rejects(
@@ -51,7 +56,7 @@ test('an epoch from a policy status is not subject to the rate limit for pods', 
 
 test('a former leader does not raise the Lease, and logs a warning', async () => {
   const { epoch, context, raised, warned } = anEpoch();
-  context.leads = false;
+  context.isLeading = false;
   context.seen = [37, 4];
   epoch.checkPods();
   await settled();
@@ -61,7 +66,7 @@ test('a former leader does not raise the Lease, and logs a warning', async () =>
 
 test('a postponed raise is cancelled when the leadership ends', async () => {
   const { epoch, context, raised, clock } = anEpoch();
-  context.claim = (ours) => [ours + 100, 0];
+  context.forge = (ours) => [ours + 100, 0];
   for (let i = 0; i < 11; i++) {
     epoch.checkPods();
     await settled();
@@ -78,15 +83,17 @@ function anEpoch() {
   const raised: number[] = [];
   const warned: string[] = [];
   const context = {
-    seen: null as Seen | null,
-    claim: null as ((ours: number) => Seen) | null,
-    leads: true,
+    /** The highest epoch that a pod has reported. */
+    seen: null as Epoch | null,
+    /** Overrides `seen` with a lying pod's report, derived from our current transitions. */
+    forge: null as ((ours: number) => Epoch) | null,
+    isLeading: true,
   };
   const epoch = createEpoch({
     transitions: 1,
     election: {
       raise: async (to) => {
-        if (!context.leads)
+        if (!context.isLeading)
           throw new Error('only the leader may raise the transitions of the Lease');
         raised.push(to);
         return to;
@@ -95,7 +102,7 @@ function anEpoch() {
     link: {
       lead: () => {},
       outrankedBy: () => {
-        const seen = context.claim ? context.claim(epoch.value()) : context.seen;
+        const seen = context.forge ? context.forge(epoch.value()) : context.seen;
         return seen !== null && seen[0] >= epoch.value() ? seen : null;
       },
     },

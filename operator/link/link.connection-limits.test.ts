@@ -1,3 +1,8 @@
+/**
+ * Tests the limits on handshakes of the link, the operator's server for sidecars. `join` connects a
+ * sidecar from 127.0.0.1, and `cut` waits until a socket is closed.
+ */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
@@ -55,9 +60,9 @@ test('addresses take turns, and each address has a bounded queue', async () => {
   // One connection is accepted, five wait, and two are rejected.
   await until(() => counted.length === 2);
   assert.deepEqual(counted, ['refused busy', 'refused busy']);
-  const own = join('1');
-  await until(() => link.report('1') !== undefined || (clock.turn(100), false));
-  await own;
+  const joined = join('1');
+  await advanceUntil(clock, () => link.report('1') !== undefined);
+  await joined;
   assert.equal(greedy.filter(({ closed }) => !closed).length, 6);
   for (const socket of greedy) socket.destroy();
   await link.close();
@@ -114,11 +119,11 @@ test('a client that disconnects while queued does not block others', async () =>
   });
   await join('1');
   const gone = await connectIdle(link.port, '127.0.0.2');
-  const own = join('2');
+  const joined = join('2');
   gone.destroy();
   await once(gone, 'close');
-  await until(() => link.report('2') !== undefined || (clock.turn(100), false));
-  await own;
+  await advanceUntil(clock, () => link.report('2') !== undefined);
+  await joined;
   await link.close();
 });
 
@@ -129,6 +134,15 @@ test('an abandoned connection is closed without waiting for the handshake timeou
   t.after(link.close);
   await cut(connect(Number(new URL(url).port), '127.0.0.1').end());
 });
+
+/** Moves the clock in small steps, so that the rate limit admits queued connections. */
+function advanceUntil(clock: { readonly turn: (ms: number) => void }, isDone: () => boolean) {
+  return until(() => {
+    if (isDone()) return true;
+    clock.turn(100);
+    return false;
+  });
+}
 
 /** Opens a connection that sends nothing. */
 async function connectIdle(port: number, localAddress?: string): Promise<Socket> {

@@ -1,3 +1,8 @@
+/**
+ * The operator can ask a sidecar to probe its app for an HTTP gate. The answer's field `wrong`
+ * describes the failure, and is null if the probe has passed.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GateQuestion } from '../../lib/protocol/protocol.ts';
@@ -37,8 +42,8 @@ test('a question fails with a reason if the sidecar is disconnected or does not 
 
 /** A leading link with a CA. The CA frame shows a test that the hello was processed. */
 async function leading() {
-  const it = await aLink();
-  it.link.lead(7);
-  it.link.trust('PEM');
-  return it;
+  const harness = await aLink();
+  harness.link.lead(7);
+  harness.link.trust('PEM');
+  return harness;
 }

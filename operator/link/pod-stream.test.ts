@@ -1,3 +1,9 @@
+/**
+ * Tests the WebSocket stream between the operator and one sidecar. The sidecar sends a `hello`,
+ * gets an `assign` with the revision to run, requests its files with `want`, and reports the result
+ * in an `ack`. `counted` lists the metrics that were incremented.
+ */
+
 import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
 import type { Duplex } from 'node:stream';
@@ -51,8 +57,8 @@ for (const [what, files] of [
     const sidecar = await join('1');
     const assignment = anAssignment('r1', files);
     link.assign('1', assignment, ({ key }) => Buffer.from(files[key] ?? noBytes()));
-    const { epoch, list, files: stated, content } = await sidecar.assigned();
-    assert.deepEqual([stated, content], [[], assignment.content]);
+    const { epoch, list, files: inlineFiles, content } = await sidecar.assigned();
+    assert.deepEqual([inlineFiles, content], [[], assignment.content]);
 
     sidecar.say({ type: 'want', epoch, files: 'list' });
     const pieces: Buffer[] = [];
@@ -64,8 +70,8 @@ for (const [what, files] of [
     assert.equal(contentOf(listed), content);
 
     sidecar.say({ type: 'want', epoch, files: [200, 7] });
-    const names = [200, 7].map((place) => files[listed[place]?.key ?? '']);
-    assert.deepEqual(await sidecar.next(), Buffer.from(names.join('')));
+    const texts = [200, 7].map((index) => files[listed[index]?.key ?? '']);
+    assert.deepEqual(await sidecar.next(), Buffer.from(texts.join('')));
     sidecar.say({ type: 'want', epoch, files: 'list' });
     await until(() => counted.includes('ignored want'));
     await link.close();

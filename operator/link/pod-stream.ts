@@ -76,13 +76,14 @@ const MAX_LATE_FRAMES = 1_000;
  */
 type SentAssignment = {
   readonly assign: Assign;
+  /** The epoch at which this attempt was first sent. */
   readonly since: Epoch;
   readonly bytesOf: BytesOf;
   /** The list of files, if their names do not fit into the assignment. */
   readonly list: FileList | null;
-  listed: boolean;
-  wanted: boolean;
-  answered: boolean;
+  isListRequested: boolean;
+  areFilesRequested: boolean;
+  isAcked: boolean;
 };
 
 /** One stream's conversation with the pod that its token is bound to. */
@@ -189,33 +190,34 @@ export function createSession(options: SessionOptions) {
       return options.ack(frame);
     }
     // Only the first ack of the current assignment counts.
-    if (!sent || sent.answered) return counters.ignored('ack');
+    if (!sent || sent.isAcked) return counters.ignored('ack');
     const isForCurrentAttempt =
       isSameTry(sent.assign, frame) && isEpochOfAttempt(frame.epoch, sent);
     if (!isForCurrentAttempt) return counters.ignored('ack');
     // A refusal of an epoch applies to one frame only. The assignment may have been sent again since.
     if (isEpochRefusal(frame) && compareEpochs(frame.epoch, sent.assign.epoch) !== 0)
       return counters.ignored('ack');
-    sent.answered = true;
+    sent.isAcked = true;
     options.ack(frame);
   }
 
   function handleWant(frame: Want): void {
     const sent = inFlight;
-    if (!sent || sent.answered || !isEpochOfAttempt(frame.epoch, sent))
+    if (!sent || sent.isAcked || !isEpochOfAttempt(frame.epoch, sent))
       return counters.ignored('want');
     const { assign, list, bytesOf } = sent;
     if (frame.files === 'list') {
-      if (list === null || sent.listed) return counters.ignored('want');
-      sent.listed = true;
+      if (list === null || sent.isListRequested) return counters.ignored('want');
+      sent.isListRequested = true;
       return void sendFiles(sent, framesOf(list.bytes));
     }
-    if (sent.wanted) return counters.ignored('want');
+    if (sent.areFilesRequested) return counters.ignored('want');
     const files =
       list === null ? findByName(assign.files, frame.files) : findByIndex(list.files, frame.files);
     if (!files) return end('not_its_file');
-    sent.wanted = true;
-    void sendFiles(sent, piecesOf(files, bytesOf, list !== null));
+    sent.areFilesRequested = true;
+    const mayCombineFiles = list !== null;
+    void sendFiles(sent, piecesOf(files, bytesOf, mayCombineFiles));
   }
 
   async function sendFiles(
@@ -253,16 +255,16 @@ export function createSession(options: SessionOptions) {
     /** Returns false if the stream has ended. `since` is the epoch at which this attempt was first sent: older acks are ignored. */
     sendAssign: (assign: Assign, since: Epoch, bytesOf: BytesOf): boolean => {
       if (endReason) return false;
-      // The assignment is kept until the next one, without the bytes that it encloses.
       const list = options.listOf(assign.files);
+      // The assignment is kept until the next one, without the bytes that it encloses.
       inFlight = {
         assign: { ...assign, enclosed: undefined },
         since,
         bytesOf,
         list,
-        listed: false,
-        wanted: false,
-        answered: false,
+        isListRequested: false,
+        areFilesRequested: false,
+        isAcked: false,
       };
       sendFrame(frameOf(assign, list));
       return !endReason;

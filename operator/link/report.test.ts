@@ -1,27 +1,45 @@
+/**
+ * Tests the leader's report of one pod, which is updated by the sidecar's hello, by an assignment,
+ * and by its ack. `asked` is the assignment that has no ack yet. In an ack, `firedAt` is when the
+ * app was told to reload, or null if it was not.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ack, Assign, Hello } from '../../lib/protocol/protocol.ts';
 import { afterAck, afterHello, afterDisconnect, type Report, afterAssign } from './report.ts';
 import { aHello, anAssignment } from './testing/a-link.ts';
 
+type TestAssignment = ReturnType<typeof anAssignment>;
+
 const NOW = 1_000_000;
 const r1 = anAssignment('r1', { conf: 'one' }, { attempt: '1.1' });
 const r2 = anAssignment('r2', { conf: 'two' }, { attempt: '2.1' });
 const r2Again = { ...r2, attempt: '2.2' };
 
-const runs = (of: typeof r1, agoMs = 5_000) =>
-  ({ content: of.content, revision: of.revision, proof: 'Confirmed', agoMs }) as const;
-const refuses = ({ content, revision, attempt }: typeof r1) => ({
+const runs = (assignment: TestAssignment, agoMs = 5_000) =>
+  ({
+    content: assignment.content,
+    revision: assignment.revision,
+    proof: 'Confirmed',
+    agoMs,
+  }) as const;
+const refuses = ({ content, revision, attempt }: TestAssignment) => ({
   content,
   revision,
   attempt,
   message: 'unknown key',
   agoMs: 1_000,
 });
-const hello = (given: Partial<Hello>, before?: Report) => afterHello(before, aHello(given), NOW);
-const assign = (of: typeof r1): Assign => ({ type: 'assign', epoch: [1, 1], ...of });
+const reportAfterHello = (given: Partial<Hello>, before?: Report) =>
+  afterHello(before, aHello(given), NOW);
+const assign = (assignment: TestAssignment): Assign => ({
+  type: 'assign',
+  epoch: [1, 1],
+  ...assignment,
+});
 const ack = (
-  { content, revision, attempt }: typeof r1,
+  { content, revision, attempt }: TestAssignment,
   outcome: Ack['outcome'],
   running: string | null,
   firedAt: number | null = 7,
@@ -36,11 +54,11 @@ const ack = (
   firedAt,
   tookMs: firedAt && 20,
 });
-const applied = (of: typeof r1, agoMs = 0, firedAt: number | null = 7) =>
-  ack(of, { kind: 'applied', proof: 'Confirmed', agoMs }, of.content, firedAt);
-const refused = (of: typeof r1, running: string | null) =>
-  ack(of, { kind: 'refused', message: 'unknown key', agoMs: 0 }, running);
-const askedFor = ({ content, revision, attempt }: typeof r1, at = NOW) => ({
+const appliedAck = (assignment: TestAssignment, agoMs = 0, firedAt: number | null = 7) =>
+  ack(assignment, { kind: 'applied', proof: 'Confirmed', agoMs }, assignment.content, firedAt);
+const refusedAck = (assignment: TestAssignment, running: string | null) =>
+  ack(assignment, { kind: 'refused', message: 'unknown key', agoMs: 0 }, running);
+const askedFor = ({ content, revision, attempt }: TestAssignment, at = NOW) => ({
   content,
   revision,
   attempt,
@@ -48,7 +66,7 @@ const askedFor = ({ content, revision, attempt }: typeof r1, at = NOW) => ({
 });
 
 test('a hello reports the age of the running revision, so wall clocks are never compared', () => {
-  const report = hello({ running: runs(r1, 5_000), booted: false });
+  const report = reportAfterHello({ running: runs(r1, 5_000), booted: false });
   assert.deepEqual(report, {
     link: { kind: 'connected' },
     booted: false,
@@ -59,24 +77,24 @@ test('a hello reports the age of the running revision, so wall clocks are never 
 });
 
 test('an assignment stays pending until its ack, even across a reconnect', () => {
-  const asked = afterAssign(hello({ running: runs(r1) }), assign(r2), NOW);
+  const asked = afterAssign(reportAfterHello({ running: runs(r1) }), assign(r2), NOW);
   const away = afterDisconnect(asked, NOW + 10);
   const back = afterHello(away, aHello({ running: runs(r1) }), NOW + 20);
   assert.deepEqual(away.asked, askedFor(r2));
   assert.deepEqual(back.asked, askedFor(r2), 'the hello does not show it done');
   assert.equal(afterAssign(back, assign(r2), NOW + 30), back, 'resending keeps the original time');
-  assert.equal(afterAck(back, applied(r2), NOW + 40).asked, null);
+  assert.equal(afterAck(back, appliedAck(r2), NOW + 40).asked, null);
 });
 
 test('a hello that reports the pending attempt as applied or refused completes it', () => {
-  const asked = afterAssign(hello({ running: runs(r1) }), assign(r2), NOW);
-  assert.equal(hello({ running: runs(r2) }, asked).asked, null);
-  assert.equal(hello({ running: runs(r1), refused: refuses(r2) }, asked).asked, null);
+  const asked = afterAssign(reportAfterHello({ running: runs(r1) }), assign(r2), NOW);
+  assert.equal(reportAfterHello({ running: runs(r2) }, asked).asked, null);
+  assert.equal(reportAfterHello({ running: runs(r1), refused: refuses(r2) }, asked).asked, null);
 });
 
 test('a new leader treats an attempt that a pod reports in progress as pending', () => {
   const trying = { content: r2.content, revision: r2.revision, attempt: r2.attempt };
-  const report = hello({ running: runs(r1), trying });
+  const report = reportAfterHello({ running: runs(r1), trying });
   assert.deepEqual(report.asked, askedFor(r2));
   assert.equal(
     afterAssign(report, assign(r2), NOW + 10),
@@ -86,26 +104,31 @@ test('a new leader treats an attempt that a pod reports in progress as pending',
 });
 
 for (const [what, initial, next, isAsked] of [
-  ['other files', hello({ running: runs(r1) }), r2, true],
-  ['no files yet', hello({}), r1, true],
-  ['these files', hello({ running: runs(r1) }), r1, false],
-  ['these files under another attempt', hello({ running: runs(r2) }), r2Again, false],
-  ['a refusal at this attempt', hello({ running: runs(r1), refused: refuses(r2) }), r2, false],
+  ['other files', reportAfterHello({ running: runs(r1) }), r2, true],
+  ['no files yet', reportAfterHello({}), r1, true],
+  ['these files', reportAfterHello({ running: runs(r1) }), r1, false],
+  ['these files under another attempt', reportAfterHello({ running: runs(r2) }), r2Again, false],
+  [
+    'a refusal at this attempt',
+    reportAfterHello({ running: runs(r1), refused: refuses(r2) }),
+    r2,
+    false,
+  ],
   [
     'a refusal at the previous attempt',
-    hello({ running: runs(r1), refused: refuses(r2) }),
+    reportAfterHello({ running: runs(r1), refused: refuses(r2) }),
     r2Again,
     true,
   ],
   [
     'these files, refused by the app at the previous attempt',
-    hello({ running: runs(r2), refused: refuses(r2) }),
+    reportAfterHello({ running: runs(r2), refused: refuses(r2) }),
     r2Again,
     true,
   ],
   [
     'these files, while another attempt is in flight',
-    afterAssign(hello({ running: runs(r1) }), assign(r2), NOW),
+    afterAssign(reportAfterHello({ running: runs(r1) }), assign(r2), NOW),
     r1,
     true,
   ],
@@ -119,11 +142,11 @@ for (const [what, initial, next, isAsked] of [
 
 test('a successful ack records the revision and its time, and clears an older refusal', () => {
   const before = afterAssign(
-    hello({ running: runs(r1), refused: refuses(r2) }),
+    reportAfterHello({ running: runs(r1), refused: refuses(r2) }),
     assign(r2Again),
     NOW,
   );
-  const report = afterAck(before, applied(r2Again, 30), NOW + 100);
+  const report = afterAck(before, appliedAck(r2Again, 30), NOW + 100);
   assert.deepEqual(report.running, {
     content: r2.content,
     revision: 'r2',
@@ -135,17 +158,17 @@ test('a successful ack records the revision and its time, and clears an older re
 
 test('a refusal is cleared when the pod applies the same revision at a later attempt', () => {
   const before = afterAssign(
-    hello({ running: runs(r2, 0), refused: refuses(r2) }),
+    reportAfterHello({ running: runs(r2, 0), refused: refuses(r2) }),
     assign(r2Again),
     NOW,
   );
-  assert.equal(afterAck(before, applied(r2Again), NOW).refused, null);
+  assert.equal(afterAck(before, appliedAck(r2Again), NOW).refused, null);
 });
 
 test('a refusal leaves the running revision unchanged', () => {
   const report = afterAck(
-    afterAssign(hello({ running: runs(r1) }), assign(r2), NOW),
-    refused(r2, r1.content),
+    afterAssign(reportAfterHello({ running: runs(r1) }), assign(r2), NOW),
+    refusedAck(r2, r1.content),
     NOW + 100,
   );
   assert.deepEqual(report.running, {
@@ -163,9 +186,9 @@ test('a refusal leaves the running revision unchanged', () => {
 });
 
 test('a refusal updates the running content if the pod now has other files or none', () => {
-  const asked = afterAssign(hello({ running: runs(r1) }), assign(r2), NOW);
-  assert.equal(afterAck(asked, refused(r2, null), NOW).running, null);
-  assert.deepEqual(afterAck(asked, refused(r2, r2.content), NOW).running, {
+  const asked = afterAssign(reportAfterHello({ running: runs(r1) }), assign(r2), NOW);
+  assert.equal(afterAck(asked, refusedAck(r2, null), NOW).running, null);
+  assert.deepEqual(afterAck(asked, refusedAck(r2, r2.content), NOW).running, {
     content: r2.content,
     revision: null,
     at: NOW,
@@ -175,33 +198,37 @@ test('a refusal updates the running content if the pod now has other files or no
 
 test('reassigning the stable revision that a pod already runs does not clear its refusal', () => {
   const after = afterAck(
-    afterAssign(hello({ running: runs(r1) }), assign(r2), NOW),
-    refused(r2, r1.content),
+    afterAssign(reportAfterHello({ running: runs(r1) }), assign(r2), NOW),
+    refusedAck(r2, r1.content),
     NOW + 100,
   );
   const reassigned = afterAssign(after, assign(r1), NOW + 200);
   assert.equal(reassigned, after);
   assert.equal(
-    afterAck(reassigned, applied(r1, 5_200, null), NOW + 200),
+    afterAck(reassigned, appliedAck(r1, 5_200, null), NOW + 200),
     reassigned,
     'the ack changes nothing',
   );
 });
 
 test('the ack of a repeated assignment updates the report if the sidecar had to reload', () => {
-  const before = hello({ running: runs(r1, 60_000) });
-  const report = afterAck(before, applied(r1, 0), NOW + 100);
+  const before = reportAfterHello({ running: runs(r1, 60_000) });
+  const report = afterAck(before, appliedAck(r1, 0), NOW + 100);
   assert.equal(report.running?.at, NOW + 100);
 });
 
 test('an ack with a fired handle marks the app as booted', () => {
   assert.equal(
-    afterAck(afterAssign(hello({ booted: false }), assign(r1), NOW), applied(r1), NOW).booted,
+    afterAck(afterAssign(reportAfterHello({ booted: false }), assign(r1), NOW), appliedAck(r1), NOW)
+      .booted,
     true,
   );
   assert.equal(
-    afterAck(afterAssign(hello({ booted: false }), assign(r1), NOW), applied(r1, 0, null), NOW)
-      .booted,
+    afterAck(
+      afterAssign(reportAfterHello({ booted: false }), assign(r1), NOW),
+      appliedAck(r1, 0, null),
+      NOW,
+    ).booted,
     false,
   );
 });

@@ -1,3 +1,9 @@
+/**
+ * Tests the roster, which holds each pod's stream, assignment and report on the leader. In `sent`,
+ * 'r1 at 5.2' is revision r1 at the epoch [5, 2]: 5 Lease transitions, sequence number 2. A pod
+ * "outranks" the leader if it has seen a higher epoch.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Ack, Assign, Epoch, Hello } from '../../lib/protocol/protocol.ts';
@@ -10,92 +16,92 @@ const r1 = anAssignment('r1', { conf: 'one' }, { attempt: '1.1' });
 const r2 = anAssignment('r2', { conf: 'two' }, { attempt: '2.1' });
 
 test('a repeated assignment is sent only once', () => {
-  const { pods, connect } = aRoster();
+  const { roster, connect } = aRoster();
   const stream = connect('1');
-  for (let i = 0; i < 3; i++) pods.assign('1', r1, bytes);
-  pods.assign('1', { ...r1, containerId: 'another' }, bytes);
+  for (let i = 0; i < 3; i++) roster.assign('1', r1, noBytes);
+  roster.assign('1', { ...r1, containerId: 'another' }, noBytes);
   assert.deepEqual(stream.sent, ['r1 at 5.1']);
 });
 
 test('another revision, attempt or content is sent, with a higher epoch', () => {
-  const { pods, connect } = aRoster();
+  const { roster, connect } = aRoster();
   const stream = connect('1');
-  pods.assign('1', r1, bytes);
-  pods.assign('1', r2, bytes);
-  pods.assign('1', { ...r2, attempt: '2.2' }, bytes);
-  pods.assign('1', { ...r2, content: r1.content, attempt: '2.2' }, bytes);
+  roster.assign('1', r1, noBytes);
+  roster.assign('1', r2, noBytes);
+  roster.assign('1', { ...r2, attempt: '2.2' }, noBytes);
+  roster.assign('1', { ...r2, content: r1.content, attempt: '2.2' }, noBytes);
   assert.deepEqual(stream.sent, ['r1 at 5.1', 'r2 at 5.2', 'r2 at 5.3', 'r2 at 5.4']);
 });
 
 test('files are not enclosed for a pod that already runs them', () => {
-  const { pods, connect } = aRoster();
+  const { roster, connect } = aRoster();
   const enclosed = { abc: 'b25l' };
   const running = { content: r1.content, revision: 'r1', proof: 'Delivered', agoMs: 0 } as const;
   const [has, lacks] = [connect('1', { running }), connect('2')];
-  for (const uid of ['1', '2']) pods.assign(uid, { ...r1, enclosed }, bytes);
+  for (const uid of ['1', '2']) roster.assign(uid, { ...r1, enclosed }, noBytes);
   assert.deepEqual([has.assign?.enclosed, lacks.assign?.enclosed], [undefined, enclosed]);
 });
 
 test('a pod that connects later gets its assignment after its hello', () => {
-  const { pods, connect } = aRoster();
-  pods.assign('1', r1, bytes);
+  const { roster, connect } = aRoster();
+  roster.assign('1', r1, noBytes);
   const stream = connect('1', null);
   assert.deepEqual(stream.sent, []);
   stream.events.hello(aHello());
   assert.deepEqual(stream.sent, ['r1 at 5.1']);
-  assert.equal(pods.report('1')?.asked?.revision, 'r1');
+  assert.equal(roster.report('1')?.asked?.revision, 'r1');
 });
 
 test('a second stream gets no assignment before its own hello', () => {
-  const { pods, connect } = aRoster();
+  const { roster, connect } = aRoster();
   connect('1');
   const second = connect('1', null);
-  pods.assign('1', r1, bytes);
+  roster.assign('1', r1, noBytes);
   assert.deepEqual(second.sent, []);
 });
 
 test('a pending assignment is resent after a reconnect and keeps its original time', () => {
-  const { pods, connect, clock } = aRoster();
+  const { roster, connect, clock } = aRoster();
   const first = connect('1');
-  pods.assign('1', r1, bytes);
-  const { at } = pods.report('1')?.asked ?? {};
+  roster.assign('1', r1, noBytes);
+  const { at } = roster.report('1')?.asked ?? {};
   first.leave();
-  assert.deepEqual(pods.report('1')?.link, { kind: 'away', since: clock.now() });
+  assert.deepEqual(roster.report('1')?.link, { kind: 'away', since: clock.now() });
   clock.turn(1_000);
   const second = connect('1', { epoch: [5, 1] });
   assert.deepEqual(second.sent, ['r1 at 5.2']);
   assert.deepEqual(second.since, [5, 1]);
-  assert.equal(pods.report('1')?.asked?.at, at);
+  assert.equal(roster.report('1')?.asked?.at, at);
 });
 
 test('an assignment of the revision that a pod already runs is not pending', () => {
-  const { pods, connect, acks, changed } = aRoster();
+  const { roster, connect, acks, changed } = aRoster();
   const stream = connect('1', {
     running: { content: r1.content, revision: 'r1', proof: 'Confirmed', agoMs: 60_000 },
   });
-  pods.assign('1', r1, bytes);
+  roster.assign('1', r1, noBytes);
   assert.deepEqual(
     stream.sent,
     ['r1 at 5.1'],
     'the new epoch makes the pod refuse the previous leader',
   );
-  const report = pods.report('1');
+  const report = roster.report('1');
   assert.equal(report?.asked, null);
   changed.length = 0;
   stream.ack(r1, { kind: 'applied', proof: 'Confirmed', agoMs: 60_000 });
-  assert.equal(pods.report('1'), report);
+  assert.equal(roster.report('1'), report);
   assert.deepEqual(acks, []);
   assert.deepEqual(changed, []);
 });
 
 test('an ack is reported exactly once, even if the hello already showed its result', () => {
-  const { pods, connect, acks, logged } = aRoster();
+  const { roster, connect, acks, logged } = aRoster();
   connect('1');
-  pods.assign('1', r1, bytes);
+  roster.assign('1', r1, noBytes);
   const second = connect('1', {
     running: { content: r1.content, revision: 'r1', proof: 'Confirmed', agoMs: 0 },
   });
-  assert.equal(pods.report('1')?.asked, null);
+  assert.equal(roster.report('1')?.asked, null);
   second.ack(r1, { kind: 'applied', proof: 'Confirmed', agoMs: 0 });
   second.ack(r1, { kind: 'applied', proof: 'Confirmed', agoMs: 0 });
   assert.deepEqual(acks, ['1 r1 applied']);
@@ -114,20 +120,20 @@ test('an ack is reported exactly once, even if the hello already showed its resu
 });
 
 test('a refusal is reported with the message from the app', () => {
-  const { pods, connect, logged } = aRoster();
+  const { roster, connect, logged } = aRoster();
   const stream = connect('1');
-  pods.assign('1', r1, bytes);
+  roster.assign('1', r1, noBytes);
   stream.ack(r1, { kind: 'refused', message: 'unknown key "timeot"', agoMs: 0 });
-  assert.equal(pods.report('1')?.refused?.message, 'unknown key "timeot"');
+  assert.equal(roster.report('1')?.refused?.message, 'unknown key "timeot"');
   assert.equal(logged.at(-1)?.message, 'pod refused');
 });
 
 test('neither digests nor tokens are logged', () => {
-  const { pods, connect, logged } = aRoster();
+  const { roster, connect, logged } = aRoster();
   const stream = connect('1', {
     running: { content: r2.content, revision: 'r2', proof: 'Confirmed', agoMs: 0 },
   });
-  pods.assign('1', r1, bytes);
+  roster.assign('1', r1, noBytes);
   stream.ack(r1, { kind: 'applied', proof: 'Confirmed', agoMs: 0 });
   stream.leave();
   const text = JSON.stringify(logged);
@@ -137,22 +143,22 @@ test('neither digests nor tokens are logged', () => {
 });
 
 test('a pod that has seen a higher epoch is assigned nothing until the Lease is raised above it', () => {
-  const { pods, connect, counted } = aRoster();
+  const { roster, connect, counted } = aRoster();
   const stream = connect('1', { epoch: [9, 4] });
-  pods.assign('1', r1, bytes);
+  roster.assign('1', r1, noBytes);
   assert.deepEqual([stream.sent, counted], [[], ['outranked hello']]);
-  assert.deepEqual(pods.outrankedBy(), [9, 4]);
-  pods.lead(10);
+  assert.deepEqual(roster.outrankedBy(), [9, 4]);
+  roster.lead(10);
   assert.deepEqual(stream.sent, ['r1 at 10.1']);
-  assert.equal(pods.outrankedBy(), null);
+  assert.equal(roster.outrankedBy(), null);
 });
 
 test('an epoch far above ours is logged as untrusted, and only that pod gets no assignment', () => {
-  const { pods, connect, logged } = aRoster();
+  const { roster, connect, logged } = aRoster();
   const stream = connect('1', { epoch: [106, 0] });
-  pods.assign('1', r1, bytes);
-  pods.assign('2', r1, bytes);
-  assert.equal(pods.outrankedBy(), null);
+  roster.assign('1', r1, noBytes);
+  roster.assign('2', r1, noBytes);
+  assert.equal(roster.outrankedBy(), null);
   assert.deepEqual([stream.sent, connect('2').sent], [[], ['r1 at 5.1']]);
   const warning =
     'pod has seen a higher epoch than ours: the epoch of this pod is not trusted, so the pod gets no edits. If the Lease was deleted, raise its leaseTransitions and restart the operator: see the steps in docs/operations/troubleshooting.md';
@@ -165,17 +171,17 @@ test('an epoch far above ours is logged as untrusted, and only that pod gets no 
 });
 
 test('a pod outranks a recreated Lease that has the same number of transitions', () => {
-  const { pods, connect } = aRoster();
+  const { roster, connect } = aRoster();
   const stream = connect('1', { epoch: [5, 7] });
-  pods.assign('1', r1, bytes);
-  assert.deepEqual(pods.outrankedBy(), [5, 7]);
+  roster.assign('1', r1, noBytes);
+  assert.deepEqual(roster.outrankedBy(), [5, 7]);
   assert.deepEqual(stream.sent, []);
 });
 
 test('an epoch refusal is counted, does not refuse the revision, and is retried after the Lease is raised', () => {
-  const { pods, connect, counted, acks } = aRoster();
+  const { roster, connect, counted, acks } = aRoster();
   const stream = connect('1');
-  pods.assign('1', r1, bytes);
+  roster.assign('1', r1, noBytes);
   stream.ack(r1, {
     kind: 'refused',
     message: 'epoch 5.1 is lower than 6.3',
@@ -183,85 +189,85 @@ test('an epoch refusal is counted, does not refuse the revision, and is retried 
     agoMs: 0,
   });
   assert.deepEqual(counted, ['outranked ack']);
-  const { refused, asked } = pods.report('1') ?? {};
+  const { refused, asked } = roster.report('1') ?? {};
   assert.deepEqual([refused, asked?.attempt, acks], [null, '1.1', []]);
-  pods.assign('1', r2, bytes);
-  assert.deepEqual(pods.outrankedBy(), [6, 3]);
-  pods.lead(7);
+  roster.assign('1', r2, noBytes);
+  assert.deepEqual(roster.outrankedBy(), [6, 3]);
+  roster.lead(7);
   assert.deepEqual(stream.sent, ['r1 at 5.1', 'r2 at 7.1']);
 });
 
 test('an epoch refusal does not refuse the revision, even after our epoch was raised', () => {
-  const { pods, connect, acks } = aRoster();
+  const { roster, connect, acks } = aRoster();
   const stream = connect('1');
-  pods.assign('1', r1, bytes);
-  pods.lead(7);
+  roster.assign('1', r1, noBytes);
+  roster.lead(7);
   stream.ack(r1, {
     kind: 'refused',
     message: 'epoch 5.1 is lower than 6.3',
     seen: [6, 3],
     agoMs: 0,
   });
-  const { refused, asked } = pods.report('1') ?? {};
+  const { refused, asked } = roster.report('1') ?? {};
   assert.deepEqual([refused, asked?.attempt, acks], [null, '1.1', []]);
 });
 
 test('a pod that reconnects to the same leader does not outrank it', () => {
-  const { pods, connect } = aRoster();
+  const { roster, connect } = aRoster();
   connect('1');
-  pods.assign('1', r1, bytes);
+  roster.assign('1', r1, noBytes);
   assert.deepEqual(connect('1', { epoch: [5, 1] }).sent, ['r1 at 5.2']);
-  assert.equal(pods.outrankedBy(), null);
+  assert.equal(roster.outrankedBy(), null);
 });
 
 test('a new attempt at the running revision is sent only after a refusal', () => {
   const running = { content: r1.content, revision: 'r1', proof: 'Confirmed', agoMs: 0 } as const;
-  const { pods, connect } = aRoster();
+  const { roster, connect } = aRoster();
   const stream = connect('1', { running });
-  pods.assign('1', r1, bytes);
-  pods.assign('1', { ...r1, attempt: '2.1' }, bytes);
+  roster.assign('1', r1, noBytes);
+  roster.assign('1', { ...r1, attempt: '2.1' }, noBytes);
   assert.deepEqual(stream.sent, ['r1 at 5.1']);
 
   const other = connect('2');
-  pods.assign('2', r1, bytes);
+  roster.assign('2', r1, noBytes);
   // These are the first files of the pod, so it had nothing to roll back to.
   other.ack(r1, { kind: 'refused', message: 'no', agoMs: 0 }, r1.content);
-  pods.assign('2', { ...r1, attempt: '1.2' }, bytes);
+  roster.assign('2', { ...r1, attempt: '1.2' }, noBytes);
   assert.deepEqual(other.sent, ['r1 at 5.2', 'r1 at 5.3']);
 });
 
 test('all assignments are resent after the Lease is raised', () => {
-  const { pods, connect } = aRoster();
+  const { roster, connect } = aRoster();
   const stream = connect('1');
-  pods.assign('1', r1, bytes);
-  pods.lead(6);
+  roster.assign('1', r1, noBytes);
+  roster.lead(6);
   assert.deepEqual(stream.sent, ['r1 at 5.1', 'r1 at 6.1']);
   assert.deepEqual(stream.since, [5, 1]);
 });
 
 test('reports and assignments are dropped when the Lease is lost', () => {
-  const { pods, connect } = aRoster();
+  const { roster, connect } = aRoster();
   const stream = connect('1');
-  pods.assign('1', r1, bytes);
-  pods.follow();
+  roster.assign('1', r1, noBytes);
+  roster.follow();
   assert.deepEqual(stream.ended, ['not_leader']);
-  pods.lead(7);
-  assert.equal(pods.report('1'), undefined);
+  roster.lead(7);
+  assert.equal(roster.report('1'), undefined);
   assert.deepEqual(connect('1').sent, []);
 });
 
 test('the assignment of a forgotten pod is not sent when that uid connects', () => {
-  const { pods, connect } = aRoster();
-  pods.assign('1', r1, bytes);
-  pods.forget('1');
+  const { roster, connect } = aRoster();
+  roster.assign('1', r1, noBytes);
+  roster.forget('1');
   assert.deepEqual(connect('1').sent, []);
 });
 
 test('onChange is called for each change of a report, but not for a repetition', () => {
-  const { pods, connect, changed } = aRoster();
+  const { roster, connect, changed } = aRoster();
   const stream = connect('1');
-  pods.assign('1', r1, bytes);
-  pods.assign('1', r1, bytes);
+  roster.assign('1', r1, noBytes);
+  roster.assign('1', r1, noBytes);
   stream.ack(r1, { kind: 'applied', proof: 'Confirmed', agoMs: 0 });
   stream.leave();
   assert.deepEqual(
@@ -271,7 +277,7 @@ test('onChange is called for each change of a report, but not for a repetition',
 });
 
 test('an unchanged hello is neither reported nor logged', () => {
-  const { pods, connect, changed, logged, clock } = aRoster();
+  const { roster, connect, changed, logged, clock } = aRoster();
   const running = { content: r1.content, revision: 'r1', proof: 'Confirmed' } as const;
   const stream = connect('1', { running: { ...running, agoMs: 2 } });
   clock.turn(10_000);
@@ -284,18 +290,18 @@ test('an unchanged hello is neither reported nor logged', () => {
   ])
     stream.events.hello(aHello(change));
   assert.deepEqual([changed.length, logged.length], [4, 4]);
-  assert.equal(pods.report('1')?.running, null);
+  assert.equal(roster.report('1')?.running, null);
 });
 
 test('an assignment that could not be sent on a closing stream is not pending', () => {
-  const { pods, connect } = aRoster();
+  const { roster, connect } = aRoster();
   const stream = connect('1');
-  stream.refuse();
-  pods.assign('1', r1, bytes);
-  assert.equal(pods.report('1')?.asked, null);
+  stream.failSends();
+  roster.assign('1', r1, noBytes);
+  assert.equal(roster.report('1')?.asked, null);
 });
 
-const bytes = () => Buffer.alloc(0);
+const noBytes = () => Buffer.alloc(0);
 
 /** A roster that leads with 5 Lease transitions, so its epochs are 5.1, 5.2 and so on. */
 function aRoster() {
@@ -304,25 +310,26 @@ function aRoster() {
   const acks: string[] = [];
   const counted: string[] = [];
   const logged: { message: string; fields: object }[] = [];
-  const keep = (fields: object, message: string) => void logged.push({ message, fields });
-  const pods = createRoster({
+  const recordLog = (fields: object, message: string) => void logged.push({ message, fields });
+  const roster = createRoster({
     clock,
-    log: { debug: keep, info: keep, warn: keep, error: keep },
+    log: { debug: recordLog, info: recordLog, warn: recordLog, error: recordLog },
     counters: { acked: () => {}, outranked: (by) => counted.push(`outranked ${by}`) },
     onChange: (uid) => changed.push(uid),
     onAck: ({ uid }, { revision, outcome }) => acks.push(`${uid} ${revision} ${outcome.kind}`),
   });
-  pods.lead(5);
+  roster.lead(5);
   return {
-    pods,
+    roster,
     clock,
     changed,
     acks,
     counted,
     logged,
+    /** Opens a stream and sends a hello, unless `hello` is null. */
     connect: (uid: string, hello: Partial<Hello> | null = {}) => {
       const stream = aStream();
-      pods.welcome(aPod(uid), stream.open);
+      roster.welcome(aPod(uid), stream.open);
       if (hello !== null) stream.events.hello(aHello(hello));
       return stream;
     },
@@ -353,12 +360,12 @@ function aStream() {
   return {
     sent,
     ended,
-    open: (ofPod: StreamEvents) => {
+    open: (handlers: StreamEvents) => {
       events = {
-        ...ofPod,
+        ...handlers,
         hello: (hello) => {
           greeted = true;
-          ofPod.hello(hello);
+          handlers.hello(hello);
         },
       };
       return session;
@@ -370,10 +377,11 @@ function aStream() {
     get assign() {
       return last?.assign;
     },
+    /** The epoch at which the latest attempt was first sent. */
     get since() {
       return last?.since;
     },
-    refuse: () => {
+    failSends: () => {
       broken = true;
     },
     leave: () => events?.left(),

@@ -1,3 +1,8 @@
+/**
+ * The cached revisions of a namespace share a memory budget. Edits may fill it up to 50 revisions
+ * of 4 MB. A reserve raises that to 67 for earlier revisions, so that pods can still go back.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createLeaderCache, type Context } from '../runtime/context.ts';
@@ -24,10 +29,10 @@ function readingOf(revision: RevisionContent): Reading {
 }
 
 /**
- * A policy on STABLE, and `others` policies with one revision each. Loading any revision returns
- * `stored`.
+ * A policy on STABLE, and `otherPolicies` policies with one revision each. Loading any revision
+ * returns `stored`.
  */
-function aNamespace(others: number, bytes?: Buffer, stored = aRevision('earlier')) {
+function aNamespace(otherPolicies: number, bytes?: Buffer, stored = aRevision('earlier')) {
   const cache = createLeaderCache(Date.now);
   const base = aPolicy({ stableRevision: STABLE.name });
   const policy = {
@@ -35,7 +40,7 @@ function aNamespace(others: number, bytes?: Buffer, stored = aRevision('earlier'
     spec: { ...base.spec, handle: {}, targets: { selector: {} } },
   } as typeof base;
   cache.keep(policy.metadata.uid, [STABLE]);
-  const entries = Array.from({ length: others }, (_, i) => {
+  const entries = Array.from({ length: otherPolicies }, (_, i) => {
     cache.keep(`other-${i}`, [aRevision(`r${i}`, bytes)]);
     return {
       kind: 'policy',
@@ -59,7 +64,7 @@ function aNamespace(others: number, bytes?: Buffer, stored = aRevision('earlier'
   };
 }
 
-for (const [others, bytes, edit, kind, message] of [
+for (const [otherPolicies, bytes, edit, kind, why] of [
   [49, undefined, aRevision('new'), 'present', 'the fiftieth large revision of a namespace fits'],
   [50, undefined, aRevision('new'), 'held', 'the next large one does not fit'],
   [50, undefined, aRevision('new', SMALL), 'present', 'a small one still fits'],
@@ -79,8 +84,8 @@ for (const [others, bytes, edit, kind, message] of [
     'policies that read the same ConfigMap share its bytes',
   ],
 ] as const)
-  test(`an edit beside ${others} revisions of 4 MB is ${kind}: ${message}`, async () => {
-    const { policy, context, kept } = aNamespace(others, bytes);
+  test(`an edit beside ${otherPolicies} revisions of 4 MB is ${kind}: ${why}`, async () => {
+    const { policy, context, kept } = aNamespace(otherPolicies, bytes);
     const { reading, isOverBudget } = await loadContents(
       policy,
       readingOf(edit),
@@ -112,12 +117,12 @@ test('a small renewal fits while a large edit waits', async () => {
   );
 });
 
-for (const [others, isHeld, what] of [
+for (const [otherPolicies, isHeld, what] of [
   [50, false, 'fits in the reserve when edits no longer fit'],
   [67, true, 'holds the policy if the reserve is used up, and is not treated as lost'],
 ] as const) {
   test(`a rollback target ${what}`, async () => {
-    const { policy, context } = aNamespace(others);
+    const { policy, context } = aNamespace(otherPolicies);
     const { reading, isOverBudget, missing } = await loadContents(
       policy,
       readingOf(STABLE),
@@ -131,7 +136,7 @@ for (const [others, isHeld, what] of [
   });
 
   test(`the revision that pods of a new policy start on ${what}`, async () => {
-    const { policy, context, kept } = aNamespace(others);
+    const { policy, context, kept } = aNamespace(otherPolicies);
     const { reading, isOverBudget } = await loadContents(
       { ...policy, status: {} },
       readingOf(STABLE),

@@ -34,32 +34,35 @@ const readingOf = (revision: RevisionContent): Reading => ({
   editedAt: new Map(),
 });
 
-type Kept = {
+type Given = {
+  /** The revisions that have immutable copies. */
   kept?: readonly RevisionContent[];
-  boots?: RevisionContent | null;
+  /** The content of `<source>-stable`, from which new sidecars start. */
+  stableCopy?: RevisionContent | null;
+  /** The content of the sources when the stable copy was written. */
   live?: RevisionContent;
   pods?: readonly object[];
 };
 
 /** A fake revision store that looks up `kept` by digest. */
-function start({ kept = [], boots = null, live = r2, pods = [] }: Kept = {}) {
-  const asked: string[] = [];
+function aStore({ kept = [], stableCopy = null, live = r2, pods = [] }: Given = {}) {
+  const loads: string[] = [];
   const revisions: Pick<Context['revisions'], 'load' | 'loadPin' | 'loadStable'> = {
     loadPin: async (_, { digest }) =>
       kept.flatMap(({ sources }) => sources).find((it) => it.digest === digest) ?? null,
     load: async (_, [ref]) => {
-      asked.push(ref?.digest ?? '');
+      loads.push(ref?.digest ?? '');
       return (
         kept.find(({ sources }) => sources[0]?.digest === ref?.digest) ?? new Problem('it is gone')
       );
     },
     loadStable: async () => {
-      asked.push('stable');
+      loads.push('stable');
       const digests = new Map([['ConfigMap/web', live.sources[0]?.digest ?? null]]);
       return (
-        boots && {
+        stableCopy && {
           policy: 'web',
-          content: boots,
+          content: stableCopy,
           live: digests,
           hold: { kind: 'refused', specs: [] },
           hasOtherKey: false,
@@ -80,26 +83,26 @@ function start({ kept = [], boots = null, live = r2, pods = [] }: Kept = {}) {
       ...rest,
       sourceRevision,
       names: contents.map(({ name }) => name),
-      asked: asked.splice(0),
+      loads: loads.splice(0),
     };
   };
   return { loadFor };
 }
 
 test('the stable revision is loaded once and then cached', async () => {
-  const { loadFor } = start({ kept: [r1] });
+  const { loadFor } = aStore({ kept: [r1] });
   const first = await loadFor(stableIs(r1), readingOf(r2));
-  assert.deepEqual([first.names, first.gone, first.asked.length], [[r1.name, r2.name], null, 1]);
-  assert.deepEqual((await loadFor(stableIs(r1), readingOf(r2))).asked, []);
+  assert.deepEqual([first.names, first.gone, first.loads.length], [[r1.name, r2.name], null, 1]);
+  assert.deepEqual((await loadFor(stableIs(r1), readingOf(r2))).loads, []);
 });
 
 test('a missing stable revision is reported, and the sources are still read', async () => {
-  const { gone, names } = await start().loadFor(stableIs(r1), readingOf(r2));
+  const { gone, names } = await aStore().loadFor(stableIs(r1), readingOf(r2));
   assert.deepEqual([gone, names], ['it is gone', [r2.name]]);
 });
 
 test('content that equals a known revision keeps the name of that revision', async () => {
-  const { sourceRevision, names } = await start({ kept: [r1] }).loadFor(
+  const { sourceRevision, names } = await aStore({ kept: [r1] }).loadFor(
     stableIs(r1, 'f'.repeat(16)),
     readingOf(r1),
   );
@@ -107,41 +110,44 @@ test('content that equals a known revision keeps the name of that revision', asy
 });
 
 test('the stable copy is loaded only if the status has no stable revision', async () => {
-  const { loadFor } = start({ boots: r1, kept: [r1] });
+  const { loadFor } = aStore({ stableCopy: r1, kept: [r1] });
   const unknown = await loadFor(aPolicy({}), readingOf(r2));
   assert.deepEqual(
-    [unknown.bootable, unknown.names, unknown.asked],
+    [unknown.bootable, unknown.names, unknown.loads],
     [r1.name, [r2.name, r1.name], ['stable']],
   );
   const known = await loadFor(stableIs(r1), readingOf(r2));
-  assert.deepEqual([known.bootable, known.asked.includes('stable')], [null, false]);
+  assert.deepEqual([known.bootable, known.loads.includes('stable')], [null, false]);
 });
 
 test('a stable copy that equals the sources gets their revision name', async () => {
-  const { bootable, names } = await start({
-    boots: { ...r1, name: 'e'.repeat(16) },
+  const { bootable, names } = await aStore({
+    stableCopy: { ...r1, name: 'e'.repeat(16) },
     live: r1,
   }).loadFor(aPolicy({}), readingOf(r1));
   assert.deepEqual([bootable, names], [r1.name, [r1.name]]);
 });
 
 test('without pods, the stable copy is used only if the sources have not changed since', async () => {
-  const restored = await start({ boots: r1, live: r2 }).loadFor(aPolicy({}), readingOf(r2));
+  const restored = await aStore({ stableCopy: r1, live: r2 }).loadFor(aPolicy({}), readingOf(r2));
   assert.deepEqual([restored.bootable, restored.earlier?.hold?.kind], [r1.name, 'refused']);
   assert.equal(
-    (await start({ boots: r1, live: r2 }).loadFor(aPolicy({}), readingOf(r3))).earlier,
+    (await aStore({ stableCopy: r1, live: r2 }).loadFor(aPolicy({}), readingOf(r3))).earlier,
     null,
   );
   const pods = [{ labels: { app: 'web' }, phase: 'Running', managed: true }];
-  const inUse = await start({ boots: r1, live: r2, pods }).loadFor(aPolicy({}), readingOf(r3));
+  const inUse = await aStore({ stableCopy: r1, live: r2, pods }).loadFor(
+    aPolicy({}),
+    readingOf(r3),
+  );
   assert.deepEqual([inUse.bootable, inUse.earlier?.hold], [r1.name, null]);
 });
 
 test('a requested revision is loaded if it is kept, and otherwise reported missing without holding the policy', async () => {
-  const { loadFor } = start({ kept: [r1, r3] });
+  const { loadFor } = aStore({ kept: [r1, r3] });
   const found = await loadFor(stableIs(r1), readingOf(r2), new Map([[r3.name, refs(r3)]]));
   assert.deepEqual([found.names, found.missing.size], [[r1.name, r3.name, r2.name], 0]);
-  const { gone, missing } = await start({ kept: [r1] }).loadFor(
+  const { gone, missing } = await aStore({ kept: [r1] }).loadFor(
     stableIs(r1),
     readingOf(r2),
     new Map([[r3.name, refs(r3)]]),
@@ -150,7 +156,7 @@ test('a requested revision is loaded if it is kept, and otherwise reported missi
 });
 
 test('a requested revision is reported missing if its content does not match its name', async () => {
-  const { missing, names } = await start({ kept: [r1, r3] }).loadFor(
+  const { missing, names } = await aStore({ kept: [r1, r3] }).loadFor(
     stableIs(r1),
     readingOf(r2),
     new Map([['f'.repeat(16), refs(r3)]]),
@@ -187,21 +193,21 @@ test('a policy without a stable revision adopts the revision that most pods are 
     ],
   ] as const)
     assert.equal(
-      (await start({ kept: [r1, r3], pods }).loadFor(policy, readingOf(r2))).bootable,
+      (await aStore({ kept: [r1, r3], pods }).loadFor(policy, readingOf(r2))).bootable,
       r1.name,
       why,
     );
   assert.equal(
-    (await start({ kept: [r1, r3] }).loadFor(policy, readingOf(r2))).bootable,
+    (await aStore({ kept: [r1, r3] }).loadFor(policy, readingOf(r2))).bootable,
     null,
     'there are no pods',
   );
   assert.match(
-    (await start({ pods: [pinned(r1)] }).loadFor(policy, readingOf(r2))).gone ?? '',
+    (await aStore({ pods: [pinned(r1)] }).loadFor(policy, readingOf(r2))).gone ?? '',
     /^pods are pinned to ConfigMap web-\w+, which is gone/,
   );
   assert.equal(
-    (await start({ pods: [unhealthy] }).loadFor(policy, readingOf(r2))).gone,
+    (await aStore({ pods: [unhealthy] }).loadFor(policy, readingOf(r2))).gone,
     null,
     'a pod that cannot start does not hold the policy',
   );

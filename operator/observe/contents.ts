@@ -1,4 +1,9 @@
-/** Loads the content of the revisions that a reconcile needs, within the memory budget of the namespace. */
+/**
+ * Loads the content of the revisions that a reconcile needs, within the namespace's memory budget.
+ * A revision is the content of a policy's ConfigMaps and Secrets at one moment. *Stable* is the
+ * revision that serves, the *candidate* is rolling out, and the *live* one is in the sources now. A
+ * *kept* revision is stored in immutable copies, so that pods can go back to it.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Reload } from '../../crds/reload.ts';
@@ -129,6 +134,7 @@ async function loadWithinBudget(
   return { loaded, missing };
 }
 
+/** Whether a revision to go back to fits in memory. It has a higher limit than a new edit. */
 function fitsAsEarlier(
   policy: ReloadPolicy,
   revision: RevisionContent,

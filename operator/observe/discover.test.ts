@@ -42,14 +42,14 @@ for (const [ref, object, isSource, why] of [
   ],
   [
     'Secret/tls',
-    { type: 'kubernetes.io/tls', isOnce: true },
+    { type: 'kubernetes.io/tls', isReadAtStart: true },
     true,
     'the pod reads the certificate as it starts, and never again',
   ],
 ] as const)
   test(`${ref} is ${isSource ? 'discovered' : 'not discovered'} as a source: ${why}`, async () => {
     const { find } = aNamespace(object);
-    const pod = { refersTo: [ref], ...('isOnce' in object && { startsOn: [ref] }) };
+    const pod = { refersTo: [ref], ...('isReadAtStart' in object && { startsOn: [ref] }) };
     assert.equal((await find(pod)).length, isSource ? 1 : 0);
   });
 
@@ -76,10 +76,10 @@ test('an object is cached and fetched again later, because it may have been recr
   const state = aNamespace({ type: 'kubernetes.io/dockercfg' });
   const find = () => state.find({ refersTo: ['Secret/db'] });
   await find();
-  assert.deepEqual([await find(), state.asked], [[], 1]);
+  assert.deepEqual([await find(), state.gets], [[], 1]);
   state.object = { type: 'Opaque' };
   state.now += 600_000;
-  assert.deepEqual([(await find()).length, state.asked], [1, 2]);
+  assert.deepEqual([(await find()).length, state.gets], [1, 2]);
 });
 
 test('an object that was missing gets a new category as soon as it is recreated', async () => {
@@ -124,12 +124,15 @@ test('the source of a pod pinned by an earlier policy is found through the annot
   );
 });
 
-/** `others`: additional objects, keyed by the end of their API paths. */
+/**
+ * A fake API server that answers each GET with `state.object`, which starts as `first`. Null means
+ * that the object is missing. `others` are exceptions, keyed by the end of their API paths.
+ */
 function aNamespace(first: object | null, others: Readonly<Record<string, object>> = {}) {
-  const state = { object: first, asked: 0, now: 0, find };
+  const state = { object: first, gets: 0, now: 0, find };
   const kube = {
     get: async (path: string) => {
-      state.asked++;
+      state.gets++;
       const other = Object.entries(others).find(([end]) => path.endsWith(`/${end}`))?.[1];
       return { metadata: {}, ...(other ?? state.object) };
     },

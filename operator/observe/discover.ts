@@ -41,7 +41,10 @@ type DiscoveryInput = {
   readonly names: Names;
   /** The newest template of each workload. */
   readonly templates: readonly Template[];
-  /** By source: whether its delivery is one of ours. Other sources are judged by their category. */
+  /**
+   * By source: true if the operator rolls its edits out, false if pods read it directly. A source
+   * without an entry is judged by its category.
+   */
   readonly isDelivered: ReadonlyMap<string, boolean>;
 };
 

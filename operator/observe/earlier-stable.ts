@@ -1,4 +1,8 @@
-/** Finds the stable revision of a policy that was created again, or restored from a backup. */
+/**
+ * Finds the stable revision of a policy that was created again, or restored from a backup. Such a
+ * policy has lost its status, and its live sources may contain an edit that was refused. Two
+ * records remain: the `<source>-stable` objects, and the immutable copies that pods are pinned to.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import {
@@ -20,6 +24,7 @@ import { ownerOf, withKnownContent } from './derived-revisions.ts';
 import type { LiveHold } from '../../lib/sources/stable-record.ts';
 import { Problem } from '../../lib/text/problem.ts';
 
+/** `hold`: why the live content was kept from the pods, if the record says so. */
 type EarlierStable = { readonly content: RevisionContent; readonly hold: LiveHold | null };
 
 const RESTORED_FAILURES = {
@@ -34,10 +39,9 @@ const RESTORED_FAILURES = {
 } as const;
 
 /**
- * Looks for the earlier content of the sources that `stable` lacks: in `<source>-stable`, or else in
- * the copies that pods are pinned to. The live content is no answer, because it may be a refused edit.
- * The planner decides whether a new workload gets the result: see plan/new-workload.ts.
- * Returns a problem if Ready pods are pinned to content that cannot be read.
+ * Looks for the earlier content of the sources that `stable` lacks: in `<source>-stable`, or else
+ * in the copies that pods are pinned to. plan/new-workload.ts decides whether a new workload gets
+ * the result. Returns a problem if Ready pods are pinned to content that cannot be read.
  */
 export async function findEarlierStable(
   policy: ReloadPolicy,
@@ -104,7 +108,8 @@ export function withEarlierRefusal(
   const before = progress ?? INITIAL_PROGRESS;
   const revision = reading.revision.name;
   if (isQuarantined(before, revision)) return progress;
-  // An entry has room for one digest. Without any, it keeps the content from every new workload.
+  // A quarantine entry can name only one pod spec digest. If the record has several, the entry
+  // names none, rather than limiting the refusal to one of them.
   const specs = hold.kind === 'refused' && hold.specs.length === 1 && { specs: hold.specs[0] };
   const entry = { ...RESTORED_FAILURES[hold.kind], ...specs, revision, at, rollout: 0 };
   return { ...before, quarantined: [...before.quarantined, entry] };
@@ -142,10 +147,7 @@ async function loadPinned(
   const { pinsOf } = indexReferences(refs);
   const found: SourceContent[] = [];
   for (const source of sources) {
-    const [pin] =
-      [...Map.groupBy(pinsOf(source), (ref) => ref).values()].toSorted(
-        (a, b) => b.length - a.length,
-      )[0] ?? [];
+    const pin = mostFrequent(pinsOf(source));
     if (pin === undefined) continue;
     const digest = digestIn(pin);
     const copy =
@@ -157,4 +159,11 @@ async function loadPinned(
       );
   }
   return found;
+}
+
+/** In a tie, the value that appears first wins. */
+function mostFrequent(values: Iterable<string>): string | undefined {
+  const groups = [...Map.groupBy(values, (value) => value).values()];
+  const [largest] = groups.toSorted((a, b) => b.length - a.length);
+  return largest?.[0];
 }

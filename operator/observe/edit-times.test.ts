@@ -1,3 +1,8 @@
+/**
+ * A *burst* is a series of edits that one rollout will cover. A source is *restless* if it changes
+ * too often to be config.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
@@ -12,34 +17,34 @@ const progress = {
     { revision: 'r3', at: 0, reason: 'GateFailed' as const, message: 'bad', rollout: 1 },
   ],
 };
-const bursts = (...revisions: readonly string[]) =>
+/** The sources have each of these revisions in turn, at the times 0, 1, 2 and so on. */
+const burstAfter = (...revisions: readonly string[]) =>
   revisions.reduce<Burst | null>(
     (before, revision, i) => burstOf(before, revision, progress, i),
     null,
   );
 
 test('a burst records the times of its first and last content change', () => {
-  assert.deepEqual(bursts('r1', 'a'), { revision: 'a', first: 1, last: 1 });
-  assert.deepEqual(bursts('r1', 'a', 'a', 'b', 'b'), { revision: 'b', first: 1, last: 3 });
+  assert.deepEqual(burstAfter('r1', 'a'), { revision: 'a', first: 1, last: 1 });
+  assert.deepEqual(burstAfter('r1', 'a', 'a', 'b', 'b'), { revision: 'b', first: 1, last: 3 });
 });
 
 test('an edit back to earlier content of a burst extends the burst', () =>
-  assert.deepEqual(bursts('a', 'b', 'a'), { revision: 'a', first: 0, last: 2 }));
+  assert.deepEqual(burstAfter('a', 'b', 'a'), { revision: 'a', first: 0, last: 2 }));
 
 for (const [revision, why] of [
   ['r1', 'stable'],
-
   ['r3', 'in quarantine'],
   ['r4', 'undone by a person'],
 ] as const) {
   test(`a burst ends when the sources match a revision that is ${why}`, () => {
-    assert.equal(bursts('a', revision), null);
-    assert.deepEqual(bursts('a', revision, 'b'), { revision: 'b', first: 2, last: 2 });
+    assert.equal(burstAfter('a', revision), null);
+    assert.deepEqual(burstAfter('a', revision, 'b'), { revision: 'b', first: 2, last: 2 });
   });
 }
 
 test('an edit back to the candidate is remembered for five seconds, and its first edit is not', () => {
-  const back = bursts('a', 'r2');
+  const back = burstAfter('a', 'r2');
   assert.deepEqual(burstOf(back, 'r2', progress, 5_000), { revision: 'r2', first: 1, last: 1 });
   assert.equal(burstOf(back, 'r2', progress, 5_001), null);
   assert.equal(burstOf(back, 'r2', { ...progress, startedAt: 1 }, 2), null);

@@ -41,8 +41,8 @@ export function burstOf(
   return before.revision === revision ? before : { ...before, revision, last: now };
 }
 
-/** A template that belongs to an edit follows within this time. */
-const RETURN_MS: Millis = 5_000;
+/** If an edit is applied together with a pod template, the template arrives within this time. */
+const TEMPLATE_LAG_MS: Millis = 5_000;
 
 /** An edit back to the candidate is remembered briefly, because it may be the first half of a revert. */
 function returnToCandidate(
@@ -54,7 +54,7 @@ function returnToCandidate(
   if (before === null || revision !== progress?.candidate) return null;
   if (before.revision !== revision) return { revision, first: now, last: now };
   const cameDuringRollout = before.last > (progress.startedAt ?? 0);
-  return cameDuringRollout && now < before.last + RETURN_MS ? before : null;
+  return cameDuringRollout && now < before.last + TEMPLATE_LAG_MS ? before : null;
 }
 
 /** The revision is stable, rolling out, undone, or in quarantine. */

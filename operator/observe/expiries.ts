@@ -8,7 +8,10 @@ const CERTIFICATE_KEY = 'tls.crt';
 /** The leaf comes first in a chain, and tenants choose the size of the file. */
 const MAX_PARSED_BYTES = 16_384;
 
-/** Only certificates that `live` has replaced count, so nothing is parsed at rest. */
+/**
+ * Maps each revision to the earliest expiry of its certificates. Only certificates that differ from
+ * those in `live` count, so nothing is parsed unless a certificate was replaced.
+ */
 export function findExpiries(
   contents: readonly RevisionContent[],
   live: RevisionContent,
@@ -16,12 +19,10 @@ export function findExpiries(
   const expiries = new Map<Revision, Millis>();
   for (const { name, sources } of contents) {
     const times = sources.flatMap((source) => {
-      const [own, present] = [
-        certificateIn(source),
-        certificateIn(findSource(live.sources, source)),
-      ];
-      const isReplaced = own !== undefined && present !== undefined && !own.equals(present);
-      return isReplaced ? (expiryOf(own) ?? []) : [];
+      const stored = certificateIn(source);
+      const current = certificateIn(findSource(live.sources, source));
+      const isReplaced = stored !== undefined && current !== undefined && !stored.equals(current);
+      return isReplaced ? (expiryOf(stored) ?? []) : [];
     });
     if (times.length > 0) expiries.set(name, Math.min(...times));
   }

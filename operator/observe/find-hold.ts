@@ -54,10 +54,14 @@ export function findHold(
   return { held, isHeldByPreflight: held !== null };
 }
 
-/** An only pod has no canary before it, so the check command of its profile runs first. */
+/**
+ * A workload with a single pod has no canary. So preflight runs the config check of the program
+ * that was recognized in the pod, if that program's profile has one.
+ */
 function findGuessedCheck({ deliveries, owners }: Workloads): Checker | undefined {
   if (deliveries === null || owners[0]?.wanted !== 1) return undefined;
-  // NextStart touches no pod, and a pod that is deleted during the check would miss the edit.
+  // With the delivery NextStart, an edit waits for the next pod. That pod would miss the edit if it
+  // were created during the check.
   const isNextStart = deliveries.sources.some(({ delivery }) => delivery === 'NextStart');
   return isNextStart ? undefined : findCheckCommand(deliveries);
 }

@@ -1,4 +1,9 @@
-/** Lists the ConfigMaps and Secrets (sources) that a policy rolls out. This step of observe.ts comes before the sources are read. */
+/**
+ * Lists the ConfigMaps and Secrets (sources) that a policy rolls out, before they are read.
+ * A policy either names its sources, or they are discovered from its pods. A generated policy also
+ * has a "delivery" for each source, which says how edits reach the pods. With Live, pods read the
+ * source directly. With NextStart, an edit waits until a pod is created for another reason.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import {
@@ -28,7 +33,7 @@ type Listed = {
   readonly tooManyMessage: string | null;
 };
 
-/** Only a policy that replaces pods gets another list than its spec has. */
+/** Completes the source list of a policy that replaces pods. Other policies are returned as is. */
 export async function withSources(
   policy: ReloadPolicy,
   workloads: Pick<Workloads, 'selected' | 'templates' | 'deliveries'>,
@@ -60,15 +65,10 @@ async function withNamedSources(
   const readable = younger.filter(
     ({ kind }) => kind !== 'Secret' || context.sees.secrets(namespace),
   );
-  const all = new Map(
-    [...readable.map((it) => ({ ...it, optional: true })), ...own].map((it) => [
-      keyOfSource(it),
-      it,
-    ]),
-  );
-  const followed = (all.size <= SOURCES_MAX ? [...all.values()] : own).filter(
-    ({ live }) => live !== true,
-  );
+  const adopted = readable.map((it) => ({ ...it, optional: true }));
+  const byKey = new Map([...adopted, ...own].map((it) => [keyOfSource(it), it]));
+  const withinLimit = byKey.size <= SOURCES_MAX ? [...byKey.values()] : own;
+  const followed = withinLimit.filter(({ live }) => live !== true);
   const isUnchanged = followed.length === own.length && followed.every((it) => own.includes(it));
   return isUnchanged ? policy : withSourceList(policy, followed);
 }
@@ -82,8 +82,8 @@ async function withDiscoveredSources(
 ): Promise<Listed> {
   const { namespace, uid } = policy.metadata;
   const pods = selected.filter(({ phase, owner }) => phase !== 'ended' && owner !== null);
-  const ofFirstPod = pods.length === 0 ? predictReferences(policy, deliveries, context) : [];
-  const newPodReferences = new Set([...context.slots.expected(uid), ...ofFirstPod]);
+  const predicted = pods.length === 0 ? predictReferences(policy, deliveries, context) : [];
+  const newPodReferences = new Set([...context.slots.expected(uid), ...predicted]);
   const found = collectReferences(pods, newPodReferences);
   const tooMany = (count: string): Listed => ({
     // The policy keeps the sources that it had: the API server refuses a status with more.
@@ -92,12 +92,8 @@ async function withDiscoveredSources(
     tooManyMessage: `its pods refer to ${count} ConfigMaps and Secrets, and a policy has at most ${SOURCES_MAX} sources: name those that matter in spec.sources, or create a policy for each app`,
   });
   if (found.size > MAX_REFERENCES) return tooMany(`more than ${MAX_REFERENCES}`);
-  const workloads = [...distinctOwners(pods).values()].flatMap(
-    (owner) => context.workloadOf(namespace, owner) ?? [],
-  );
-  const workloadUids = new Set(
-    workloads.flatMap((it) => [it.uid, it.controller]).filter((it) => it !== undefined),
-  );
+
+  const workloadUids = findWorkloadUids(namespace, pods, context);
   const isDelivered = findDelivered(policy, deliveries, names);
   const discovered = await context.discovery.sourcesFor(policy, {
     pods,
@@ -108,29 +104,46 @@ async function withDiscoveredSources(
     isDelivered,
   });
   const reloadedByOthers = await reloadedIn(pods, namespace, context);
-  // A release may delete a source that only the old template uses. If that source were required, it would hold the release for ever.
-  const inNewest = new Set(
+
+  const inNewestTemplates = new Set(
     [...newestTemplates(templates).values()].flatMap(({ usages = {} }) =>
       Object.keys(usages).map((it) => sourceFor(names, it)),
     ),
   );
   // Other webhooks add sources to pods. With NextStart these stay live, because the app may reread them.
-  const takesOthers = deliveries?.harm == null;
+  const followsInjected = deliveries?.harm == null;
   // Deliveries come from the workload, which may name a renamed object before any template does.
   // Dropping the source for that moment would lose its stable content.
-  const stillFollowed = inNewest.intersection(new Set(sourcesOfPolicy(policy).map(keyOfSource)));
-  const isOurs = (key: string) => isDelivered.get(key) ?? (takesOthers || stillFollowed.has(key));
+  const stillFollowed = inNewestTemplates.intersection(
+    new Set(sourcesOfPolicy(policy).map(keyOfSource)),
+  );
+  const isFollowed = (key: string) =>
+    isDelivered.get(key) ?? (followsInjected || stillFollowed.has(key));
+  // A release may delete a source that only the old template uses. If that source were required,
+  // it would hold the release forever.
+  const mayBeDeleted = (source: Source) =>
+    templates.length > 0 && !inNewestTemplates.has(keyOfSource(source));
   const sources = discovered
-    .filter((source) => isOurs(keyOfSource(source)))
+    .filter((source) => isFollowed(keyOfSource(source)))
     .filter((source) => !reloadedByOthers.has(keyOfSource(source)))
-    .map((source) =>
-      templates.length === 0 || inNewest.has(keyOfSource(source))
-        ? source
-        : { ...source, optional: true },
-    );
+    .map((source) => (mayBeDeleted(source) ? { ...source, optional: true } : source));
   return sources.length <= SOURCES_MAX
     ? { policy: withSourceList(policy, sources), found, tooManyMessage: null }
     : tooMany(`${sources.length}`);
+}
+
+/** The uids of the pods' workloads, and of the controllers that own those workloads. */
+function findWorkloadUids(
+  namespace: string,
+  pods: readonly Pod[],
+  context: ObserveContext,
+): ReadonlySet<string> {
+  const workloads = [...distinctOwners(pods).values()].flatMap(
+    (owner) => context.workloadOf(namespace, owner) ?? [],
+  );
+  return new Set(
+    workloads.flatMap((it) => [it.uid, it.controller]).filter((it) => it !== undefined),
+  );
 }
 
 /**
@@ -150,7 +163,11 @@ function predictReferences(
   return wanted > 0 ? deliveries.sources.map(({ source }) => source) : [];
 }
 
-/** By source: false if it is Live. A source with a refused edit stays ours, or new pods would read it. */
+/**
+ * By source: whether the operator rolls its edits out, which it does unless the delivery is Live.
+ * While an edit is refused, the policy keeps all its sources. Otherwise new pods would read that
+ * edit.
+ */
 function findDelivered(
   policy: ReloadPolicy,
   deliveries: Deliveries | null,

@@ -1,4 +1,8 @@
-/** Collects the input for lib/delivery/choose-deliveries.ts, and adapts pods from an earlier delivery. */
+/**
+ * Collects the input for lib/delivery/choose-deliveries.ts. A "delivery" is the way in which an
+ * edit of one source reaches the pods of a generated policy, such as Watch or Restart. This file
+ * also adapts pods that were created under an earlier delivery.
+ */
 
 import type { Profile } from '../../crds/profile.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -84,6 +88,7 @@ export async function observeDeliveries(
   return { ...deliveries, canRunTwice: canRunTwice(deliveries, shape) };
 }
 
+/** The number of pods for which deliveries are chosen, even if the workload now wants none. */
 function expectedPods(
   { wanted, nodes: selectors = [] }: Workload,
   policy: ReloadPolicy | undefined,
@@ -95,7 +100,7 @@ function expectedPods(
   const fitting = nodes.list().filter((labels) => selectors.some((it) => matches(it, labels)));
   if (fitting.length > 0) return fitting.length;
 
-  // An only pod that is stopped for maintenance comes back, and keeps its delivery.
+  // A single-pod workload that is scaled to zero for maintenance keeps its delivery.
   const harm = policy?.status?.memory?.harm;
   return harm === 'OnlyPodStops' || harm === 'OnlyPodHoldsState' ? 1 : 0;
 }

@@ -117,7 +117,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
       workloads: hasConflict ? [] : workloads.owners,
       ...(isReplacingNext && { isReplacingNext }),
       ...(isLeaving && { isLeaving }),
-      ...describeLabel(input),
+      ...describeGeneratedPolicy(input),
       ...(isObserving && { isObserving }),
     } satisfies Partial<Situation>,
   };
@@ -198,7 +198,7 @@ function mustLeaveNow(
   return !context.isLabelled(policy.metadata.namespace) && !isRefused;
 }
 
-function describeLabel(input: PodInput): Pick<Situation, 'isGenerated' | 'harm'> {
+function describeGeneratedPolicy(input: PodInput): Pick<Situation, 'isGenerated' | 'harm'> {
   return {
     ...(input.isGenerated && { isGenerated: true }),
     ...(input.harm && { harm: input.harm }),

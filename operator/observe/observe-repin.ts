@@ -1,4 +1,8 @@
-/** Lets one policy of the cluster at a time restart pods that missed their pins. */
+/**
+ * Pods that start while the webhook is down have no pin: they read the live sources. A "repin"
+ * replaces them with pinned pods (see plan/repin.ts). Policies take turns with it, so that the
+ * cluster does not replace all its pods at once.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Situation } from '../../lib/model/situation.ts';
@@ -7,9 +11,10 @@ import type { ObserveContext } from './observe-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { CLAIM_MS } from './other-policies.ts';
 
-/** The turn is claimed in memory, because reconciles run concurrently. */
-const TURN = 'repin';
+/** The key in `cache.turns`. The turn is claimed in memory, because reconciles run concurrently. */
+const TURN_KEY = 'repin';
 
+/** Claims the turn if a repin is due and the turn is free. Undefined if the policy never repins. */
 export function observeRepin(
   { metadata, spec }: ReloadPolicy,
   situation: Situation,
@@ -18,12 +23,13 @@ export function observeRepin(
   const { isGenerated, now } = situation;
   if (!isGenerated || spec.handle.restart === undefined || spec.repin === 'Never') return undefined;
   const since = Date.parse(metadata.creationTimestamp ?? '') || now;
-  if (now < (repinFrom(situation, since) ?? Infinity)) return { since, hasTurn: false };
+  const dueAt = repinFrom(situation, since) ?? Infinity;
+  if (now < dueAt) return { since, hasTurn: false };
 
-  const isClaimed = (cache.turns.get(TURN) ?? metadata.uid) !== metadata.uid;
+  const isClaimedByOther = (cache.turns.get(TURN_KEY) ?? metadata.uid) !== metadata.uid;
   const hasTurn =
-    !isClaimed && !policiesIn(policies.list()).some((it) => isRepinning(cache.newest(it)));
-  if (hasTurn) cache.turns.set(TURN, metadata.uid, now + CLAIM_MS);
+    !isClaimedByOther && !policiesIn(policies.list()).some((it) => isRepinning(cache.newest(it)));
+  if (hasTurn) cache.turns.set(TURN_KEY, metadata.uid, now + CLAIM_MS);
   return { since, hasTurn };
 }
 

@@ -1,4 +1,7 @@
-/** Collects the facts from which the planner tells whether our sidecar or pin keeps pods from starting. */
+/**
+ * Observes how each workload's pods start, and whether the API server refuses to create them. From
+ * this, the planner decides whether our sidecar or pin is what keeps pods from starting.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { alwaysReplacesPods, ownedBy } from '../../lib/inject/claim.ts';
@@ -26,6 +29,7 @@ export function observeStarts(
   const usesPins = alwaysReplacesPods(policy);
   const isNamespaceLabelled = context.isLabelled(policy.metadata.namespace);
   const activePods = selected.filter((pod) => isAlive(pod) && pod.isJob !== true);
+  /** Set if a workload lacks pods. The reason may be in an Event, and Events are not watched. */
   let pollAt: number | undefined;
   const podsByOwner = Map.groupBy(activePods, ({ owner }) => owner?.key);
   const workloads = [...newestTemplates(templates)].flatMap(
@@ -57,18 +61,18 @@ export function observeStarts(
   };
 }
 
+/**
+ * The API server's refusal to create the workload's pods, if our sidecar or pin may be the cause.
+ */
 function readRefusal(
   workload: Workload | undefined,
   usesPins: boolean,
 ): StartingWorkload['refused'] {
   const { stuck = null, stuckSince = 0 } = workload ?? {};
-  if (
-    stuck === null ||
-    UNRELATED_REFUSALS.test(stuck) ||
-    (usesPins && REFUSALS_UNRELATED_TO_PIN.test(stuck))
-  )
-    return null;
-  return { since: stuckSince, message: stuck };
+  if (stuck === null) return null;
+  const isUnrelated =
+    UNRELATED_REFUSALS.test(stuck) || (usesPins && REFUSALS_UNRELATED_TO_PIN.test(stuck));
+  return isUnrelated ? null : { since: stuckSince, message: stuck };
 }
 
 function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
@@ -82,6 +86,7 @@ function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
     unreadySince,
     begunAt = null,
   } = pod;
+  const [mostRestarted] = containers.toSorted((a, b) => b.starts.length - a.starts.length);
   return {
     uid,
     name,
@@ -90,7 +95,7 @@ function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
     readySince,
     unreadySince,
     begunAt,
-    starts: containers.map(({ starts }) => starts).toSorted((a, b) => b.length - a.length)[0] ?? [],
+    starts: mostRestarted?.starts ?? [],
     trouble: trouble === undefined || trouble.cause === 'outside' ? null : trouble.message,
     noImage: trouble?.isSidecar === true ? trouble.message : null,
   };

@@ -1,4 +1,7 @@
-/** Observes the workloads of the selected pods, and their pod templates. */
+/**
+ * Observes the workloads of the selected pods. A "template" is one version of a workload's pod
+ * template: a ReplicaSet or a ControllerRevision. An `Owner` is a workload as the planner sees it.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy, alwaysReplacesPods, mayReplacePods } from '../../lib/inject/claim.ts';
@@ -33,7 +36,7 @@ export type Workloads = {
   readonly owners: readonly Owner[];
   /** A workload has a change that its controller has not observed yet. */
   readonly isChanging: boolean;
-  /** Null unless the label generated the policy. */
+  /** How edits of each source reach the pods. Null for a policy that a person wrote. */
   readonly deliveries: ObservedDeliveries | null;
   readonly succession: Succession;
 };
@@ -45,24 +48,28 @@ export async function observeWorkloads(
   const { namespace } = policy.metadata;
   const deliveries = await deliveriesOfPolicy(policy, context);
   const findWorkload = (owner: WorkloadId) => context.workloadOf(namespace, owner);
-  // Kubernetes marks only the Ready pods of a lost node.
+  // When a node stops answering, Kubernetes marks only its Ready pods. So the node's own state is
+  // used to mark all its pods as lost.
   const matching = selectedPods(policy, context.pods.list(namespace)).map((pod) =>
     asLost(pod, context.nodes.lostAt(pod.node ?? '')),
   );
   const found = mayReplacePods(policy)
     ? await withOtherWorkloads(matching, context.scales)
     : { pods: matching, workloads: new Map<string, Workload>() };
+
   const withPods = distinctOwners(found.pods);
   const hasOwnerWithPods = ({ owner }: Template) => owner !== null && withPods.has(owner.key);
   // A workload that has no pod yet is known by the labels that its pods will have.
   const isSelected = (it: Template) => hasOwnerWithPods(it) || selects(policy.spec.targets, it);
-  // An orphaned template shows that its pods will stay.
+  // Orphaned templates are included, so that their pods do not count as leftovers of a deleted
+  // workload.
   const related = context
     .templatesOf(namespace)
     .filter((it) => it.owner === null || isSelected(it));
   const present = withoutLeftovers({ pods: found.pods, templates: related }, findWorkload);
   const templates = present.templates.filter(isSelected);
   const withTemplates = distinctOwners(templates);
+
   const stuck = new Map<string, Workload>();
   for (const { key, workload, pods } of findShortOfPods(withTemplates, present.pods, findWorkload))
     stuck.set(key, await context.refusals.withStuckReason(workload, pods));
@@ -71,6 +78,7 @@ export async function observeWorkloads(
     if (owner === undefined) return undefined;
     return found.workloads.get(key) ?? stuck.get(key) ?? findWorkload(owner);
   };
+
   const owners = observeOwners(present.pods, templates, {
     workloadOf,
     isBounded: createBoundTest(policy, context),

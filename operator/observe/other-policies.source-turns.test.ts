@@ -1,3 +1,8 @@
+/**
+ * Policies that share a source take turns: one tries an edit first, and the others wait until its
+ * first wave has passed. The clock starts at 0, so `1969-12-31T23:50:00Z` is ten minutes ago.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
@@ -23,7 +28,7 @@ const ROLLING: ReloadPolicyStatus = {
 };
 
 /** Policies web and api share an edited ConfigMap. `status` is the status of api. */
-function ask(
+function askForTurn(
   status: ReloadPolicyStatus,
   { now = 0, turns = createExpiring<string>(10, () => now), policyName = 'web' } = {},
 ) {
@@ -47,7 +52,9 @@ function aPolicy(name: string, status: ReloadPolicyStatus) {
   return { metadata: { name, namespace: 'shop', uid: name }, spec, status };
 }
 
-const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typeof ask>][] = [
+type Case = [what: string, status: ReloadPolicyStatus, expected: ReturnType<typeof askForTurn>];
+
+const cases: Case[] = [
   ['has not begun: this one begins', AT_REST, null],
   [
     'rolls it out, and its first wave has not passed: this one waits',
@@ -116,14 +123,17 @@ const cases: [what: string, status: ReloadPolicyStatus, expected: ReturnType<typ
 
 for (const [what, status, expected] of cases)
   test(`when two policies share an edited source, and the other one ${what}`, () =>
-    assert.deepEqual(ask(status), expected));
+    assert.deepEqual(askForTurn(status), expected));
 
 test('one of two concurrent reconciles gets the turn, and loses it if its rollout does not start', () => {
   let now = 0;
   const turns = createExpiring<string>(10, () => now);
-  assert.equal(ask(AT_REST, { turns }), null);
-  assert.deepEqual(ask(AT_REST, { turns, policyName: 'api' }), { kind: 'claimed', policy: 'web' });
-  assert.equal(ask(AT_REST, { turns }), null, 'it keeps its turn');
+  assert.equal(askForTurn(AT_REST, { turns }), null);
+  assert.deepEqual(askForTurn(AT_REST, { turns, policyName: 'api' }), {
+    kind: 'claimed',
+    policy: 'web',
+  });
+  assert.equal(askForTurn(AT_REST, { turns }), null, 'it keeps its turn');
   now = 5_000;
-  assert.equal(ask(AT_REST, { turns, policyName: 'api', now }), null);
+  assert.equal(askForTurn(AT_REST, { turns, policyName: 'api', now }), null);
 });

@@ -94,7 +94,11 @@ async function sourcesOver(
  */
 export const CLAIM_MS: Millis = 5_000;
 
-/** Describes the other policies for `whoseTurn`, and claims the turn in memory: reconciles run concurrently, and each writes its status only at its end. */
+/**
+ * Policies that share a source take turns with an edit of it: see plan/turns.ts. Returns null if
+ * this policy need not wait. The turn is claimed in memory, because reconciles run concurrently,
+ * and each writes its status only later.
+ */
 export function waitForTurn(
   policy: ReloadPolicy,
   reading: Reading,
@@ -103,11 +107,9 @@ export function waitForTurn(
 ): Situation['turn'] {
   const { uid, namespace } = policy.metadata;
   const edited = editedSources(policy, reading);
-  if (
-    edited.length === 0 ||
-    (reading.kind === 'present' && reading.revision.name === policy.status?.stableRevision)
-  )
-    return null;
+  const isLiveStable =
+    reading.kind === 'present' && reading.revision.name === policy.status?.stableRevision;
+  if (edited.length === 0 || isLiveStable) return null;
 
   const reloads = context.reloads.list(namespace);
   const { turns } = context.cache;
@@ -142,7 +144,10 @@ export function waitForTurn(
   return null;
 }
 
-/** Workloads that share a source keep their own verdicts. Says so if one has refused what another runs. */
+/**
+ * Policies that share a source judge its edits separately. Returns a message if one of them has
+ * refused an edit, and so runs different content than the other.
+ */
 export function sayDifferentVerdicts(policy: ReloadPolicy, { policies }: Policies): string | null {
   const own = stableIn(policy.status)?.sources ?? [];
   const hasRefused = hasRefusedEdit(policy);

@@ -1,4 +1,8 @@
-/** Builds the revision that rolls out next, if a machine renews a source. plan/choose-content.ts chooses it. */
+/**
+ * Builds the revision that rolls out next if the sources contain a "renewal": a change that a
+ * machine wrote, such as a new certificate. If a person has edited a source too, the renewal
+ * usually rolls out first, on top of stable. plan/choose-content.ts makes that choice.
+ */
 
 import {
   findSource,
@@ -47,7 +51,7 @@ export function renewalFirst(
     live: split(live.sources),
     stable: { ...split(stable.sources), specs: progress.stableSpecs ?? undefined },
   };
-  // An undo must not be superseded by a part of what it undoes.
+  // A person has undone the live content. Rolling out its renewal would supersede that undo.
   if (progress.undone === live.name) return { revision: live };
   if (parts.live.written === parts.stable.written) return { revision: live, isRenewal: true };
 
@@ -57,18 +61,19 @@ export function renewalFirst(
   });
   const lastTry = failed.findLast(({ written }) => written === parts.live.written);
   const isLiveRollingOut = progress.candidate === live.name && progress.pace === 'Moving';
-  const isStuck = progress.pace !== 'Moving' && causeOf(progress).renews;
+  const isRenewalStuck = progress.pace !== 'Moving' && causeOf(progress).renews;
   const isNewEdit = (source: SourceRef) =>
     (input.editedAt.get(keyOfSource(source)) ?? 0) > (progress.startedAt ?? 0);
-  const isEditedWhileStuck = isStuck && live.sources.filter(isWrittenByPeople).some(isNewEdit);
+  const isEditedWhileStuck =
+    isRenewalStuck && live.sources.filter(isWrittenByPeople).some(isNewEdit);
 
-  switch (
-    chooseContent({ ...parts, failed, isLiveRollingOut, isEditedWhileStuck, workloads, now })
-  ) {
+  const choice = { ...parts, failed, isLiveRollingOut, isEditedWhileStuck, workloads, now };
+  switch (chooseContent(choice)) {
     case 'live':
       return { revision: live, includesRenewal: parts.live.renewed !== parts.stable.renewed };
     case 'spent':
-      // The edit takes the name of its last failed revision, so that it stays in quarantine.
+      // The edit has no try left. It takes the name of its last failed revision, so that it stays
+      // in quarantine.
       return { revision: { ...live, name: lastTry?.revision ?? live.name }, isSpent: true };
     case 'renewal': {
       const revision = revisionOf([...stable.sources.filter(isWrittenByPeople), ...renewed]);

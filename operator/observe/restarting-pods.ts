@@ -55,10 +55,7 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
     uid: pod.uid,
     name: pod.name,
     bornAt: pod.bornAt,
-    managed:
-      workload !== undefined &&
-      (slot !== undefined ||
-        (unpinnable === undefined && hasOptedIn(pod.labels, input.isLabelled))),
+    managed: workload !== undefined && isPinnedOrPinnable(pod, input),
     // Such a pod has its revision from its creation on, so it is never `booting`.
     phase: 'running',
     ready: readyAt !== null && readyAt <= input.now,
@@ -72,7 +69,6 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
     refused: null,
     pin: {
       isPinned: slot !== undefined || readsNoSource(pod, input),
-
       ...(hasLeftoverPin(pod, input) && { isLeftover: true }),
       unpinnable: unpinnable === undefined ? null : firstLine(unpinnable, MESSAGE_MAX),
       on: podRevisions(pod, input),
@@ -94,6 +90,11 @@ export function restartingPod(pod: Pod, input: PodInput): TargetPod {
             },
     },
   };
+}
+
+function isPinnedOrPinnable({ slot, unpinnable, labels }: Pod, { isLabelled }: PodInput): boolean {
+  if (slot !== undefined) return true;
+  return unpinnable === undefined && hasOptedIn(labels, isLabelled);
 }
 
 /** Until the pod is first Ready, the init containers that it waits for count like the app's. */
@@ -147,7 +148,10 @@ export function reloadedPod(
 /** The timeout of a handle is for a reload. A pod of a release has to start, and gets as long as a pod that is replaced. */
 const RELEASE_STARTUP_MS: Millis = 300_000;
 
-/** Converts a pod of a release under a policy that reloads. It gets the candidate by starting with it. Its sidecar stands for the pin. */
+/**
+ * Converts a pod of a release (a new pod template) under a policy that reloads. The pod starts with
+ * the candidate instead of reloading it, and counts as pinned if it has the sidecar.
+ */
 export function podOfRelease(pod: Pod, reloaded: Reloaded, input: PodInput): TargetPod {
   const { pin, ...converted } = reloadedPod(pod, reloaded, input);
   const startupMs = Math.max(pin?.startupMs ?? 0, RELEASE_STARTUP_MS);
@@ -161,18 +165,20 @@ export function podOfRelease(pod: Pod, reloaded: Reloaded, input: PodInput): Tar
 export function leavingPod(pod: Pod, managed: boolean, input: PodInput): TargetPod {
   const converted = restartingPod(pod, input);
   const workload = pod.owner === null ? undefined : input.workloadOf(pod.owner.key);
-  const withSidecar = workload?.hasSidecar
+  const sidecarInTemplate = workload?.hasSidecar
     ? `${workload.owner.key} has the sidecar in its own template: remove it there`
     : null;
-  const stranded =
-    workload === undefined ? 'no controller recreates it: delete the pod yourself' : withSidecar;
+  const whyCannotLeave =
+    workload === undefined
+      ? 'no controller recreates it: delete the pod yourself'
+      : sidecarInTemplate;
   // Whatever such a pod reads equals stable, and no webhook is expected to pin its successor.
   const pin = converted.pin && {
     ...converted.pin,
     on: null,
     isPinned: true,
     unpinnable: null,
-    blocked: stranded ?? converted.pin.blocked,
+    blocked: whyCannotLeave ?? converted.pin.blocked,
   };
   return { ...converted, managed, ...(pin && { pin }) };
 }
@@ -201,10 +207,7 @@ export function departedPods(
     const state = departureState(pod);
     if (state === null) return [];
     const running = runningOf(pod);
-    const on =
-      running !== undefined
-        ? [running]
-        : ((slot === undefined ? null : podRevisions(pod, input)) ?? [input.stable ?? '']);
+    const on = running === undefined ? revisionsAtCreation(pod, input) : [running];
     return [
       {
         uid,
@@ -217,6 +220,12 @@ export function departedPods(
       },
     ];
   });
+}
+
+/** The revisions that fit the pod's pins. A pod without pins counts as stable. */
+function revisionsAtCreation(pod: Pod, input: PodInput): readonly Revision[] {
+  const pinned = pod.slot === undefined ? null : podRevisions(pod, input);
+  return pinned ?? [input.stable ?? ''];
 }
 
 function departureState(pod: Pod): DepartedPod['state'] | null {
@@ -284,6 +293,7 @@ function hasLeftoverPin(
   return contents.find(({ name }) => name === stable)?.sources.length === 0;
 }
 
+/** Why the operator must not replace the pod, or null if it may. */
 function whyBlocked(pod: Pod, workload: Workload, input: PodInput): string | null {
   const { harm, newestTemplateOf } = input;
   if (harm == null) return sayPendingRelease(pod, workload, newestTemplateOf);
@@ -304,8 +314,10 @@ function sayPendingRelease(
 ): string | null {
   if (keepsPods === undefined || owner === null || templateHash === null) return null;
   const { updateRevision, currentRevision, partition } = keepsPods;
-  const isKept = (ordinalIn(name) ?? 0) < partition;
-  const next = isKept ? currentRevision : (updateRevision ?? newestTemplateOf(owner.key) ?? null);
+  const isBelowPartition = (ordinalIn(name) ?? 0) < partition;
+  const next = isBelowPartition
+    ? currentRevision
+    : (updateRevision ?? newestTemplateOf(owner.key) ?? null);
   return next === null || next === templateName(owner, templateHash)
     ? null
     : `it would come back on ${next}: ${owner.key} has a release that is yet to be rolled out`;

@@ -4,7 +4,7 @@ import { SEES_ALL, type Sees } from './rights.ts';
 import { aPolicy } from '../report/history/testing/a-shop.ts';
 import { missingRight } from './rights.ts';
 
-const BY_SECRET = {
+const WITH_SECRET = {
   sources: [
     { configMap: { name: 'web', optional: false } },
     { secret: { name: 'tls', optional: true } },
@@ -12,7 +12,7 @@ const BY_SECRET = {
 };
 const noSecrets = { ...SEES_ALL, secrets: (namespace: string) => namespace === 'elsewhere' };
 const noNodes = { ...SEES_ALL, nodes: false };
-const over = (spread: string) => ({ waves: [{ upTo: 1 }, { upTo: '100%', spread }] });
+const spreadOver = (spread: string) => ({ waves: [{ upTo: 1 }, { upTo: '100%', spread }] });
 
 const cases: readonly (readonly [
   why: string,
@@ -22,26 +22,26 @@ const cases: readonly (readonly [
 ])[] = [
   [
     'no right is missing with full access',
-    { ...BY_SECRET, ...over('topology.kubernetes.io/zone') },
+    { ...WITH_SECRET, ...spreadOver('topology.kubernetes.io/zone') },
     SEES_ALL,
     null,
   ],
   ['a policy with only ConfigMaps needs no access to Secrets', {}, noSecrets, null],
   [
     'an optional Secret still needs access to Secrets',
-    BY_SECRET,
+    WITH_SECRET,
     noSecrets,
     /not allowed to read Secrets in shop, such as the source tls: .*value secrets$/,
   ],
   [
     'a wave over zones needs Nodes',
-    over('topology.kubernetes.io/zone'),
+    spreadOver('topology.kubernetes.io/zone'),
     noNodes,
     /not allowed to read Nodes.*topology\.kubernetes\.io\/zone.*kubernetes\.io\/hostname$/,
   ],
   [
     'a wave spread over hosts needs no Nodes, because a pod names its node',
-    over('kubernetes.io/hostname'),
+    spreadOver('kubernetes.io/hostname'),
     noNodes,
     null,
   ],

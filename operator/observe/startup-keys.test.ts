@@ -1,3 +1,8 @@
+/**
+ * With `restartOn`, a policy names the keys that its app reads only at startup. An edit needs a
+ * restart if `startReader` gives different results for the old and the new content.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
@@ -18,10 +23,10 @@ const contentOf = (data: Data, secret: Data = {}) =>
     ),
   );
 
-const env = (name: string, key: string) => ({
+const envFromKey = (name: string, key: string) => ({
   env: [{ valueFrom: { configMapKeyRef: { name, key } } }],
 });
-const all = { envFrom: [{ secretRef: { name: 'login' } }] };
+const ENV_FROM_SECRET = { envFrom: [{ secretRef: { name: 'login' } }] };
 /** A pod with our sidecar, as it is read from the API server. */
 const aPod = (app: object) =>
   stripPod({
@@ -32,11 +37,11 @@ const aPod = (app: object) =>
 const BEFORE = { 'app.conf': 'a', 'listen.conf': '80', LEVEL: 'info' };
 const cases: readonly (readonly [
   what: string,
-  on: { keys?: string[]; variables?: boolean },
+  restartOn: { keys?: string[]; variables?: boolean },
   app: object,
   edit: Data,
   secret: Data,
-  is: boolean,
+  needsRestart: boolean,
 ])[] = [
   ['a listed key', { keys: ['listen.conf'] }, {}, { ...BEFORE, 'listen.conf': '81' }, {}, true],
   [
@@ -67,7 +72,7 @@ const cases: readonly (readonly [
   [
     'a key used as a variable',
     { variables: true },
-    env('web', 'LEVEL'),
+    envFromKey('web', 'LEVEL'),
     { ...BEFORE, LEVEL: 'debug' },
     {},
     true,
@@ -75,7 +80,7 @@ const cases: readonly (readonly [
   [
     'a key used as a variable by a pinned pod',
     { variables: true },
-    env('web-0123456789abcdef', 'LEVEL'),
+    envFromKey('web-0123456789abcdef', 'LEVEL'),
     { ...BEFORE, LEVEL: 'debug' },
     {},
     true,
@@ -83,7 +88,7 @@ const cases: readonly (readonly [
   [
     'a key that no variable uses',
     { variables: true },
-    env('web', 'LEVEL'),
+    envFromKey('web', 'LEVEL'),
     { ...BEFORE, 'app.conf': 'b' },
     {},
     false,
@@ -91,25 +96,32 @@ const cases: readonly (readonly [
   [
     'a variable of another object',
     { variables: true },
-    env('other', 'LEVEL'),
+    envFromKey('other', 'LEVEL'),
     { ...BEFORE, LEVEL: 'debug' },
     {},
     false,
   ],
-  ['a Secret whose keys are all variables', { variables: true }, all, BEFORE, { TOKEN: 'x' }, true],
+  [
+    'a Secret whose keys are all variables',
+    { variables: true },
+    ENV_FROM_SECRET,
+    BEFORE,
+    { TOKEN: 'x' },
+    true,
+  ],
   [
     'a variable, when restartOn lists only keys,',
     { keys: ['listen.*'] },
-    env('web', 'LEVEL'),
+    envFromKey('web', 'LEVEL'),
     { ...BEFORE, LEVEL: 'debug' },
     {},
     false,
   ],
 ];
-for (const [what, { keys, variables = false }, app, edit, secret, isStart] of cases)
-  test(`an edit of ${what} ${isStart ? 'needs a restart' : 'needs no restart'}`, () => {
+for (const [what, { keys, variables = false }, app, edit, secret, needsRestart] of cases)
+  test(`an edit of ${what} ${needsRestart ? 'needs a restart' : 'needs no restart'}`, () => {
     const startOf = startReader({ ...(keys && { keys }), variables, timeout: '5m' }, [aPod(app)]);
-    assert.equal(startOf(contentOf(BEFORE)) !== startOf(contentOf(edit, secret)), isStart);
+    assert.equal(startOf(contentOf(BEFORE)) !== startOf(contentOf(edit, secret)), needsRestart);
   });
 
 test('a hundred thousand variables are not compared with each of ten thousand keys', {

@@ -1,3 +1,8 @@
+/**
+ * A Deployment with the uid `old` was deleted, and created again at time 100 with the uid `new`. It
+ * counts as a new workload only if it has taken over nothing from the old one.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -15,10 +20,10 @@ const newSet = { ...oldSet, ownerUid: 'new', podControllerUid: 'set-2', createdA
 const oldPod = { owner, controllerUid: 'set-1', bornAt: 10, phase: 'Running' } as Pod;
 const newPod: Pod = { ...oldPod, controllerUid: 'set-2', bornAt: 100, phase: 'Pending' };
 
-const aPolicy = (uid: string, metadata = {}) =>
+const aPolicy = (rememberedUid: string, metadata = {}) =>
   ({
     metadata: { name: 'web', ...metadata },
-    status: { memory: { workloads: { uids: [uid], specs: 'a' } } },
+    status: { memory: { workloads: { uids: [rememberedUid], specs: 'a' } } },
   }) as unknown as ReloadPolicy;
 
 function observe(pods: readonly Pod[], templates: readonly Template[], policy = aPolicy('old')) {

@@ -1,4 +1,8 @@
-/** Tells a workload from a deleted one of the same name, by uid. plan/new-workload.ts acts on that. */
+/**
+ * Detects, by uid, that a workload was deleted and created again under the same name. The stable
+ * revision then belonged to the old workload, and plan/new-workload.ts may let the new one start on
+ * the live content. A "template" is a ReplicaSet or a ControllerRevision.
+ */
 
 import type { Memory } from '../../crds/memory.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -14,6 +18,7 @@ type Objects = { readonly pods: readonly Pod[]; readonly templates: readonly Tem
 type FindWorkload = (owner: WorkloadId) => Workload | undefined;
 
 export type Succession = {
+  /** Set if the workloads are new, and none of their pods depends on stable. */
   readonly newWorkload: Situation['newWorkload'];
   /** The workloads to which stable belongs after this reconcile. */
   readonly remembered: Memory['workloads'];
@@ -54,7 +59,7 @@ export function observeSuccession(
   const before = policy.status?.memory?.workloads;
   const workloadOf = (owner: WorkloadId | null) => {
     const workload = owner && findWorkload(owner);
-    return workload && isMeantBy(policy, workload) ? workload : undefined;
+    return workload && appliesTo(policy, workload) ? workload : undefined;
   };
   const judged = templates.filter(
     (it) => !hasBuiltInOwner(it) || workloadOf(it.owner) !== undefined,
@@ -83,8 +88,11 @@ export function observeSuccession(
   return { newWorkload, remembered: awaitsPod ? before : present, controllers };
 }
 
-/** A generated policy is for one uid. It is about to be deleted if the name has another one. */
-function isMeantBy(policy: ReloadPolicy, { uid }: Workload): boolean {
+/**
+ * A generated policy belongs to the one workload that owns it, and not to a later workload of the
+ * same name. Other policies apply to any workload that they select.
+ */
+function appliesTo(policy: ReloadPolicy, { uid }: Workload): boolean {
   return !isGenerated(policy) || policy.metadata.ownerReferences?.[0]?.uid === uid;
 }
 
@@ -97,7 +105,10 @@ function hasAdopted({ uid, createdAt = 0 }: Workload, templates: readonly Templa
   return templates.some((it) => it.ownerUid === uid && (it.createdAt ?? Infinity) < createdAt);
 }
 
-/** False only for a new pod without a pin that has not started. A restored pod precedes its policy. */
+/**
+ * Whether the pod is already tied to some config: it is pinned, it is running, or it is older than
+ * the policy, as after a restore from a backup.
+ */
 function hasConfig({ slot, phase, bornAt }: Pod, { metadata }: ReloadPolicy): boolean {
   if (slot !== undefined || phase === 'Running') return true;
   return bornAt <= Date.parse(metadata.creationTimestamp ?? '');

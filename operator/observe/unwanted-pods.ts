@@ -22,20 +22,29 @@ export function findUnwantedPods(
     const add = (name: string, why: UnwantedPod['why']) =>
       unwanted.push({ name, owner: owner.key, why });
     // With a surge, a DaemonSet has two pods on a node for a while.
-    const nodes = new Set(pods.flatMap(({ node }) => node ?? [])).size;
+    const nodeCount = new Set(pods.flatMap(({ node }) => node ?? [])).size;
+    const isOnTooManyNodes = nodeCount > wanted;
+
     for (const { name, templateHash, node } of pods) {
-      const index = Number(name.slice(name.lastIndexOf('-') + 1)) - firstOrdinal;
-      // A DaemonSet may leave a node whose labels no longer fit. It does not count a node with a NoSchedule taint either, but keeps its pod there.
+      // The count alone is not enough: a DaemonSet does not count a node with a NoSchedule taint,
+      // but keeps its pod there. So the node's labels must have stopped matching, too.
       const labels = labelsOf(node ?? '');
       const isMisplaced = selectors?.every(
         (selector) => labels === undefined || !matches(selector, labels),
       );
-      if (isMisplaced === true && nodes > wanted) add(name, 'misplaced');
-      else if (owner.kind === 'StatefulSet' && (index < 0 || index >= wanted))
-        add(name, 'scaledDown');
-      else if (templateName(owner, templateHash ?? '') !== newest.get(owner.key)?.name)
-        add(name, 'outdated');
+      const index = ordinalOf(name) - firstOrdinal;
+      const isScaledDown = owner.kind === 'StatefulSet' && (index < 0 || index >= wanted);
+      const isOutdated = templateName(owner, templateHash ?? '') !== newest.get(owner.key)?.name;
+
+      if (isMisplaced === true && isOnTooManyNodes) add(name, 'misplaced');
+      else if (isScaledDown) add(name, 'scaledDown');
+      else if (isOutdated) add(name, 'outdated');
     }
   }
   return unwanted;
+}
+
+/** The number of a StatefulSet's pod: 2 for `web-2`. */
+function ordinalOf(podName: string): number {
+  return Number(podName.slice(podName.lastIndexOf('-') + 1));
 }

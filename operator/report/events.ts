@@ -51,7 +51,8 @@ export async function emitOnEditedSources(
   const isStart = event.reason === 'RolloutStarted';
   if (reading.kind !== 'present' || !(isStart || event.type === 'Warning')) return;
   const { namespace, name: policyName } = policy.metadata;
-  const message = `${isStart ? `Reload ${policyName}-${rollout}` : `ReloadPolicy ${policyName}`}: ${event.message}`;
+  const subject = isStart ? `Reload ${policyName}-${rollout}` : `ReloadPolicy ${policyName}`;
+  const message = `${subject}: ${event.message}`;
   for (const { kind, name: sourceName } of editedSources(policy, reading)) {
     const name =
       reading.observed.find((it) => it.kind === kind && withoutHash(it.name) === sourceName)

@@ -1,3 +1,8 @@
+/**
+ * When a pod refuses an edit, the operator quotes the app's log or HTTP answer to explain why. It
+ * must not quote an app that can read a Secret, because the text could contain that Secret.
+ */
+
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
@@ -30,21 +35,21 @@ const LOGS_HINT = 'nginx kept its workers; kubectl logs -n shop web-1 -c nginx m
 const WEB = { selector: { matchLabels: { app: 'web' } } };
 const signal = { signal: { signal: 'SIGHUP', process: 'nginx', container: 'nginx' } };
 const configMap = [{ configMap: { name: 'web' } }];
-const allows = (): string => LOG;
-const forbids = (): string => {
+const readableLog = (): string => LOG;
+const forbiddenLog = (): string => {
   throw new KubeError('pods/log is forbidden', { status: 403, reason: 'Forbidden' });
 };
 
 for (const [spec, log, message, why] of [
   [
     { handle: signal, sources: configMap },
-    allows,
+    readableLog,
     QUOTED,
     'the first error line is quoted without its timestamp',
   ],
   [
     { handle: { fileWatch: {} }, sources: configMap },
-    allows,
+    readableLog,
     QUOTED,
     'the log is also quoted for a fileWatch handle',
   ],
@@ -56,7 +61,7 @@ for (const [spec, log, message, why] of [
   ],
   [
     { handle: signal, sources: configMap },
-    forbids,
+    forbiddenLog,
     LOGS_HINT,
     'kubectl logs is suggested if the operator may not read logs',
   ],
@@ -68,13 +73,13 @@ for (const [spec, log, message, why] of [
   ],
   [
     { handle: signal, sources: [{ secret: { name: 'cert' } }] },
-    allows,
+    readableLog,
     LOGS_HINT,
     'the log is not quoted if a source is a Secret',
   ],
   [
     { handle: { http: { port: 80, path: '/' } }, sources: configMap },
-    allows,
+    readableLog,
     REFUSED.message,
     'nothing is added to the answer from an HTTP handle',
   ],
@@ -96,7 +101,7 @@ test('the previous container log is quoted if the app crashed on the edit', asyn
 
 test('the last lines of a failed canary are kept, unless its pod or its policy has a Secret', async () => {
   const kept = (sources: readonly object[], refersTo: readonly string[] = []) =>
-    aCluster({ handle: signal, sources }, allows, { refersTo }).failedLog();
+    aCluster({ handle: signal, sources }, readableLog, { refersTo }).failedLog();
   assert.deepEqual(await kept(configMap), {
     pod: 'web-1',
     container: 'nginx',
@@ -107,7 +112,7 @@ test('the last lines of a failed canary are kept, unless its pod or its policy h
 });
 
 test('a log is read once per attempt, starting at the time of the assignment', async () => {
-  const { readLogs, logQueries } = aCluster({ handle: signal, sources: configMap }, allows);
+  const { readLogs, logQueries } = aCluster({ handle: signal, sources: configMap }, readableLog);
   await readLogs();
   await readLogs();
   assert.deepEqual(logQueries, [
@@ -116,13 +121,13 @@ test('a log is read once per attempt, starting at the time of the assignment', a
 });
 
 test('if a thousand pods refuse, only three logs are read and checked against the policies', async () => {
-  const { readLogs, logQueries, compared, refusalMessages } = aCluster(
+  const { readLogs, logQueries, policyLists, refusalMessages } = aCluster(
     { handle: signal, sources: configMap },
-    allows,
+    readableLog,
     { count: 1_000 },
   );
   await readLogs();
-  assert.deepEqual([logQueries.length, compared()], [3, 3]);
+  assert.deepEqual([logQueries.length, policyLists()], [3, 3]);
   assert.match(refusalMessages().at(-1) ?? '', /kubectl logs -n shop web-1000 -c nginx/);
 });
 
@@ -138,9 +143,13 @@ test('a log is not quoted if another policy gives the same pod a Secret', async 
         handle: signal,
       },
     };
-    const { readLogs, refusalMessages } = aCluster({ handle: signal, sources: configMap }, allows, {
-      others: [certificate],
-    });
+    const { readLogs, refusalMessages } = aCluster(
+      { handle: signal, sources: configMap },
+      readableLog,
+      {
+        others: [certificate],
+      },
+    );
     await readLogs();
     assert.deepEqual(refusalMessages(), [message]);
   }
@@ -149,7 +158,7 @@ test('a log is not quoted if another policy gives the same pod a Secret', async 
 test('a log is not read if the pod uses a Secret that is in no policy', async () => {
   const { readLogs, logQueries, refusalMessages } = aCluster(
     { handle: signal, sources: configMap },
-    allows,
+    readableLog,
     {
       refersTo: ['Secret/db'],
     },
@@ -161,7 +170,7 @@ test('a log is not read if the pod uses a Secret that is in no policy', async ()
 test('a log is not read if the time of the assignment is unknown, as after a leader change', async () => {
   const { readLogs, logQueries, refusalMessages } = aCluster(
     { handle: signal, sources: configMap },
-    allows,
+    readableLog,
     {
       askedAt: null,
     },
@@ -209,7 +218,7 @@ function aCluster(
   };
   const rolling = { ...INITIAL_PROGRESS, rollout: 2, candidate: 'r2' };
   const logQueries: Query[] = [];
-  let comparisons = 0;
+  let policyListCount = 0;
   let seen = { policy, pods, situation: { pods: fleet, progress: rolling } } as unknown as Observed;
   const observed = seen;
   const context = {
@@ -224,7 +233,7 @@ function aCluster(
     },
     policies: {
       list: () => {
-        comparisons += 1;
+        policyListCount += 1;
         return [policy, ...others].map((each) => ({ kind: 'policy', policy: each }));
       },
     },
@@ -242,20 +251,24 @@ function aCluster(
     },
     refusalMessages: () => seen.situation.pods.map(({ refused }) => refused?.message),
     logQueries,
-    compared: () => comparisons,
+    policyLists: () => policyListCount,
   };
 }
 
 const policy = (source: object) => ({ spec: { sources: [source] } }) as unknown as ReloadPolicy;
 
 test('an answer is quoted only if the pod has a known policy, and neither pod nor policies use a Secret', () => {
-  const redacted = (...of: readonly ReloadPolicy[]) => redactedFor({}, ...of);
-  const redactedFor = (pod: object, ...of: readonly ReloadPolicy[]) => {
+  const redacted = (...selecting: readonly ReloadPolicy[]) => redactedFor({}, ...selecting);
+  const redactedFor = (pod: object, ...selecting: readonly ReloadPolicy[]) => {
     const policies = {
-      get: (key: string) => ({ kind: 'policy', policy: of[Number(key)] }),
-      list: () => of,
+      get: (key: string) => ({ kind: 'policy', policy: selecting[Number(key)] }),
+      list: () => selecting,
     };
-    const watches = { podAt: () => pod, policiesOf: () => of.map((_, i) => String(i)), policies };
+    const watches = {
+      podAt: () => pod,
+      policiesOf: () => selecting.map((_, i) => String(i)),
+      policies,
+    };
     return createRedactor(watches as unknown as Parameters<typeof createRedactor>[0], {
       now: () => 0,
     })('u', 'POST :80/ answered 500: hunter2');

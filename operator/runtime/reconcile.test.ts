@@ -1,3 +1,5 @@
+/** Runs whole reconciles against a fake context: see `setUp` at the end of the file. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import jsonPatch from 'fast-json-patch';
@@ -16,7 +18,7 @@ import { Problem } from '../../lib/text/problem.ts';
 
 const NOW = Date.parse('2026-02-01T00:00:00Z');
 const [r1, r2] = [contentOf('one'), contentOf('two')];
-const kept = (content: RevisionContent) => ({
+const statusEntryOf = (content: RevisionContent) => ({
   name: content.name,
   sources: content.sources.map(({ kind, name, digest }) => ({ kind, name, digest: digest ?? '' })),
 });
@@ -25,7 +27,7 @@ const kept = (content: RevisionContent) => ({
  * A policy without pods whose sources were reverted. One reconcile starts the rollback, and a
  * second ends it.
  */
-const ENDING = ReloadPolicy.parse({
+const REVERTED = ReloadPolicy.parse({
   apiVersion: 'fleetreload.dev/v1alpha1',
   kind: 'ReloadPolicy',
   metadata: { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', generation: 1 },
@@ -40,7 +42,7 @@ const ENDING = ReloadPolicy.parse({
     candidateRevision: r2.name,
     rollout: 3,
     startTime: '2026-01-31T23:59:00.000Z',
-    revisions: [kept(r1), kept(r2)],
+    revisions: [statusEntryOf(r1), statusEntryOf(r2)],
   },
 });
 
@@ -56,21 +58,21 @@ const RECORD = {
 };
 
 test('a rollout’s end is counted once, though its Reload cannot be written at first', async () => {
-  const { reconcileOnce, counted, refuse } = setUp();
+  const { reconcileOnce, countedOutcomes, failReloadWrites } = setUp();
   await reconcileOnce();
-  refuse(true);
+  failReloadWrites(true);
   await assert.rejects(reconcileOnce(), /no answer/);
-  refuse(false);
+  failReloadWrites(false);
   await reconcileOnce();
-  assert.deepEqual(counted, ['web RolledBack']);
+  assert.deepEqual(countedOutcomes, ['web RolledBack']);
 });
 
 test('the end of a rollout emits its Event even if the first write to its Reload fails', async () => {
-  const { reconcileOnce, refuse, events } = setUp();
+  const { reconcileOnce, failReloadWrites, events } = setUp();
   await reconcileOnce();
-  refuse(true);
+  failReloadWrites(true);
   await assert.rejects(reconcileOnce(), /no answer/);
-  refuse(false);
+  failReloadWrites(false);
   await reconcileOnce();
   assert.deepEqual(events, ['CalledBack', 'RolledBack']);
 });
@@ -78,7 +80,7 @@ test('the end of a rollout emits its Event even if the first write to its Reload
 test('a recorded step has its Event, metric and span, though acting on it fails', async () => {
   const spans: unknown[] = [];
   let offer = () => {};
-  const { reconcileOnce, counted, events } = setUp(ENDING, {
+  const { reconcileOnce, countedOutcomes, events } = setUp(REVERTED, {
     slots: { offer: () => offer(), hold() {} },
     traces: { add: (added: readonly unknown[]) => spans.push(...added) },
   });
@@ -89,15 +91,15 @@ test('a recorded step has its Event, metric and span, though acting on it fails'
   };
   await assert.rejects(reconcileOnce(), /no answer/);
   assert.deepEqual(events, ['CalledBack', 'RolledBack']);
-  assert.deepEqual(counted, ['web RolledBack']);
+  assert.deepEqual(countedOutcomes, ['web RolledBack']);
   assert.ok(spans.length > spansBefore);
 });
 
 test('a policy deleted during a reconcile gets no metrics, which would never be removed', async () => {
-  const { reconcileOnce, counted, forget } = setUp();
+  const { reconcileOnce, countedOutcomes, deletePolicy } = setUp();
   await reconcileOnce();
-  await reconcileOnce({ recorded: forget });
-  assert.deepEqual(counted, []);
+  await reconcileOnce({ afterStatusWrite: deletePolicy });
+  assert.deepEqual(countedOutcomes, []);
 });
 
 test('a policy whose status has another digest key starts over, above the recorded epoch', async () => {
@@ -108,17 +110,17 @@ test('a policy whose status has another digest key starts over, above the record
     },
   ];
   const status = {
-    ...ENDING.status,
+    ...REVERTED.status,
     stableRevision: 'f'.repeat(16),
     candidateRevision: undefined,
     revisions,
     memory: { digestKey: 'deadbeef', epoch: 7 },
   };
-  const { reconcileOnce, status: recorded, raised } = setUp({ ...ENDING, status });
+  const { reconcileOnce, status: recorded, raisedEpochs } = setUp({ ...REVERTED, status });
   await reconcileOnce();
   const { phase, stableRevision, message, memory: { digestKey } = {} } = recorded() ?? {};
   assert.deepEqual(
-    [phase, stableRevision, digestKey, raised],
+    [phase, stableRevision, digestKey, raisedEpochs],
     ['Healthy', r1.name, '01234567', [7]],
   );
   assert.match(String(message), /^the sources are at /);
@@ -139,10 +141,10 @@ test('a policy that returns after leaving starts over, because its copies were d
     reasons,
     memory: { digestKey: '01234567', epoch: 7 },
   };
-  const { reconcileOnce, status: recorded, raised } = setUp({ ...ENDING, status });
+  const { reconcileOnce, status: recorded, raisedEpochs } = setUp({ ...REVERTED, status });
   await reconcileOnce();
   const { phase, stableRevision, message } = recorded() ?? {};
-  assert.deepEqual([phase, stableRevision, raised], ['Healthy', r1.name, [7]], message);
+  assert.deepEqual([phase, stableRevision, raisedEpochs], ['Healthy', r1.name, [7]], message);
 });
 
 test('a policy is held, with a valid status, if its pods refer to more than 64 sources', async () => {
@@ -153,7 +155,7 @@ test('a policy is held, with a valid status, if its pods refer to more than 64 s
     keys: null,
     optional: false,
   }));
-  const { reconcileOnce, status } = setUp(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
+  const { reconcileOnce, status } = setUp(ReloadPolicy.parse({ ...REVERTED, spec, status: {} }), {
     slots: { expected: () => new Set(), offer() {}, hold() {} },
     discovery: { sourcesFor: async () => found },
     isLabelled: () => true,
@@ -176,7 +178,7 @@ test('discovery is skipped and reported if pods have a quarter of a million refe
     ...pod,
     refersTo: Array.from({ length: 256 }, (_, n) => `ConfigMap/a${i}-${n}`),
   }));
-  const { reconcileOnce, status } = setUp(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
+  const { reconcileOnce, status } = setUp(ReloadPolicy.parse({ ...REVERTED, spec, status: {} }), {
     slots: { expected: () => new Set(), offer() {}, hold() {} },
     discovery: { sourcesFor: () => assert.fail('sources were looked for') },
     pods: { list: () => pods },
@@ -198,8 +200,8 @@ for (const [what, more] of [
     const pods = aFleet(1_000, 1_000);
     const steps = await countSteps(async () => {
       const policy = ReloadPolicy.parse({
-        ...ENDING,
-        spec: { ...ENDING.spec, handle: { restart: {} }, ...more },
+        ...REVERTED,
+        spec: { ...REVERTED.spec, handle: { restart: {} }, ...more },
       });
       const workload = {
         wanted: 1,
@@ -282,7 +284,7 @@ test('preflight is told to forget its edit while the policy only observes', asyn
   const checks = {
     verdictOn: (_: unknown, edit: unknown) => (edits.push(edit), { kind: 'passed' }),
   };
-  await setUp(ReloadPolicy.parse({ ...ENDING, spec: { ...ENDING.spec, mode: 'Observe' } }), {
+  await setUp(ReloadPolicy.parse({ ...REVERTED, spec: { ...REVERTED.spec, mode: 'Observe' } }), {
     checks,
     slots: { offer() {}, hold() {} },
   }).reconcileOnce();
@@ -291,14 +293,16 @@ test('preflight is told to forget its edit while the policy only observes', asyn
 
 test('a policy that is deleted before its status is written causes no error', async () => {
   const gone = new KubeError('not found', { status: 404, reason: 'NotFound' });
-  const { reconcileOnce, events } = setUp(ENDING, { kube: { patch: () => Promise.reject(gone) } });
+  const { reconcileOnce, events } = setUp(REVERTED, {
+    kube: { patch: () => Promise.reject(gone) },
+  });
   await reconcileOnce();
   assert.deepEqual(events, []);
 });
 
 test('a policy that is deleted during a reconcile is forgotten when that reconcile ends', async () => {
-  const { context, forget } = setUp(ENDING, {
-    publishCa: async () => (forget(), null),
+  const { context, deletePolicy } = setUp(REVERTED, {
+    publishCa: async () => (deletePolicy(), null),
     metrics: { reconciled() {}, waited() {}, queue() {} },
   });
   const forgotten = Promise.withResolvers<readonly string[]>();
@@ -316,7 +320,7 @@ test('a newly added source gets a stable copy before it has stable content', asy
     return null;
   };
   const { reconcileOnce } = setUp(
-    { ...ENDING, spec: { ...ENDING.spec, sources } } as ReloadPolicy,
+    { ...REVERTED, spec: { ...REVERTED.spec, sources } } as ReloadPolicy,
     {},
     { writeStable, isStableWritten: () => false },
   );
@@ -345,7 +349,7 @@ test("in the operator's own namespace no pod takes part in restarts, and the sta
     targets: { selector: { matchLabels: labels } },
     sources: [{ configMap: { name: 'web' } }],
   };
-  const { reconcileOnce, status } = setUp(ReloadPolicy.parse({ ...ENDING, spec, status: {} }), {
+  const { reconcileOnce, status } = setUp(ReloadPolicy.parse({ ...REVERTED, spec, status: {} }), {
     namespace,
     pods: { list: () => [pod] },
     workloadOf: () => ({
@@ -392,7 +396,7 @@ test('a policy that only observes writes nothing but its status, and says what a
     sources: [{ configMap: { name: 'web' } }],
   };
   const { reconcileOnce, status, events } = setUp(
-    ReloadPolicy.parse({ ...ENDING, spec, status: {} }),
+    ReloadPolicy.parse({ ...REVERTED, spec, status: {} }),
     {
       pods: { list: () => pods },
       sources: { read: async () => ({ ...baseReading, revision: content }) },
@@ -429,14 +433,14 @@ test('a policy that only observes writes nothing but its status, and says what a
 
 test('a new spec.change is observed only after a fresh read in which no source has another change', async () => {
   const [metadata, spec] = [
-    { ...ENDING.metadata, generation: 2 },
-    { ...ENDING.spec, change: 'new' },
+    { ...REVERTED.metadata, generation: 2 },
+    { ...REVERTED.spec, change: 'new' },
   ];
   const policy = ReloadPolicy.parse({
-    ...ENDING,
+    ...REVERTED,
     metadata,
     spec,
-    status: { ...ENDING.status, observedGeneration: 1, change: 'old' },
+    status: { ...REVERTED.status, observedGeneration: 1, change: 'old' },
   });
   const present = {
     kind: 'present',
@@ -468,16 +472,25 @@ test('a new spec.change is observed only after a fresh read in which no source h
 
 type Operation = { readonly op: string; readonly path: string; readonly value: unknown };
 
-function setUp(given: ReloadPolicy = ENDING, more: object = {}, revisions: object = {}) {
+/**
+ * A leader with one policy, whose sources are at r1. `overrides` replaces fields of the context,
+ * and `storeOverrides` replaces methods of its revision store.
+ */
+function setUp(
+  given: ReloadPolicy = REVERTED,
+  overrides: object = {},
+  storeOverrides: object = {},
+) {
   let policy: ReloadPolicy | undefined = given;
-  const raised: number[] = [];
-  let recorded = () => {};
-  let refusing = false;
-  const counted: string[] = [];
+  const raisedEpochs: number[] = [];
+  let afterStatusWrite = () => {};
+  let areReloadWritesFailing = false;
+  const countedOutcomes: string[] = [];
   const events: string[] = [];
   const patch = async (path: string, body: unknown) => {
     if (path.includes('/reloadpolicies/')) return recordStatus(body as readonly Operation[]);
-    if (refusing) throw new KubeError('no answer', { status: 503, reason: 'ServiceUnavailable' });
+    if (areReloadWritesFailing)
+      throw new KubeError('no answer', { status: 503, reason: 'ServiceUnavailable' });
     return undefined;
   };
   const recordStatus = (operations: readonly Operation[]) => {
@@ -492,7 +505,7 @@ function setUp(given: ReloadPolicy = ENDING, more: object = {}, revisions: objec
     const status = operations.find(({ op }) => op === 'add')?.value as ReloadPolicy['status'];
     const written = { ...given, metadata: { ...given.metadata, resourceVersion: '2' }, status };
     policy = written;
-    recorded();
+    afterStatusWrite();
     return written;
   };
   const kube = {
@@ -536,7 +549,7 @@ function setUp(given: ReloadPolicy = ENDING, more: object = {}, revisions: objec
       store: async () => null,
       isStableWritten: () => true,
       writeStable: async () => null,
-      ...revisions,
+      ...storeOverrides,
     },
     cache: createLeaderCache(() => NOW),
     receiversFor: () => [],
@@ -546,7 +559,7 @@ function setUp(given: ReloadPolicy = ENDING, more: object = {}, revisions: objec
       setPolicy() {},
       acknowledged() {},
       rolledOut: (_: string, name: string, outcome: string) =>
-        void counted.push(`${name} ${outcome}`),
+        void countedOutcomes.push(`${name} ${outcome}`),
     },
     log: { debug() {}, info() {}, warn() {}, error() {} },
     now: () => NOW,
@@ -559,21 +572,21 @@ function setUp(given: ReloadPolicy = ENDING, more: object = {}, revisions: objec
       since: NOW - 600_000,
       isLeading: () => true,
       hasCaughtUp: () => false,
-      raiseAbove: async (seen: number) => void raised.push(seen),
+      raiseAbove: async (seen: number) => void raisedEpochs.push(seen),
     },
-    ...more,
+    ...overrides,
   };
   return {
     context: context as unknown as Context,
-    counted,
+    countedOutcomes,
     events,
-    raised,
+    raisedEpochs,
     status: () => policy?.status,
-    reconcileOnce: (on: { readonly recorded?: () => void } = {}) => {
-      recorded = on.recorded ?? (() => {});
+    reconcileOnce: (hooks: { readonly afterStatusWrite?: () => void } = {}) => {
+      afterStatusWrite = hooks.afterStatusWrite ?? (() => {});
       return reconcile('shop/web', context as unknown as Context);
     },
-    refuse: (yes: boolean) => (refusing = yes),
-    forget: () => (policy = undefined),
+    failReloadWrites: (yes: boolean) => (areReloadWritesFailing = yes),
+    deletePolicy: () => (policy = undefined),
   };
 }

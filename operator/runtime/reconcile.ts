@@ -78,10 +78,12 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   if (recorded === null) return null;
   if (!context.lead.isLeading()) return null;
   const { policy, status, requeueAt } = recorded;
-  // The next reconcile repeats an assignment that failed, but it does not see this change any more.
-  // So the error is thrown after the report. Pods come first, because a rollback must not wait for an Event.
+
+  // Acting comes before reporting, because a rollback must not wait for an Event. An error is thrown
+  // only after the report: the next reconcile acts again, but would not report this change.
   const [assigned] = await Promise.allSettled([assign(pinnable, planned, context)]);
   if (!context.lead.isLeading()) return null;
+
   context.gates.keep(policy, planned.measure);
   // If the policy was deleted meanwhile, nothing would remove its metrics again.
   if (context.policies.get(key) !== undefined) updateMetrics(observed, planned, status, context);
@@ -161,8 +163,10 @@ async function planAndStoreRevisions(
   { revisions, publishCa, lead, isLabelled }: Context,
 ) {
   const planned = plan(situation);
+  /** The sources whose copy could not be stored, each with the reason. */
   const unstored = new Map<SourceContent, string>();
-  // Without the label the operator may store nothing, and no new pod is pinned to a copy. Leaving must not wait for one.
+  // In a namespace that has not opted in, the operator may store nothing, and no new pod is pinned.
+  // `mode: Leave` must still be able to finish there.
   if (!isLabelled(policy.metadata.namespace)) return { planned, unstored };
   const inUse = hasPolicyLeft(planned) ? [] : [planned.progress.stable, planned.progress.candidate];
   // A sidecar without the CA never lets its pod start. So the policy gets no first stable, and its pods get no sidecar.
@@ -174,20 +178,26 @@ async function planAndStoreRevisions(
     needsCa && !situation.isObserving && lead.isLeading()
       ? await publishCa(policy.metadata.namespace, labelsOf(reading))
       : null;
-  for (const source of contents.flatMap(({ name, sources }) =>
+  const sourcesInUse = contents.flatMap(({ name, sources }) =>
     inUse.includes(name) ? sources : [],
-  )) {
+  );
+  for (const source of sourcesInUse) {
     const message = caRefusal ?? (await revisions.store(policy.metadata.namespace, source));
     if (message !== null) unstored.set(source, message);
   }
-  const [[source, refusal] = []] = unstored;
-  if (source === undefined) return { planned, unstored };
+  const [firstUnstored] = unstored;
+  if (firstUnstored === undefined) return { planned, unstored };
+
+  // The first plan needs a copy that does not exist, so plan again with the sources held.
+  const [source, refusal] = firstUnstored;
   const isOfStable = contents
     .find(({ name }) => name === planned.progress.stable)
     ?.sources.includes(source);
   const isUnprotected =
     isOfStable && (policy.spec.handle.restart !== undefined || situation.progress?.stable == null);
-  const message = `${isUnprotected ? `new pods read ${source.kind} ${source.name} itself, and are not protected: ` : ''}${refusal}`;
+  const message = isUnprotected
+    ? `new pods read ${source.kind} ${source.name} itself, and are not protected: ${refusal}`
+    : refusal;
   return {
     planned: plan({ ...situation, source: { kind: 'held', reason: 'RevisionNotKept', message } }),
     unstored,
@@ -270,7 +280,7 @@ async function reportChange(
     ...failingEvents(policy.status, status),
     ...mistakeEvents(policy.status, status),
   ];
-  // A new reason to wait is no Event, and an engineer looks for it in the log.
+  // A new reason to wait gets no Event, so it is only logged.
   if (events.length === 0 && !isDeepStrictEqual(before?.reasons, reasons))
     log.info(fields, 'the reason changed');
   for (const event of events) {

@@ -1,3 +1,8 @@
+/**
+ * Keeps the `<source>-stable` objects up to date. Each has the stable content of one ConfigMap or
+ * Secret, on which pods start while no operator answers.
+ */
+
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import { ownerOf } from '../observe/derived-revisions.ts';
@@ -8,7 +13,10 @@ import type { LiveHold } from '../../lib/sources/stable-record.ts';
 import { findRefusal } from '../plan/new-workload.ts';
 import type { Context } from './context.ts';
 
-/** Writes `<source>-stable`, on which pods start while no operator answers. It also records the live content, for a restore without the status. */
+/**
+ * Writes the objects unless they are current. They also record the digest of the live content and
+ * whether it was refused, because a policy that is restored from a backup has no status.
+ */
 export async function writeStableCopies(
   observed: Observed,
   progress: Progress,
@@ -44,6 +52,7 @@ export async function writeStableCopies(
   cache.stableRefusals.set(uid, message);
 }
 
+/** Why pods must not get the live revision: it was refused, or its release was undone. */
 function findLiveHold(
   progress: Progress,
   live: string,

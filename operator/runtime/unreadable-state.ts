@@ -34,7 +34,10 @@ export async function holdUnreadable(
   log.error({ namespace, policy: name, message: fault }, 'status.memory cannot be read');
 }
 
-/** Without an offer, a new pod would read the live sources, which may have a refused edit. */
+/**
+ * An offer tells the webhook which revision new pods get. Without one, a new pod would read the
+ * live sources, which may have a refused edit.
+ */
 function stableOffer(policy: ReloadPolicy): Offer {
   const stable = hasReason(policy, 'RevisionGone') ? undefined : stableIn(policy.status);
   const { names = {} } = policy.status?.memory ?? {};
@@ -44,7 +47,6 @@ function stableOffer(policy: ReloadPolicy): Offer {
         ? null
         : { revision: stable.name, sources: withoutRenewed(policy, stable.sources) },
     candidate: null,
-
     names,
     freeSlots: 0,
     seen: new Set(),

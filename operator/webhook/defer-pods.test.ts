@@ -1,3 +1,8 @@
+/**
+ * The first pods of a new workload may arrive before its policy is generated. The webhook *defers*
+ * such a pod: it answers 429, and the pod's controller tries again.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
@@ -24,7 +29,9 @@ const RECONCILED: ReloadPolicy = { ...NEW, status: { observedGeneration: 1, phas
 
 type Given = {
   readonly policies?: readonly ReloadPolicy[];
+  /** The leader's answer: for how many milliseconds to defer pods. `away` if there is no leader. */
   readonly leader?: number | 'away' | Promise<never>;
+  /** How long the lookup of policies takes. */
   readonly tookMs?: number;
   readonly isPinned?: boolean;
   readonly request?: object;

@@ -1,7 +1,8 @@
 /**
- * A busy operator may need longer for a new workload's policy than a review can wait. A pod that
- * starts then is unprotected until its next restart. So the webhook defers it: the controller gets
- * 429, and sends the pod again. See docs/design/decisions/0092-first-pods-are-deferred.md.
+ * A busy operator may take longer to generate a new workload's policy than an admission review can
+ * wait. A pod that starts without its policy is unprotected until its next restart. So the webhook
+ * defers the pod: its controller gets 429, and tries to create it again.
+ * See docs/design/decisions/0092-first-pods-are-deferred.md.
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -20,6 +21,7 @@ export type BeginDeferral = (namespace: string, pod: PodManifest) => Deferral | 
 type Deferral = {
   /** Whether to defer the pod, after its review has neither pinned it nor added a sidecar. */
   readonly isDue: (timeLeftMs: number) => Promise<boolean>;
+  /** Call after the review. Cancels the timer that asks the leader in advance. */
   readonly end: () => void;
 };
 
@@ -30,7 +32,10 @@ type DeferralOptions = {
   readonly clock: Pick<Clock, 'now' | 'after'>;
 };
 
-/** The leader's watch has the workload by now, and a busy leader still has time to answer. */
+/**
+ * A review that is still running after this time asks the leader in advance. The leader's watch has
+ * seen the workload by then, and a busy leader still has time to answer.
+ */
 const ASK_AFTER_MS = 500;
 /** A review that took this long has given up waiting for the leader. */
 const SLOW_REVIEW_MS = 1_000;
@@ -59,7 +64,10 @@ export function createDeferrals({ known, askDefer, clock }: DeferralOptions): Be
     };
   };
 
-  /** Without a leader, no policy is coming. */
+  /**
+   * The time until which the workload's pods are deferred. Without a leader it is 0, because no
+   * policy will be generated.
+   */
   async function askDeadline(question: DeferQuestion): Promise<number> {
     const answer = await askDefer(question);
     return answer === 'away' ? 0 : clock.now() + answer;

@@ -16,5 +16,6 @@ test('an expired wait does not retain the large string that its name was sliced 
     );
   const grownMb = (heldBytes() - before) / 1e6;
   assert.ok(grownMb < 10, `${grownMb} MB`);
+  // Keeps `wait` reachable during the measurement, so that its memory is counted.
   await wait('shop', 'last', 0, () => true);
 });

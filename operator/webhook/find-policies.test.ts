@@ -94,7 +94,7 @@ test('lists for made-up namespaces are rate limited, and throttled pods wait bri
 });
 
 /** Advances the clock in steps of 50 ms, so that waiting requests can poll. */
-async function pass(clock: ReturnType<typeof turnedClock>, ms: number): Promise<void> {
+async function advance(clock: ReturnType<typeof turnedClock>, ms: number): Promise<void> {
   for (let past = 0; past < ms; past += 50) {
     await new Promise(setImmediate);
     clock.turn(50);
@@ -108,33 +108,33 @@ test('a pod from a chart waits for the policies that Helm creates after it', asy
   let answer: readonly ReloadPolicy[] | null = null;
   const policiesFor = createPolicyFinder({ known: () => known, list: async () => [], clock });
   void policiesFor('shop', webPod).then((policies) => (answer = policies));
-  await pass(clock, 1000);
+  await advance(clock, 1000);
   const now = new Date(clock.now()).toISOString();
-  const aFinder = ['web', 'too'].map((name) => ({
+  const chartPolicies = ['web', 'too'].map((name) => ({
     ...policy,
     metadata: { ...policy.metadata, name, uid: name, creationTimestamp: now },
   }));
-  known.push(...aFinder.slice(0, 1));
-  await pass(clock, 200);
-  known.push(...aFinder.slice(1));
-  await pass(clock, 1000);
-  assert.deepEqual(answer, aFinder);
+  known.push(...chartPolicies.slice(0, 1));
+  await advance(clock, 200);
+  known.push(...chartPolicies.slice(1));
+  await advance(clock, 1000);
+  assert.deepEqual(answer, chartPolicies);
 });
 
 test('a pod waits until the operator has reconciled its new policy once', async () => {
   const clock = turnedClock();
-  const seen = (observedGeneration: number) => ({
+  const policyAt = (observedGeneration: number) => ({
     ...policy,
     status: { observedGeneration, memory: { files: 5_000 } },
   });
-  let known = [seen(0)];
+  let known = [policyAt(0)];
   const policiesFor = createPolicyFinder({ known: () => known, list: async () => [], clock });
   let answer: readonly ReloadPolicy[] | null = null;
   void policiesFor('shop', webPod).then((policies) => (answer = policies));
-  await pass(clock, 1000);
+  await advance(clock, 1000);
   assert.equal(answer, null);
-  known = [seen(1)];
-  await pass(clock, 50);
+  known = [policyAt(1)];
+  await advance(clock, 50);
   assert.deepEqual(answer, known);
 });
 
@@ -143,9 +143,9 @@ test('without a policy, only the first pod of a Deployment waits, for about two 
   const policiesFor = createPolicyFinder({ known: () => [], list: async () => [], clock });
   let answer: readonly ReloadPolicy[] | null = null;
   void policiesFor('shop', webPod).then((policies) => (answer = policies));
-  await pass(clock, 2100);
+  await advance(clock, 2100);
   assert.equal(answer, null);
-  await pass(clock, 100);
+  await advance(clock, 100);
   assert.deepEqual(answer, []);
   const next = {
     ...webPod,
@@ -167,7 +167,7 @@ test('only 32 pods of a namespace wait at once, which leaves capacity for other 
     void wait(namespace, `${i}`, clock.now() + 3_000, () => false).then(() =>
       finished.push(namespace),
     );
-  await pass(clock, 100);
+  await advance(clock, 100);
   // 32 of the 100 pods are still waiting.
   assert.deepEqual(finished, Array(68).fill('flood'));
 });

@@ -1,3 +1,11 @@
+/**
+ * The webhook keeps a workload's controller from rolling a new template out beyond the open wave.
+ * For a StatefulSet or DaemonSet, it refuses to delete pods. For a Deployment, it keeps each
+ * ReplicaSet within the *bound* in its label:
+ * - `candidate.N` and `refused.N` are caps: the set may not grow beyond N pods.
+ * - `stable.N` and `rest.N` are floors: the set keeps all but N of the Deployment's pods.
+ */
+
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import jsonPatch from 'fast-json-patch';
@@ -14,7 +22,10 @@ const POLICY = {
 } as ReloadPolicy;
 const LABELS = POLICY.spec.targets.selector?.matchLabels ?? {};
 
-/** `text` is the revision, the size and the bound, such as `2 3 candidate.1`. The Deployment wants four pods. */
+/**
+ * Builds a ReplicaSet from its revision, size and bound: `2 3 candidate.1` is revision 2 with three
+ * pods. The Deployment wants four pods.
+ */
 function aSet(text: string) {
   const [revision = '', size, bound] = text.split(' ');
   return {
@@ -30,7 +41,8 @@ function aSet(text: string) {
 }
 
 function aWebhook(t: TestContext, sets: readonly string[] = []) {
-  const world = {
+  const cluster = {
+    /** The leader's answer to whether a pod must be kept, or `away` if there is no leader. */
     leader: false as boolean | 'away',
     policies: [POLICY],
     generation: 1,
@@ -41,14 +53,14 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
   const kube = {
     get: async (path: string) =>
       path.includes('/nodes/')
-        ? { metadata: { labels: { pool: world.nodePool } } }
+        ? { metadata: { labels: { pool: cluster.nodePool } } }
         : {
-            metadata: { generation: world.generation },
+            metadata: { generation: cluster.generation },
             spec: { template: { spec: { nodeSelector: { pool: 'web' } } } },
             status: { numberMisscheduled: 1 },
           },
     list: async () => ({ items: sets.map(aSet) }),
-    patch: async (path: string) => void world.unbound.push(path.split('/').at(-1) ?? ''),
+    patch: async (path: string) => void cluster.unbound.push(path.split('/').at(-1) ?? ''),
   } as unknown as Kube;
   const time = {
     now: () => Date.now(),
@@ -57,8 +69,8 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
   };
   const log = { info: () => {}, warn: () => {} };
   const holding = createHolding({
-    askHold: async () => world.leader,
-    policies: () => world.policies,
+    askHold: async () => cluster.leader,
+    policies: () => cluster.policies,
     scopes: [null],
     kube,
     log,
@@ -71,19 +83,16 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
     object: object | null,
     oldObject: object | null,
     entry: 'answer' | 'answerShield' = 'answer',
-  ) =>
-    JSON.parse(
-      (
-        await holding[entry](
-          JSON.stringify({
-            request: { uid: '1', namespace: 'shop', resource: { resource }, object, oldObject },
-          }),
-        )
-      ).body,
-    ).response;
-  return { world, review };
+  ) => {
+    const request = { uid: '1', namespace: 'shop', resource: { resource }, object, oldObject };
+    const { body } = await holding[entry](JSON.stringify({ request }));
+    return JSON.parse(body).response;
+  };
+  return { cluster, review };
 }
 
+// The controller changes a ReplicaSet from `before` (null if it is new) to `written`, and the
+// webhook patches it to `stored`. `siblings` are the Deployment's other ReplicaSets.
 for (const [leader, before, written, stored, siblings, why] of [
   [false, null, '1 4', '1 4', [], 'the first template of a Deployment is not held'],
   [false, null, '2 1', '2 0 candidate.0', [], 'a new template is held at zero pods'],
@@ -170,8 +179,8 @@ for (const [leader, before, written, stored, siblings, why] of [
   ],
 ] as const)
   test(why, async (t) => {
-    const { world, review } = aWebhook(t, siblings);
-    world.leader = leader;
+    const { cluster, review } = aWebhook(t, siblings);
+    cluster.leader = leader;
     const { patch = btoa('[]') } = await review(
       'replicasets',
       aSet(written),
@@ -188,18 +197,18 @@ for (const [sets, unbound, why] of [
   [['1 4 stable.0', '2 0 refused.0'], [], 'a refused template stays refused'],
 ] as const)
   test(`after ten minutes without a leader, ${why}`, async (t) => {
-    const { world } = aWebhook(t, sets);
-    world.leader = 'away';
+    const { cluster } = aWebhook(t, sets);
+    cluster.leader = 'away';
     for (let seconds = 0; seconds < 600; seconds += 10) {
-      assert.deepEqual(world.unbound, []);
+      assert.deepEqual(cluster.unbound, []);
       t.mock.timers.tick(10_000);
       await new Promise(setImmediate);
     }
-    assert.deepEqual(world.unbound, unbound);
+    assert.deepEqual(cluster.unbound, unbound);
   });
 
 test('a StatefulSet keeps a healthy pod if the leader says so, and without a leader until the StatefulSet changes', async (t) => {
-  const { world, review } = aWebhook(t);
+  const { cluster, review } = aWebhook(t);
   const labels = { ...LABELS, 'controller-revision-hash': 'web-1' };
   const metadata = {
     name: 'web-0',
@@ -209,7 +218,7 @@ test('a StatefulSet keeps a healthy pod if the leader says so, and without a lea
     ],
   };
   const mayDelete = async (leader: boolean | 'away', status = 'True') => {
-    world.leader = leader;
+    cluster.leader = leader;
     return (
       await review('pods', null, { metadata, status: { conditions: [{ type: 'Ready', status }] } })
     ).allowed;
@@ -219,12 +228,12 @@ test('a StatefulSet keeps a healthy pod if the leader says so, and without a lea
     [true, true, true],
   );
   assert.deepEqual([await mayDelete(true), await mayDelete('away')], [false, false]);
-  world.generation += 1;
+  cluster.generation += 1;
   assert.equal(await mayDelete('away'), true);
 });
 
 test('while the leader cannot read the state, old holds stay and nothing new is held', async (t) => {
-  const { world, review } = aWebhook(t);
+  const { cluster, review } = aWebhook(t);
   const pod = {
     metadata: {
       name: 'web-0',
@@ -235,11 +244,11 @@ test('while the leader cannot read the state, old holds stay and nothing new is 
   };
   const mayDelete = async () => (await review('pods', null, pod)).allowed;
   const reasons = [{ reason: 'StateUnreadable' }];
-  world.policies = [{ ...POLICY, status: { ...POLICY.status, phase: 'Degraded', reasons } }];
+  cluster.policies = [{ ...POLICY, status: { ...POLICY.status, phase: 'Degraded', reasons } }];
   assert.equal(await mayDelete(), false);
   assert.ok((await review('replicasets', aSet('2 1 refused.0'), aSet('2 0 refused.0'))).patch);
 
-  world.generation += 1;
+  cluster.generation += 1;
   assert.equal(await mayDelete(), true);
   assert.equal((await review('replicasets', aSet('3 1'), null)).patch, undefined);
 });
@@ -262,25 +271,25 @@ for (const [change, isAllowed, why] of [
   [{ policies: [] }, true, 'may be deleted once its policy is gone'],
 ] as const)
   test(`without a leader, the old pod of a refused template ${why}`, async (t) => {
-    const { world, review } = aWebhook(t);
-    Object.assign(world, { leader: 'away' }, change);
+    const { cluster, review } = aWebhook(t);
+    Object.assign(cluster, { leader: 'away' }, change);
     assert.equal((await review('pods', null, DAEMON_POD, 'answerShield')).allowed, isAllowed);
   });
 
 test('the second review of a delete, whose pod is terminating by then, is not held', async (t) => {
-  const { world, review } = aWebhook(t);
-  world.leader = true;
+  const { cluster, review } = aWebhook(t);
+  cluster.leader = true;
   const metadata = { ...DAEMON_POD.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' };
   assert.equal((await review('pods', null, { ...DAEMON_POD, metadata })).allowed, true);
 });
 
 test('without a leader, a held DaemonSet leaves only the nodes that it no longer selects', async (t) => {
-  const { world, review } = aWebhook(t);
+  const { cluster, review } = aWebhook(t);
   const mayDelete = async () => (await review('pods', null, DAEMON_POD)).allowed;
-  world.leader = true;
+  cluster.leader = true;
   assert.equal(await mayDelete(), false);
-  world.leader = 'away';
+  cluster.leader = 'away';
   assert.equal(await mayDelete(), false);
-  world.nodePool = 'batch';
+  cluster.nodePool = 'batch';
   assert.equal(await mayDelete(), true);
 });

@@ -1,10 +1,14 @@
 /**
  * Keeps a workload's own controller from rolling a new template out beyond the open wave.
- * - A Deployment's controller writes the sizes of ReplicaSets. The webhook keeps each size within the set's bound, and bounds a new set at 0.
- * - A StatefulSet's or DaemonSet's controller deletes pods. The webhook refuses that for a healthy pod, if the leader says so.
- * A bound is a label on the ReplicaSet. For the role `candidate` or `refused` it is a maximum size, and for `stable` or `rest` a minimum.
- * Only a leader lifts a bound. So without a leader nothing new is held, and old holds end after ten minutes.
- * A policy whose state the leader cannot read has no leader either. Its old holds stay.
+ * - A Deployment's controller resizes ReplicaSets. The webhook keeps each size within the set's
+ *   bound, and bounds a new set at 0. A bound is a label on the ReplicaSet: a maximum size for the
+ *   roles `candidate` and `refused`, and a minimum for `stable` and `rest` (between rollouts).
+ * - A StatefulSet's or DaemonSet's controller deletes pods. The webhook refuses the delete of a
+ *   Ready pod if the operator's leader says so.
+ *
+ * Only the leader can advance a rollout. So while no leader answers (`away`), nothing new is held,
+ * and existing holds end after ten minutes. If the leader cannot read a policy's state, nothing new
+ * is held for that policy either, but its existing holds stay.
  */
 
 import { z } from 'zod';
@@ -67,14 +71,17 @@ const GENERATION_CACHE = { max: 10_000, ttlMs: 7 * 24 * 3_600_000 };
 /** `answer` handles the body of an AdmissionReview. It rejects if it cannot decide, and the API server then allows the write. */
 export function createHolding({ askHold, policies, scopes, kube, log, now, time }: HoldingOptions) {
   let leaderSeenAt = now();
-  /** The generation of each workload when the leader last refused its delete. A later generation may be a scaling, or the fix. */
+  /**
+   * The generation of each workload when the leader last refused to delete one of its pods. The
+   * refusal does not apply to later generations, which may scale the workload or fix it.
+   */
   const heldGenerations = createExpiring<number | undefined>(GENERATION_CACHE.max, now);
-  const isLongAway = () => now() >= leaderSeenAt + UNATTENDED_MS;
+  const isLeaderLongGone = () => now() >= leaderSeenAt + UNATTENDED_MS;
   const queue = createQueue({
     workers: 1,
     time,
     work: async (key) => {
-      if (!(await hasLeader()) && isLongAway())
+      if (!(await hasLeader()) && isLeaderLongGone())
         for (const scope of scopes) await endOldBounds(scope);
       queue.addAfter(key, POLL_MS);
     },
@@ -84,7 +91,10 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
   queue.addAfter('leader', POLL_MS);
   return { answer, answerShield, stop: queue.stop };
 
-  /** Decides the delete of a pod that a refused template must not reach. Without an answer, the API server refuses it. */
+  /**
+   * Handles `/shield`: the delete of a pod that the operator has annotated because its workload's
+   * new template failed. This webhook fails closed: without an answer, the delete is refused.
+   */
   async function answerShield(body: string): Promise<ReviewReply> {
     const request = Review.safeParse(parseJson(body)).data?.request;
     if (request?.resource.resource !== 'pods')
@@ -92,7 +102,10 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     return { status: 200, body: buildResponse(request, [], null, await refuseShielded(request)) };
   }
 
-  /** The annotation holds for one generation of the workload. A later one may be a scaling, or the fix. */
+  /**
+   * Returns why the pod may not be deleted, or null. The annotation applies to one generation of
+   * the workload, because a later generation may scale it or fix the template.
+   */
   async function refuseShielded(request: Request): Promise<string | null> {
     const pod = findHoldablePod(request);
     if (pod?.refusedGeneration === undefined) return null;
@@ -102,7 +115,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     ]);
     const hasChanged = generation !== undefined && String(generation) !== pod.refusedGeneration;
     if (hasChanged || mustLeave) return null;
-    return `the new pod template failed its rollout: see ${getCommand(pod.policy)}`;
+    return `the new pod template failed its rollout: see ${formatGetCommand(pod.policy)}`;
   }
 
   /** Only a Ready pod of a StatefulSet or DaemonSet with a policy can be held. */
@@ -180,7 +193,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     before: Template | null,
     isDryRun: boolean,
   ): Promise<Bound | null> {
-    if (await isAttended(policy)) {
+    if (await isManagedByLeader(policy)) {
       if (set.bound && isFloor(set.bound)) return set.bound;
       return { role: 'candidate', pods: before?.size ?? 0 };
     }
@@ -190,7 +203,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     return null;
   }
 
-  /** Whether the set's bound holds against a size that breaks it. */
+  /** Whether to keep the set's bound when its controller asks for a size outside it. */
   async function isEnforced(
     policy: ReloadPolicy,
     set: Template,
@@ -201,7 +214,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     // After a scale from zero, the controller writes only to the newest set.
     const mayBlockAllPods = allowedSize <= 0 && size >= desired;
     const needsLeader = isAtRest || mayBlockAllPods;
-    if (!needsLeader || (await isAttended(policy))) return true;
+    if (!needsLeader || (await isManagedByLeader(policy))) return true;
     if (isAtRest) return false;
     return (await listSiblings(policy.metadata.namespace, set)).some((it) => it.size !== 0);
   }
@@ -222,10 +235,11 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     const key = `${pod.namespace}/${pod.owner.key}`;
     const isHeld = await askAboutPod(policy, pod.name, isHurried);
     if (isHeld === false) {
+      // An entry that expires at once erases the last refusal.
       heldGenerations.set(key, undefined, now());
       return null;
     }
-    const hasHoldEnded = isHeld === 'away' && isLongAway() && !staysHeld(policy);
+    const hasHoldEnded = isHeld === 'away' && isLeaderLongGone() && !staysHeld(policy);
     if (hasHoldEnded) return null;
     // The leader's refusal holds also if the API server is slow. The generation is needed only for a later time without a leader.
     const [generation, mustLeave] = await Promise.all([
@@ -233,12 +247,13 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
       isHeld === 'away' ? isMisplaced(kube, pod) : Promise.resolve(false),
     ]);
     if (mustLeave) return null;
-    // A downgrade also restarts the webhook, which then remembers no refusal.
+    // A downgrade can make the state unreadable. It also restarts the webhook, which forgets its
+    // refusals, so an unfinished rollout is presumed to be held.
     const isPresumedHeld = heldGenerations.get(key) === undefined && isStoppedInRollout(policy);
     if (generation !== undefined && (isHeld === true || isPresumedHeld))
       heldGenerations.set(key, generation, now() + GENERATION_CACHE.ttlMs);
     if (isHeld !== true && !wasHeldAt(key, generation)) return null;
-    return `this pod waits for its wave: see ${getCommand(policy)}`;
+    return `this pod waits for its wave: see ${formatGetCommand(policy)}`;
   }
 
   async function askAboutPod(policy: ReloadPolicy, pod: string, isHurried: boolean) {
@@ -250,8 +265,11 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     return generation !== undefined && heldGenerations.get(key) === generation;
   }
 
-  /** The leader's word counts: during an upgrade it can read state that this webhook cannot. */
-  async function isAttended(policy: ReloadPolicy): Promise<boolean> {
+  /**
+   * Whether there is a leader, and it can read the policy's state. We rely on the status for that:
+   * during an upgrade, the leader can read state that this webhook cannot.
+   */
+  async function isManagedByLeader(policy: ReloadPolicy): Promise<boolean> {
     return !hasReason(policy, 'StateUnreadable') && (await hasLeader());
   }
 
@@ -270,10 +288,11 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
   }
 
   async function endOldBounds(scope: string | null): Promise<void> {
-    for (const sets of Map.groupBy(
+    const setsByDeployment = Map.groupBy(
       await listBounded(scope),
       ({ namespace, owner }) => `${namespace}/${owner?.key}`,
-    ).values())
+    );
+    for (const sets of setsByDeployment.values())
       for (const set of sets) {
         const policy = boundingPolicy(set, policies(set.namespace), true);
         if (policy !== null && staysHeld(policy, sets)) continue;
@@ -293,6 +312,6 @@ function isStoppedInRollout(policy: ReloadPolicy): boolean {
   return isUnfinished && hasReason(policy, 'StateUnreadable');
 }
 
-function getCommand({ metadata }: ReloadPolicy): string {
+function formatGetCommand({ metadata }: ReloadPolicy): string {
   return `kubectl reload get ${metadata.name} -n ${metadata.namespace}`;
 }

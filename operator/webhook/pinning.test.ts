@@ -9,14 +9,14 @@ const policy = aPolicy({
   sources: [{ configMap: { name: 'web', keys: ['a', 'b'] } }],
   handle: { restart: {} },
 });
-const ref = (key: string) => ({
+const envFromKey = (key: string) => ({
   env: [{ name: 'LEVEL', valueFrom: { configMapKeyRef: { name: 'web', key } } }],
 });
-const all = { envFrom: [{ configMapRef: { name: 'web' } }] };
-const shows = (...keys: string[]) => [
+const ENV_FROM_ALL_KEYS = { envFrom: [{ configMapRef: { name: 'web' } }] };
+const volumesWithKeys = (...keys: string[]) => [
   { name: 'conf', configMap: { name: 'web', items: keys.map((key) => ({ key, path: key })) } },
 ];
-const ONLY = 'and the policy takes only a, b of it';
+const ONLY_LISTED_KEYS = 'and the policy takes only a, b of it';
 
 const sourcesOf = (digest: string) => [{ kind: 'ConfigMap', name: 'web', digest } as const];
 /** An answer from the leader. */
@@ -27,25 +27,25 @@ const R2 = {
 };
 
 for (const [what, container, volumes, message] of [
-  ['a variable from a listed key', ref('a'), [], null],
-  ['files from listed keys', {}, shows('a', 'b'), null],
+  ['a variable from a listed key', envFromKey('a'), [], null],
+  ['files from listed keys', {}, volumesWithKeys('a', 'b'), null],
   [
     'a variable of another key',
-    ref('c'),
+    envFromKey('c'),
     [],
-    `container app takes its variable LEVEL from the key c of ConfigMap web, ${ONLY}: add the keys to the policy`,
+    `container app takes its variable LEVEL from the key c of ConfigMap web, ${ONLY_LISTED_KEYS}: add the keys to the policy`,
   ],
   [
     'variables of all keys',
-    all,
+    ENV_FROM_ALL_KEYS,
     [],
-    `container app takes its variables (envFrom) from every key of ConfigMap web, ${ONLY}: add the keys to the policy`,
+    `container app takes its variables (envFrom) from every key of ConfigMap web, ${ONLY_LISTED_KEYS}: add the keys to the policy`,
   ],
   [
     'a file of another key',
     {},
-    shows('a', 'c'),
-    `volume conf shows the key c of ConfigMap web, ${ONLY}: name these in the volume's items, or add the keys to the policy`,
+    volumesWithKeys('a', 'c'),
+    `volume conf shows the key c of ConfigMap web, ${ONLY_LISTED_KEYS}: name these in the volume's items, or add the keys to the policy`,
   ],
 ] as const)
   test(`if a source lists its keys, a pod with ${what} is ${message === null ? 'pinned' : 'refused'}`, async () => {
@@ -61,7 +61,7 @@ for (const [what, container, volumes, message] of [
 
 const webPod: PodManifest = {
   metadata: { labels: { app: 'web' } },
-  spec: { containers: [{ name: 'app', ...ref('a') }] },
+  spec: { containers: [{ name: 'app', ...envFromKey('a') }] },
 };
 const status = {
   stableRevision: 'r1',
@@ -106,8 +106,12 @@ test('oversized pod fields do not enlarge the request to the leader', async () =
       ],
     },
   };
-  const finding = aPolicy({ sources: [], handle: { restart: {} } });
-  await createPinning({ askSlot, newSlot: () => 'p-1' })({ policy: finding, pod, dryRun: false });
+  const discoveringPolicy = aPolicy({ sources: [], handle: { restart: {} } });
+  await createPinning({ askSlot, newSlot: () => 'p-1' })({
+    policy: discoveringPolicy,
+    pod,
+    dryRun: false,
+  });
   assert.deepEqual(
     [asked[0]?.slot, asked[0]?.template, asked[0]?.refersTo.length],
     [null, null, 64],
@@ -167,7 +171,7 @@ test('a repeated review pins what was added, and changes neither the revision no
   // The first review got no answer.
   const pinned = await review(webPod, R2);
   assert.equal(await review(pinned, R2), pinned);
-  const changed = { ...pinned, spec: { ...pinned.spec, volumes: shows('a') } };
+  const changed = { ...pinned, spec: { ...pinned.spec, volumes: volumesWithKeys('a') } };
   assert.equal(await review(changed, { ...R2, revision: 'r3' }), changed);
   const again = await review(changed, { ...R2, slot: 'other' });
   assert.deepEqual(again.metadata, pinned.metadata);

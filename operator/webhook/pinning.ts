@@ -1,4 +1,8 @@
-/** Finds the revision for a new pod, and pins the pod to it. */
+/**
+ * Finds the revision for a new pod, and pins the pod to it: the pod then refers to immutable copies
+ * of its ConfigMaps and Secrets. The leader's answer is a grant, which has the revision and a slot
+ * id by which the leader recognizes the pod later.
+ */
 
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
 import { ANSWER_MS, type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts';
@@ -47,7 +51,7 @@ export type PinRequest = {
   readonly timeLeftMs?: () => number;
 };
 
-/** This part of a review's time is kept for the leader's answer, and for doing without one. */
+/** The part of a review's time that is reserved for the leader's answer, or for the fallback. */
 const RESERVE_MS = ANSWER_MS + 200;
 
 /** Pins a new pod to the revision that the leader gives it. If the leader does not answer, the status decides. */
@@ -135,6 +139,10 @@ function questionFor({
   };
 }
 
+/**
+ * Chooses the revision from the policy's status. Returns a Problem if the pod should read the live
+ * sources, and null if there is no revision to pin it to.
+ */
 async function grantWithoutLeader(
   policy: ReloadPolicy,
   pod: PodManifest,

@@ -1,4 +1,7 @@
-/** Reads the pod spec of a new pod's template. The pod itself has been changed by admission already. */
+/**
+ * Reads the pod spec from the template of a new pod's controller. The pod's own spec cannot be used
+ * instead, because admission has already changed it.
+ */
 
 import { findByName, type Kube, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { controllerIn } from '../../lib/kube/pod-marks.ts';

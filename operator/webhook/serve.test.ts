@@ -16,7 +16,7 @@ import { createBodyReader, type Body, serveWebhook } from './serve.ts';
 import { aReview } from '../../lib/inject/testing/a-review.ts';
 
 const authority = await makeAuthority(Date.now());
-const [first, second] = [
+const [firstCertificate, secondCertificate] = [
   await issue(authority, ['localhost'], Date.now()),
   await issue(authority, ['localhost'], Date.now()),
 ];
@@ -81,14 +81,14 @@ test('the webhook answers 503 until it has listed the policies, so that failureP
 
 test('malformed, truncated and empty requests do not affect other clients', async () => {
   const { ask, dial } = await aWebhook();
-  for (const words of [
+  for (const payload of [
     'garbage\r\n\r\n',
     'POST /inject HTTP/1.1\r\nhost: a\r\ncontent-length: 100\r\n\r\n{"half":',
     '',
   ]) {
     const socket = await dial();
     const closed = once(socket, 'close');
-    socket.end(words);
+    socket.end(payload);
     socket.resume();
     await closed;
   }
@@ -96,10 +96,13 @@ test('malformed, truncated and empty requests do not affect other clients', asyn
 });
 
 test('when bodies exceed the shared budget, the oldest incomplete one is dropped', async () => {
-  const whileHeld = createBodyReader(100, 150);
-  const read = (request: Parameters<typeof whileHeld>[0]) =>
-    whileHeld(request, async (body) => body);
-  const [slow, quick, next] = [gated('x'.repeat(90)), gated('x'.repeat(90)), gated('x'.repeat(60))];
+  const withBody = createBodyReader(100, 150);
+  const read = (request: Parameters<typeof withBody>[0]) => withBody(request, async (body) => body);
+  const [slow, quick, next] = [
+    aManualRequest('x'.repeat(90)),
+    aManualRequest('x'.repeat(90)),
+    aManualRequest('x'.repeat(60)),
+  ];
   const [, readsQuick, readsNext] = [
     read(slow.request).catch(() => null),
     read(quick.request),
@@ -107,10 +110,10 @@ test('when bodies exceed the shared budget, the oldest incomplete one is dropped
   ];
   slow.send();
   await until(() => slow.isRead());
-  assert.equal(slow.isCut(), false);
+  assert.equal(slow.isDestroyed(), false);
   quick.send();
   await until(() => quick.isRead());
-  assert.equal(slow.isCut(), true);
+  assert.equal(slow.isDestroyed(), true);
   next.send();
   for (const each of [quick, next]) each.end();
   assert.partialDeepStrictEqual(await readsQuick, { kind: 'whole', text: 'x'.repeat(90) });
@@ -118,7 +121,7 @@ test('when bodies exceed the shared budget, the oldest incomplete one is dropped
 });
 
 test('waiting reviews use at most half of the budget, and further reviews are answered without waiting', async () => {
-  const whileHeld = createBodyReader(100, 400);
+  const withBody = createBodyReader(100, 400);
   const hurried: boolean[] = [];
   const waitIfAllowed = async (body: Body) => {
     assert.equal(body.kind, 'whole');
@@ -126,8 +129,8 @@ test('waiting reviews use at most half of the budget, and further reviews are an
     if (!body.isHurried) await new Promise(() => {});
   };
   for (let count = 1; count <= 6; count++) {
-    const { request, send, end } = gated('x'.repeat(100));
-    void whileHeld(request, waitIfAllowed);
+    const { request, send, end } = aManualRequest('x'.repeat(100));
+    void withBody(request, waitIfAllowed);
     send();
     end();
     await until(() => hurried.length === count);
@@ -142,17 +145,17 @@ test('hundreds of idle or stalled connections do not block reviews', async () =>
     for (const socket of sockets) socket.destroy();
   });
   for (const localAddress of ['127.0.0.2', '127.0.0.3', '127.0.0.4'])
-    for (const words of [
+    for (const payload of [
       '',
       '\x16\x03\x01\x02\x00\x01',
       'POST /inject HTTP/1.1\r\nhost: a\r\ncontent-length: 4000000\r\n\r\n{',
     ])
       for (let i = 0; i < 100; i++) {
         const to = { port, host: '127.0.0.1', localAddress };
-        const socket = words.startsWith('POST')
+        const socket = payload.startsWith('POST')
           ? connect({ ...to, rejectUnauthorized: false })
           : connectTcp(to);
-        socket.on('error', () => {}).write(words);
+        socket.on('error', () => {}).write(payload);
         sockets.push(socket);
       }
   await Promise.all(
@@ -181,7 +184,7 @@ test('one address keeps up to 100 connections alive, and further ones are closed
 test('with a client CA, a valid client certificate is required, also after the serving certificate changes', async () => {
   const [clients, strangers] = [await testCa(), await testCa()];
   const { port, webhook } = await aWebhook(turnedClock(), clients.ca);
-  const ask = async (shown: object) => {
+  const ask = async (tlsOptions: object) => {
     const outgoing = request({
       host: 'localhost',
       port,
@@ -189,7 +192,7 @@ test('with a client CA, a valid client certificate is required, also after the s
       method: 'POST',
       ca: authority.cert,
       agent: false,
-      ...shown,
+      ...tlsOptions,
     });
     outgoing.end(aReview());
     const [response] = await once(outgoing, 'response');
@@ -204,15 +207,15 @@ test('with a client CA, a valid client certificate is required, also after the s
     const [session] = await once(stranger, 'session');
     stranger.destroy();
     await assert.rejects(ask({ session }), /alert|reset|hang up/i);
-    webhook.serve(second);
+    webhook.serve(secondCertificate);
   }
 });
 
 test('new connections get the new certificate, and existing connections stay open', async () => {
   const { ask, agent, webhook, dial, sockets } = await aWebhook();
   await ask(aReview());
-  webhook.serve(second);
-  assert.equal(serialOf(await dial()), new X509Certificate(second.cert).serialNumber);
+  webhook.serve(secondCertificate);
+  assert.equal(serialOf(await dial()), new X509Certificate(secondCertificate.cert).serialNumber);
   assert.partialDeepStrictEqual(await ask(aReview()), { status: 200 });
   assert.equal(sockets.size, 1);
   agent.destroy();
@@ -236,7 +239,7 @@ async function aWebhook(
   const state = { unready: null as string | null };
   const webhook = await serveWebhook({
     port: 0,
-    serving: first,
+    serving: firstCertificate,
     clientCa,
     answer: (body) =>
       body === '{'
@@ -292,10 +295,10 @@ function serialOf(socket: TLSSocket): string {
 }
 
 /** A request whose body comes, and ends, when the test says so. */
-function gated(text: string) {
+function aManualRequest(text: string) {
   const { promise: sent, resolve: send } = Promise.withResolvers<void>();
   const { promise: ended, resolve: end } = Promise.withResolvers<void>();
-  let [isRead, isCut] = [false, false];
+  let [isRead, isDestroyed] = [false, false];
   async function* body() {
     await sent;
     yield Buffer.from(text);
@@ -303,7 +306,7 @@ function gated(text: string) {
     await ended;
   }
   const request = Object.assign(body(), {
-    destroy: () => (isCut = true),
+    destroy: () => (isDestroyed = true),
   }) as unknown as IncomingMessage;
-  return { request, send, end, isRead: () => isRead, isCut: () => isCut };
+  return { request, send, end, isRead: () => isRead, isDestroyed: () => isDestroyed };
 }

@@ -74,7 +74,7 @@ export type ReviewResult =
 /** The chart gives the first review of a pod 3 s, and a repeated one 1 s. The rest is for the network. */
 export const REVIEW_MS = { first: 2_800, repeated: 800 };
 
-type Pace = Required<Pick<PinRequest, 'isHurried' | 'isRepeat' | 'timeLeftMs'>>;
+type ReviewTiming = Required<Pick<PinRequest, 'isHurried' | 'isRepeat' | 'timeLeftMs'>>;
 
 /**
  * Returns the handler for the body of an AdmissionReview. The answer has a patch for the pod, or the reason why the pod stays as it is.
@@ -87,8 +87,12 @@ export function createWebhook(
   return async (body, isHurried = false, isRepeat = false) => {
     const startedAt = now();
     const deadline = startedAt + (isRepeat ? REVIEW_MS.repeated : REVIEW_MS.first);
-    const pace = { isHurried: isHurried || isRepeat, isRepeat, timeLeftMs: () => deadline - now() };
-    const { answer, result, fields, isUnchanged } = await reviewBody(body, pace, options);
+    const timing = {
+      isHurried: isHurried || isRepeat,
+      isRepeat,
+      timeLeftMs: () => deadline - now(),
+    };
+    const { answer, result, fields, isUnchanged } = await reviewBody(body, timing, options);
     // The first review has counted the pod.
     if (isRepeat && isUnchanged) return answer;
     const tookMs = now() - startedAt;
@@ -111,7 +115,11 @@ type Verdict = {
   readonly isUnchanged?: boolean;
 };
 
-async function reviewBody(body: string, pace: Pace, options: ReviewOptions): Promise<Verdict> {
+async function reviewBody(
+  body: string,
+  timing: ReviewTiming,
+  options: ReviewOptions,
+): Promise<Verdict> {
   const review = parseReview(body);
   if (review instanceof Problem)
     return {
@@ -122,7 +130,7 @@ async function reviewBody(body: string, pace: Pace, options: ReviewOptions): Pro
   const { namespace, dryRun } = review;
   const podFields = { namespace, pod: nameOf(review), ...(dryRun && { dryRun }) };
   try {
-    const verdict = await reviewOrDefer(review, pace, options);
+    const verdict = await reviewOrDefer(review, timing, options);
     return { ...verdict, fields: { ...podFields, ...verdict.fields } };
   } catch (err) {
     return {
@@ -135,23 +143,27 @@ async function reviewBody(body: string, pace: Pace, options: ReviewOptions): Pro
 
 async function reviewOrDefer(
   review: PodReview,
-  pace: Pace,
+  timing: ReviewTiming,
   options: ReviewOptions,
 ): Promise<Verdict> {
   const { namespace, pod, dryRun } = review;
   const deferral = dryRun ? null : options.beginDeferral?.(namespace, pod as PodManifest);
-  const verdict = await reviewPod(review, pace, options).finally(deferral?.end);
-  const isDeferred = verdict.result === 'none' && (await deferral?.isDue(pace.timeLeftMs()));
+  const verdict = await reviewPod(review, timing, options).finally(deferral?.end);
+  const isDeferred = verdict.result === 'none' && (await deferral?.isDue(timing.timeLeftMs()));
   if (!isDeferred) return verdict;
   const body = buildRetryResponse(review, 'the policy of this new workload is not ready yet');
   return { answer: { status: 200, body }, result: 'deferred', fields: verdict.fields };
 }
 
-async function reviewPod(review: PodReview, pace: Pace, options: ReviewOptions): Promise<Verdict> {
+async function reviewPod(
+  review: PodReview,
+  timing: ReviewTiming,
+  options: ReviewOptions,
+): Promise<Verdict> {
   const { inject, policiesFor } = options;
   const newPod = review.pod as PodManifest;
   const labels = newPod.metadata?.labels ?? {};
-  const policies = await policiesFor(review.namespace, newPod, pace.isHurried);
+  const policies = await policiesFor(review.namespace, newPod, timing.isHurried);
   const cronJobPod = pinCronJobPod(newPod, policies, Date.now());
   if (cronJobPod !== null) return answerCronJob(review, cronJobPod);
 
@@ -163,14 +175,18 @@ async function reviewPod(review: PodReview, pace: Pace, options: ReviewOptions):
   const pinning =
     pinningPolicy &&
     (await pinOrAskSuccessor(
-      { policy: pinningPolicy, pod: withSidecars, dryRun: review.dryRun, ...pace },
+      { policy: pinningPolicy, pod: withSidecars, dryRun: review.dryRun, ...timing },
       options,
     ));
 
   // Collect the result of each policy, for the pod's annotations, the warning and the log.
   const results = [
-    ...(pinningPolicy && pinning ? [toResult(pinningPolicy.metadata.name, pinning, false)] : []),
-    ...injections.flatMap((it) => (it.kind === 'none' ? [] : toResult(it.policy, it, true))),
+    ...(pinningPolicy && pinning
+      ? [toResult(pinningPolicy.metadata.name, pinning, { reloads: false })]
+      : []),
+    ...injections.flatMap((it) =>
+      it.kind === 'none' ? [] : toResult(it.policy, it, { reloads: true }),
+    ),
   ];
   const refusals = results.filter(({ result }) => result === 'refused');
   const firstSuccess = results.find(({ result }) => result === 'pinned' || result === 'injected');
@@ -219,7 +235,10 @@ function answerCronJob(review: PodReview, pod: PodManifest): Verdict {
   };
 }
 
-/** The first pod of a workload may meet the generated policy of a deleted one, just before that goes. */
+/**
+ * A recreated workload's first pod may still match the generated policy of the deleted workload. If
+ * that policy gives no pin, this tries the policy that has replaced it.
+ */
 async function pinOrAskSuccessor(
   request: PinRequest,
   { pin, policiesFor }: ReviewOptions,
@@ -263,7 +282,11 @@ function logFieldsOf(
 type PolicyResult = ReturnType<typeof toResult>;
 
 /** The result of one policy for the pod. `reloads` is true if the policy reloads the pod through a sidecar, and false if it pins the pod. */
-function toResult(policy: string, outcome: Pinning | Injection, reloads: boolean) {
+function toResult(
+  policy: string,
+  outcome: Pinning | Injection,
+  { reloads }: { readonly reloads: boolean },
+) {
   const message =
     'message' in outcome ? cut(escaped(outcome.message), MAX_REASON_LENGTH) : undefined;
   return { policy, reloads, result: outcome.kind, message };

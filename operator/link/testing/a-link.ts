@@ -1,3 +1,8 @@
+/**
+ * Test fixtures for the link, which is the operator's WebSocket server for sidecars: a real server
+ * on loopback, a client that plays the sidecar, and builders for their frames.
+ */
+
 import type { Socket } from 'node:net';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -22,15 +27,17 @@ import type { Assignment } from '../roster.ts';
 import { GOODBYE_MS } from '../pod-stream.ts';
 import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 
-/* For the tests of this folder: a real link on loopback, the sidecar's end of a real stream, and what they say to each other. */
-
-/** Its pods' tokens are `tokenOf(UID)`. Everything that it logged or counted is kept. */
-export async function aLink(given: Partial<LinkOptions> = {}) {
-  const clock = turnedClock(Date.now()); // As TLS looks at the machine's own clock.
+/**
+ * Starts a link that knows the pods with the uids `1` and `2`, and accepts `tokenOf(uid)` from
+ * them. It records its log in `logged`, its metrics in `counted`, and calls of `onChange` in
+ * `changed`.
+ */
+export async function aLink(overrides: Partial<LinkOptions> = {}) {
+  const clock = turnedClock(Date.now()); // TLS checks certificates against the real time.
   const authority = await makeAuthority(clock.now());
   const pods = new Map<string, LinkPod>([aPod('1'), aPod('2')].map((pod) => [pod.uid, pod]));
   const logged: { message: string; fields: object }[] = [];
-  const keep = (fields: object, message: string) => void logged.push({ message, fields });
+  const recordLog = (fields: object, message: string) => void logged.push({ message, fields });
   const counted: string[] = [];
   const changed: string[] = [];
   let open = 0;
@@ -45,11 +52,11 @@ export async function aLink(given: Partial<LinkOptions> = {}) {
     },
     podOf: (uid) => managed(pods.get(uid)),
     onChange: (uid) => changed.push(uid),
-    log: { debug: keep, info: keep, warn: keep, error: keep },
+    log: { debug: recordLog, info: recordLog, warn: recordLog, error: recordLog },
     counters: {
       ...NO_COUNTERS,
-      streams: (now) => {
-        open = now;
+      streams: (count) => {
+        open = count;
       },
       refused: (reason) => counted.push(`refused ${reason}`),
       ended: (reason) => counted.push(`ended ${reason}`),
@@ -58,7 +65,7 @@ export async function aLink(given: Partial<LinkOptions> = {}) {
       reviewed: () => counted.push('reviewed'),
     },
     clock,
-    ...given,
+    ...overrides,
   });
   // A test that fails does not reach its own `close`.
   after(async () => {
@@ -87,7 +94,7 @@ export async function aLink(given: Partial<LinkOptions> = {}) {
     tls,
     dial,
     streams: () => open,
-    /** The sidecar of that pod, connected; with a hello unless that is null. */
+    /** Connects a sidecar for that pod, and sends its hello unless `hello` is null. */
     join: async (uid: string, hello: Partial<Hello> | null = {}) => {
       const sidecar = aSidecar(dial(tokenOf(uid)));
       await sidecar.opened;
@@ -97,19 +104,19 @@ export async function aLink(given: Partial<LinkOptions> = {}) {
   };
 }
 
-/** As the API server makes them, but for the signature. Ends in an hour. */
+/** A pod-bound ServiceAccount token with a fake signature. It expires in an hour. */
 export function tokenOf(uid: string, claims: object = {}): string {
   const part = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url');
-  const said = {
+  const payload = {
     aud: [AUDIENCE],
     exp: Math.floor(Date.now() / 1000) + 3600,
     'kubernetes.io': { pod: { uid } },
     ...claims,
   };
-  return `${part({ alg: 'RS256' })}.${part(said)}.c2lnbmF0dXJl`;
+  return `${part({ alg: 'RS256' })}.${part(payload)}.c2lnbmF0dXJl`;
 }
 
-/** As our own copy has it. */
+/** The pod as the operator's cache would return it, marked as having our sidecar. */
 export function managed(
   pod: LinkPod | undefined,
 ): (LinkPod & { readonly managed: boolean }) | undefined {
@@ -122,7 +129,7 @@ export function aPod(n: string): LinkPod {
 
 export type Closed = { readonly code: number; readonly says: string };
 
-/** Frames wait in `next` until the test looks at them. */
+/** The sidecar's end of a stream. Received frames are queued until the test calls `next`. */
 export function aSidecar(stream: WebSocket) {
   const frames: (Buffer | object)[] = [];
   const waiting: ((frame: Buffer | object) => void)[] = [];
@@ -135,7 +142,7 @@ export function aSidecar(stream: WebSocket) {
   const closed = new Promise<Closed>((resolve) => {
     stream.on('close', (code, reason) => resolve({ code, says: reason.toString() }));
   });
-  stream.on('error', () => {}); // What a test wants to know of it comes with `close` or `refusal`.
+  stream.on('error', () => {}); // Tests observe failures through `closed` or `refusal`.
   const next = () => {
     const frame = frames.shift();
     return frame
@@ -149,12 +156,12 @@ export function aSidecar(stream: WebSocket) {
     say: (frame: FromSidecar) => stream.send(encodeSidecarFrame(frame)),
     next,
     assigned: async () => (await next()) as Assign,
-    /** Frames that came and were not looked at. */
+    /** Received frames that `next` has not returned yet. */
     unread: frames,
   };
 }
 
-/** The HTTP status and the words that a dial got in place of a stream. */
+/** Returns the HTTP status and body of a refused connection, or `a stream` if it was accepted. */
 export async function refusal(stream: WebSocket): Promise<string> {
   stream.on('error', () => {});
   stream.once('open', () => stream.emit('unexpected-response', null, null));
@@ -168,8 +175,8 @@ export async function refusal(stream: WebSocket): Promise<string> {
   return `${response.statusCode} ${Buffer.concat(body).toString().trim()}`;
 }
 
-export function aHello(given: Partial<Hello> = {}): Hello {
-  const beginning = {
+export function aHello(overrides: Partial<Hello> = {}): Hello {
+  const defaults = {
     epoch: null,
     running: null,
     refused: null,
@@ -177,14 +184,14 @@ export function aHello(given: Partial<Hello> = {}): Hello {
     booted: true,
     trusts: null,
   };
-  return { type: 'hello', protocol: 1, sidecar: '0.1.0', ...beginning, ...given };
+  return { type: 'hello', protocol: 1, sidecar: '0.1.0', ...defaults, ...overrides };
 }
 
-/** Of one source `configmaps/web`. */
+/** An assignment whose files all belong to the source `configmaps/web`. */
 export function anAssignment(
   revision: string,
   files: Record<string, string | Buffer>,
-  given: Partial<Assignment> = {},
+  overrides: Partial<Assignment> = {},
 ): Assignment {
   const entries = Object.entries(files).map(([key, bytes]) => fileOf(key, Buffer.from(bytes)));
   return {
@@ -197,7 +204,7 @@ export function anAssignment(
     timeoutMs: 3_000,
     containerId: null,
     appRuns: true,
-    ...given,
+    ...overrides,
   };
 }
 
@@ -206,19 +213,19 @@ function fileOf(key: string, bytes: Buffer): FileEntry {
   return { source: 'configmaps/web', key, sha256, bytes: bytes.length, mode: 0o644 };
 }
 
-/** Waits for what another part does in its own time, and fails where it never does. */
-export async function until(isSo: () => boolean): Promise<void> {
-  for (const end = Date.now() + 10_000; !isSo(); ) {
-    if (Date.now() > end) throw new Error(`never became so: ${isSo.toString()}`);
+/** Polls until the condition holds. Throws after 10 s. */
+export async function until(condition: () => boolean): Promise<void> {
+  for (const end = Date.now() + 10_000; !condition(); ) {
+    if (Date.now() > end) throw new Error(`never became so: ${condition.toString()}`);
     await new Promise((resolve) => setTimeout(resolve, 1));
   }
 }
 
 /** A link whose operator is the leader, in epoch 3. */
-export async function leading(given: Parameters<typeof aLink>[0] = {}) {
-  const made = await aLink(given);
-  made.link.lead(3);
-  return made;
+export async function leading(overrides: Parameters<typeof aLink>[0] = {}) {
+  const fixture = await aLink(overrides);
+  fixture.link.lead(3);
+  return fixture;
 }
 
 /** Resolves when the other side has closed or reset the socket. */

@@ -1,3 +1,5 @@
+/** Trims a policy's history. A Reload is the record of one rollout. */
+
 import { reloadsAt } from '../../../lib/kube/client.ts';
 import type { ReportContext } from '../report-context.ts';
 import type { Reload } from '../../../crds/reload.ts';
@@ -6,9 +8,9 @@ import type { Observed } from '../../observe/observe.ts';
 import { byAge, reloadsOf } from '../../../lib/policy/policy-reloads.ts';
 
 /**
- * Deletes the oldest ended Reloads beyond `revisionHistoryLimit`. The limit applies to each outcome, and to rollouts
- * that keep the revision, separately. So many renewals cannot push out the revisions that a person may want to go back to.
- * A Reload stays while a pod runs its revision. It also stays while the revision is quarantined, because it explains the failure.
+ * Deletes the oldest ended Reloads beyond `revisionHistoryLimit`, in each `historyGroup`. A Reload
+ * stays while a pod runs its revision. It also stays while the revision is quarantined, because it
+ * explains the failure.
  */
 export async function collectReloads(
   observed: Observed,
@@ -20,13 +22,10 @@ export async function collectReloads(
   const ended = reloadsOf(policy, context.reloads.list(namespace)).filter(
     ({ status }) => status?.outcome !== undefined,
   );
-  const byOutcome = Map.groupBy(
-    ended,
-    (reload) => `${reload.status?.outcome} ${reload.spec.revision === reload.spec.from}`,
-  );
+  const groups = Map.groupBy(ended, historyGroup);
   const isQuarantined = (reload: Reload) =>
     policy.status?.quarantined?.some(({ rollout }) => rollout === reload.spec.rollout) === true;
-  const overLimit = [...byOutcome.values()]
+  const overLimit = [...groups.values()]
     .flatMap((reloads) => reloads.toSorted((a, b) => byAge(b, a)).slice(revisionHistoryLimit))
     .filter((reload) => reload.metadata.deletionTimestamp === undefined && !isQuarantined(reload));
   if (overLimit.length === 0) return;
@@ -42,4 +41,13 @@ export async function collectReloads(
     await context.kube.remove(reloadsAt(namespace, metadata.name));
     context.cache.reloads.written.delete(metadata.uid);
   }
+}
+
+/**
+ * Each outcome has its own limit, and so do rollouts that keep the revision. Otherwise a series of
+ * failures or restarts would push out the revisions that a person may want to go back to.
+ */
+function historyGroup({ spec, status }: Reload): string {
+  const keepsRevision = spec.revision === spec.from;
+  return `${status?.outcome} ${keepsRevision}`;
 }

@@ -1,3 +1,8 @@
+/**
+ * Garbage collection of the immutable copies of sources. An *orphan* is a copy that nothing refers
+ * to any more. The first tests check when a collection runs, and the others what it deletes.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
@@ -12,7 +17,7 @@ import { aPolicy, aReload, madeOf, NOW } from './testing/a-shop.ts';
 const MINUTE = 60_000;
 
 test('orphans are collected 30 s after a leader starts, and then every ten minutes', async () => {
-  const { scans, pass } = open();
+  const { scans, pass } = aCollector();
   await pass(29_999);
   assert.equal(scans(), 0);
   await pass(1);
@@ -24,7 +29,7 @@ test('orphans are collected 30 s after a leader starts, and then every ten minut
 });
 
 test('several policy deletions in a row trigger one collection', async () => {
-  const { collector, scans, pass } = open();
+  const { collector, scans, pass } = aCollector();
   await pass(MINUTE);
   collector.schedule();
   await pass(10_000);
@@ -36,7 +41,7 @@ test('several policy deletions in a row trigger one collection', async () => {
 });
 
 test('a failed collection is logged and retried, and a stopped collector no longer runs', async () => {
-  const { collector, scans, pass, warnings, fail } = open();
+  const { collector, scans, pass, warnings, fail } = aCollector();
   fail(true);
   await pass(30_000);
   assert.deepEqual(warnings, ['unused revisions could not be deleted yet']);
@@ -49,7 +54,7 @@ test('a failed collection is logged and retried, and a stopped collector no long
 });
 
 /** `scans` counts collections. Each one makes two list calls, for ConfigMaps and for Secrets. */
-function open() {
+function aCollector() {
   const { time, pass } = passingTime();
   let failing = false;
   let lists = 0;
@@ -83,19 +88,21 @@ const digest = (n: number) => String(n).repeat(16);
 const name = (n: number) => `web-${digest(n)}`;
 const data = (text: string) => ({ data: { 'app.conf': text } });
 
-type Shop = {
+type Given = {
   readonly kept?: readonly number[];
-  readonly bornMs?: number;
+  readonly ageMs?: number;
   readonly policy?: ReloadPolicy | 'unreadable' | null;
   readonly reloads?: readonly Reload[];
   readonly contents?: readonly RevisionContent[];
   readonly pods?: readonly object[];
+  /** The content of the stable copy, `web-stable`. */
   readonly stable?: string;
+  /** A list fails if its path contains this text. With `forbidden`, it gets a 403. */
   readonly failing?: string;
   readonly forbidden?: string;
   readonly namespaces?: readonly string[];
   readonly seesPolicies?: boolean;
-  readonly holds?: boolean;
+  readonly isLeading?: boolean;
   /** Whether the operator created the objects that have its label. */
   readonly isOurs?: boolean;
   readonly written?: Map<string, object>;
@@ -104,35 +111,35 @@ type Shop = {
 /** Runs a collection and returns the deletions. Copy `web-1111…` has the content `1`, and so on. */
 async function collected({
   kept = [1],
-  bornMs = 1_200_000,
+  ageMs = 1_200_000,
   policy = null,
-  ...shop
-}: Shop): Promise<readonly string[]> {
+  ...given
+}: Given): Promise<readonly string[]> {
   const removed: string[] = [];
   const items = kept.map((n) => ({
     metadata: {
       name: name(n),
       namespace: 'shop',
       uid: `uid-${n}`,
-      creationTimestamp: new Date(NOW - bornMs).toISOString(),
+      creationTimestamp: new Date(NOW - ageMs).toISOString(),
     },
   }));
   const kube = {
     list: async (path: string) => {
-      if (shop.failing !== undefined && path.includes(shop.failing))
+      if (given.failing !== undefined && path.includes(given.failing))
         throw new Error(`no answer: ${path}`);
-      if (shop.forbidden !== undefined && path.includes(shop.forbidden))
+      if (given.forbidden !== undefined && path.includes(given.forbidden))
         throw new KubeError('403', { status: 403, reason: 'Forbidden' });
-      const pods = path.endsWith('/namespaces/shop/pods') ? (shop.pods ?? []) : [];
+      const pods = path.endsWith('/namespaces/shop/pods') ? (given.pods ?? []) : [];
       const found = /^\/api\/v1\/(namespaces\/shop\/)?configmaps$/.test(path) ? items : pods;
       return { metadata: { resourceVersion: '1' }, items: found };
     },
     get: async (path: string) => {
       const object = path.split('/').at(-1) ?? '';
       if (object === 'web-stable')
-        return shop.stable === undefined
+        return given.stable === undefined
           ? null
-          : { metadata: { name: object }, ...data(shop.stable) };
+          : { metadata: { name: object }, ...data(given.stable) };
       return {
         metadata: { name: object, uid: `uid-${object.at(-1)}`, resourceVersion: '7' },
         ...data(object.at(-1) ?? ''),
@@ -151,13 +158,16 @@ async function collected({
     policy === 'unreadable' ? { kind: 'unreadable', message: 'newer' } : { kind: 'policy', policy };
   const context = {
     kube,
-    rights: { ...ALL_RIGHTS, namespaces: shop.namespaces ?? null },
-    sees: { ...SEES_ALL, policiesSince: () => ((shop.seesPolicies ?? true) ? 0 : null) },
+    rights: { ...ALL_RIGHTS, namespaces: given.namespaces ?? null },
+    sees: { ...SEES_ALL, policiesSince: () => ((given.seesPolicies ?? true) ? 0 : null) },
     policies: { get: () => undefined, list: () => (policy === null ? [] : [entry]) },
-    reloads: { get: () => undefined, list: () => shop.reloads ?? [] },
-    cache: { contents: () => shop.contents ?? [], reloads: { written: shop.written ?? new Map() } },
-    revisions: { isKept: () => shop.isOurs ?? true, noteDeletion() {} },
-    lead: { isLeading: () => shop.holds ?? true },
+    reloads: { get: () => undefined, list: () => given.reloads ?? [] },
+    cache: {
+      contents: () => given.contents ?? [],
+      reloads: { written: given.written ?? new Map() },
+    },
+    revisions: { isKept: () => given.isOurs ?? true, noteDeletion() {} },
+    lead: { isLeading: () => given.isLeading ?? true },
     log: { info() {} },
     now: () => NOW,
   };
@@ -167,12 +177,12 @@ async function collected({
 
 const orphan = [`${name(1)} uid-1 at 7`];
 const revision = (n: number) => ({ name: 'r', sources: madeOf(digest(n)) });
-const mounting = (spec: object) => ({ spec });
+const aPod = (spec: object) => ({ spec });
 
-const cases: readonly (readonly [why: string, shop: Shop, expected: readonly string[]])[] = [
+const cases: readonly (readonly [why: string, given: Given, expected: readonly string[]])[] = [
   ['the copy is unreferenced and older than ten minutes', {}, orphan],
   ['somebody put our label on an object of their own', { isOurs: false }, []],
-  ['the copy is under ten minutes old and may be about to be recorded', { bornMs: 599_999 }, []],
+  ['the copy is under ten minutes old and may be about to be recorded', { ageMs: 599_999 }, []],
   ['a policy uses the copy', { policy: aPolicy({ revisions: [revision(1)] }) }, []],
   ['a policy uses another copy', { policy: aPolicy({ revisions: [revision(2)] }) }, orphan],
   ['an unreadable policy may use the copy', { policy: 'unreadable' }, []],
@@ -187,26 +197,24 @@ const cases: readonly (readonly [why: string, shop: Shop, expected: readonly str
     [],
   ],
   ['a reconcile is using the copy', { contents: [revision(1) as unknown as RevisionContent] }, []],
-  ['a pod mounts it', { pods: [mounting({ volumes: [{ configMap: { name: name(1) } }] })] }, []],
+  ['a pod mounts it', { pods: [aPod({ volumes: [{ configMap: { name: name(1) } }] })] }, []],
   [
     'a pod mounts the copy in a projected volume',
     {
-      pods: [
-        mounting({ volumes: [{ projected: { sources: [{ configMap: { name: name(1) } }] } }] }),
-      ],
+      pods: [aPod({ volumes: [{ projected: { sources: [{ configMap: { name: name(1) } }] } }] })],
     },
     [],
   ],
   [
     'a pod uses the copy in envFrom',
-    { pods: [mounting({ containers: [{ envFrom: [{ configMapRef: { name: name(1) } }] }] })] },
+    { pods: [aPod({ containers: [{ envFrom: [{ configMapRef: { name: name(1) } }] }] })] },
     [],
   ],
   [
     'a pod takes a variable from the copy',
     {
       pods: [
-        mounting({
+        aPod({
           initContainers: [{ env: [{ valueFrom: { configMapKeyRef: { name: name(1) } } }] }],
         }),
       ],
@@ -215,7 +223,7 @@ const cases: readonly (readonly [why: string, shop: Shop, expected: readonly str
   ],
   [
     'a pod mounts a Secret of that name, which is another object',
-    { pods: [mounting({ volumes: [{ secret: { secretName: name(1) } }] })] },
+    { pods: [aPod({ volumes: [{ secret: { secretName: name(1) } }] })] },
     orphan,
   ],
   ['the stable copy has the same content', { stable: '1' }, []],
@@ -228,11 +236,11 @@ const cases: readonly (readonly [why: string, shop: Shop, expected: readonly str
     { namespaces: ['blog', 'shop'], forbidden: '/blog/' },
     orphan,
   ],
-  ['this replica is no longer the leader', { holds: false }, []],
+  ['this replica is no longer the leader', { isLeading: false }, []],
 ];
-for (const [why, shop, expected] of cases) {
+for (const [why, given, expected] of cases) {
   test(`${expected.length > 0 ? 'collected' : 'kept'}: ${why}`, async () =>
-    assert.deepEqual(await collected(shop), expected));
+    assert.deepEqual(await collected(given), expected));
 }
 
 test('cache entries of deleted Reloads are dropped', async () => {

@@ -1,3 +1,5 @@
+/** A policy that leaves deletes what the operator has kept for it: copies, Reloads and requests. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Reload } from '../../../crds/reload.ts';
@@ -9,12 +11,15 @@ import type { ReloadRequest } from '../../../crds/reload-request.ts';
 
 const digest = '1'.repeat(16);
 const KEPT = `web-${digest}`;
-const ended = { status: { phase: 'Failed' }, spec: { volumes: [{ configMap: { name: KEPT } }] } };
+const terminatedPod = {
+  status: { phase: 'Failed' },
+  spec: { volumes: [{ configMap: { name: KEPT } }] },
+};
 
 type Given = {
   /** The pods that the API server returns. */
   readonly pods?: readonly object[];
-  readonly seen?: readonly object[];
+  readonly cachedPods?: readonly object[];
   /** What was kept for other policies: names of ConfigMaps, by their labels. */
   readonly others?: Readonly<Record<string, Readonly<Record<string, string>>>>;
   readonly reloads?: readonly Reload[];
@@ -27,7 +32,7 @@ type Given = {
  */
 async function cleanUp({
   pods = [],
-  seen = [],
+  cachedPods = [],
   others = {},
   reloads = [],
   requests = [],
@@ -58,7 +63,7 @@ async function cleanUp({
     reloads: { list: () => reloads },
     requests: { list: () => requests },
     now: () => 0,
-    pods: { list: () => seen },
+    pods: { list: () => cachedPods },
     revisions: {
       isKept: (_: string, { metadata }: { metadata: { labels: object } }) =>
         !('fleetreload.dev/policy' in metadata.labels),
@@ -72,22 +77,26 @@ async function cleanUp({
 }
 
 test('a copy that only a terminated pod refers to is deleted', async () => {
-  assert.deepEqual(await cleanUp({ pods: [ended] }), { isDone: true, removed: [KEPT], lists: 1 });
+  assert.deepEqual(await cleanUp({ pods: [terminatedPod] }), {
+    isDone: true,
+    removed: [KEPT],
+    lists: 1,
+  });
 });
 
 test('a copy that a running pod uses is kept', async () => {
-  const running = { ...ended, status: { phase: 'Running' } };
+  const running = { ...terminatedPod, status: { phase: 'Running' } };
   assert.deepEqual(await cleanUp({ pods: [running] }), { isDone: false, removed: [], lists: 1 });
 });
 
 test('pods are not listed while a running pod in the cache refers to the copy', async () => {
   const refersTo = [`ConfigMap/${KEPT}`];
-  assert.deepEqual(await cleanUp({ seen: [{ phase: 'Running', refersTo }] }), {
+  assert.deepEqual(await cleanUp({ cachedPods: [{ phase: 'Running', refersTo }] }), {
     isDone: false,
     removed: [],
     lists: 0,
   });
-  assert.deepEqual(await cleanUp({ seen: [{ phase: 'ended', refersTo }] }), {
+  assert.deepEqual(await cleanUp({ cachedPods: [{ phase: 'ended', refersTo }] }), {
     isDone: true,
     removed: [KEPT],
     lists: 1,

@@ -1,4 +1,8 @@
-/** Cleans up after a policy that has left. */
+/**
+ * Cleans up after a policy whose `mode: Leave` is complete. The "kept" objects are the copies of
+ * ConfigMaps and Secrets that the operator stored for it: one for each revision, and
+ * `<source>-stable`.
+ */
 
 import { listInPages, reloadsAt, requestsAt } from '../../../lib/kube/client.ts';
 import type { SourceKind } from '../../../lib/sources/content.ts';
@@ -62,6 +66,7 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
         `ConfigMap/${CA_CONFIG_MAP}`,
       ]
     : ownObjects;
+
   const usedByWatchedPods = new Set(
     context.pods
       .list(namespace)
@@ -75,17 +80,19 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
     if (usedByOthers.has(ref) || (kind === 'Secret' && !context.sees.secrets(namespace))) continue;
     const path = sourcePath(kind, namespace, object);
     const found = await context.kube.get<SourceData>(path);
-    if (found === null || !isOurs(kind, found)) continue;
+    if (found === null || !isOurs(kind, found, context)) continue;
     if (!context.lead.isLeading()) return false;
     if (!usedByWatchedPods.has(ref))
       mounted ??= await mountedIn(namespace, new Set(candidates), context);
-    // Pods of a deleted policy may still use objects that are not this policy's. This policy does not wait for those pods.
-    if (usedByWatchedPods.has(ref) || mounted?.has(ref)) areOwnObjectsGone &&= !ownObjects.has(ref);
-    else await context.kube.remove(path, { preconditions: { uid: found.metadata.uid } });
+    const isInUse = usedByWatchedPods.has(ref) || mounted?.has(ref) === true;
+    if (!isInUse) await context.kube.remove(path, { preconditions: { uid: found.metadata.uid } });
+    // The policy waits only for its own objects, not for those that a deleted policy's pods use.
+    if (isInUse && ownObjects.has(ref)) areOwnObjectsGone = false;
   }
   if (!areOwnObjectsGone) return false;
-  await deleteReloads();
-  await deleteRequests();
+
+  await deleteReloads(namespace, isObsolete, context);
+  await deleteRequests(namespace, isObsolete, context);
   context.log.info(
     { namespace, policy: name },
     'the policy has left: what was kept for it is deleted',
@@ -99,36 +106,46 @@ export async function forgetKept(policy: ReloadPolicy, context: CleanupContext):
       isLastPolicy && !policiesIn(entries).some(({ metadata }) => metadata.name === spec.policy)
     );
   }
+}
 
-  async function deleteRequests(): Promise<void> {
-    for (const request of context.requests.list(namespace).filter(isObsolete)) {
-      // The operator may delete only requests that have been answered.
-      if (isOpen(request)) await writeAnswer(request, { refused: 'the policy has left' }, context);
-      await context.kube.remove(requestsAt(namespace, request.metadata.name));
-    }
-  }
+type ObsoleteTest = (object: Reload | ReloadRequest) => boolean;
 
-  async function deleteReloads(): Promise<void> {
-    for (const { metadata, status } of context.reloads.list(namespace).filter(isObsolete)) {
-      // The operator may delete only Reloads that have ended. A policy can leave in the middle of a rollout.
-      if (status?.outcome === undefined)
-        await context.kube.patch(
-          reloadsAt(namespace, metadata.name, 'status'),
-          { status: { outcome: 'Superseded' } },
-          'merge',
-        );
-      await context.kube.remove(reloadsAt(namespace, metadata.name));
-    }
+async function deleteRequests(
+  namespace: string,
+  isObsolete: ObsoleteTest,
+  context: CleanupContext,
+): Promise<void> {
+  for (const request of context.requests.list(namespace).filter(isObsolete)) {
+    // The operator may delete only requests that have been answered.
+    if (isOpen(request)) await writeAnswer(request, { refused: 'the policy has left' }, context);
+    await context.kube.remove(requestsAt(namespace, request.metadata.name));
   }
+}
 
-  /** The name is not enough, because a user may have created an object with such a name. */
-  function isOurs(kind: SourceKind, object: SourceData): boolean {
-    const { name: objectName, labels } = object.metadata;
-    if (objectName === CA_CONFIG_MAP || context.revisions.isKept(kind, object)) return true;
-    return (
-      labels?.[COPY_LABEL] === 'stable' && POLICY_LABEL in labels && objectName.endsWith('-stable')
-    );
+async function deleteReloads(
+  namespace: string,
+  isObsolete: ObsoleteTest,
+  context: CleanupContext,
+): Promise<void> {
+  for (const { metadata, status } of context.reloads.list(namespace).filter(isObsolete)) {
+    // The operator may delete only Reloads that have ended. A policy can leave in the middle of a rollout.
+    if (status?.outcome === undefined)
+      await context.kube.patch(
+        reloadsAt(namespace, metadata.name, 'status'),
+        { status: { outcome: 'Superseded' } },
+        'merge',
+      );
+    await context.kube.remove(reloadsAt(namespace, metadata.name));
   }
+}
+
+/** The name is not enough, because a user may have created an object with such a name. */
+function isOurs(kind: SourceKind, object: SourceData, context: CleanupContext): boolean {
+  const { name: objectName, labels } = object.metadata;
+  if (objectName === CA_CONFIG_MAP || context.revisions.isKept(kind, object)) return true;
+  return (
+    labels?.[COPY_LABEL] === 'stable' && POLICY_LABEL in labels && objectName.endsWith('-stable')
+  );
 }
 
 /** All objects of the namespace that have COPY_LABEL, as `Kind/name`. */
@@ -138,9 +155,10 @@ async function listLabelledObjects(
 ): Promise<readonly string[]> {
   const names: string[] = [];
   const options = { query: { labelSelector: COPY_LABEL }, metadataOnly: true };
-  for (const kind of sees.secrets(namespace)
-    ? (['ConfigMap', 'Secret'] as const)
-    : (['ConfigMap'] as const))
+  const readableKinds: readonly SourceKind[] = sees.secrets(namespace)
+    ? ['ConfigMap', 'Secret']
+    : ['ConfigMap'];
+  for (const kind of readableKinds)
     for await (const { items } of listInPages<StoredCopy>(
       kube,
       sourcePath(kind, namespace),

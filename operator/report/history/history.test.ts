@@ -1,3 +1,10 @@
+/**
+ * A *record* is the Reload of one rollout: `web-3` for rollout 3 of the policy `web`. A finished
+ * record is *sealed* with a digest of its content.
+ * `shop.pass(policy, before, { progress })` runs the history step of one reconcile against a fake
+ * API server. `before` and `progress` are the state of the rollout before and after that reconcile.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Acknowledged, Progress } from '../../../lib/model/situation.ts';
@@ -8,8 +15,8 @@ import { KubeError } from '../../../lib/kube/errors.ts';
 import { sealOf } from '../../../lib/policy/policy-reloads.ts';
 import { ownersOf } from './history.ts';
 
-const r = (n: number) => ({ name: `r${n}`, sources: madeOf(String(n)) });
-const policy = aPolicy({ revisions: [r(1), r(2)] });
+const aRevision = (n: number) => ({ name: `r${n}`, sources: madeOf(String(n)) });
+const policy = aPolicy({ revisions: [aRevision(1), aRevision(2)] });
 const UNDO = 'web-undo-x (uid-web-)';
 const wave = {
   upTo: 1,
@@ -344,11 +351,11 @@ const STORIES: readonly (readonly [string, Progress, Progress])[] = [
 for (const [what, before, after] of STORIES) {
   test(`the next reconcile recovers from a crash at any write when ${what}`, async () => {
     const existing = [aReload(`web-${before.rollout}`)];
-    const whole = aShop(existing);
-    await whole.pass(policy, before, { progress: after });
-    const writes = whole.writes.length;
+    const withoutCrash = aShop(existing);
+    await withoutCrash.pass(policy, before, { progress: after });
+    const writes = withoutCrash.writes.length;
     assert.ok(writes > 0);
-    await whole.pass(policy, after, { progress: after });
+    await withoutCrash.pass(policy, after, { progress: after });
     for (let dieAt = 0; dieAt < writes; dieAt++) {
       const shop = aShop(existing);
       await assert.rejects(shop.pass(policy, before, { progress: after }, diesAt(dieAt)), /died/);
@@ -357,7 +364,7 @@ for (const [what, before, after] of STORIES) {
       await shop.pass(policy, after, { progress: after });
       assert.deepEqual(
         outcomes(shop.reloads),
-        outcomes(whole.reloads),
+        outcomes(withoutCrash.reloads),
         `died before write ${dieAt}`,
       );
     }

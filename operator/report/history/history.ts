@@ -64,7 +64,8 @@ export async function keepHistory(
   // The oldest comes first, because the status of an ended rollout contains the digest of the previous one.
   for (const reload of reloads.toSorted((a, b) => a.spec.rollout - b.spec.rollout)) {
     const currentStatus = statusOf(reload);
-    // Tools apply the sources before the policy, so a rollout can begin under the name of the edit before.
+    // `change` is the user's name for an edit. Tools apply the sources before the policy, so a
+    // rollout can begin with the previous edit's name. The status then gets the right name.
     const change =
       reload.spec.rollout === reloadSpec?.rollout && currentStatus.outcome === undefined
         ? reloadSpec.change

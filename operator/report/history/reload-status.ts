@@ -55,22 +55,28 @@ export function buildReloadStatus(
   // The record is sealed.
   if (currentStatus.outcome !== undefined)
     return { ...withTemplates, ...undoneFields(reload, rollout, currentStatus, transition) };
-  const { after } = transition;
-  const wave =
-    rollout === after.rollout
-      ? after.reasons.find((it) => it.reason === 'AwaitingApproval')?.wave
-      : undefined;
-  // The status is written as a merge patch, so the field is set to 0 and not left out.
-  const approval = (wave ?? currentStatus.awaitsApproval) !== undefined && {
-    awaitsApproval: wave ?? 0,
-  };
   const running = {
     ...withTemplates,
-    ...approval,
+    ...approvalFields(rollout, currentStatus, transition),
     ...(transition.failedLog?.rollout === rollout && { log: transition.failedLog.log }),
     ...acknowledgedIn(rollout, currentStatus, transition),
   };
   return { ...running, ...finalRecordFields(reload, rollout, running, transition) };
+}
+
+/** The wave that is waiting for approval. */
+function approvalFields(
+  rollout: number,
+  currentStatus: ReloadStatus,
+  { after }: Transition,
+): Pick<ReloadStatus, 'awaitsApproval'> {
+  const wave =
+    rollout === after.rollout
+      ? after.reasons.find((it) => it.reason === 'AwaitingApproval')?.wave
+      : undefined;
+  const isOrWasWaiting = (wave ?? currentStatus.awaitsApproval) !== undefined;
+  // A merge patch keeps a field that is left out, so the end of the wait is written as 0.
+  return isOrWasWaiting ? { awaitsApproval: wave ?? 0 } : {};
 }
 
 /** A later rollout has gone back to the revision before this one, or a person has undone this one. The field is not part of the seal. */
@@ -116,14 +122,12 @@ function finalRecordFields(
   const messages =
     receivers.length === 0 ? {} : { messages: { ...initialMarks, ...status?.messages } };
   const previousDigest = transition.statusOfRollout(rollout - 1)?.digest;
+  const keepsRevision = spec.from === spec.revision;
+  const podsOfRollout = keepsRevision ? replacedPods(targetPods, ownProgress) : targetPods;
   const record = {
     ...end,
     ...times,
-    podCounts: countPods(
-      spec.from === spec.revision ? replacedPods(targetPods, ownProgress) : targetPods,
-      ownProgress,
-      spec.revision,
-    ),
+    podCounts: countPods(podsOfRollout, ownProgress, spec.revision),
     ...(transition.pods?.rollout === rollout && { pods: transition.pods.pods }),
     ...(actions !== undefined && { actions }),
     historyLimit: transition.policy.spec.revisionHistoryLimit,

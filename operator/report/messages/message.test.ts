@@ -1,10 +1,18 @@
+/**
+ * `status.messages` of a Reload records the last message that each receiver got: `Started`, `Wave2`
+ * for the request to approve wave 2, or `Ended`. `Due` means that the receiver has got none yet.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadStatus } from '../../../crds/reload.ts';
 import { aPolicy, aReload } from '../history/testing/a-shop.ts';
 import { dueMessages, type MessageKind } from './message.ts';
 
-const waits = aPolicy({ rollout: 3, reasons: [{ reason: 'AwaitingApproval', wave: 2, waves: 3 }] });
+const awaitingApproval = aPolicy({
+  rollout: 3,
+  reasons: [{ reason: 'AwaitingApproval', wave: 2, waves: 3 }],
+});
 const done = {
   outcome: 'Succeeded',
   message: 'every wave passed',
@@ -12,11 +20,11 @@ const done = {
 } as const;
 
 const cases: readonly [
-  ReloadStatus,
-  typeof waits | undefined,
-  readonly MessageKind[] | undefined,
-  string | null,
-  string,
+  status: ReloadStatus,
+  policy: typeof awaitingApproval | undefined,
+  subscribedTo: readonly MessageKind[] | undefined,
+  expected: string | null,
+  why: string,
 ][] = [
   [{}, undefined, undefined, 'Started', 'a running rollout has not been announced'],
   [{ messages: { team: 'Started' } }, undefined, undefined, null, 'the start was already sent'],
@@ -29,41 +37,53 @@ const cases: readonly [
   ],
   [
     { messages: { team: 'Started' } },
-    waits,
+    awaitingApproval,
     undefined,
     'AwaitingApproval',
     'a person has to approve',
   ],
   [
     { messages: { team: 'Wave2' } },
-    waits,
+    awaitingApproval,
     undefined,
     null,
     'the approval request was already sent',
   ],
-  [{ messages: { team: 'Wave1' } }, waits, undefined, 'AwaitingApproval', 'another wave waits'],
+  [
+    { messages: { team: 'Wave1' } },
+    awaitingApproval,
+    undefined,
+    'AwaitingApproval',
+    'another wave waits',
+  ],
   [
     { messages: { team: 'Started' } },
-    aPolicy({ ...waits.status, rollout: 4 }),
+    aPolicy({ ...awaitingApproval.status, rollout: 4 }),
     undefined,
     null,
     'another rollout waits',
   ],
   [
     { ...done, messages: { team: 'Due' } },
-    waits,
+    awaitingApproval,
     undefined,
     'Started',
     'a receiver that missed the whole rollout gets the start first',
   ],
   [
     { ...done, messages: { team: 'Started' } },
-    waits,
+    awaitingApproval,
     undefined,
     'Succeeded',
     'a finished rollout no longer asks for approval',
   ],
-  [{ ...done, messages: { team: 'Ended' } }, waits, undefined, null, 'all messages were sent'],
+  [
+    { ...done, messages: { team: 'Ended' } },
+    awaitingApproval,
+    undefined,
+    null,
+    'all messages were sent',
+  ],
   [done, undefined, undefined, null, 'the rollout ended before the receiver was added'],
   [{}, undefined, ['RolledBack'], null, 'the receiver subscribes only to failures'],
   [
@@ -86,7 +106,7 @@ test('an approval message is one line and includes the command to approve', () =
     { reason: 'the sources\nchanged' },
     { messages: { team: 'Started' } },
   );
-  const message = dueMessages(reload, waits, { name: 'team' }, 'prod')[0]?.message;
+  const message = dueMessages(reload, awaitingApproval, { name: 'team' }, 'prod')[0]?.message;
   assert.equal(
     message?.text,
     'prod: shop/web, rollout 3 is waiting for approval of wave 2: kubectl reload approve web -n shop --wave 2',

@@ -139,8 +139,9 @@ async function deliver(
     const last = messagesOf(reload).at(-1);
     if (last === undefined) continue;
     const refusal = refusals.get(reload.metadata.uid);
-    if (refusal?.lastId === last.message.id) stillRefused.add(reload.metadata.uid);
-    if (refusal?.lastId !== last.message.id || refusal.until <= now()) due.push(reload);
+    const isLastRefused = refusal !== undefined && refusal.lastId === last.message.id;
+    if (isLastRefused) stillRefused.add(reload.metadata.uid);
+    if (!isLastRefused || refusal.until <= now()) due.push(reload);
   }
   for (const uid of refusals.keys()) if (!stillRefused.has(uid)) refusals.delete(uid);
   for (const { metadata } of due.toSorted(byAge)) {

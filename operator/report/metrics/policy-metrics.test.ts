@@ -4,70 +4,42 @@ import { aFleet, aPolicy, change } from '../../../test/node-only/fleet/index.ts'
 import type { TargetPod, Progress } from '../../../lib/model/situation.ts';
 import { lastStepOf, skewOf } from './policy-metrics.ts';
 
-type Runs = readonly [revision: string | null, at: number];
+/** The revision that a pod runs, and since when. */
+type Running = { readonly revision: string | null; readonly at: number };
+const runs = (revision: string | null, at: number): Running => ({ revision, at });
 
 const cases: readonly (readonly [
-  fleet: readonly Runs[],
-  live: number,
-  since: number | null,
-  message: string,
+  fleet: readonly Running[],
+  revisionCount: number,
+  skewedSince: number | null,
+  why: string,
 ])[] = [
+  [[runs('r1', 9), runs('r1', 9)], 1, null, 'all pods run the same revision'],
+  [[runs('r1', 9), runs('r2', 10)], 2, 10, 'the skew starts when the canary applies'],
   [
-    [
-      ['r1', 9],
-      ['r1', 9],
-    ],
-    1,
-    null,
-    'all pods run the same revision',
-  ],
-  [
-    [
-      ['r1', 9],
-      ['r2', 10],
-    ],
-    2,
-    10,
-    'the skew starts when the canary applies',
-  ],
-  [
-    [
-      ['r2', 11],
-      ['r2', 10],
-      ['r1', 9],
-    ],
+    [runs('r2', 11), runs('r2', 10), runs('r1', 9)],
     2,
     10,
     'the skew keeps its start time while one pod lags',
   ],
   [
-    [
-      ['r1', 9],
-      ['r2', 10],
-      ['r3', 12],
-    ],
+    [runs('r1', 9), runs('r2', 10), runs('r3', 12)],
     3,
     10,
     'a third revision does not reset the start time',
   ],
-  [
-    [
-      ['r1', 9],
-      [null, 10],
-    ],
-    1,
-    null,
-    'a pod without files is not counted',
-  ],
+  [[runs('r1', 9), runs(null, 10)], 1, null, 'a pod without files is not counted'],
   [[], 0, null, 'there are no pods'],
 ];
 
-for (const [fleet, live, since, message] of cases)
-  test(`running revisions: ${message}`, () => {
+for (const [fleet, revisionCount, since, why] of cases)
+  test(`running revisions: ${why}`, () => {
     assert.deepEqual(
-      skewOf(fleet.map(([revision, at]) => pod({ running: { revision, at, proof: 'Confirmed' } }))),
+      skewOf(
+        fleet.map(({ revision, at }) => pod({ running: { revision, at, proof: 'Confirmed' } })),
+      ),
       {
-        revisions: live,
+        revisions: revisionCount,
         since,
       },
     );

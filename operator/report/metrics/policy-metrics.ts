@@ -116,7 +116,7 @@ function resultOf({
 export function policyMetrics(metered: Metered, now: () => number) {
   const snapshots = new Map<string, LabelledSnapshot>();
   policyGauges(metered, snapshots, now);
-  const { beginAtZero, judged, remove, ...counters } = policyCounters(metered);
+  const { beginAtZero, countVerdict, remove, ...counters } = policyCounters(metered);
   return {
     ...counters,
     setPolicy: (namespace: string, policy: string, snapshot: PolicySnapshot) => {
@@ -126,7 +126,7 @@ export function policyMetrics(metered: Metered, now: () => number) {
       // A verdict counts each time it changes. Nothing is measured between two bakes, so the next bake counts again.
       for (const verdict of snapshot.gates)
         if (!before?.gates.some(({ gate, kind }) => gate === verdict.gate && kind === verdict.kind))
-          judged(labels, verdict);
+          countVerdict(labels, verdict);
       snapshots.set(`${namespace}/${policy}`, { ...snapshot, labels });
     },
     /** Removes the series of a deleted policy. Otherwise they would pile up in a cluster that creates and deletes policies all day. */
@@ -157,7 +157,8 @@ function policyGauges(
     // prom-client caches this field by identity, and makes a new one for each series that lacks it.
     const sharedLabels = {};
     const getEmpty = metric.get.bind(metric);
-    // `set` would hash and keep each series, and 5,000 policies have 90,000.
+    // The series are computed at each scrape. `metric.set` would hash and store each of them, and
+    // 5,000 policies have 90,000.
     metric.get = async () => ({
       ...(await getEmpty()),
       values: [...snapshots.values()].flatMap((snapshot) =>
@@ -271,12 +272,11 @@ function policyCounters(metered: Metered) {
   const seriesByPolicy = new Map<string, Map<string, Series>>();
   const seriesOf = ({ namespace, policy }: Policy) =>
     seriesByPolicy.get(`${namespace}/${policy}`) ?? new Map<string, Series>();
+  const allCounters = [verdicts, total, success, failure, rollouts, actions];
   const count = (metric: Counter, labels: Series['labels'], by = 1) => {
     const series = seriesOf(labels);
-    const id = JSON.stringify([
-      [verdicts, total, success, failure, rollouts, actions].indexOf(metric),
-      labels,
-    ]);
+    const id = JSON.stringify([allCounters.indexOf(metric), labels]);
+    // Deleting the entry first moves it to the end of the map.
     series.delete(id);
     seriesByPolicy.set(`${labels.namespace}/${labels.policy}`, series.set(id, { metric, labels }));
     metric.inc(labels, by);
@@ -309,7 +309,7 @@ function policyCounters(metered: Metered) {
       for (const outcome of OutcomeField.options) count(rollouts, { ...policy, outcome }, 0);
     },
     /** Counts a gate's verdict. Above MAX_GATE_NAMES, the series of the gate that was counted longest ago are removed. */
-    judged: (policy: Policy, { gate, kind }: GateVerdict) => {
+    countVerdict: (policy: Policy, { gate, kind }: GateVerdict) => {
       count(verdicts, { ...policy, gate, verdict: kind });
       const series = seriesOf(policy);
       const newestFirst = [

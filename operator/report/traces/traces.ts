@@ -10,19 +10,14 @@ export function endpointIn(env: NodeJS.ProcessEnv): URL | Problem | null {
   const base = (env['OTEL_EXPORTER_OTLP_ENDPOINT'] ?? '').trim().replace(/\/$/, '');
   const text =
     (env['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'] ?? '').trim() || (base && `${base}/v1/traces`);
-  if (
-    text === '' ||
-    env['OTEL_SDK_DISABLED']?.toLowerCase() === 'true' ||
-    env['OTEL_TRACES_EXPORTER'] === 'none'
-  )
-    return null;
+  const isDisabled =
+    env['OTEL_SDK_DISABLED']?.toLowerCase() === 'true' || env['OTEL_TRACES_EXPORTER'] === 'none';
+  if (text === '' || isDisabled) return null;
   const url = URL.parse(text);
   if (url === null || !/^https?:$/.test(url.protocol))
     return new Problem('the endpoint is not an http:// or https:// address');
-  if (
-    (env['OTEL_EXPORTER_OTLP_TRACES_PROTOCOL'] || env['OTEL_EXPORTER_OTLP_PROTOCOL'])?.trim() ===
-    'grpc'
-  )
+  const protocol = env['OTEL_EXPORTER_OTLP_TRACES_PROTOCOL'] || env['OTEL_EXPORTER_OTLP_PROTOCOL'];
+  if (protocol?.trim() === 'grpc')
     return new Problem(
       'traces are sent over HTTP, and not by gRPC: name the port for HTTP, usually 4318, and the protocol http/json',
     );

@@ -128,13 +128,13 @@ const cases: [
 
 for (const [webhooks, written, message] of cases) {
   test(`${JSON.stringify(webhooks)}: ${message}`, () => {
-    const [test, ...steps] = bundlePatch(aConfiguration(webhooks), 'ours');
+    const [precondition, ...steps] = bundlePatch(aConfiguration(webhooks), 'ours');
     assert.deepEqual(
       steps,
       written.map((path) => ({ op: 'add', path, value: OURS })),
     );
     assert.deepEqual(
-      test,
+      precondition,
       written.length > 0
         ? { op: 'test', path: '/metadata/resourceVersion', value: '7' }
         : undefined,

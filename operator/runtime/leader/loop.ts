@@ -18,7 +18,10 @@ export function restMs(pods: number, leadershipMs: number): number {
 const WORKERS = 16;
 /** The limit for one namespace, so that endless edits there cannot occupy all workers or the API server. */
 const WORKERS_PER_NAMESPACE = 4;
-const LASTING_MS = 30_000;
+/**
+ * A write conflict is logged as an error once the reconciles of its policy have failed this long.
+ */
+const CONFLICT_GRACE_MS = 30_000;
 /** Changes within this time share one reconcile. */
 const DEBOUNCE_MS = 20;
 /** A reconcile of 10,000 pods takes about 100 ms. Without a pause, their acks would cause one reconcile after another. */
@@ -60,7 +63,8 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
       const [namespace, policy] = key.split('/');
       const fields = { namespace, policy, retryInMs: Math.round(retryDelayMs) };
       // A conflict and a short outage of the API server are normal, so they are not logged as errors. A conflict that lasts is not normal.
-      const isLasting = now() >= (cache.failingSince.get(uidOf(key) ?? '') ?? now()) + LASTING_MS;
+      const isLasting =
+        now() >= (cache.failingSince.get(uidOf(key) ?? '') ?? now()) + CONFLICT_GRACE_MS;
       if (isKube(error, 'Conflict') && !isLasting)
         log.debug(fields, 'status was changed concurrently: retrying');
       else if (isKube(error, 'NamespaceTerminating'))

@@ -36,7 +36,10 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
   return {
     matching,
     selecting,
-    /** Policies whose status may tell that the changed policy has another verdict on a shared source. */
+    /**
+     * A policy's status mentions a neighbour that has judged an edit of a shared source
+     * differently. Returns the policies in which that note may be out of date after the change.
+     */
     comparingVerdicts: (change: Change<PolicyEntry>): PolicyKeys => {
       const policy = policyIn(change.object);
       const before = change.kind === 'changed' ? policyIn(change.before) : undefined;

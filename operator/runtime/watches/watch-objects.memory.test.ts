@@ -1,4 +1,7 @@
-/** How much memory an object takes while the operator keeps it, if a tenant fills each field. Short items cost more memory than their text. */
+/**
+ * Measures the memory that a cached object takes if a tenant fills every field. Several lengths of
+ * text are tried, because many short strings can cost more than a few long ones.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -64,7 +67,7 @@ function parsed(object: object): never {
   return JSON.parse(JSON.stringify(object)) as never;
 }
 
-/** The API server lets in only ASCII for labels and for the names of containers. */
+/** The API server accepts only ASCII in labels and container names. */
 function asName(text: string, length: number): string {
   return text.replaceAll(WIDE, 'x').slice(0, length);
 }
@@ -120,7 +123,7 @@ function aPod(text: Text): object {
   };
 }
 
-/** The kubelet writes it, so the tenant needs a node that runs all these containers. */
+/** Only the kubelet writes a status, so a tenant would have to run all these containers. */
 function aStatus(text: Text): object {
   const state = { running: { startedAt: '2026-01-01T00:00:00Z' } };
   const statusOf = (n: number) => ({

@@ -29,7 +29,7 @@ export function createWatches(options: WatchOptions) {
     concerned,
   } = watchObjects(options);
   const { limitRanges, ...others } = stores;
-  const templatesOf = (namespace?: string) => templates.flatMap((copy) => copy.list(namespace));
+  const templatesOf = (namespace?: string) => templates.flatMap((cache) => cache.list(namespace));
   const findVersion = (kind: Source['kind'], namespace: string, name: string) =>
     versions[kind].get(`${namespace}/${name}`);
 
@@ -50,8 +50,8 @@ export function createWatches(options: WatchOptions) {
       isOptedOut: (name) => namespaces.get(name)?.isOptedOut ?? false,
       classOf: classes.get,
       workloadsIn: (namespace) =>
-        [...workloads.values()].flatMap((copy) =>
-          copy.list(namespace).map(({ protectable }) => protectable),
+        [...workloads.values()].flatMap((cache) =>
+          cache.list(namespace).map(({ protectable }) => protectable),
         ),
     } satisfies Protection,
     classOf: classes.get,
@@ -67,23 +67,22 @@ export function createWatches(options: WatchOptions) {
     /** Finds a workload. Undefined if it does not exist, or the operator may not list its kind. */
     workloadOf: (namespace: string, { kind, name, key }: WorkloadId): Workload | undefined => {
       const workload = workloads.get(kind)?.get(`${namespace}/${name}`);
+      if (workload === undefined) return undefined;
       // Flagger owns the Deployment `<name>-primary`, and scales the user's Deployment, too.
-      if (
-        workload !== undefined &&
-        workloads.get(kind)?.get(`${namespace}/${name}-primary`)?.ownPace === 'Driven'
-      )
-        return { ...workload, ownPace: 'Driven' };
-      // An autoscaler shows that an only pod can run twice.
+      const primary = workloads.get(kind)?.get(`${namespace}/${name}-primary`);
+      if (primary?.ownPace === 'Driven') return { ...workload, ownPace: 'Driven' };
+      // If a single-pod workload has an autoscaler, its app can run in two pods at once.
       const mayHaveSpare =
-        workload?.wanted === 1 && workload.surge > 0 && !workload.hasWritableClaim;
+        workload.wanted === 1 && workload.surge > 0 && !workload.hasWritableClaim;
       if (mayHaveSpare && autoscalers.list(namespace).some(({ scales }) => scales === key))
         return { ...workload, canRunTwice: true };
-      if (workload?.digest === undefined || workload.isPaused) return workload;
+      // Only a workload with the strategy Recreate has a `digest`.
+      if (workload.digest === undefined || workload.isPaused) return workload;
       // With Recreate, the controller makes the new ReplicaSet only after the old pods are gone.
-      const hasSet = templatesOf(namespace).some(
+      const hasNewReplicaSet = templatesOf(namespace).some(
         (it) => it.owner?.key === key && it.digest === workload.digest,
       );
-      return hasSet ? workload : { ...workload, isChanging: true };
+      return hasNewReplicaSet ? workload : { ...workload, isChanging: true };
     },
     /** The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod templates. */
     templatesOf,

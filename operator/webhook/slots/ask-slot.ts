@@ -117,6 +117,15 @@ const MAX_LEADER_CHANGE_MS = 10_000;
 
 type Call<T> = { readonly path: string; readonly question: object; readonly schema: z.ZodType<T> };
 
+type CallTiming = {
+  /** The call's timeout, as a multiple of the base timeout. */
+  readonly timeoutFactor: number;
+  /** Whether the call may wait for a new leader. */
+  readonly mayWait: boolean;
+  /** Caps the timeout. */
+  readonly maxMs?: number;
+};
+
 type Pool = { readonly ca: string; readonly agent: Agent };
 
 /** The webhook's HTTPS client for the leader. Only the leader counts slots, and knows which workloads are held. */
@@ -127,22 +136,28 @@ export function createLeaderClient({ origin, servername, access, timeoutMs }: Le
     askSlot: (question: SlotQuestion, isForRollout = false) =>
       askLeader(
         { path: SLOT_PATH, question, schema: SlotAnswer },
-        SLOT_TIMEOUT_FACTOR,
-        isForRollout,
-        (question.waitMs ?? Infinity) + ANSWER_MS,
+        {
+          timeoutFactor: SLOT_TIMEOUT_FACTOR,
+          mayWait: isForRollout,
+          maxMs: (question.waitMs ?? Infinity) + ANSWER_MS,
+        },
       ),
     askHold: (question: HoldQuestion) =>
-      askLeader({ path: HOLD_PATH, question, schema: HoldAnswer }, HOLD_TIMEOUT_FACTOR, true),
+      askLeader(
+        { path: HOLD_PATH, question, schema: HoldAnswer },
+        { timeoutFactor: HOLD_TIMEOUT_FACTOR, mayWait: true },
+      ),
     askDefer: (question: DeferQuestion) =>
-      askLeader({ path: DEFER_PATH, question, schema: DeferAnswer }, SLOT_TIMEOUT_FACTOR, false),
+      askLeader(
+        { path: DEFER_PATH, question, schema: DeferAnswer },
+        { timeoutFactor: SLOT_TIMEOUT_FACTOR, mayWait: false },
+      ),
   };
 
   /** A call that waits for a new leader retries until its timeout. Any other call tries twice. */
   async function askLeader<T>(
     call: Call<T>,
-    timeoutFactor: number,
-    mayWait: boolean,
-    maxMs = Infinity,
+    { timeoutFactor, mayWait, maxMs = Infinity }: CallTiming,
   ): Promise<T | 'away'> {
     const waitsForLeader =
       mayWait &&

@@ -95,14 +95,15 @@ test('the webhook is told whether a controller must keep a pod', async () => {
     access,
     timeoutMs: 300,
   });
-  const waits = (pod: string | null) => askHold({ policy: QUESTION.policy, pod, isHurried: true });
+  const mustKeep = (pod: string | null) =>
+    askHold({ policy: QUESTION.policy, pod, isHurried: true });
   assert.deepEqual(
-    [await waits('web-a'), await waits('web-b'), await waits(null)],
+    [await mustKeep('web-a'), await mustKeep('web-b'), await mustKeep(null)],
     [false, true, false],
   );
-  assert.equal(await waits('x'.repeat(254)), 'away');
+  assert.equal(await mustKeep('x'.repeat(254)), 'away');
   state.slots = null;
-  assert.equal(await waits('web-b'), 'away');
+  assert.equal(await mustKeep('web-b'), 'away');
 });
 
 test('a request with a name longer than Kubernetes allows is rejected', async () => {
@@ -155,10 +156,10 @@ test('a namespace that sends too many requests is throttled without affecting ot
 
 test('at most 32 requests per namespace wait for a reconcile', async () => {
   const { port, state } = await aReplica('r1', turnedClock());
-  const pass = Promise.withResolvers<null>();
+  const reconciled = Promise.withResolvers<null>();
   const asked: string[] = [];
   const take: Slots['take'] = (policy, request) => (
-    asked.push(`${policy} ${request?.isHurried ? 'is hurried' : 'waits'}`), pass.promise
+    asked.push(`${policy} ${request?.isHurried ? 'is hurried' : 'waits'}`), reconciled.promise
   );
   state.slots = { ...createSlots({ now: () => 0 }), take };
   const ask = aClient(port);
@@ -167,7 +168,7 @@ test('at most 32 requests per namespace wait for a reconcile', async () => {
     questions.push(ask({ ...QUESTION, policy }));
     await until('the leader has the question', () => asked.length === questions.length);
   }
-  pass.resolve(null);
+  reconciled.resolve(null);
   await Promise.all(questions);
   assert.deepEqual(asked.slice(31), ['flood waits', 'flood is hurried', 'web waits']);
 });

@@ -1,3 +1,8 @@
+/**
+ * A *slot* allows one new pod to start on the candidate (r2) instead of stable (r1). Each reconcile
+ * calls `offer` with the number of free slots, and the webhook calls `take` for each new pod.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
@@ -10,8 +15,8 @@ function aLedger() {
   const clock = { now: 0 };
   let last = 0;
   const slots = createSlots({ now: () => clock.now, newSlot: () => `p${++last}` });
-  const take = async (asking: Parameters<typeof slots.take>[1] = {}) =>
-    (await slots.take('web', asking))?.revision ?? null;
+  const take = async (request: Parameters<typeof slots.take>[1] = {}) =>
+    (await slots.take('web', request))?.revision ?? null;
   const offer = (freeSlots: number, ...seen: readonly string[]) =>
     slots.offer('web', {
       stable,
@@ -102,9 +107,12 @@ test('pods of the candidate template need no slot, and pods of older templates s
     known: null,
     templates: new Map(given),
   });
-  const of = (template: string) => take({ template });
-  assert.deepEqual([await of('web-2'), await of('web-2'), await of('web-1')], ['r2', 'r2', 'r1']);
-  assert.deepEqual([await of('api-1'), await take()], ['r2', 'r1']);
+  const takeFor = (template: string) => take({ template });
+  assert.deepEqual(
+    [await takeFor('web-2'), await takeFor('web-2'), await takeFor('web-1')],
+    ['r2', 'r2', 'r1'],
+  );
+  assert.deepEqual([await takeFor('api-1'), await take()], ['r2', 'r1']);
 });
 
 test('the first pod of a new template waits until a reconcile has seen that template', async (t) => {

@@ -25,7 +25,10 @@ export type Offer = {
   readonly freeSlots: number;
   /** The leader is new, and has not yet seen the last changes of the previous leader. `freeSlots` may rise in a moment. */
   readonly isEarly?: boolean;
-  /** Set while the API server refuses new pods, as a full quota does: when `seen` was read. */
+  /**
+   * The time when `seen` was read. Set only while the API server is refusing new pods, for example
+   * because a quota is full.
+   */
   readonly refusingAt?: number;
   /** The slots of pods that the reconcile has seen. `freeSlots` already accounts for them. */
   readonly seen: ReadonlySet<string>;
@@ -57,14 +60,17 @@ class PolicySlots {
   offer: Offer | null = null;
   isDeleted = false;
   deletions: ReadonlyMap<string, Deletion> = new Map();
-  /** Since when a question about a delete waits for a reconcile. */
-  askedAt: number | null = null;
+  /**
+   * When the oldest question about a delete began to wait for a reconcile. Each reconcile resets it
+   * to null.
+   */
+  deleteAskedAt: number | null = null;
   /** Slots of the open wave whose pods no reconcile has seen yet. */
   readonly taken = new Map<string, TakenSlot>();
   /** The ConfigMaps and Secrets of pods that are being created, until a reconcile has examined them. */
   readonly expected = new Set<string>();
   /** Callbacks of requests that wait for the next reconcile. */
-  readonly offered = new Set<() => void>();
+  readonly waiters = new Set<() => void>();
 }
 
 /** A slot is free again if its pod does not appear in this time. For example, a quota can refuse the pod after the webhook. */
@@ -110,7 +116,7 @@ export function createSlots({
       dropSettledSlots(state, offer, now());
       const examined = offer.known ?? state.expected;
       for (const ref of examined) state.expected.delete(ref);
-      for (const onOffer of state.offered) onOffer();
+      for (const wake of state.waiters) wake();
     },
     /** Gives a new pod its revision. It may wait up to 3 s for a reconcile. Null if the policy is unknown or has no stable revision yet. */
     take: async (uid: string, request: SlotRequest = {}): Promise<SlotAnswer> => {
@@ -124,8 +130,8 @@ export function createSlots({
     hold: (uid: string, deletions: ReadonlyMap<string, Deletion>): void => {
       const state = stateOf(uid);
       state.deletions = deletions;
-      state.askedAt = null;
-      for (const onOffer of state.offered) onOffer();
+      state.deleteAskedAt = null;
+      for (const wake of state.waiters) wake();
     },
     /** Whether the pod's controller must keep it. It waits up to 2.5 s for a decision, because a controller backs off for minutes after refusals. */
     keeps: async (uid: string, pod: string, isHurried: boolean = false): Promise<boolean> => {
@@ -134,30 +140,30 @@ export function createSlots({
       const deletion = () => state.deletions.get(pod);
       if (deletion() !== 'allowed' && !isHurried) {
         await new Promise((resolve) => setTimeout(resolve, WATCH_LAG_MS));
-        state.askedAt ??= now();
+        state.deleteAskedAt ??= now();
         requestReconcile(uid);
         await waitUntil(
-          () => state.askedAt === null && (deletion() ?? 'deciding') !== 'deciding',
-          state.offered,
+          () => state.deleteAskedAt === null && (deletion() ?? 'deciding') !== 'deciding',
+          state.waiters,
           DECISION_MS,
         );
       }
       // The controller tries again after a refusal. But reconciles that keep failing must not stop it.
-      const isLate =
+      const awaitsLateReconcile =
         deletion() !== 'allowed' &&
-        state.askedAt !== null &&
-        now() < state.askedAt + LATE_RECONCILE_MS;
-      return isLate || deletion() === 'refused' || deletion() === 'deciding';
+        state.deleteAskedAt !== null &&
+        now() < state.deleteAskedAt + LATE_RECONCILE_MS;
+      return awaitsLateReconcile || deletion() === 'refused' || deletion() === 'deciding';
     },
     /** The references of pods that are being created. The next reconcile examines them as possible sources. */
     expected: (uid: string): ReadonlySet<string> => stateByPolicy.get(uid)?.expected ?? new Set(),
-    /** Pods that wait get nothing from the deleted policy. */
+    /** Drops a deleted policy. Calls of `take` that are waiting for it resolve to null. */
     forget: (uid: string): void => {
       const state = stateOf(uid);
       stateByPolicy.delete(uid);
       state.offer = null;
       state.isDeleted = true;
-      for (const onOffer of state.offered) onOffer();
+      for (const wake of state.waiters) wake();
     },
   };
 
@@ -169,7 +175,7 @@ export function createSlots({
     requestReconcile(uid);
     if (isHurried) return;
     const canAnswer = () => state.isDeleted || knowsPod(state.offer, request);
-    await waitUntil(canAnswer, state.offered, Math.min(waitMs, reconcileWaitMs(state, request)));
+    await waitUntil(canAnswer, state.waiters, Math.min(waitMs, reconcileWaitMs(state, request)));
     // The webhook looks for the policy's successor next, so its watch must have the deletion.
     if (state.isDeleted) await new Promise((resolve) => setTimeout(resolve, WATCH_LAG_MS));
   }
@@ -177,11 +183,11 @@ export function createSlots({
   /** Waits until a reconcile has seen the pods of the taken slots, or has freed these slots. */
   async function awaitRefusedSlots(uid: string, { waitMs = Infinity }: SlotRequest): Promise<void> {
     const stepMs = Math.min(waitMs / 2, REFUSED_SLOT_EXPIRY_MS);
-    const { taken, offered } = stateOf(uid);
-    await waitUntil(() => taken.size === 0, offered, stepMs);
+    const { taken, waiters } = stateOf(uid);
+    await waitUntil(() => taken.size === 0, waiters, stepMs);
     if (taken.size === 0) return;
     requestReconcile(uid);
-    await waitUntil(() => taken.size === 0, offered, stepMs);
+    await waitUntil(() => taken.size === 0, waiters, stepMs);
   }
 
   function grant(state: PolicySlots, request: SlotRequest): SlotAnswer {
@@ -245,7 +251,10 @@ function expectReferences({ expected }: PolicySlots, references: readonly string
   }
 }
 
-/** A pod waits longer for what the next reconcile is sure to bring, since ten new workloads have to take turns. */
+/**
+ * A pod waits longer if the next reconcile is sure to learn its template or sources. That reconcile
+ * may be queued behind those of other new workloads.
+ */
 function reconcileWaitMs({ offer, expected }: PolicySlots, request: SlotRequest): number {
   if (offer === null || !knowsTemplate(offer, request)) return NEW_TEMPLATE_MS;
   const hasNewSource = request.refersTo?.some((ref) => expected.has(ref) && !offer.known?.has(ref));

@@ -1,3 +1,8 @@
+/**
+ * Test fixtures for the rollout history: a fake namespace `shop` that runs the real `keepHistory`
+ * against Reloads in memory, and builders for the objects of its policy `web`.
+ */
+
 import type { Reload, ReloadSpec, ReloadStatus } from '../../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
 import { KubeError } from '../../../../lib/kube/errors.ts';
@@ -17,38 +22,41 @@ export const NOW = Date.parse('2026-02-01T00:00:00Z');
 /** The Reloads of the namespace `shop`, and an operator that keeps their history. */
 export type Shop = {
   readonly reloads: Map<string, Reload>;
-  /** `create web-3`, `patch web-3`, `remove web-3`. */
+  /** The writes to the fake API server, in order, such as `create web-3` or `patch web-3`. */
   readonly writes: string[];
-  /** A reconcile of the present leader. `beforeWrite` is told of each write, from 0 on; where it throws, the write is not made. */
+  /**
+   * Runs the history step of one reconcile. `beforeWrite` is called with the index of each write,
+   * starting at 0. If it throws, that write is not made.
+   */
   readonly pass: (
     policy: ReloadPolicy,
     before: Progress | null,
-    plan: Turn,
+    plan: ReconcileResult,
     beforeWrite?: (write: number) => void,
   ) => Promise<void>;
-  /** Another process leads: it recalls nothing. */
+  /** Simulates a leader change, which loses the leader's cache. */
   readonly anotherLeads: () => void;
 };
 
-type Turn = {
+type ReconcileResult = {
   readonly progress: Progress;
   readonly observed?: Partial<Observed>;
 };
 
-/** `sees`: what the watch has told of; without it, all at once. */
+/** `isInWatch` simulates a watch that lags. By default, the watch shows every Reload at once. */
 export function aShop(
-  made: readonly Reload[] = [],
-  sees: (reload: Reload) => boolean = () => true,
+  existing: readonly Reload[] = [],
+  isInWatch: (reload: Reload) => boolean = () => true,
   receivers: readonly string[] = [],
 ): Shop {
-  const reloads = new Map(made.map((reload) => [reload.metadata.name, reload]));
+  const reloads = new Map(existing.map((reload) => [reload.metadata.name, reload]));
   const writes: string[] = [];
   let cache: LeaderCache = createLeaderCache(() => NOW);
   let beforeWrite: (write: number) => void = () => {};
-  let count = 0;
+  let writeIndex = 0;
 
   const write = (what: string) => {
-    beforeWrite(count++);
+    beforeWrite(writeIndex++);
     writes.push(what);
   };
   const kube = {
@@ -83,13 +91,14 @@ export function aShop(
       return reloads.delete(name);
     },
   };
-  const seen = () => [...reloads.values()].filter(sees);
+  const listWatched = () => [...reloads.values()].filter(isInWatch);
   return {
     reloads,
     writes,
     anotherLeads: () => (cache = createLeaderCache(() => NOW)),
-    pass: async (policy, before, { progress, observed = {} }, given = () => {}) => {
-      [beforeWrite, count] = [given, 0];
+    pass: async (policy, before, { progress, observed = {} }, onWrite = () => {}) => {
+      beforeWrite = onWrite;
+      writeIndex = 0;
       const context = {
         kube,
         cache,
@@ -97,11 +106,12 @@ export function aShop(
         now: () => NOW,
         link: { report: () => undefined },
         reloads: {
-          get: (key: string) => seen().find(({ metadata }) => `shop/${metadata.name}` === key),
-          list: seen,
+          get: (key: string) =>
+            listWatched().find(({ metadata }) => `shop/${metadata.name}` === key),
+          list: listWatched,
         },
       };
-      const looked = {
+      const observedWithDefaults = {
         policy,
         pods: new Map(),
         addresses: new Map(),
@@ -110,7 +120,7 @@ export function aShop(
         situation: { pods: [], progress: before, ...observed.situation },
       };
       await keepHistory(
-        looked as unknown as Observed,
+        observedWithDefaults as unknown as Observed,
         policy,
         progress,
         context as unknown as Context,
@@ -180,12 +190,12 @@ export function aPolicy(
   };
 }
 
-/** What a revision of the source `web` is made of. */
+/** The sources of a revision in which the ConfigMap `web` has that digest. */
 export function madeOf(digest: string) {
   return [{ kind: 'ConfigMap' as const, name: 'web', digest }];
 }
 
-/** And its name. */
+/** The name of the revision whose sources are `madeOf(digest)`. */
 export function nameOf(digest: string): string {
   return revisionName(madeOf(digest));
 }
