@@ -22,7 +22,7 @@ const env = {
 };
 
 /** Each refusal must name the volume and the problem or its fix. */
-const SAID =
+const HELPFUL_REFUSAL =
   /^volume "conf": .*(let it mount the volume readOnly|in the place of "(sites|b)": remove it|its files were changed on the disk)/;
 
 test('an app that races 500 assignments with symlinks, FIFOs, folders and huge files cannot redirect or block the sidecar, and the files recover', {
@@ -39,34 +39,34 @@ test('an app that races 500 assignments with symlinks, FIFOs, folders and huge f
   const sidecar = await pod.start(env);
   await pod.operator.next('hello');
   let n = 0;
-  const next = async () => (await assign(pod, handle, ++n)).outcome;
-  assert.equal((await next()).kind, 'applied');
+  const assignNext = async () => (await assign(pod, handle, ++n)).outcome;
+  assert.equal((await assignNext()).kind, 'applied');
   assert.equal((await sidecar.startup()).status, 200);
 
   hostile.stop = await aHostileApp(pod.file('conf', ''), outside.root);
-  const said: string[] = [];
+  const refusals: string[] = [];
   let applied = 0;
-  while (n < ASSIGNMENTS || applied === 0 || said.length === 0) {
-    const outcome = await next();
+  while (n < ASSIGNMENTS || applied === 0 || refusals.length === 0) {
+    const outcome = await assignNext();
     if (outcome.kind === 'applied') applied++;
-    else said.push(outcome.message);
+    else refusals.push(outcome.message);
   }
   await hostile.stop();
-  t.diagnostic(`${applied} of ${n} assignments were applied, ${said.length} refused`);
+  t.diagnostic(`${applied} of ${n} assignments were applied, ${refusals.length} refused`);
   assert.deepEqual(
-    said.filter((message) => !SAID.test(message)),
+    refusals.filter((message) => !HELPFUL_REFUSAL.test(message)),
     [],
   );
-  assert.deepEqual(outside.look(), outside.before);
+  assert.deepEqual(outside.snapshot(), outside.before);
 
-  for (let outcome = await next(); outcome.kind === 'refused'; outcome = await next()) {
+  for (let outcome = await assignNext(); outcome.kind === 'refused'; outcome = await assignNext()) {
     // Follow the message's advice. The sidecar does not delete a folder that may belong to the app.
     const [, name] = /in the place of "(sites|b)": remove it/.exec(outcome.message) ?? [];
     assert.ok(name, outcome.message);
     fs.rmSync(pod.file('conf', name), { recursive: true });
   }
-  const shown = () => ITEMS.map((item) => fs.readFileSync(pod.file('conf', item.path), 'utf8'));
-  assert.deepEqual(shown(), [`A${n}`, 'the same']);
+  const readFiles = () => ITEMS.map((item) => fs.readFileSync(pod.file('conf', item.path), 'utf8'));
+  assert.deepEqual(readFiles(), [`A${n}`, 'the same']);
   assert.deepEqual(
     fs.readdirSync(pod.file('conf', '')).filter((name) => name.endsWith('_tmp')),
     [],
@@ -74,7 +74,7 @@ test('an app that races 500 assignments with symlinks, FIFOs, folders and huge f
   await sidecar.kill('SIGKILL');
   const again = await pod.start(env);
   assert.doesNotMatch(again.text(), /not used/);
-  assert.deepEqual(shown(), [`A${n}`, 'the same']);
+  assert.deepEqual(readFiles(), [`A${n}`, 'the same']);
 });
 
 /** Creates files outside the volume, which the sidecar must not read or change. */
@@ -88,8 +88,8 @@ function anOutside(root: string) {
   // atime.
   for (const name of [...names, 'witness']) fs.utimesSync(path.join(root, name), 1, 2);
   fs.readFileSync(path.join(root, 'witness'));
-  const isKept = fs.lstatSync(path.join(root, 'witness')).atimeMs !== 1000;
-  const look = () =>
+  const tracksAtime = fs.lstatSync(path.join(root, 'witness')).atimeMs !== 1000;
+  const snapshot = () =>
     names.map((name) => {
       const { ino, mode, uid, size, nlink, mtimeMs, ctimeMs, atimeMs } = fs.lstatSync(
         path.join(root, name),
@@ -103,10 +103,10 @@ function anOutside(root: string) {
         nlink,
         mtimeMs,
         ctimeMs,
-        readAt: isKept ? atimeMs : null,
+        readAt: tracksAtime ? atimeMs : null,
       };
     });
-  return { root, look, before: look() };
+  return { root, snapshot, before: snapshot() };
 }
 
 /** Starts the hostile app, and returns a function that stops it. */

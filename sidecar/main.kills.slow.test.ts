@@ -18,7 +18,8 @@ import { anAssignment, type Bytes, HUP } from './testing/operator-double.ts';
 import { aPod, type Pod } from './testing/pod.ts';
 
 type Kind = (typeof KINDS)[number];
-type Expected = { readonly outcome: RegExp; readonly told: readonly string[] };
+/** `outcome` matches the ack. `loaded` lists each config that the app read, from its start on. */
+type Expected = { readonly outcome: RegExp; readonly loaded: readonly string[] };
 
 const KINDS = ['signal', 'http', 'fileWatch'] as const;
 const main = path.resolve(import.meta.dirname, 'main.ts');
@@ -47,7 +48,7 @@ describe('a sidecar that is killed while applying a good revision finishes or re
   ])
     for (const kind of KINDS)
       test(`${kind}, ${failpoint}`, (t) =>
-        killed(t, kind, 'two', failpoint, onTheWay(kind, failpoint)));
+        killAndRecover(t, kind, 'two', failpoint, expectedWhileApplying(kind, failpoint)));
 });
 
 describe('a sidecar that is killed during a rollback ends on the last good revision, and reloads it at most once', {
@@ -59,7 +60,7 @@ describe('a sidecar that is killed during a rollback ends on the last good revis
   ])
     for (const kind of KINDS)
       test(`${kind}, ${failpoint}`, (t) =>
-        killed(t, kind, 'bad', failpoint, onTheWayBack(kind, failpoint)));
+        killAndRecover(t, kind, 'bad', failpoint, expectedDuringRollback(kind, failpoint)));
 });
 
 test('the release build contains no failpoints', async () => {
@@ -72,30 +73,34 @@ function aroundEach(...steps: readonly string[]): string[] {
   return steps.flatMap((step) => [`before ${step}`, `after ${step}`]);
 }
 
-function onTheWay(kind: Kind, failpoint: string): Expected {
+function expectedWhileApplying(kind: Kind, failpoint: string): Expected {
   // The journal records the intent to reload, but not whether it happened. The sidecar verifies and
   // does not repeat it. With fileWatch, the disk shows whether the swap happened.
   if (failpoint === 'before fire' && kind !== 'fileWatch')
     return {
       outcome: /^unknown: the sidecar was restarted while it told the app, and .*; back on/,
-      told: ['one', 'one'],
+      loaded: ['one', 'one'],
     };
-  return { outcome: /^Confirmed$/, told: ['one', 'two'] };
+  return { outcome: /^Confirmed$/, loaded: ['one', 'two'] };
 }
 
-function onTheWayBack(kind: Kind, failpoint: string): Expected {
+function expectedDuringRollback(kind: Kind, failpoint: string): Expected {
   if (failpoint === 'before fireBack' && kind === 'signal')
     return {
       outcome: /; going back to [0-9a-f]{16} failed: .* kept its workers \d+ for/,
-      told: ['one', 'bad'],
+      loaded: ['one', 'bad'],
     };
   // The app never accepted the bad config, so it still reports the old version.
   if (failpoint === 'before fireBack' && kind === 'http')
-    return { outcome: /; back on [0-9a-f]{16}$/, told: ['one', 'bad'] };
-  return { outcome: /; back on [0-9a-f]{16}$/, told: ['one', 'bad', 'one'] };
+    return { outcome: /; back on [0-9a-f]{16}$/, loaded: ['one', 'bad'] };
+  return { outcome: /; back on [0-9a-f]{16}$/, loaded: ['one', 'bad', 'one'] };
 }
 
-async function killed(
+/**
+ * Boots a pod on the config `one`, and assigns `text`. The sidecar kills itself at `failpoint`.
+ * Then a new sidecar starts, and gets the same assignment again.
+ */
+async function killAndRecover(
   t: TestContext,
   kind: Kind,
   text: string,
@@ -108,48 +113,51 @@ async function killed(
   await pod.operator.next('hello');
   // No reload is sent before the app starts, so any port works here.
   const booted = await assign(pod, config('one'), { handle: handleOf(kind, pod, 1) });
-  assert.equal(said(booted), 'Booted');
+  assert.equal(describeOutcome(booted), 'Booted');
   assert.equal((await sidecar.startup()).status, 200);
   const app = await anApp(t, kind, pod);
 
-  const asked = anAssignment(config(text), {
+  const assignment = anAssignment(config(text), {
     handle: app.handle,
     epoch: [1, 2],
     attempt: '2.1',
     timeoutMs: text === 'bad' ? 400 : 2000,
   });
-  pod.operator.assign(asked, config(text));
+  pod.operator.assign(assignment, config(text));
   await sidecar.ended();
   assert.equal(sidecar.process.signalCode, 'SIGKILL');
 
   await pod.start();
   const hello = await pod.operator.next('hello');
   assert.ok(hello.trying === null || hello.trying.attempt === '2.1');
-  pod.operator.assign({ ...asked, epoch: [1, 3] }, config(text));
+  pod.operator.assign({ ...assignment, epoch: [1, 3] }, config(text));
   const ack = await ackOf(pod, 3);
-  assert.match(said(ack), expected.outcome);
+  assert.match(describeOutcome(ack), expected.outcome);
   // An app that watches its files may notice the swap after the sidecar's check.
-  await until('the app was told', () => app.told().length >= expected.told.length);
-  assert.deepEqual(app.told(), expected.told);
-  const right = ack.outcome.kind === 'applied' ? text : 'one';
-  assert.equal(read(pod), right);
+  await until('the app was told', () => app.loaded().length >= expected.loaded.length);
+  assert.deepEqual(app.loaded(), expected.loaded);
+  const finalText = ack.outcome.kind === 'applied' ? text : 'one';
+  assert.equal(read(pod), finalText);
 
   // The operator sends this assignment next if the ack names no running revision.
-  const settled = await assign(pod, config(right), {
+  const settled = await assign(pod, config(finalText), {
     handle: app.handle,
     epoch: [1, 4],
     attempt: '2.r1',
   });
-  assert.match(said(settled), /^(Confirmed|Booted)$/);
-  assert.deepEqual(app.told(), ack.running === null ? [...expected.told, right] : expected.told);
+  assert.match(describeOutcome(settled), /^(Confirmed|Booted)$/);
+  assert.deepEqual(
+    app.loaded(),
+    ack.running === null ? [...expected.loaded, finalText] : expected.loaded,
+  );
 }
 
-type Told = { readonly handle: Handle; readonly told: () => readonly string[] };
+type RunningApp = { readonly handle: Handle; readonly loaded: () => readonly string[] };
 
-async function anApp(t: TestContext, kind: Kind, pod: Pod): Promise<Told> {
+async function anApp(t: TestContext, kind: Kind, pod: Pod): Promise<RunningApp> {
   if (kind === 'signal') {
     const app = await pod.startApp();
-    return { handle: handleOf(kind, pod, 1), told: () => app.told() };
+    return { handle: handleOf(kind, pod, 1), loaded: () => app.told() };
   }
   const log = path.join(pod.root, 'app.log');
   const script = path.resolve(import.meta.dirname, 'testing/reporting-app.ts');
@@ -161,7 +169,7 @@ async function anApp(t: TestContext, kind: Kind, pod: Pod): Promise<Told> {
   const [port] = (await once(child.stdout, 'data')) as [Buffer];
   return {
     handle: handleOf(kind, pod, Number(port.toString())),
-    told: () => fs.readFileSync(log, 'utf8').split('\n').slice(0, -1),
+    loaded: () => fs.readFileSync(log, 'utf8').split('\n').slice(0, -1),
   };
 }
 
@@ -181,9 +189,9 @@ function handleOf(kind: Kind, pod: Pod, port: number): Handle {
 const config = (text: string): Bytes => ({ 'configmaps/web': { 'app.conf': `${text}\n` } });
 
 function assign(pod: Pod, bytes: Bytes, more: Partial<Assign>): Promise<Ack> {
-  const asked = anAssignment(bytes, more);
-  pod.operator.assign(asked, bytes);
-  return ackOf(pod, asked.epoch[1]);
+  const assignment = anAssignment(bytes, more);
+  pod.operator.assign(assignment, bytes);
+  return ackOf(pod, assignment.epoch[1]);
 }
 
 /** Waits for the ack with this sequence number, skipping any from before the kill. */
@@ -194,7 +202,7 @@ async function ackOf(pod: Pod, sequence: number): Promise<Ack> {
   }
 }
 
-function said({ outcome }: Ack): string {
+function describeOutcome({ outcome }: Ack): string {
   return outcome.kind === 'applied' ? outcome.proof : outcome.message;
 }
 

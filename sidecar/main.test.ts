@@ -1,3 +1,8 @@
+/**
+ * Runs the sidecar as a real process, with a fake operator and app. `app.told()` lists each config
+ * that the app has read. The app refuses the config `bad`, and exits on `die`.
+ */
+
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -264,12 +269,12 @@ test('files enclosed in an assignment are not requested, and their bytes stay ou
 
 test('enclosed bytes that do not match the assignment are refused', async (t) => {
   const { pod, app } = await aRunningPod(t);
-  const said = config('two');
-  const sha256 = anAssignment(said).files[0]?.sha256 ?? '';
+  const announced = config('two');
+  const sha256 = anAssignment(announced).files[0]?.sha256 ?? '';
   const wrong = { other: 'two!', short: 'two', long: 'two\ntwo' };
   let sequence = 2;
   for (const [what, text] of Object.entries(wrong)) {
-    const ack = await assign(pod, said, {
+    const ack = await assign(pod, announced, {
       epoch: [1, sequence],
       attempt: `${sequence++}.1`,
       enclosed: { [sha256]: Buffer.from(text).toString('base64') },
@@ -316,10 +321,10 @@ test('an error response that repeats part of a Secret appears in neither the ack
     { 'secrets/db': { 'db.json': '{"user":"x","password":"hunter2"}' } },
     { handle, epoch: [1, 2], attempt: '2.1' },
   );
-  const says = String.raw`POST 127\.0\.0\.1:\d+/-/reload answered 500`;
+  const reloadError = String.raw`POST 127\.0\.0\.1:\d+/-/reload answered 500`;
   assert.match(
     message(refused),
-    new RegExp(`^${says}; going back to [0-9a-f]{16} failed: ${says}$`),
+    new RegExp(`^${reloadError}; going back to [0-9a-f]{16} failed: ${reloadError}$`),
   );
   assert.doesNotMatch(sidecar.text(), /hunter/);
 });
@@ -351,14 +356,14 @@ test('the sidecar also works as in its image: bundled, and without a JIT', async
     [app.told(), fs.statSync(pod.file('configmaps/web', 'large')).size],
     [['one', 'two'], 1024 * 1024],
   );
-  assert.deepEqual(await askedByGates(t, pod), [null, 'answered with a body that does not match']);
+  assert.deepEqual(await runGateChecks(t, pod), [null, 'answered with a body that does not match']);
 });
 
 /**
  * Runs two gate checks on an app that needs a token and returns "ok". Only the first check expects
  * "ok". Returns the sidecar's answers.
  */
-async function askedByGates(t: TestContext, pod: Pod): Promise<readonly (string | null)[]> {
+async function runGateChecks(t: TestContext, pod: Pod): Promise<readonly (string | null)[]> {
   const login = path.join(pod.root, 'logins/secrets/web-login');
   fs.mkdirSync(login, { recursive: true });
   fs.writeFileSync(path.join(login, 'token'), 'hunter2\n');

@@ -1,10 +1,16 @@
+/**
+ * The sidecar's main program, which connects its state machine to the disk, the app and the
+ * operator.
+ */
+
 import fs from 'node:fs';
 import path from 'node:path';
 import { awaitFiles, bootstrap, recoverJournal, serveHealth } from './runtime/boot.ts';
-import { createDriver, withFailpoint } from './runtime/drive.ts';
+import { createDriver, type Driver, withFailpoint } from './runtime/drive.ts';
 import { createEffectRunner } from './runtime/effects.ts';
 import {
   createFolders,
+  type Folders,
   makeMountPoints,
   deleteReplacedFiles,
   readText,
@@ -133,7 +139,9 @@ function main(): void {
         });
         return onAssign(fileListReceiver.complete(frame));
       case 'question':
-        return void answerGateQuestion(frame).then((answer) => stream?.send(answer));
+        return void answerGateQuestion(frame, options.logins).then((answer) =>
+          stream?.send(answer),
+        );
       case 'ca':
         try {
           return storeCa(options.state, frame.pem);
@@ -142,23 +150,6 @@ function main(): void {
           return log('error', `the operator's next CA could not be kept: ${errorSummary(error)}`);
         }
     }
-  };
-  /** Sends a gate's request, because only the sidecar has the login. The app's answer may contain the login, so it is never quoted. */
-  const answerGateQuestion = async ({
-    id,
-    port,
-    path: urlPath,
-    access,
-    timeoutMs,
-  }: GateQuestion): Promise<GateAnswer> => {
-    const request = { port, path: urlPath, method: 'GET', headers: [], access };
-    const answer = await askApp(request, {
-      timeoutMs,
-      signal: new AbortController().signal,
-      quote: () => null,
-      logins: options.logins,
-    });
-    return { type: 'answer', id, wrong: answer.kind === 'failed' ? answer.message : null };
   };
   stream = createStream({
     operator: options.operator,
@@ -189,6 +180,29 @@ function main(): void {
     },
     log,
   });
+  followLiveSources({ options, folders, driver, log }, stream);
+  serveProbes({ options, folders, driver, log }, () => firstFiles.message());
+
+  const stop = (): void => {
+    stream?.close();
+    process.exit(0);
+  };
+  process.on('SIGTERM', stop);
+  process.on('SIGINT', stop);
+}
+
+type Sidecar = {
+  readonly options: ReturnType<typeof readOptions>;
+  readonly folders: Folders;
+  readonly driver: Driver;
+  readonly log: Log;
+};
+
+/** Copies edits of the live sources while the operator is out of reach: see follow-live.ts. */
+function followLiveSources(
+  { options, folders, driver, log }: Sidecar,
+  stream: OperatorStream,
+): void {
   const copyLive = (): boolean => {
     const { good: lastGood, try: currentTry } = driver.state().journal;
     if (lastGood === null || currentTry !== null) return false;
@@ -219,12 +233,15 @@ function main(): void {
       LIVE_POLL_MS,
     );
   }
+}
 
+/** Answers the startup probe on a Unix socket, and on the health port if there is one. */
+function serveProbes({ options, folders, driver, log }: Sidecar, explainWait: () => string): void {
   const checkStartup = () => {
     if (!driver.state().journal.booted && mayStart(driver.state().journal))
       driver.post({ kind: 'started' });
     const { booted, good: lastGood } = driver.state().journal;
-    return { ready: booted && lastGood !== null, message: firstFiles.message() };
+    return { ready: booted && lastGood !== null, message: explainWait() };
   };
   const logStarted = (port?: number) =>
     log('info', 'started', { volumes: [...folders.keys()], healthPort: port });
@@ -238,13 +255,24 @@ function main(): void {
     serveHealth(healthPort, checkStartup, logStarted, (error) =>
       log('error', `cannot listen on the health port yet: ${errorSummary(error)}`),
     );
+}
 
-  const stop = (): void => {
-    stream?.close();
-    process.exit(0);
-  };
-  process.on('SIGTERM', stop);
-  process.on('SIGINT', stop);
+/**
+ * Sends a gate's request, because only the sidecar has the login. The app's answer may contain the
+ * login, so it is never quoted.
+ */
+async function answerGateQuestion(
+  { id, port, path: urlPath, access, timeoutMs }: GateQuestion,
+  logins: string,
+): Promise<GateAnswer> {
+  const request = { port, path: urlPath, method: 'GET', headers: [], access };
+  const answer = await askApp(request, {
+    timeoutMs,
+    signal: new AbortController().signal,
+    quote: () => null,
+    logins,
+  });
+  return { type: 'answer', id, wrong: answer.kind === 'failed' ? answer.message : null };
 }
 
 /** `kubectl reload get` reads these lines. An ack is the result of an assignment. */

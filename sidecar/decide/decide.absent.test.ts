@@ -1,3 +1,8 @@
+/**
+ * `fleet` is one simulated pod that starts on r1: see ../testing/fleet-of-one.ts. `assigned('r2',
+ * '2.1')` assigns revision r2 as attempt 2.1, and `fleet.fires` lists the app's reloads.
+ */
+
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { aRunningPod, assigned } from '../testing/fleet-of-one.ts';
@@ -5,7 +10,7 @@ import { finishUntil, outcomes } from '../testing/ending.ts';
 import type { WorkResult } from '../state/work.ts';
 
 describe('an app that is not running', () => {
-  const nobody: WorkResult = {
+  const appAbsent: WorkResult = {
     kind: 'failed',
     message: 'no process named app runs',
     appReached: false,
@@ -16,7 +21,7 @@ describe('an app that is not running', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.r1', { appRuns: false }));
     finishUntil(fleet, 'precheck');
-    fleet.finish(nobody);
+    fleet.finish(appAbsent);
     fleet.settle();
     assert.deepEqual(
       [outcomes(fleet), fleet.inPlace(), fleet.fires],
@@ -28,7 +33,7 @@ describe('an app that is not running', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.1'));
     finishUntil(fleet, 'precheck');
-    fleet.finish(nobody);
+    fleet.finish(appAbsent);
     fleet.settle();
     assert.deepEqual(
       [outcomes(fleet), fleet.inPlace()],
@@ -40,7 +45,7 @@ describe('an app that is not running', () => {
     const fleet = aRunningPod();
     fleet.post(assigned('r2', '2.r1', { appRuns: false }));
     finishUntil(fleet, 'fire');
-    fleet.finish(nobody);
+    fleet.finish(appAbsent);
     fleet.settle();
     assert.deepEqual([outcomes(fleet), fleet.inPlace()], [['r2 applied Booted'], 'r2']);
   });

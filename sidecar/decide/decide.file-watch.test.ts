@@ -1,21 +1,30 @@
+/**
+ * `fleet` is one simulated pod that starts on r1: see ../testing/fleet-of-one.ts. `assigned('r2',
+ * '2.1')` assigns revision r2 as attempt 2.1, and `fleet.fires` lists the app's reloads.
+ */
+
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { aRunningPod, assigned } from '../testing/fleet-of-one.ts';
 import { finishUntil, outcomes, refuse } from '../testing/ending.ts';
 
+/** The app keeps its old config when it is given the revision `bad`. */
+const rejectsBad = (content: string) => (content === 'bad' ? 'keeps' : 'takes');
+const exitsOnBad = (content: string) => (content === 'bad' ? 'gone' : 'takes');
+
 describe('an app that watches its files', () => {
-  const watching = (behaviour?: Parameters<typeof aRunningPod>[0]) => aRunningPod(behaviour, true);
-  const keepsBad = (content: string) => (content === 'bad' ? 'keeps' : 'takes');
+  const aWatchingPod = (behaviour?: Parameters<typeof aRunningPod>[0]) =>
+    aRunningPod(behaviour, true);
 
   test('is reloaded by the swap alone', () => {
-    const fleet = watching();
+    const fleet = aWatchingPod();
     fleet.post(assigned('r2', '2.1', fleet.handle));
     fleet.settle();
     assert.deepEqual([outcomes(fleet), fleet.fires], [['r2 applied Confirmed'], ['r2 2.1']]);
   });
 
   test('is rolled back and verified if it rejects the new files', () => {
-    const fleet = watching(keepsBad);
+    const fleet = aWatchingPod(rejectsBad);
     fleet.post(assigned('bad', '2.1', fleet.handle));
     fleet.settle();
     assert.deepEqual(outcomes(fleet), ['bad refused it kept its workers; back on r1']);
@@ -33,7 +42,7 @@ describe('an app that watches its files', () => {
     ['verify', 'before'],
   ] as const) {
     test(`sees only one swap if the sidecar is killed ${when} ${at}`, () => {
-      const fleet = watching();
+      const fleet = aWatchingPod();
       fleet.post(assigned('r2', '2.1', fleet.handle));
       finishUntil(fleet, at);
       fleet.crash(when);
@@ -44,7 +53,7 @@ describe('an app that watches its files', () => {
 
   for (const at of ['swap', 'fire'] as const)
     test(`is reported as Delivered without verify, even if the sidecar is killed after ${at}`, () => {
-      const fleet = watching();
+      const fleet = aWatchingPod();
       fleet.post(assigned('r2', '2.1', { handle: { kind: 'fileWatch', verify: null } }));
       finishUntil(fleet, at);
       fleet.crash('after');
@@ -53,7 +62,7 @@ describe('an app that watches its files', () => {
     });
 
   test('sees only one swap back if the sidecar is killed during the rollback', () => {
-    const fleet = watching(keepsBad);
+    const fleet = aWatchingPod(rejectsBad);
     fleet.post(assigned('bad', '2.1', fleet.handle));
     finishUntil(fleet, 'verify');
     fleet.finish();
@@ -64,7 +73,7 @@ describe('an app that watches its files', () => {
   });
 
   test('is rolled back if the swap fails halfway, because it may have seen the files', () => {
-    const fleet = watching();
+    const fleet = aWatchingPod();
     fleet.post(assigned('r2', '2.1', fleet.handle));
     finishUntil(fleet, 'swap');
     fleet.finish(refuse('EROFS: read-only file system'));
@@ -73,7 +82,7 @@ describe('an app that watches its files', () => {
   });
 
   test('gets the last good revision once for each new attempt, even if it rejects that too', () => {
-    const fleet = watching((content) => (content === 'bad' ? 'gone' : 'takes'));
+    const fleet = aWatchingPod(exitsOnBad);
     fleet.post(assigned('bad', '2.1', fleet.handle));
     fleet.settle();
     fleet.restartApp();
@@ -98,7 +107,7 @@ describe('an app that watches its files', () => {
       [false, 'r2 applied Booted'],
       [true, 'r2 refused nobody listens; going back to r1 failed: nobody listens'],
     ] as const) {
-      const fleet = watching((content) => (content === 'bad' ? 'gone' : 'takes'));
+      const fleet = aWatchingPod(exitsOnBad);
       fleet.post(assigned('bad', '2.1', fleet.handle));
       fleet.settle();
       fleet.acks.length = 0;

@@ -1,11 +1,14 @@
+/** Runs random sequences of assignments, failures and crashes against one simulated pod. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { assigned, fleetOfOne, type FleetOfOne } from '../testing/fleet-of-one.ts';
 
-type Happening = (fleet: FleetOfOne) => void;
+type Action = (fleet: FleetOfOne) => void;
 
 const contents = ['r1', 'r2', 'r3', 'bad', 'deadly'] as const;
+/** The app rejects `bad` and keeps its old config, exits on `deadly`, and loads all others. */
 function behaviour(content: string) {
   if (content === 'bad') return 'keeps';
   return content === 'deadly' ? 'gone' : 'takes';
@@ -13,14 +16,14 @@ function behaviour(content: string) {
 
 const assign = fc
   .record({ content: fc.constantFrom(...contents), attempt: fc.constantFrom('1.1', '1.2', '1.r1') })
-  .map(({ content, attempt }): [string, Happening] => [
+  .map(({ content, attempt }): [string, Action] => [
     `assign ${content} ${attempt}`,
     (fleet) => fleet.post(assigned(content, attempt, fleet.handle)),
   ]);
-const named = (name: string, happening: Happening): fc.Arbitrary<[string, Happening]> =>
-  fc.constant([name, happening]);
+const named = (name: string, action: Action): fc.Arbitrary<[string, Action]> =>
+  fc.constant([name, action]);
 
-const happening = fc.oneof(
+const action = fc.oneof(
   { arbitrary: assign, weight: 4 },
   { arbitrary: named('finish', (fleet) => fleet.finish()), weight: 10 },
   {
@@ -44,16 +47,16 @@ for (const [app, watches] of [
 ] as const)
   test(`for any order of events and an app that ${app}: an attempt reloads at most once, acks are truthful, and the pod ends on the assigned or last good revision`, () => {
     fc.assert(
-      fc.property(fc.array(happening, { maxLength: 120, size: 'max' }), (happenings) => {
+      fc.property(fc.array(action, { maxLength: 120, size: 'max' }), (actions) => {
         const fleet = fleetOfOne(behaviour, watches);
-        for (const [, happen] of happenings) {
-          const before = fleet.acks.length;
-          happen(fleet);
-          isTrue(fleet, before);
+        for (const [, act] of actions) {
+          const ackCount = fleet.acks.length;
+          act(fleet);
+          assertInvariants(fleet, ackCount);
         }
-        const before = fleet.acks.length;
+        const ackCount = fleet.acks.length;
         fleet.settle();
-        isTrue(fleet, before);
+        assertInvariants(fleet, ackCount);
         assert.equal(fleet.pending(), null);
         assert.equal(fleet.journal().try, null);
         const { good } = fleet.journal();
@@ -64,10 +67,10 @@ for (const [app, watches] of [
     );
   });
 
-function isTrue(fleet: FleetOfOne, from: number): void {
+function assertInvariants(fleet: FleetOfOne, firstNewAck: number): void {
   // The rollback after a refusal counts as a separate reload: `r1 after bad 1.1`.
   assert.equal(new Set(fleet.fires).size, fleet.fires.length, `fired twice: ${fleet.fires.join()}`);
-  for (const { outcome, content, running, runningThen } of fleet.acks.slice(from)) {
+  for (const { outcome, content, running, runningThen } of fleet.acks.slice(firstNewAck)) {
     if (outcome.kind === 'refused') continue;
     assert.equal(running, content);
     // The app must run the acked content. If it is down, it will start on these files.

@@ -1,9 +1,21 @@
+/**
+ * The sidecar applies an assignment in steps: stage, receive, precheck, swap, fire (tell the app to
+ * reload) and verify. These tests interrupt it at each step.
+ * `fleet` is one simulated pod: see ../testing/fleet-of-one.ts. `assigned('r2', '2.1')` assigns
+ * revision r2 as attempt 2.1, and `fleet.fires` lists the app's reloads. The entry `r1 after bad
+ * 2.1` is the reload that went back to r1 after that attempt failed.
+ */
+
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { WorkResult } from '../state/work.ts';
 import { buildHello } from '../link/operator-frames.ts';
 import { aRunningPod, assigned, fleetOfOne, type FleetOfOne } from '../testing/fleet-of-one.ts';
 import { finishUntil, outcomes, refuse } from '../testing/ending.ts';
+
+/** The app keeps its old config when it is given the revision `bad`. */
+const rejectsBad = (content: string) => (content === 'bad' ? 'keeps' : 'takes');
+const exitsOnBad = (content: string) => (content === 'bad' ? 'gone' : 'takes');
 
 const noVerify = {
   handle: { kind: 'signal', signal: 'SIGHUP', process: 'app', container: null, verify: null },
@@ -79,7 +91,7 @@ describe('a pod that is given an assignment', () => {
   });
 
   test('answers the same attempt again without an effect, refused or applied', () => {
-    const fleet = aRunningPod((content) => (content === 'bad' ? 'keeps' : 'takes'));
+    const fleet = aRunningPod(rejectsBad);
     for (const content of ['bad', 'bad', 'r2', 'r2']) {
       fleet.post(assigned(content, '2.1'));
       fleet.settle();
@@ -156,7 +168,7 @@ describe('a refusal', () => {
     ],
   ] as const) {
     test(`at ${at} (${result.kind === 'failed' && result.appReached ? 'told' : 'untold'}) leaves the last good in place${fires.length > 0 ? ', and tells the app once' : ''}`, () => {
-      const fleet = aRunningPod((content) => (content === 'bad' ? 'keeps' : 'takes'));
+      const fleet = aRunningPod(rejectsBad);
       fleet.post(assigned('bad', '2.1'));
       finishUntil(fleet, at);
       fleet.finish(result);
@@ -172,7 +184,7 @@ describe('a refusal', () => {
   }
 
   test('reports a failed rollback, and allows another reload of the last good revision', () => {
-    const fleet = aRunningPod((content) => (content === 'bad' ? 'gone' : 'takes'));
+    const fleet = aRunningPod(exitsOnBad);
     fleet.post(assigned('bad', '2.1'));
     fleet.settle();
     assert.deepEqual(outcomes(fleet), [
@@ -189,18 +201,18 @@ describe('a refusal', () => {
   });
 
   test('of the last good revision does not trigger another reload', () => {
-    const fleet = aRunningPod((content) => (content === 'bad' ? 'gone' : 'takes'));
+    const fleet = aRunningPod(exitsOnBad);
     fleet.post(assigned('bad', '2.1'));
     fleet.settle();
     fleet.restartApp();
-    finishAll(fleet, 'r1', '2.r1', refuse('it kept its workers', true));
+    assignWithVerifyResult(fleet, 'r1', '2.r1', refuse('it kept its workers', true));
     assert.deepEqual(fleet.fires, ['bad 2.1', 'r1 2.r1']);
     assert.equal(fleet.journal().unsure, true);
     assert.equal(fleet.journal().refused?.attempt, '2.r1');
   });
 
   test('is remembered through a restart, until another try has ended', () => {
-    const fleet = aRunningPod((content) => (content === 'bad' ? 'keeps' : 'takes'));
+    const fleet = aRunningPod(rejectsBad);
     fleet.post(assigned('bad', '2.1'));
     fleet.settle();
     fleet.crash();
@@ -315,7 +327,7 @@ describe('a sidecar that is killed and restarted', () => {
     ],
   ] as const) {
     test(`during a rollback restores the files again, and ${title}`, () => {
-      const fleet = aRunningPod((content) => (content === 'bad' ? 'keeps' : 'takes'));
+      const fleet = aRunningPod(rejectsBad);
       fleet.post(assigned('bad', '2.1', more));
       finishUntil(fleet, 'fire');
       fleet.finish(refuse('it said no', true));
@@ -416,14 +428,14 @@ test('a sidecar that is killed during a rollback, before the reload, reports no 
   assert.deepEqual([fleet.inPlace(), fleet.acks.at(-1)?.running], ['r1', null]);
 });
 
-function finishAll(
+function assignWithVerifyResult(
   fleet: FleetOfOne,
   content: string,
   attempt: string,
-  verified: WorkResult,
+  verifyResult: WorkResult,
 ): void {
   fleet.post(assigned(content, attempt));
   finishUntil(fleet, 'verify');
-  fleet.finish(verified);
+  fleet.finish(verifyResult);
   fleet.settle();
 }

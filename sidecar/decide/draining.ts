@@ -1,6 +1,7 @@
 /**
- * An old worker stays until its last connection ends, which may take days.
- * Not every server renames such workers. So the journal records the workers from before a verified reload as draining.
+ * A server such as nginx replaces its worker processes on a reload. An old worker is "draining": it
+ * stays until its last connection ends, which may take days, and later reloads must ignore it.
+ * Not every server renames such workers, so the journal records them after each verified reload.
  */
 
 import { type Journal, type Process, type AppProcesses, isSameProcess } from '../state/journal.ts';

@@ -1,4 +1,11 @@
-/** Goes back to the last good files, after a try has failed or a newer assignment has come. */
+/**
+ * Restores the last good files after a try (one attempt to apply a revision) has failed, or a newer
+ * assignment has arrived. advance.ts describes the steps of a try.
+ *
+ * After a failure, the steps are `back` (swap the files back) and, if the app may have loaded the
+ * refused files (`fired`), `precheckBack`, `fireBack` and `verifyBack` to reload it again.
+ * A try ends as `unsure` if the app may still be running other files than the last good ones.
+ */
 
 import {
   type Journal,
@@ -106,18 +113,16 @@ export function advanceBack(
   const { journal } = state;
   const { assign } = currentTry;
   const lastGood = describeLastGood(journal);
+  const refuse = (after: string, { unsure }: { readonly unsure: boolean }, finalState = state) =>
+    endAsRefused(finalState, currentTry, after, unsure, now);
   switch (currentTry.step) {
     case 'back':
       // If a newer assignment waits, the app is not reloaded here: that assignment reloads it anyway.
       if (currentTry.fired && state.next === null)
         return enterStep(state, { ...currentTry, step: 'precheckBack' }, now);
-      return endAsRefused(
-        state,
-        currentTry,
-        `the files are those of ${lastGood} again`,
-        currentTry.fired || journal.unsure,
-        now,
-      );
+      return refuse(`the files are those of ${lastGood} again`, {
+        unsure: currentTry.fired || journal.unsure,
+      });
     case 'precheckBack':
       return enterStep(
         state,
@@ -127,14 +132,12 @@ export function advanceBack(
     case 'fireBack':
       if (assign.handle.verify !== null)
         return enterStep(state, { ...currentTry, step: 'verifyBack' }, now);
-      return endAsRefused(state, currentTry, `told the app to go back to ${lastGood}`, false, now);
+      return refuse(`told the app to go back to ${lastGood}`, { unsure: false });
     case 'verifyBack':
-      return endAsRefused(
-        markDraining(state, currentTry.before),
-        currentTry,
+      return refuse(
         `back on ${lastGood}`,
-        false,
-        now,
+        { unsure: false },
+        markDraining(state, currentTry.before),
       );
   }
 }
@@ -153,6 +156,7 @@ export function leaveTry(
   return withEffects([{ do: 'abandon' }], enterStep(state, { step: 'leave', assign, fired }, now));
 }
 
+/** Ends a superseded try without an ack, and starts the newer assignment. */
 export function endLeaving(state: SidecarState, fired: boolean, now: number): Decision {
   return startNext(
     { ...state, journal: { ...state.journal, try: null, unsure: state.journal.unsure || fired } },

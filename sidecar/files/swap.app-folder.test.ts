@@ -10,12 +10,12 @@ import { until } from '../../test/support/until.ts';
 import { collectGarbage, deleteReplacedFiles } from './volume-folders.ts';
 
 const web = (a: string) => ({ 'configmaps/web': { a, b: 'the same' } });
-const runs = (onDisk: DiskRevision): Journal => ({
+const journalRunning = (onDisk: DiskRevision): Journal => ({
   ...EMPTY_JOURNAL,
   booted: true,
   good: { ...onDisk, proof: 'Confirmed', at: 5, attempt: '1.1', firedAt: null, tookMs: null },
 });
-const say = () => undefined;
+const ignoreLog = () => undefined;
 
 test('a program that walks the app’s folder finds each file once, though the last good ones are kept', (t) => {
   const { put, folders, at, kept } = aVolume(t);
@@ -56,7 +56,7 @@ test('after a restart, a damaged file is restored from the kept copy', (t) => {
   const onDisk = put('r1', web('1'));
   swap(folders, onDisk);
   fs.writeFileSync(at('configmaps/web', 'a'), 'X');
-  const { good, unsure } = recoverJournal(runs(onDisk), folders, say);
+  const { good, unsure } = recoverJournal(journalRunning(onDisk), folders, ignoreLog);
   assert.deepEqual(
     [good?.revision, unsure, read('configmaps/web', 'a'), areInPlace(folders, onDisk)],
     ['r1', true, '1', true],
@@ -68,8 +68,8 @@ test('after a restart, a damaged file is restored from the kept copy', (t) => {
  * remained or the folder was only moved.
  */
 function whenDeleted(t: TestContext, file: string): () => boolean {
-  let heard = false;
-  const watcher = fs.watch(file, (event) => (heard ||= event === 'rename'));
+  let sawDeletion = false;
+  const watcher = fs.watch(file, (event) => (sawDeletion ||= event === 'rename'));
   t.after(() => watcher.close());
-  return () => heard;
+  return () => sawDeletion;
 }

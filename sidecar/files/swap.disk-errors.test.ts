@@ -1,3 +1,8 @@
+/**
+ * Causes real disk errors on a small mounted file system. Those tests are skipped where mounting is
+ * not allowed.
+ */
+
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
@@ -16,71 +21,80 @@ import { aVolume, put } from '../testing/volume.ts';
 import { volumesByHand } from './read-volumes.ts';
 import { withVolumeErrors } from './folder.ts';
 
-const USED_UP =
+const NO_SPACE_MESSAGE =
   'ENOSPC: no space left on device (its sizeLimit or its inodes are used up: restart the pod, or make it larger)';
-const IMMUTABLE =
+const IMMUTABLE_MESSAGE =
   'EPERM: operation not permitted (a file or folder in the volume may be immutable: remove that flag with chattr -i)';
-const READ_ONLY = 'EROFS: read-only file system (the sidecar must mount it without readOnly)';
+const READ_ONLY_MESSAGE =
+  'EROFS: read-only file system (the sidecar must mount it without readOnly)';
 
-type Trouble = {
-  readonly begin: (at: string, mount: Mount) => void;
-  readonly end: (at: string, mount: Mount) => void;
+type DiskFault = {
+  readonly cause: (at: string, mount: Mount) => void;
+  readonly repair: (at: string, mount: Mount) => void;
 };
 
-const FULL: Trouble = {
-  begin: (at) => {
+const FULL: DiskFault = {
+  cause: (at) => {
     assert.throws(
       () => fs.writeFileSync(path.join(at, 'log'), Buffer.alloc(1024 * 1024)),
       /ENOSPC/,
     );
   },
-  end: (at) => fs.rmSync(path.join(at, 'log')),
+  repair: (at) => fs.rmSync(path.join(at, 'log')),
 };
-const NO_INODES: Trouble = {
-  begin: (at) => {
+const NO_INODES: DiskFault = {
+  cause: (at) => {
     const fill = (n: number) => fs.writeFileSync(path.join(at, `many${n}`), '', { flag: 'wx' });
     assert.throws(() => Array.from({ length: 1000 }, (_, n) => fill(n)), /ENOSPC/);
   },
-  end: (_, mount) => mount.remount('nr_inodes=4k'),
+  repair: (_, mount) => mount.remount('nr_inodes=4k'),
 };
-const NO_WRITES: Trouble = {
-  begin: (_, mount) => mount.remount('ro'),
-  end: (_, mount) => mount.remount('rw'),
+const REMOUNTED_READ_ONLY: DiskFault = {
+  cause: (_, mount) => mount.remount('ro'),
+  repair: (_, mount) => mount.remount('rw'),
 };
-const NO_CHANGE: Trouble = {
-  begin: (at) => void execFileSync('chattr', ['+i', at]),
-  end: (at) => void execFileSync('chattr', ['-i', at]),
+const MADE_IMMUTABLE: DiskFault = {
+  cause: (at) => void execFileSync('chattr', ['+i', at]),
+  repair: (at) => void execFileSync('chattr', ['-i', at]),
 };
 
 describe('a disk error refuses the assignment without touching the files or the app, and the next assignment succeeds after the repair:', {
   skip: NO_MOUNTS,
 }, () => {
-  for (const [title, on, trouble, message] of [
-    ['a volume is full', 'volumes/configmaps/web', FULL, USED_UP],
-    ['a volume has no inode left', 'volumes/configmaps/web', NO_INODES, USED_UP],
-    ['a volume became read-only', 'volumes/configmaps/web', NO_WRITES, READ_ONLY],
-    ['a volume’s folder was made immutable', 'volumes/configmaps/web', NO_CHANGE, IMMUTABLE],
-    ['the journal’s volume is full', 'state', FULL, USED_UP],
-    ['the journal’s volume has no inode left', 'state', NO_INODES, USED_UP],
-    ['the journal’s volume became read-only', 'state', NO_WRITES, READ_ONLY],
+  for (const [title, faultyFolder, fault, message] of [
+    ['a volume is full', 'volumes/configmaps/web', FULL, NO_SPACE_MESSAGE],
+    ['a volume has no inode left', 'volumes/configmaps/web', NO_INODES, NO_SPACE_MESSAGE],
+    ['a volume became read-only', 'volumes/configmaps/web', REMOUNTED_READ_ONLY, READ_ONLY_MESSAGE],
+    [
+      'a volume’s folder was made immutable',
+      'volumes/configmaps/web',
+      MADE_IMMUTABLE,
+      IMMUTABLE_MESSAGE,
+    ],
+    ['the journal’s volume is full', 'state', FULL, NO_SPACE_MESSAGE],
+    ['the journal’s volume has no inode left', 'state', NO_INODES, NO_SPACE_MESSAGE],
+    ['the journal’s volume became read-only', 'state', REMOUNTED_READ_ONLY, READ_ONLY_MESSAGE],
   ] as const) {
     test(title, async (t) => {
-      const { at, mount, state: pod, sidecar, assign, told, shown } = await aPodOnASmallDisk(t, on);
+      const { at, mount, pod, sidecar, assign, reloads, listFiles } = await aPodOnASmallDisk(
+        t,
+        faultyFolder,
+      );
       assert.equal((await assign('1', 'one')).kind, 'applied');
       assert.equal((await sidecar.startup()).status, 200);
-      const before = shown();
-      trouble.begin(at, mount);
+      const before = listFiles();
+      fault.cause(at, mount);
       const refused = await assign('2', 'x'.repeat(20_000));
       const where =
-        on === 'state'
+        faultyFolder === 'state'
           ? `the sidecar could not write its journal: volume "${at}"`
           : 'volume "configmaps/web"';
       assert.deepEqual(refused, { kind: 'refused', message: `${where}: ${message}`, agoMs: 0 });
-      assert.deepEqual([shown(), told()], [before, 0]);
-      trouble.end(at, mount);
+      assert.deepEqual([listFiles(), reloads()], [before, 0]);
+      fault.repair(at, mount);
       assert.equal((await assign('3', 'three')).kind, 'applied');
       assert.deepEqual(
-        [fs.readFileSync(pod.file('configmaps/web', 'a'), 'utf8'), told()],
+        [fs.readFileSync(pod.file('configmaps/web', 'a'), 'utf8'), reloads()],
         ['three', 1],
       );
     });
@@ -90,10 +104,10 @@ describe('a disk error refuses the assignment without touching the files or the 
 describe('a swap of two volumes changes neither, and succeeds after the repair, if the second volume', {
   skip: NO_MOUNTS,
 }, () => {
-  for (const [title, trouble, message] of [
-    ['has no inode left', NO_INODES, USED_UP],
-    ['became read-only', NO_WRITES, READ_ONLY],
-    ['was made immutable', NO_CHANGE, IMMUTABLE],
+  for (const [title, fault, message] of [
+    ['has no inode left', NO_INODES, NO_SPACE_MESSAGE],
+    ['became read-only', REMOUNTED_READ_ONLY, READ_ONLY_MESSAGE],
+    ['was made immutable', MADE_IMMUTABLE, IMMUTABLE_MESSAGE],
   ] as const) {
     test(title, (t) => {
       const { root, mounts, at, volume } = aVolume(t, ['configmaps/web', 'secrets/tls']);
@@ -101,7 +115,7 @@ describe('a swap of two volumes changes neither, and succeeds after the repair, 
       const mount = mountAt(small, 'size=64k,nr_inodes=40');
       try {
         const folders = createFolders(root, volumesByHand(mounts, new Set()));
-        const shown = () =>
+        const listFiles = () =>
           ['configmaps/web', 'secrets/tls'].flatMap((source) =>
             fs.readdirSync(at(source)).filter((name) => !name.startsWith('many')),
           );
@@ -111,11 +125,11 @@ describe('a swap of two volumes changes neither, and succeeds after the repair, 
           'configmaps/web': { a: '2', c: '2' },
           'secrets/tls': { b: '2', d: '2' },
         });
-        const before = shown();
-        trouble.begin(small, mount);
+        const before = listFiles();
+        fault.cause(small, mount);
         assert.throws(() => swap(folders, two), { message: `volume "secrets/tls": ${message}` });
-        assert.deepEqual([areInPlace(folders, one), shown()], [true, before]);
-        trouble.end(small, mount);
+        assert.deepEqual([areInPlace(folders, one), listFiles()], [true, before]);
+        fault.repair(small, mount);
         swap(folders, two);
         assert.deepEqual(
           [
@@ -149,12 +163,14 @@ test('quota errors and unknown errors also name the volume', () => {
   });
 });
 
-async function aPodOnASmallDisk(t: TestContext, on: string) {
+async function aPodOnASmallDisk(t: TestContext, faultyFolder: string) {
   const pod = await aPod();
-  const at = path.join(pod.root, on);
+  const at = path.join(pod.root, faultyFolder);
   const mount = mountAt(at, 'size=64k,nr_inodes=40');
-  let asked = 0;
-  const app = http.createServer((_, answer) => (asked++, answer.end())).listen(0, '127.0.0.1');
+  let reloadCount = 0;
+  const app = http
+    .createServer((_, answer) => (reloadCount++, answer.end()))
+    .listen(0, '127.0.0.1');
   await once(app, 'listening');
   t.after(async () => {
     app.close();
@@ -181,17 +197,17 @@ async function aPodOnASmallDisk(t: TestContext, on: string) {
     return (await pod.operator.next('ack')).outcome;
   };
   /** Lists the volume's names, link targets and contents, without the test's filler files. */
-  const shown = (below = pod.file('configmaps/web', '')): string[] =>
+  const listFiles = (below = pod.file('configmaps/web', '')): string[] =>
     fs
       .readdirSync(below)
       .filter((name) => !/^(log$|many)/.test(name))
       .flatMap((name) => {
         const it = path.join(below, name);
         const stat = fs.lstatSync(it);
-        if (stat.isDirectory()) return [it, ...shown(it)];
+        if (stat.isDirectory()) return [it, ...listFiles(it)];
         return [
           `${it} ${stat.isSymbolicLink() ? fs.readlinkSync(it) : fs.readFileSync(it, 'utf8')}`,
         ];
       });
-  return { at, mount, state: pod, sidecar, assign, told: () => asked, shown };
+  return { at, mount, pod, sidecar, assign, reloads: () => reloadCount, listFiles };
 }

@@ -18,9 +18,9 @@ const conf = (mountPoints: readonly string[]) => ({
 function mountedIn(t: TestContext, ...mountPoints: string[]) {
   const volumes = injectedVolumes(t, [conf(mountPoints)]);
   const make = (): readonly string[] => {
-    const said: string[] = [];
-    makeMountPoints(volumes.folders, (message) => said.push(message));
-    return said;
+    const logged: string[] = [];
+    makeMountPoints(volumes.folders, (message) => logged.push(message));
+    return logged;
   };
   return { ...volumes, root: volumes.at('conf'), make };
 }
@@ -34,7 +34,7 @@ test('each mount point is created with mode 0755, and a restart keeps it', (t) =
     assert.equal(fs.statSync(path.join(root, folder)).mode & 0o777, 0o755);
 });
 
-const MEDDLED =
+const NOT_A_DIRECTORY_MESSAGE =
   'nothing can be mounted at "scratch/cache": volume "conf": ENOTDIR: not a directory (something else in the pod changes what the sidecar makes there: let it mount the volume readOnly)';
 
 test('a mount point behind a symlink is reported and skipped, and the others are created', (t) => {
@@ -42,7 +42,7 @@ test('a mount point behind a symlink is reported and skipped, and the others are
   t.after(() => fs.rmSync(outside, { recursive: true }));
   const { root, make } = mountedIn(t, 'scratch/cache', 'tls');
   fs.symlinkSync(outside, path.join(root, 'scratch'));
-  assert.deepEqual(make(), [MEDDLED]);
+  assert.deepEqual(make(), [NOT_A_DIRECTORY_MESSAGE]);
   assert.deepEqual(
     [fs.readdirSync(outside), fs.readdirSync(root).toSorted()],
     [[], ['scratch', 'tls']],
@@ -56,9 +56,9 @@ test('a sidecar that cannot create a mount point logs an error and still starts'
   const sidecar = await pod.start({
     FLEETRELOAD_VOLUMES: JSON.stringify([conf(['scratch/cache'])]),
   });
-  const said = sidecar.log().map(({ level, msg }) => [level, msg]);
-  assert.deepEqual(said.slice(0, 1), [['error', MEDDLED]]);
-  assert.ok(said.some(([, msg]) => msg === 'started'));
+  const logged = sidecar.log().map(({ level, msg }) => [level, msg]);
+  assert.deepEqual(logged.slice(0, 1), [['error', NOT_A_DIRECTORY_MESSAGE]]);
+  assert.ok(logged.some(([, msg]) => msg === 'started'));
 });
 
 test("a mount at or below a key's name hides only that key, as with the kubelet", (t) => {

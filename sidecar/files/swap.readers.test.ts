@@ -8,14 +8,15 @@ import { POLLS, type Polled, STOP, TIMES } from '../testing/reader.ts';
 import { aVolume, IN_MEMORY } from '../testing/volume.ts';
 import { collectGarbage, deleteReplacedFiles } from './volume-folders.ts';
 
-const SWAPS = 1000;
-/** However busy the machine is, swaps go on until the reader had so many chances to see a mix. */
-const LEAST_POLLS = 10_000;
+const MIN_SWAPS = 1000;
+/** Swapping continues until the reader has polled this often, even on a busy machine. */
+const MIN_POLLS = 10_000;
 
 test('a reader that polls through 1,000 swaps never sees a missing file or mixed revisions in a source', async (t) => {
   const { at, put, folders } = aVolume(t, ['configmaps/web', 'secrets/tls'], [], IN_MEMORY);
   const texts = (n: number) => {
-    const text = `${(n % 9000) + 1000}`.repeat(TIMES);
+    const fourDigits = `${(n % 9000) + 1000}`;
+    const text = fourDigits.repeat(TIMES);
     return { 'configmaps/web': { a: text, b: text }, 'secrets/tls': { key: text } };
   };
   const first = put('0', texts(0));
@@ -31,13 +32,14 @@ test('a reader that polls through 1,000 swaps never sees a missing file or mixed
   await once(reader, 'message');
   const polls = () => Atomics.load(shared, POLLS);
   let swaps = 0;
-  while (swaps < SWAPS || polls() < LEAST_POLLS) {
+  while (swaps < MIN_SWAPS || polls() < MIN_POLLS) {
     const onDisk = put(`${++swaps}`, texts(swaps), [last]);
     swap(folders, onDisk);
     last = onDisk;
     collectGarbage(folders, [onDisk]);
     if (swaps % 20 !== 0) continue;
-    // The sidecar waits some time before it deletes what the app saw; here, until the reader has read to its end.
+    // The sidecar deletes replaced files after a delay. The test instead waits for two more polls,
+    // so that any read of those files has finished.
     for (const since = polls(); polls() < since + 2; )
       await setImmediate(null, { signal: t.signal });
     deleteReplacedFiles(folders);

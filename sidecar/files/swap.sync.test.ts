@@ -1,3 +1,10 @@
+/**
+ * Only synced data is sure to survive a power loss, so a file must be synced before a rename
+ * publishes it. These tests compare the order of file operations.
+ * In their paths, `..T` stands for a revision's timestamped folder. A swap copies that folder to
+ * `..T_copy`, and then moves the copy into `files/`, which the app mounts.
+ */
+
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -7,42 +14,41 @@ import { swap } from './swap.ts';
 import { aVolume, injectedVolumes, mountedSources } from '../testing/volume.ts';
 import { bootstrap } from '../runtime/boot.ts';
 
-/* Only synced data is sure to survive a power loss, so a file is synced before a rename publishes it. */
-
 const items = [
   { key: 'a', path: 'sites/a' },
   { key: 'b', path: 'b' },
 ];
 const conf = { name: 'conf', sources: [{ source: 'configmaps/web', items }] };
-const SEALED = ['sync conf/..T/sites', 'sync conf/..T', 'sync conf'];
+const FOLDER_SYNCS = ['sync conf/..T/sites', 'sync conf/..T', 'sync conf'];
 const written = (file: string) => [`write ${file}`, `sync ${file}`];
-/** The app's copy: its files, and the folders that they are in. They are copied in the order that the disk has them. */
+/** The steps that write and sync the app's copy. The folder `''` is the root of the copy. */
 const copied = (volume: string, files: readonly string[], ...folders: readonly string[]) =>
   [
     ...files.flatMap((file) => written(`..T_copy/${file}`)),
     ...folders.map((folder) => `sync ..T_copy${folder}`),
   ].map((step) => step.replace(' ', ` ${volume}/`));
-const inOrder = (steps: readonly string[]) => {
-  const isOfCopy = (step: string) => step.includes('_copy');
-  const first = steps.findIndex(isOfCopy);
+/** Files are copied in directory order, which depends on the file system. */
+const withCopyStepsSorted = (steps: readonly string[]) => {
+  const isCopyStep = (step: string) => step.includes('_copy');
+  const first = steps.findIndex(isCopyStep);
   return first < 0
     ? steps
     : steps.toSpliced(
         first,
-        steps.findLastIndex(isOfCopy) + 1 - first,
-        ...steps.filter(isOfCopy).toSorted(),
+        steps.findLastIndex(isCopyStep) + 1 - first,
+        ...steps.filter(isCopyStep).toSorted(),
       );
 };
 
 test('fetched files and their folders are synced before `..data` points to them, and the swap is synced before it returns', (t) => {
   const { mounts, put, folders } = injectedVolumes(t, [conf]);
-  const done = watchDisk(t, mounts);
+  const recorded = watchDisk(t, mounts);
   swap(folders, put('r1', { 'configmaps/web': { a: 'A', b: 'B' } }));
-  assertSteps(done, [
+  assertSteps(recorded, [
     ...written('conf/..T/..revision'),
     ...written('conf/..T/sites/a'),
     ...written('conf/..T/b'),
-    ...SEALED,
+    ...FOLDER_SYNCS,
     ...copied('conf', ['..revision', 'sites/a', 'b'], '/sites', ''),
     'rename conf/files/..T',
     'rename conf/files/..data',
@@ -60,14 +66,14 @@ test('reused files are linked or copied, and synced before `..data` points to th
   ]);
   const { folders: onDisk, ...one } = put(null, { 'configmaps/web': { a: 'A', b: 'B' } });
   const ofConf = { ...one, folders: onDisk.filter(({ volume }) => volume === 'conf') };
-  const done = watchDisk(t, mounts);
+  const recorded = watchDisk(t, mounts);
   swap(folders, put(null, { 'configmaps/web': { a: 'A', b: 'B' } }, [ofConf]));
-  assertSteps(done, [
+  assertSteps(recorded, [
     'link conf/..T/sites/a',
     ...written('copy/..T/a'),
     'link conf/..T/b',
     ...written('copy/..T/b'),
-    ...SEALED,
+    ...FOLDER_SYNCS,
     'sync copy/..T',
     'sync copy',
     ...copied('conf', ['sites/a', 'b'], '/sites', ''),
@@ -88,12 +94,12 @@ test('reused files are linked or copied, and synced before `..data` points to th
 test('the bootstrap volume’s files are on the disk before `..data` names them', (t) => {
   const { mounts, folders } = injectedVolumes(t, [conf]);
   const mounted = mountedSources(t, { 'configmaps/web': { a: 'A', b: 'B' } });
-  const done = watchDisk(t, mounts);
+  const recorded = watchDisk(t, mounts);
   bootstrap(folders, mounted, new Date());
-  assertSteps(done, [
+  assertSteps(recorded, [
     ...written('conf/..T/sites/a'),
     ...written('conf/..T/b'),
-    ...SEALED,
+    ...FOLDER_SYNCS,
     ...copied('conf', ['sites/a', 'b'], '/sites', ''),
     ...['..T', '..data', 'sites', 'b'].map((name) => `rename conf/files/${name}`),
     'sync conf/files',
@@ -102,13 +108,13 @@ test('the bootstrap volume’s files are on the disk before `..data` names them'
 
 test('the journal is synced before its rename, and its folder is synced afterwards', (t) => {
   const { root } = aVolume(t);
-  const done = watchDisk(t, root);
+  const recorded = watchDisk(t, root);
   writeJournal(root, EMPTY_JOURNAL);
-  assert.deepEqual(done, [...written('journal.json.tmp'), 'rename journal.json', 'sync .']);
+  assert.deepEqual(recorded, [...written('journal.json.tmp'), 'rename journal.json', 'sync .']);
 });
 
-function assertSteps(done: readonly string[], expected: readonly string[]): void {
-  assert.deepEqual(inOrder(done), inOrder(expected));
+function assertSteps(recorded: readonly string[], expected: readonly string[]): void {
+  assert.deepEqual(withCopyStepsSorted(recorded), withCopyStepsSorted(expected));
 }
 
 /**
@@ -116,32 +122,32 @@ function assertSteps(done: readonly string[], expected: readonly string[]): void
  * symlinks, because a swap recreates them.
  */
 function watchDisk(t: TestContext, root: string): string[] {
-  const done: string[] = [];
-  const below = (at: string) =>
+  const recorded: string[] = [];
+  const relativePath = (at: string) =>
     path.relative(root, at).replace(/\.\.\d{4}(_\d\d){5}\.\w{6}/, '..T') || '.';
-  const ofFd = (fd: number) => below(fs.readlinkSync(`/proc/self/fd/${fd}`));
+  const ofFd = (fd: number) => relativePath(fs.readlinkSync(`/proc/self/fd/${fd}`));
   const ofPath = (at: fs.PathLike) =>
-    below(path.join(fs.realpathSync(path.dirname(String(at))), path.basename(String(at))));
+    relativePath(path.join(fs.realpathSync(path.dirname(String(at))), path.basename(String(at))));
   const { writeSync, writeFileSync, fsyncSync, linkSync, renameSync } = fs;
   t.mock.method(fs, 'writeSync', (fd: number, piece: Uint8Array) => {
-    done.push(`write ${ofFd(fd)}`);
+    recorded.push(`write ${ofFd(fd)}`);
     return writeSync(fd, piece);
   });
   t.mock.method(fs, 'writeFileSync', (fd: number, text: string) => {
-    done.push(`write ${ofFd(fd)}`);
+    recorded.push(`write ${ofFd(fd)}`);
     writeFileSync(fd, text);
   });
   t.mock.method(fs, 'fsyncSync', (fd: number) => {
-    done.push(`sync ${ofFd(fd)}`);
+    recorded.push(`sync ${ofFd(fd)}`);
     fsyncSync(fd);
   });
   t.mock.method(fs, 'linkSync', (from: string, to: string) => {
-    done.push(`link ${ofPath(to)}`);
+    recorded.push(`link ${ofPath(to)}`);
     linkSync(from, to);
   });
   t.mock.method(fs, 'renameSync', (from: string, to: string) => {
-    done.push(`rename ${ofPath(to)}`);
+    recorded.push(`rename ${ofPath(to)}`);
     renameSync(from, to);
   });
-  return done;
+  return recorded;
 }

@@ -1,4 +1,4 @@
-/** A policy's `scheme`, `ca`, `auth` and `expect`, from the policy to a real server. */
+/** Tests `scheme`, `ca`, `auth` and `expect` of an HTTP handle against a real server. */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -22,26 +22,26 @@ const SECRETS = {
 const BASIC = { type: 'Basic', secret: { name: 'prometheus-login' } };
 
 test('the credentials from the Secret are sent', async (t) => {
-  const { port, asked } = await anApp(t, (_, response) => response.end());
+  const { port, authHeaders } = await anApp(t, (_, response) => response.end());
   assert.equal(await reload(t, { port, auth: BASIC }), 'fired');
   assert.equal(
     await reload(t, { port, auth: { type: 'Bearer', secret: { name: 'prometheus-token' } } }),
     'fired',
   );
   assert.equal(await reload(t, { port }), 'fired');
-  assert.deepEqual(asked(), [
+  assert.deepEqual(authHeaders(), [
     `Basic ${Buffer.from('demo:hunter2').toString('base64')}`,
     'Bearer hunter2',
     undefined,
   ]);
 });
 
-const wrong: readonly (readonly [
+const refusals: readonly (readonly [
   title: string,
   spec: object,
   status: number,
   body: string,
-  says: string,
+  message: string,
 ])[] = [
   [
     'a login that the app does not accept',
@@ -100,10 +100,10 @@ const wrong: readonly (readonly [
     'answered 200: later',
   ],
 ];
-for (const [title, spec, status, body, says] of wrong) {
+for (const [title, spec, status, body, message] of refusals) {
   test(`${title} refuses the reload`, async (t) => {
     const { port } = await anApp(t, (_, response) => response.writeHead(status).end(body));
-    assert.equal(await reload(t, { port, ...spec }), `POST 127.0.0.1:${port}/-/reload ${says}`);
+    assert.equal(await reload(t, { port, ...spec }), `POST 127.0.0.1:${port}/-/reload ${message}`);
   });
 }
 
@@ -121,18 +121,18 @@ test('a response that matches `expect` succeeds even without a 2xx status', asyn
 });
 
 test('missing credentials are reported before any request is sent', async (t) => {
-  const { port, asked } = await anApp(t, (_, response) => response.end());
+  const { port, authHeaders } = await anApp(t, (_, response) => response.end());
   const message = await reload(t, { port, auth: { type: 'Basic', secret: { name: 'other' } } });
   assert.equal(
     message,
     `POST 127.0.0.1:${port}/-/reload was not sent: Secret other gives this pod no username: create it with username and password. If it has them, restart the pod: it started before the policy named the Secret`,
   );
-  assert.deepEqual(asked(), []);
+  assert.deepEqual(authHeaders(), []);
 });
 
 test("with a CA, the certificate's signature is checked but not its name; without a CA, any certificate is accepted", async (t) => {
   const [own, other] = [await testCa(), await testCa()];
-  const { port, asked } = await anApp(
+  const { port, authHeaders } = await anApp(
     t,
     (_, response) => response.end(),
     await own.issue(['web.shop.svc']),
@@ -149,7 +149,7 @@ test("with a CA, the certificate's signature is checked but not its name; withou
     { 'configmaps/own-ca/ca.crt': other.ca },
   );
   assert.match(message, /could not connect: ca did not sign the certificate \(/);
-  assert.equal(asked().length, 2);
+  assert.equal(authHeaders().length, 2);
 });
 
 test('HTTPS to a plain HTTP port is reported clearly', async (t) => {
@@ -165,15 +165,15 @@ test('HTTPS to a plain HTTP port is reported clearly', async (t) => {
 async function reload(
   t: TestContext,
   spec: object,
-  more: Readonly<Record<string, string>> = {},
+  extraFiles: Readonly<Record<string, string>> = {},
 ): Promise<string> {
   const logins = fs.mkdtempSync(path.join(os.tmpdir(), 'logins-'));
   t.after(() => fs.rmSync(logins, { recursive: true }));
-  for (const [file, text] of Object.entries({ ...SECRETS, ...more })) {
+  for (const [file, text] of Object.entries({ ...SECRETS, ...extraFiles })) {
     fs.mkdirSync(path.dirname(path.join(logins, file)), { recursive: true });
     fs.writeFileSync(path.join(logins, file), text);
   }
-  const told = readHandle(
+  const handle = readHandle(
     handleToWire(Handle.parse({ http: { path: '/-/reload', ...spec } })),
     null,
   );
@@ -184,7 +184,7 @@ async function reload(
     timeoutMs: 30_000,
     signal: new AbortController().signal,
   } as HandleContext;
-  const fired = await runnerFor(told).fire(told, null, context);
+  const fired = await runnerFor(handle).fire(handle, null, context);
   return fired.kind === 'fired' ? 'fired' : fired.message;
 }
 
@@ -203,5 +203,5 @@ async function anApp(
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   t.after(() => (server.closeAllConnections(), server.close()));
-  return { port: (server.address() as AddressInfo).port, asked: () => logins };
+  return { port: (server.address() as AddressInfo).port, authHeaders: () => logins };
 }

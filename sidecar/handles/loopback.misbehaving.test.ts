@@ -12,45 +12,49 @@ import { checkOverHttp } from './verify.ts';
 
 const CONTEXT = { quote: (text: string) => text.replaceAll('hunter2', '…'), logins: '/nowhere' };
 
-type Behaves = (socket: Socket) => void;
+type Behaviour = (socket: Socket) => void;
 
-/** The kernel's buffers on both sides take some megabytes; what is read is far less. */
-const FLOOD_BYTES = 16 * 1024 * 1024;
+/** The sidecar reads far less than this, but the kernel buffers several megabytes on each side. */
+const MAX_SENT_BYTES = 16 * 1024 * 1024;
 const OK = 'HTTP/1.1 200 OK\r\n';
 
-const never: Behaves = () => undefined;
-const says =
-  (...pieces: readonly (string | Buffer)[]): Behaves =>
+const staysSilent: Behaviour = () => undefined;
+const sends =
+  (...pieces: readonly (string | Buffer)[]): Behaviour =>
   (socket) => {
     for (const piece of pieces) socket.write(piece);
   };
-const saysAndCloses =
-  (...pieces: readonly (string | Buffer)[]): Behaves =>
+const sendsAndCloses =
+  (...pieces: readonly (string | Buffer)[]): Behaviour =>
   (socket) => {
-    says(...pieces)(socket);
+    sends(...pieces)(socket);
     socket.end();
   };
 
-const REFUSED: readonly (readonly [title: string, behaves: Behaves, message: string | RegExp])[] = [
-  ['answers 500', says('HTTP/1.1 500 X\r\nContent-Length: 4\r\n\r\nno 1'), 'answered 500: no 1'],
+const REFUSED: readonly (readonly [
+  title: string,
+  behaviour: Behaviour,
+  message: string | RegExp,
+])[] = [
+  ['answers 500', sends('HTTP/1.1 500 X\r\nContent-Length: 4\r\n\r\nno 1'), 'answered 500: no 1'],
   [
     'answers 404 without a body',
-    says('HTTP/1.1 404 X\r\nContent-Length: 0\r\n\r\n'),
+    sends('HTTP/1.1 404 X\r\nContent-Length: 0\r\n\r\n'),
     'answered 404',
   ],
   [
     'answers an unknown status',
-    says('HTTP/1.1 999 X\r\nContent-Length: 0\r\n\r\n'),
+    sends('HTTP/1.1 999 X\r\nContent-Length: 0\r\n\r\n'),
     'answered 999',
   ],
   [
     'redirects',
-    says('HTTP/1.1 301 X\r\nLocation: http://example.com/\r\nContent-Length: 0\r\n\r\n'),
+    sends('HTTP/1.1 301 X\r\nLocation: http://example.com/\r\nContent-Length: 0\r\n\r\n'),
     'answered 301: redirects are not followed',
   ],
   [
     'switches protocols',
-    says('HTTP/1.1 101 X\r\nUpgrade: x\r\nConnection: upgrade\r\n\r\n'),
+    sends('HTTP/1.1 101 X\r\nUpgrade: x\r\nConnection: upgrade\r\n\r\n'),
     'answered 101: that is another protocol',
   ],
   [
@@ -58,9 +62,13 @@ const REFUSED: readonly (readonly [title: string, behaves: Behaves, message: str
     (socket) => repeat(socket, 'HTTP/1.1 100 Continue\r\n\r\n'),
     'did not answer within 0.3s',
   ],
-  ['hangs before its headers', never, 'did not answer within 0.3s'],
-  ['hangs in its headers', says(`${OK}X: y\r\n`), 'did not answer within 0.3s'],
-  ['hangs after its headers', says(`${OK}Content-Length: 5\r\n\r\n`), 'did not answer within 0.3s'],
+  ['hangs before its headers', staysSilent, 'did not answer within 0.3s'],
+  ['hangs in its headers', sends(`${OK}X: y\r\n`), 'did not answer within 0.3s'],
+  [
+    'hangs after its headers',
+    sends(`${OK}Content-Length: 5\r\n\r\n`),
+    'did not answer within 0.3s',
+  ],
   [
     'drips its headers',
     (socket) => drip(socket, 'HTTP/1.1 200 OK and many more words of it'),
@@ -68,71 +76,71 @@ const REFUSED: readonly (readonly [title: string, behaves: Behaves, message: str
   ],
   [
     'drips its body',
-    (socket) => (says(`${OK}\r\n`)(socket), drip(socket, 'x')),
+    (socket) => (sends(`${OK}\r\n`)(socket), drip(socket, 'x')),
     'did not answer within 0.3s',
   ],
   [
     'has a body that is too large',
-    says(`${OK}Content-Length: 65537\r\n\r\n`, Buffer.alloc(65_537, 'x')),
+    sends(`${OK}Content-Length: 65537\r\n\r\n`, Buffer.alloc(65_537, 'x')),
     'answered 200 with more than 64 KiB',
   ],
   [
     'has chunks without an end',
     (socket) => (
-      says(`${OK}Transfer-Encoding: chunked\r\n\r\n`)(socket), repeat(socket, chunk(16_384))
+      sends(`${OK}Transfer-Encoding: chunked\r\n\r\n`)(socket), repeat(socket, chunk(16_384))
     ),
     'answered 200 with more than 64 KiB',
   ],
   [
     'has trailers without an end',
     (socket) => (
-      says(`${OK}Transfer-Encoding: chunked\r\n\r\n0\r\n`)(socket), repeat(socket, 'X: y\r\n')
+      sends(`${OK}Transfer-Encoding: chunked\r\n\r\n0\r\n`)(socket), repeat(socket, 'X: y\r\n')
     ),
     /^did not answer with HTTP: .*overflow/i,
   ],
   [
     'has an invalid chunk',
-    says(`${OK}Transfer-Encoding: chunked\r\n\r\nzz\r\nxx\r\n`),
+    sends(`${OK}Transfer-Encoding: chunked\r\n\r\nzz\r\nxx\r\n`),
     /^did not answer with HTTP: Parse Error: Invalid character in chunk size$/,
   ],
   [
     'has headers without an end',
-    (socket) => (says(OK)(socket), repeat(socket, 'X: y\r\n')),
+    (socket) => (sends(OK)(socket), repeat(socket, 'X: y\r\n')),
     /^did not answer with HTTP: Parse Error: Header overflow$/,
   ],
   [
     'has a header that is too large',
-    says(`${OK}X: ${'y'.repeat(20_000)}\r\n\r\n`),
+    sends(`${OK}X: ${'y'.repeat(20_000)}\r\n\r\n`),
     /^did not answer with HTTP: Parse Error: Header overflow$/,
   ],
   [
     'has an invalid status line',
-    says('HELLO\r\n\r\n'),
+    sends('HELLO\r\n\r\n'),
     /^did not answer with HTTP: Parse Error: Expected HTTP\//,
   ],
   [
     'has an invalid length',
-    says(`${OK}Content-Length: -1\r\n\r\n`),
+    sends(`${OK}Content-Length: -1\r\n\r\n`),
     /^did not answer with HTTP: Parse Error: Invalid character in Content-Length$/,
   ],
   [
     'has two lengths',
-    says(`${OK}Content-Length: 1\r\nContent-Length: 2\r\n\r\nxx`),
+    sends(`${OK}Content-Length: 1\r\nContent-Length: 2\r\n\r\nxx`),
     /^did not answer with HTTP: Parse Error/,
   ],
   [
     'sends more than it promises',
-    says(`${OK}Content-Length: 2\r\n\r\nok, and more of it`),
+    sends(`${OK}Content-Length: 2\r\n\r\nok, and more of it`),
     /^did not answer with HTTP: Parse Error: Expected HTTP\//,
   ],
   [
     'promises more than it sends',
-    saysAndCloses(`${OK}Content-Length: 100\r\n\r\nhalf`),
+    sendsAndCloses(`${OK}Content-Length: 100\r\n\r\nhalf`),
     'broke off: aborted',
   ],
   [
     'resets in its headers',
-    (socket) => (says('HTTP/1.1 20')(socket), setImmediate(() => socket.resetAndDestroy())),
+    (socket) => (sends('HTTP/1.1 20')(socket), setImmediate(() => socket.resetAndDestroy())),
     /^broke off: (read ECONNRESET|socket hang up)$/,
   ],
   [
@@ -143,19 +151,19 @@ const REFUSED: readonly (readonly [title: string, behaves: Behaves, message: str
   ['closes without a word', (socket) => void socket.end(), 'broke off: socket hang up'],
   [
     'answers with colours and a bell',
-    says('HTTP/1.1 400 X\r\nContent-Length: 15\r\n\r\n\u001b[31mred\u0007\r\nmore'),
+    sends('HTTP/1.1 400 X\r\nContent-Length: 15\r\n\r\n\u001b[31mred\u0007\r\nmore'),
     String.raw`answered 400: \u001b[31mred\u0007`,
   ],
   [
     'repeats what is secret',
-    says('HTTP/1.1 400 X\r\nContent-Length: 14\r\n\r\nbad: "hunter2"'),
+    sends('HTTP/1.1 400 X\r\nContent-Length: 14\r\n\r\nbad: "hunter2"'),
     'answered 400: bad: "…"',
   ],
 ];
 
-for (const [title, behaves, message] of REFUSED) {
+for (const [title, behaviour, message] of REFUSED) {
   test(`a server that ${title} refuses the reload`, async (t) => {
-    const { port, sent } = await listen(t, behaves);
+    const { port, sent } = await listen(t, behaviour);
     const hangs = message === 'did not answer within 0.3s';
     const answer = await askApp(post(port), {
       ...CONTEXT,
@@ -163,11 +171,11 @@ for (const [title, behaves, message] of REFUSED) {
       signal: new AbortController().signal,
     });
     assert.ok(answer.kind === 'failed' && answer.appReached, JSON.stringify(answer));
-    const said = answer.message.replace(`POST 127.0.0.1:${port}/-/reload `, '');
-    if (typeof message === 'string') assert.equal(said, message);
-    else assert.match(said, message);
+    const reason = answer.message.replace(`POST 127.0.0.1:${port}/-/reload `, '');
+    if (typeof message === 'string') assert.equal(reason, message);
+    else assert.match(reason, message);
     assert.match(answer.message, /^[\x20-\x7e…]{1,400}$/);
-    assert.ok(sent() < FLOOD_BYTES, `it could send ${sent()} bytes`);
+    assert.ok(sent() < MAX_SENT_BYTES, `it could send ${sent()} bytes`);
   });
 }
 
@@ -238,7 +246,7 @@ for (const [title, headers, body, shown] of UNPROVED) {
     const length = `Content-Length: ${Buffer.byteLength(body)}\r\n`;
     const { port } = await listen(
       t,
-      says(`${OK}${length}${headers === '' ? '' : `${headers}\r\n`}\r\n`, body),
+      sends(`${OK}${length}${headers === '' ? '' : `${headers}\r\n`}\r\n`, body),
     );
     const check = await verifyAt(port);
     assert.ok(
@@ -252,14 +260,14 @@ for (const [title, headers, body, shown] of UNPROVED) {
 test('each request uses a new connection, so a server may close it despite keep-alive', async (t) => {
   const { port } = await listen(
     t,
-    saysAndCloses(`${OK}Connection: keep-alive\r\nContent-Length: 16\r\n\r\n{"version":"r2"}`),
+    sendsAndCloses(`${OK}Connection: keep-alive\r\nContent-Length: 16\r\n\r\n{"version":"r2"}`),
   );
   for (let i = 0; i < 3; i++) assert.deepEqual(await verifyAt(port), { kind: 'proved' });
 });
 
 test('an app that listens on IPv6 alone is asked there', async (t) => {
   const server = net.createServer((socket) =>
-    says(`${OK}Content-Length: 16\r\n\r\n{"version":"r2"}`)(socket),
+    sends(`${OK}Content-Length: 16\r\n\r\n{"version":"r2"}`)(socket),
   );
   const port = await portOf(t, server, '::1');
   assert.deepEqual(await verifyAt(port), { kind: 'proved' });
@@ -286,14 +294,14 @@ function post(port: number) {
 
 async function listen(
   t: TestContext,
-  behaves: Behaves,
+  behaviour: Behaviour,
 ): Promise<{ readonly port: number; readonly sent: () => number }> {
   const sockets: Socket[] = [];
   const server = net.createServer((socket) => {
     sockets.push(socket);
     socket.on('error', () => undefined);
     // Respond only after the request has arrived.
-    socket.once('data', () => behaves(socket));
+    socket.once('data', () => behaviour(socket));
   });
   const port = await portOf(t, server);
   t.after(() => sockets.forEach((socket) => socket.destroy()));
@@ -308,7 +316,7 @@ async function portOf(t: TestContext, server: net.Server, host = '127.0.0.1'): P
 }
 
 function repeat(socket: Socket, text: string): void {
-  // Many at once: the kernel takes megabytes before this process reads any of them.
+  // Write in large batches, because it takes megabytes to fill the kernel's buffers.
   const texts = text.repeat(Math.ceil(16_384 / text.length));
   const more = (): void => {
     while (!socket.destroyed && socket.write(texts));

@@ -14,25 +14,29 @@ type Answer = (request: http.IncomingMessage, response: http.ServerResponse) => 
 for (const [title, answer, message] of [
   [
     'answers 500',
-    (_, r) => r.writeHead(500).end('cannot parse line 3\nstack…'),
+    (_, response) => response.writeHead(500).end('cannot parse line 3\nstack…'),
     'answered 500: cannot parse line 3',
   ],
-  ['answers 404 without a body', (_, r) => r.writeHead(404).end(), 'answered 404'],
+  ['answers 404 without a body', (_, response) => response.writeHead(404).end(), 'answered 404'],
   [
     'answers 503 with an escape sequence',
-    (_, r) => r.writeHead(503).end('\u001b[31mred'),
+    (_, response) => response.writeHead(503).end('\u001b[31mred'),
     'answered 503: \\u001b[31mred',
   ],
   [
     'redirects',
-    (_, r) => r.writeHead(301, { location: 'http://example.com/' }).end(),
+    (_, response) => response.writeHead(301, { location: 'http://example.com/' }).end(),
     'answered 301: redirects are not followed',
   ],
   ['hangs', () => undefined, 'did not answer within 0.2s'],
-  ['drips', (_, r) => drip(r), 'did not answer within 0.2s'],
-  ['answers without an end', (_, r) => flood(r), 'answered 200 with more than 64 KiB'],
-  ['breaks off', (q) => q.socket.destroy(), 'broke off: socket hang up'],
-  ['breaks off half way', (_, r) => breakOff(r), 'broke off: aborted'],
+  ['drips', (_, response) => drip(response), 'did not answer within 0.2s'],
+  [
+    'answers without an end',
+    (_, response) => flood(response),
+    'answered 200 with more than 64 KiB',
+  ],
+  ['breaks off', (request) => request.socket.destroy(), 'broke off: socket hang up'],
+  ['breaks off half way', (_, response) => breakOff(response), 'broke off: aborted'],
 ] as const satisfies readonly (readonly [string, Answer, string])[]) {
   test(`a reload endpoint that ${title} fails the reload, and the app counts as reached`, async (t) => {
     const port = await serve(t, answer);
@@ -99,9 +103,9 @@ test('an invalid header is refused before the request is sent', async (t) => {
 
 test('an aborted request ends at once', async (t) => {
   const port = await serve(t, () => undefined);
-  const leaving = new AbortController();
-  const result = askApp(post(port), { ...CONTEXT, timeoutMs: 60_000, signal: leaving.signal });
-  leaving.abort();
+  const controller = new AbortController();
+  const result = askApp(post(port), { ...CONTEXT, timeoutMs: 60_000, signal: controller.signal });
+  controller.abort();
   assert.equal((await result).kind, 'failed');
 });
 

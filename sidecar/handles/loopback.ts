@@ -114,8 +114,9 @@ function askAt(
       matchExpression((await import('re2js')).RE2JS.compile(access.expect.matches ?? ''), value),
   };
   return new Promise((resolve) => {
-    const fail = (what: string, appReached: boolean, absent = false) =>
-      end(failed(`${description} ${what}`, { appReached, absent }));
+    const fail = (what: string, flags: { appReached: boolean; absent?: boolean }) =>
+      end(failed(`${description} ${what}`, flags));
+    const failAfterConnect = (what: string) => fail(what, { appReached: true });
     const allHeaders = [
       ...headers.flatMap((each) => [each.name, each.value]),
       ...login,
@@ -131,7 +132,7 @@ function askAt(
       });
     };
     const deadline = setTimeout(onTimeout, Math.max(0, timeoutMs));
-    const abort = () => fail('was left', connected);
+    const abort = () => fail('was left', { appReached: connected });
     const end = (answer: AppAnswer) => {
       clearTimeout(deadline);
       signal.removeEventListener('abort', abort);
@@ -142,7 +143,7 @@ function askAt(
     try {
       clientRequest = tls === null ? http.request(options) : https.request({ ...options, ...tls });
     } catch (error) {
-      return fail(`cannot be asked: ${errorSummary(error)}`, false);
+      return fail(`cannot be asked: ${errorSummary(error)}`, { appReached: false });
     }
     signal.addEventListener('abort', abort);
     // The app reads nothing of the request before the TLS handshake ends.
@@ -151,16 +152,15 @@ function askAt(
     );
     clientRequest.on('error', (error) =>
       connected
-        ? fail(explainResponseError(error), true)
-        : fail(
-            `could not connect: ${explainConnectError(error)}`,
-            false,
-            isCode(error, 'ECONNREFUSED'),
-          ),
+        ? failAfterConnect(explainResponseError(error))
+        : fail(`could not connect: ${explainConnectError(error)}`, {
+            appReached: false,
+            absent: isCode(error, 'ECONNREFUSED'),
+          }),
     );
     clientRequest.on('upgrade', (_, socket) => {
       socket.destroy();
-      fail('answered 101: that is another protocol', true);
+      failAfterConnect('answered 101: that is another protocol');
     });
     clientRequest.on('response', (response) => {
       const pieces: Buffer[] = [];
@@ -168,19 +168,18 @@ function askAt(
       response.on('data', (piece: Buffer) => {
         bytes += piece.length;
         if (bytes > MAX_BODY_BYTES)
-          return fail(
+          return failAfterConnect(
             `answered ${response.statusCode} with more than ${MAX_BODY_BYTES / 1024} KiB`,
-            true,
           );
         pieces.push(piece);
       });
-      response.on('error', (error) => fail(explainResponseError(error), true));
+      response.on('error', (error) => failAfterConnect(explainResponseError(error)));
       response.on('end', () => {
         const body = Buffer.concat(pieces);
         const answered = { status: response.statusCode ?? 0, body: body.toString('utf8') };
         checkAnswer(answered, access.expect, judgeOptions).then(
           (mismatch) => {
-            if (mismatch !== null) return fail(mismatch, true);
+            if (mismatch !== null) return failAfterConnect(mismatch);
             end({
               kind: 'answer',
               asked: description,
@@ -189,7 +188,9 @@ function askAt(
             });
           },
           (error: unknown) =>
-            fail(`returned a response that cannot be evaluated: ${errorSummary(error)}`, true),
+            failAfterConnect(
+              `returned a response that cannot be evaluated: ${errorSummary(error)}`,
+            ),
         );
       });
     });

@@ -75,16 +75,23 @@ export function readContainerMemory(port: number, proc: string): Memory | null {
   return pid === undefined ? null : readCgroupMemory(`${proc}/${pid}/root/sys/fs/cgroup`);
 }
 
-/** The inactive file cache counts as free, as it does for the kubelet. The second entry is for cgroup v1. */
+/** The inactive file cache counts as free, as it does for the kubelet. */
 function readCgroupMemory(cgroup: string): Memory | null {
-  for (const [folder, limitFile, usageFile, inactiveField] of [
-    [cgroup, 'memory.max', 'memory.current', 'inactive_file'],
-    [`${cgroup}/memory`, 'memory.limit_in_bytes', 'memory.usage_in_bytes', 'total_inactive_file'],
-  ]) {
-    const [limit, used] = [
-      numberIn(read(`${folder}/${limitFile}`)),
-      numberIn(read(`${folder}/${usageFile}`)),
-    ];
+  const v2 = {
+    folder: cgroup,
+    limitFile: 'memory.max',
+    usageFile: 'memory.current',
+    inactiveField: 'inactive_file',
+  };
+  const v1 = {
+    folder: `${cgroup}/memory`,
+    limitFile: 'memory.limit_in_bytes',
+    usageFile: 'memory.usage_in_bytes',
+    inactiveField: 'total_inactive_file',
+  };
+  for (const { folder, limitFile, usageFile, inactiveField } of [v2, v1]) {
+    const limit = numberIn(read(`${folder}/${limitFile}`));
+    const used = numberIn(read(`${folder}/${usageFile}`));
     const reclaimable = numberIn(
       new RegExp(`^${inactiveField} (\\d+)$`, 'm').exec(read(`${folder}/memory.stat`))?.[1] ?? '',
     );

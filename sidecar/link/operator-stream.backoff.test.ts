@@ -12,27 +12,27 @@ test('the first five retries come within 2 s each, later ones within 10 s, and o
 });
 
 test('of 10,000 pods that lose the operator at once, no more than 500 dial in any tenth of a second', () => {
-  for (const triesInVain of [0, 1, 2, 3, 50]) {
+  for (const failedTries of [0, 1, 2, 3, 50]) {
     const dials = Array.from({ length: 10_000 }, (_, i) =>
-      reconnectDelayMs(triesInVain, i / 10_000),
+      reconnectDelayMs(failedTries, i / 10_000),
     );
     const inTenths = Map.groupBy(dials, (ms) => Math.floor(ms / 100));
-    for (const [tenth, those] of inTenths)
-      assert.ok(those.length <= 500, `${those.length} after ${tenth / 10} s`);
+    for (const [tenth, dialsInTenth] of inTenths)
+      assert.ok(dialsInTenth.length <= 500, `${dialsInTenth.length} after ${tenth / 10} s`);
   }
 });
 
 test('the reconnect delay is uniformly distributed and never exceeds 10 s', () => {
   const chance = fc.nat(2 ** 31 - 1).map((n) => n / 2 ** 31);
   fc.assert(
-    fc.property(fc.nat(2_000), chance, (triesInVain, random) => {
+    fc.property(fc.nat(2_000), chance, (failedTries, random) => {
       const [pause, longest] = [
-        reconnectDelayMs(triesInVain, random),
-        reconnectDelayMs(triesInVain, 1),
+        reconnectDelayMs(failedTries, random),
+        reconnectDelayMs(failedTries, 1),
       ];
       assert.ok(pause >= 0 && pause <= longest && longest <= 10_000);
       assert.ok(longest >= 2_000, 'never a blink only');
-      assert.equal(reconnectDelayMs(triesInVain, random / 2), pause / 2);
+      assert.equal(reconnectDelayMs(failedTries, random / 2), pause / 2);
     }),
   );
 });

@@ -31,36 +31,38 @@ test('the sidecar connects with the current token and CA, sends hello, and recei
 });
 
 test('an assignment with an unknown handle does not close the stream', async (t) => {
-  const { operator, frames, said } = await anOperator(t);
+  const { operator, frames, warnings } = await anOperator(t);
   await operator.next('hello');
   const assign = anAssignment({ 'configmaps/web': { a: 'A' } });
   operator.send({ ...assign, handle: { kind: 'tomorrow', verify: null } });
   operator.send(assign);
   await until('both came', () => frames.length === 2);
-  assert.deepEqual([said, operator.tokens.length], [[], 1]);
+  assert.deepEqual([warnings, operator.tokens.length], [[], 1]);
 });
 
 test('a malformed or oversized frame ends the stream, and it is dialled again', async (t) => {
-  const { operator, said } = await anOperator(t);
+  const { operator, warnings } = await anOperator(t);
   await operator.next('hello');
   operator.send({ type: 'assign', epoch: [1] });
   await operator.next('hello');
   operator.send(Buffer.alloc(256 * 1024 + 1));
   await operator.next('hello');
-  assert.ok(said.some((line) => line.startsWith('a frame of the operator was not understood: ')));
+  assert.ok(
+    warnings.some((line) => line.startsWith('a frame of the operator was not understood: ')),
+  );
 });
 
 test('no token is sent to an operator whose certificate has the wrong name or CA', async (t) => {
   const ca = await testCa();
   const other = await operatorDouble(ca, { names: ['elsewhere.test'] });
   t.after(() => other.close());
-  const { said } = aSession(t, other.address, () => [ca.ca]);
+  const { warnings } = aSession(t, other.address, () => [ca.ca]);
   await until('the name is complained of', () =>
-    said.some((line) => /does not match certificate's altnames/.test(line)),
+    warnings.some((line) => /does not match certificate's altnames/.test(line)),
   );
   const stranger = aSession(t, (await anOperator(t)).operator.address, () => [ca.ca]);
   await until('the CA is complained of', () =>
-    stranger.said.some((line) =>
+    stranger.warnings.some((line) =>
       /: (certificate signature failure|unable to verify|self.signed certificate)/.test(line),
     ),
   );
@@ -72,11 +74,11 @@ test('a missing CA is logged once, and is used when it appears', async (t) => {
   const operator = await operatorDouble(ca);
   t.after(() => operator.close());
   const trusted: string[] = [];
-  const { said } = aSession(t, operator.address, () => trusted);
-  await until('it was looked for in vain', () => said.length > 0);
+  const { warnings } = aSession(t, operator.address, () => trusted);
+  await until('it was looked for in vain', () => warnings.length > 0);
   trusted.push(ca.ca);
   await operator.next('hello');
-  assert.deepEqual(said.filter((line) => line.includes('no CA yet')).length, 1);
+  assert.deepEqual(warnings.filter((line) => line.includes('no CA yet')).length, 1);
 });
 
 test("the operator's reason for rejecting a connection is logged", async (t) => {
@@ -91,11 +93,13 @@ test("the operator's reason for rejecting a connection is logged", async (t) => 
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   t.after(() => server.close());
-  const { said } = aSession(t, `127.0.0.1:${(server.address() as AddressInfo).port}`, () => [
+  const { warnings } = aSession(t, `127.0.0.1:${(server.address() as AddressInfo).port}`, () => [
     ca.ca,
   ]);
   await until('it is said', () =>
-    said.includes('not connected to the operator: the operator answered 403: the pod is unknown'),
+    warnings.includes(
+      'not connected to the operator: the operator answered 403: the pod is unknown',
+    ),
   );
 });
 
@@ -121,12 +125,12 @@ test('a not_leader response is retried quickly, regardless of its body', async (
 });
 
 test('the sidecar reconnects if the operator goes silent', async (t) => {
-  const { operator, said } = await anOperator(t, { silenceMs: 60 });
+  const { operator, warnings } = await anOperator(t, { silenceMs: 60 });
   await operator.next('hello');
   await operator.next('hello');
   assert.ok(
-    said.includes('not connected to the operator: the operator was silent for 0.1s'),
-    said.join('\n'),
+    warnings.includes('not connected to the operator: the operator was silent for 0.1s'),
+    warnings.join('\n'),
   );
 });
 
@@ -144,13 +148,13 @@ test('connecting to an unresponsive address, such as a deleted pod, times out qu
   );
   t.after(() => waiting.map((socket) => socket.destroy()));
   await once(waiting[0] as Socket, 'connect');
-  const { said } = aSession(t, `127.0.0.1:${String(port)}`, () => ['a CA'], { connectMs: 200 });
-  await until('it is given up', () => said.some((line) => line.includes('no answer within')));
+  const { warnings } = aSession(t, `127.0.0.1:${String(port)}`, () => ['a CA'], { connectMs: 200 });
+  await until('it is given up', () => warnings.some((line) => line.includes('no answer within')));
 });
 
 test('pings from the operator keep the stream open', async (t) => {
   const silenceMs = 1_000;
-  const { operator, said } = await anOperator(t, { silenceMs });
+  const { operator, warnings } = await anOperator(t, { silenceMs });
   await operator.next('hello');
   const [stream] = operator.streams();
   assert.ok(stream);
@@ -162,9 +166,10 @@ test('pings from the operator keep the stream open', async (t) => {
     await Promise.race([once(stream, 'pong'), once(stream, 'close')]);
   }
   assert.equal(stream.readyState, stream.OPEN);
-  assert.deepEqual(said, []);
+  assert.deepEqual(warnings, []);
 });
 
+/** Starts a fake operator, and a sidecar's stream that connects to it. */
 async function anOperator(t: TestContext, more: Partial<StreamOptions> = {}) {
   const ca: TestCa = await testCa();
   const operator = await operatorDouble(ca);
@@ -172,6 +177,9 @@ async function anOperator(t: TestContext, more: Partial<StreamOptions> = {}) {
   return { operator, ...aSession(t, operator.address, () => [ca.ca], more) };
 }
 
+/**
+ * Opens a sidecar's stream, and collects what it receives and logs. It sends the last of `tokens`.
+ */
 function aSession(
   t: TestContext,
   operator: string,
@@ -180,7 +188,7 @@ function aSession(
 ) {
   const frames: FromOperator[] = [];
   const bytes: Uint8Array[] = [];
-  const said: string[] = [];
+  const warnings: string[] = [];
   const tokens = ['first'];
   const link = createStream({
     operator,
@@ -191,10 +199,10 @@ function aSession(
     onFrame: (frame) => void frames.push(frame),
     onBytes: (piece) => void bytes.push(piece),
     onLost: () => undefined,
-    log: (level, msg) => void (level !== 'info' && said.push(msg)),
+    log: (level, msg) => void (level !== 'info' && warnings.push(msg)),
     random: () => 0.01,
     ...more,
   });
   t.after(() => link.close());
-  return { frames, bytes, said, tokens };
+  return { frames, bytes, warnings, tokens };
 }

@@ -55,6 +55,9 @@ const CONNECT_MS = 4_000;
 const SILENCE_MS = PING_MS + 20_000;
 /** A stream that ends sooner counts as a failed try. */
 const MIN_HEALTHY_STREAM_MS = 15_000;
+const CLOSE_POLICY_VIOLATION = 1008;
+/** A WebSocket close frame has room for a reason of 123 bytes. */
+const MAX_CLOSE_REASON_LENGTH = 120;
 
 /** Keeps one stream to the operator open, and reconnects until `close` is called. */
 export function createStream(options: StreamOptions) {
@@ -63,7 +66,7 @@ export function createStream(options: StreamOptions) {
   let failedTries = 0;
   let lastLogged = '';
   let closed = false;
-  let heard = 0;
+  let signsOfLife = 0;
 
   const dial = (): void => {
     try {
@@ -82,7 +85,7 @@ export function createStream(options: StreamOptions) {
     const dialedAt = performance.now();
     let silenceTimer: NodeJS.Timeout | undefined;
     const markAlive = () => {
-      heard++;
+      signsOfLife++;
       silenceTimer?.refresh();
       lastLogged = '';
       if (!connected)
@@ -118,7 +121,7 @@ export function createStream(options: StreamOptions) {
     });
     current.on('close', (code, reason) => {
       clearTimeout(silenceTimer);
-      if (connected && !isSilent) heard++;
+      if (connected && !isSilent) signsOfLife++;
       socket = null;
       options.onLost();
       if (performance.now() - dialedAt > MIN_HEALTHY_STREAM_MS) failedTries = 0;
@@ -152,8 +155,11 @@ export function createStream(options: StreamOptions) {
       return true;
     },
     isConnected: (): boolean => socket?.readyState === WebSocket.OPEN,
-    /** Counts the operator's pings and frames, and the streams that ended without falling silent. */
-    countHeard: (): number => heard,
+    /**
+     * Counts the operator's signs of life: each ping, each frame, and each close of a working
+     * stream that our silence timer did not cause.
+     */
+    countHeard: (): number => signsOfLife,
     close() {
       closed = true;
       clearTimeout(reconnectTimer);
@@ -219,7 +225,7 @@ function receive(
   } catch (error) {
     const message = errorSummary(error);
     log('error', `a frame of the operator was not understood: ${message}`);
-    return socket.close(1008, message.slice(0, 120));
+    return socket.close(CLOSE_POLICY_VIOLATION, message.slice(0, MAX_CLOSE_REASON_LENGTH));
   }
   if (frame !== null) onFrame(frame);
 }

@@ -20,7 +20,7 @@ const journalOf = (onDisk: DiskRevision): Journal => ({
   booted: true,
   good: { ...onDisk, proof: 'Confirmed', at: 5, attempt: '1.1', firedAt: null, tookMs: null },
 });
-const say = () => undefined;
+const ignoreLog = () => undefined;
 const web = (text: string) => ({ 'configmaps/web': { a: text } });
 
 describe('after a restart', () => {
@@ -29,10 +29,10 @@ describe('after a restart', () => {
     const onDisk = put('r1', web('1'));
     swap(folders, onDisk);
     const journal = journalOf(onDisk);
-    assert.deepEqual(recoverJournal(journal, folders, say), journal);
+    assert.deepEqual(recoverJournal(journal, folders, ignoreLog), journal);
   });
 
-  for (const [title, harm, message] of [
+  for (const [title, damage, message] of [
     ['has another byte', (file: string) => fs.writeFileSync(file, 'X'), 'has different content'],
     ['was cut off', (file: string) => fs.truncateSync(file), 'has 0 bytes, and had 1'],
     ['grew', (file: string) => fs.appendFileSync(file, 'X'), 'has 2 bytes, and had 1'],
@@ -58,13 +58,13 @@ describe('after a restart', () => {
       const { put, folders, volume, read } = aVolume(t);
       const onDisk = put('r1', web('1'));
       swap(folders, onDisk);
-      harm(volume('configmaps/web', `${onDisk.folders[0]?.name}/a`));
-      const said: string[] = [];
+      damage(volume('configmaps/web', `${onDisk.folders[0]?.name}/a`));
+      const logged: string[] = [];
       assert.equal(
-        recoverJournal(journalOf(onDisk), folders, (line) => said.push(line)).good,
+        recoverJournal(journalOf(onDisk), folders, (line) => logged.push(line)).good,
         null,
       );
-      assert.deepEqual(said, [
+      assert.deepEqual(logged, [
         `the last good files (r1) are not used: volume "configmaps/web": "a" ${message}`,
       ]);
       bootstrap(folders, mountedSources(t, web('stable')), new Date());
@@ -76,20 +76,20 @@ describe('after a restart', () => {
     const { put, folders } = aVolume(t);
     const onDisk = put('r1', web('1'));
     swap(folders, put('r2', web('2')));
-    const { good, unsure } = recoverJournal(journalOf(onDisk), folders, say);
+    const { good, unsure } = recoverJournal(journalOf(onDisk), folders, ignoreLog);
     assert.deepEqual([good?.revision, unsure, areInPlace(folders, onDisk)], ['r1', true, true]);
   });
 
   test('files without a journal mean that the app may be running, and a journal without files means a fresh start', (t) => {
     const { put, folders } = aVolume(t);
     const onDisk = put('r1', web('1'));
-    assert.deepEqual(recoverJournal(journalOf(onDisk), folders, say), {
+    assert.deepEqual(recoverJournal(journalOf(onDisk), folders, ignoreLog), {
       ...EMPTY_JOURNAL,
       epoch: [3, 4],
     });
-    assert.equal(recoverJournal(null, folders, say).booted, false);
+    assert.equal(recoverJournal(null, folders, ignoreLog).booted, false);
     swap(folders, onDisk);
-    assert.equal(recoverJournal(null, folders, say).booted, true);
+    assert.equal(recoverJournal(null, folders, ignoreLog).booted, true);
   });
 
   test('a journal is read back unchanged, and is ignored if it is corrupt or has another version', (t) => {

@@ -6,47 +6,48 @@ import { assigned } from '../testing/fleet-of-one.ts';
 import type { Effect } from '../state/work.ts';
 
 test('a decision is written to the journal before it is carried out', () => {
-  const { driver, did } = aMachine();
+  const { driver, calls } = aDriver();
   driver.post(assigned('r1', '1.1'));
-  assert.deepEqual(did, ['write', 'write', 'stage']);
+  assert.deepEqual(calls, ['write', 'write', 'stage']);
 });
 
 test('a failed journal write refuses the assignment, and the next one can proceed', () => {
-  const { driver, did, breaks } = aMachine();
-  breaks(true);
+  const { driver, calls, setDiskFull } = aDriver();
+  setDiskFull(true);
   driver.post(assigned('r1', '1.1'));
-  assert.deepEqual(did, [
+  assert.deepEqual(calls, [
     'write',
     'ack refused the sidecar could not write its journal: ENOSPC: no space left on device',
   ]);
-  breaks(false);
+  setDiskFull(false);
   driver.post(assigned('r1', '1.1'));
-  assert.equal(did.at(-1), 'stage');
+  assert.equal(calls.at(-1), 'stage');
 });
 
 test('nothing is written where nothing durable changed', () => {
-  const { driver, did } = aMachine();
+  const { driver, calls } = aDriver();
   driver.post({ kind: 'linkLost' });
-  assert.deepEqual(did, ['write']);
+  assert.deepEqual(calls, ['write']);
 });
 
-function aMachine() {
-  const did: string[] = [];
-  let broken = false;
+/** `calls` lists journal writes and effects in order. The first write happens at creation. */
+function aDriver() {
+  const calls: string[] = [];
+  let isDiskFull = false;
   const write = () => {
-    if (broken) throw new Error('ENOSPC: no space left on device');
-    did.push('write');
+    if (isDiskFull) throw new Error('ENOSPC: no space left on device');
+    calls.push('write');
   };
   const run = (effect: Effect) => {
     if (effect.do === 'ack')
-      did.push(
+      calls.push(
         `ack ${effect.ack.outcome.kind} ${effect.ack.outcome.kind === 'refused' ? effect.ack.outcome.message : ''}`,
       );
-    else did.push(effect.do === 'work' ? effect.work.kind : effect.do);
+    else calls.push(effect.do === 'work' ? effect.work.kind : effect.do);
   };
   const driver = createDriver(
     { state: { journal: EMPTY_JOURNAL, next: null, ticket: 0 }, effects: [] },
     { now: () => 0, write, run },
   );
-  return { driver, did, breaks: (now: boolean) => (broken = now) };
+  return { driver, calls, setDiskFull: (isFull: boolean) => (isDiskFull = isFull) };
 }

@@ -4,13 +4,13 @@ import { createLiveFollower, CUT_OFF_MS } from './follow-live.ts';
 
 /** Each step is one poll. Returns the versions that were copied. */
 function follow(
-  ...steps: readonly { at: number; version: string; isConnected?: true; heard?: number }[]
+  ...steps: readonly { at: number; version: string; isConnected?: true; signsOfLife?: number }[]
 ): readonly string[] {
   let step: (typeof steps)[number] = { at: 0, version: 'a' };
   const copied: string[] = [];
   const poll = createLiveFollower({
     isConnected: () => step.isConnected === true,
-    countHeard: () => step.heard ?? 0,
+    countHeard: () => step.signsOfLife ?? 0,
     readVersion: () => step.version,
     copy: () => copied.push(step.version) > 0,
     now: () => step.at,
@@ -33,7 +33,7 @@ test('an edit that the operator has seen is never copied', () => {
   assert.deepEqual(
     follow(
       { at: 1, version: 'b', isConnected: true },
-      { at: 9 * CUT_OFF_MS, version: 'b', heard: 1 },
+      { at: 9 * CUT_OFF_MS, version: 'b', signsOfLife: 1 },
     ),
     [],
   );

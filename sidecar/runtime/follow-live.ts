@@ -1,7 +1,8 @@
 /**
- * A sidecar of a generated policy may be cut off: by a NetworkPolicy, by an uninstall, or because
- * the label was removed. It then copies each new edit of the live sources, as the kubelet would.
- * An edit that was there while the operator answered is never copied: it may have been refused.
+ * The sidecar of a generated policy may be cut off from the operator: by a NetworkPolicy, by an
+ * uninstall, or because the namespace's label was removed. It then copies each new edit of the live
+ * sources (the user's own ConfigMaps and Secrets) to the app, as the kubelet would.
+ * An edit that arrived while the operator was reachable is not copied: it may have been refused.
  */
 
 import fs from 'node:fs';
@@ -9,12 +10,15 @@ import path from 'node:path';
 import { nullIfFails } from '../files/folder.ts';
 import type { Folders } from '../files/volume-folders.ts';
 
-/** Longer than a change of the leader takes. */
+/** How long the stream must be down before edits are copied. A leader change takes less time. */
 export const CUT_OFF_MS = 90_000;
 
 export type LiveFollowerOptions = {
   readonly isConnected: () => boolean;
-  /** Rises with each sign of the operator. A stream still looks open for a while after a firewall has cut it. */
+  /**
+   * Counts the operator's signs of life, such as pings. `isConnected` is not enough: a stream still
+   * looks open for a while after a firewall has cut it.
+   */
   readonly countHeard: () => number;
   /** Changes whenever the kubelet updates a live source. */
   readonly readVersion: () => string;
@@ -33,17 +37,18 @@ export function createLiveFollower({
   now,
 }: LiveFollowerOptions): () => void {
   let connectedAt = now();
-  let handled = readVersion();
-  let lastPoll = { version: handled, heard: countHeard() };
+  let handledVersion = readVersion();
+  let lastPoll = { version: handledVersion, signsOfLife: countHeard() };
 
   return () => {
     const version = readVersion();
-    const heard = countHeard();
-    if (heard !== lastPoll.heard) handled = lastPoll.version;
-    lastPoll = { version, heard };
+    const signsOfLife = countHeard();
+    // The operator was alive after the last poll, so it is responsible for the version seen then.
+    if (signsOfLife !== lastPoll.signsOfLife) handledVersion = lastPoll.version;
+    lastPoll = { version, signsOfLife };
     if (isConnected()) connectedAt = now();
-    const isDue = version !== handled && now() >= connectedAt + CUT_OFF_MS;
-    if (isDue && copy()) handled = version;
+    const isDue = version !== handledVersion && now() >= connectedAt + CUT_OFF_MS;
+    if (isDue && copy()) handledVersion = version;
   };
 }
 

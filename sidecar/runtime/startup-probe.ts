@@ -42,7 +42,8 @@ export function answerStartup(
 
 /**
  * The probe's side: prints the sidecar's answer, and exits with 0 if the app may start.
- * It waits for a sidecar that still starts. Each new probe would take half of that sidecar's CPU.
+ * It retries while the sidecar is starting, because launching another probe process would take half
+ * of the sidecar's CPU.
  */
 export function askStartup(
   path: string,

@@ -9,45 +9,47 @@ import {
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
 export type TestCa = {
+  /** The CA's certificate, in PEM. */
   readonly ca: string;
+  /** Issues a server certificate for these DNS names or IPv4 addresses. */
   readonly issue: (
     names: readonly string[],
   ) => Promise<{ readonly cert: string; readonly key: string }>;
 };
 
-/** A CA that lives for one test. */
+/** Creates a throwaway CA. It and its certificates are valid for an hour. */
 export async function testCa(): Promise<TestCa> {
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
-  const times = {
+  const validity = {
     notBefore: new Date(Date.now() - 60_000),
     notAfter: new Date(Date.now() + 3600_000),
   };
   const name = 'CN=test CA';
   const extensions = [new BasicConstraintsExtension(true, 0, true)];
   const root = await X509CertificateGenerator.createSelfSigned(
-    { name, keys, ...times, signingAlgorithm: ALGORITHM, extensions },
+    { name, keys, ...validity, signingAlgorithm: ALGORITHM, extensions },
     webcrypto,
   );
   const issue = async (names: readonly string[]) => {
-    const own = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
-    const alternatives = new SubjectAlternativeNameExtension(
+    const leafKeys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
+    const altNames = new SubjectAlternativeNameExtension(
       names.map((value) => ({ type: /^[\d.]+$/.test(value) ? 'ip' : 'dns', value })),
     );
     const leaf = await X509CertificateGenerator.create(
       {
         subject: 'CN=operator',
         issuer: name,
-        publicKey: own.publicKey,
+        publicKey: leafKeys.publicKey,
         signingKey: keys.privateKey,
-        ...times,
+        ...validity,
         signingAlgorithm: ALGORITHM,
-        extensions: [alternatives],
+        extensions: [altNames],
       },
       webcrypto,
     );
-    const key = Buffer.from(await webcrypto.subtle.exportKey('pkcs8', own.privateKey)).toString(
-      'base64',
-    );
+    const key = Buffer.from(
+      await webcrypto.subtle.exportKey('pkcs8', leafKeys.privateKey),
+    ).toString('base64');
     return {
       cert: leaf.toString('pem'),
       key: `-----BEGIN PRIVATE KEY-----\n${key}\n-----END PRIVATE KEY-----\n`,

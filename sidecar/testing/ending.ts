@@ -1,14 +1,18 @@
+/** Helpers for tests that step through the simulated pod of fleet-of-one.ts. */
+
 import assert from 'node:assert/strict';
 import type { WorkResult } from '../state/work.ts';
 import type { FleetOfOne } from './fleet-of-one.ts';
 
-/** Ends what is in flight, one work after another, until one of that kind is. */
+/**
+ * Finishes one piece of work after another, until work of this kind, such as `swap`, is pending.
+ */
 export function finishUntil(fleet: FleetOfOne, kind: string): void {
   for (let i = 0; fleet.pending() !== kind && i < 20; i++) fleet.finish();
   assert.equal(fleet.pending(), kind);
 }
 
-/** What the operator was told, one line an ack. */
+/** One line for each ack that the sidecar has sent, such as `r2 applied Confirmed`. */
 export function outcomes(fleet: FleetOfOne): string[] {
   return fleet.acks.map(
     ({ revision, outcome }) =>
@@ -16,6 +20,7 @@ export function outcomes(fleet: FleetOfOne): string[] {
   );
 }
 
+/** A failed result, to pass to `fleet.finish`. */
 export function refuse(message: string, appReached = false): WorkResult {
   return { kind: 'failed', message, appReached };
 }

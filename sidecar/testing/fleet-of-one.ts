@@ -1,30 +1,36 @@
+/**
+ * Runs the sidecar's real state machine in one simulated pod, with a fake disk and a fake app.
+ * Work stays pending until the test calls `finish`, so a test can put an event or a crash between
+ * any two steps. A `content` identifies a set of files. Here it is a name such as `r1`.
+ */
+
 import { toDurable, EMPTY_JOURNAL, type Journal, type DiskRevision } from '../state/journal.ts';
 import { type SidecarEvent, mayStart, resume, step } from '../decide/decide.ts';
 import type { Ack, Assign } from '../../lib/protocol/protocol.ts';
 import type { Effect, SidecarState, Decision, WorkResult, Work } from '../state/work.ts';
 
-/** What the app does with a content: takes it, keeps the old one, or is gone. */
+/** How the app reacts to a reload: it takes the new config, keeps the old one, or exits. */
 export type Behaviour = 'takes' | 'keeps' | 'gone';
 
-/**
- * A pod with a made-up disk and app, one step at a time: work that was begun waits until `finish` says so, so that anything may come in between.
- * The disk keeps what a crash leaves: the journal, and which content is in place. An app that watches its files is told by each swap that moves
- * them.
- */
+/** Creates a pod without files. With `watches`, the app reloads whenever its files are swapped. */
 export function fleetOfOne(
   behaviour: (content: string) => Behaviour = () => 'takes',
   watches = false,
 ) {
-  let pod: SidecarState = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
-  let disk: Journal = EMPTY_JOURNAL;
+  let state: SidecarState = { journal: EMPTY_JOURNAL, next: null, ticket: 0 };
+  let savedJournal: Journal = EMPTY_JOURNAL;
+  /** The content that the app sees on the disk. Like `savedJournal`, it survives a crash. */
   let inPlace: string | null = null;
   let folderInPlace = '';
+  /** The content that the app has loaded. Null while the app is down. */
   let running: string | null = null;
   let pending: { readonly ticket: number; readonly work: Work } | null = null;
   let now = 1000;
-  let folder = 0;
+  let folderCount = 0;
   let stuck = false;
+  /** `runningThen` is the content that the app was really running when the ack was sent. */
   const acks: (Ack & { readonly runningThen: string | null })[] = [];
+  /** Each reload: `r2 2.1` for attempt 2.1 of r2, and `r1 after r2 2.1` for its rollback. */
   const fires: string[] = [];
   const done: string[] = [];
 
@@ -44,44 +50,44 @@ export function fleetOfOne(
         return;
     }
   };
-  const take = (next: Decision): void => {
-    pod = next.state;
-    disk = structuredClone(toDurable(pod.journal));
+  const applyDecision = (next: Decision): void => {
+    state = next.state;
+    savedJournal = structuredClone(toDurable(state.journal));
     for (const effect of next.effects) run(effect);
   };
-  /** As boot.ts does: without a try under way, the last good is put in place. */
-  const recovered = (): Journal => {
-    const { good, booted } = disk;
-    if (good === null || disk.try !== null || inPlace === good.content) return disk;
-    moveTo(good);
+  /** Like boot.ts, restores the last good files unless a try was in progress. */
+  const recoverJournal = (): Journal => {
+    const { good, booted } = savedJournal;
+    if (good === null || savedJournal.try !== null || inPlace === good.content) return savedJournal;
+    swapFiles(good);
     stuck = false;
-    return { ...disk, unsure: booted };
+    return { ...savedJournal, unsure: booted };
   };
-  const moveTo = ({ content, folders }: DiskRevision, name: string | null = null): void => {
+  const swapFiles = ({ content, folders }: DiskRevision, name: string | null = null): void => {
     const to = folders[0]?.name ?? '..boot';
     const isMoved = to !== folderInPlace;
     [inPlace, folderInPlace] = [content, to];
-    if (watches && isMoved && running !== null) tell(name);
+    if (watches && isMoved && running !== null) reloadApp(name);
   };
-  /** The app gets to know that it is to run what is in place. */
-  const tell = (name: string | null): void => {
+  /** Makes the app react to the files in place. `name` is the entry for `fires`. */
+  const reloadApp = (name: string | null): void => {
     if (name !== null) fires.push(name);
-    const does = behaviour(inPlace ?? '');
-    if (does === 'takes') running = inPlace;
-    if (does === 'gone') running = null;
+    const reaction = behaviour(inPlace ?? '');
+    if (reaction === 'takes') running = inPlace;
+    if (reaction === 'gone') running = null;
   };
-  const nameOf = ({ content, attempt }: Assign): string =>
+  const describeFire = ({ content, attempt }: Assign): string =>
     inPlace === content ? `${content} ${attempt}` : `${inPlace} after ${content} ${attempt}`;
-  const post = (event: SidecarEvent): void => take(step(pod, event, now++));
-  const swapNameOf = ({ content }: DiskRevision): string | null => {
-    const { try: t } = pod.journal;
-    if (t === null) return null;
-    const { assign } = t;
-    return t.step === 'swap'
+  const post = (event: SidecarEvent): void => applyDecision(step(state, event, now++));
+  const describeSwap = ({ content }: DiskRevision): string | null => {
+    const { try: currentTry } = state.journal;
+    if (currentTry === null) return null;
+    const { assign } = currentTry;
+    return currentTry.step === 'swap'
       ? `${content} ${assign.attempt}`
       : `${content} after ${assign.content} ${assign.attempt}`;
   };
-  /** The effect itself, as far as the world sees it. */
+  /** Performs the work on the fake disk and app. */
   const carryOut = (work: Work): WorkResult => {
     done.push(work.kind);
     switch (work.kind) {
@@ -91,7 +97,7 @@ export function fleetOfOne(
           content: assign.content,
           revision: assign.revision,
           files: assign.files,
-          folders: [{ volume: 'configmaps/web', name: `..${folder++}` }],
+          folders: [{ volume: 'configmaps/web', name: `..${folderCount++}` }],
         };
         return {
           kind: 'staged',
@@ -116,10 +122,10 @@ export function fleetOfOne(
           },
         };
       case 'swap':
-        moveTo(work.to, swapNameOf(work.to));
+        swapFiles(work.to, describeSwap(work.to));
         return { kind: 'swapped' };
       case 'fire':
-        if (!watches) tell(nameOf(work.assign));
+        if (!watches) reloadApp(describeFire(work.assign));
         return { kind: 'fired', at: now };
       case 'verify':
         if (running === work.onDisk.content && inPlace === work.onDisk.content)
@@ -136,29 +142,29 @@ export function fleetOfOne(
 
   return {
     post,
-    /** For `assigned`, where the app watches. */
+    /** Overrides for `assigned`, which select the right handle for this app. */
     handle: watches ? { handle: WATCH } : {},
     acks,
     fires,
     /** Kinds of work that were carried out. */
     done,
-    state: () => pod,
-    journal: () => pod.journal,
+    state: () => state,
+    journal: () => state.journal,
     inPlace: () => inPlace,
-    /** The last swap failed, so the files may be others than the journal says. */
+    /** The last swap failed, so the files may differ from what the journal says. */
     isStuck: () => stuck,
     running: () => running,
     pending: () => pending?.work.kind ?? null,
-    /** Ends the work in flight: carried out, or with that result in place of it. */
-    finish(instead?: WorkResult): void {
+    /** Performs the pending work. With `forcedResult`, skips the work and reports that result. */
+    finish(forcedResult?: WorkResult): void {
       if (pending === null) return;
       const { ticket, work } = pending;
       pending = null;
-      if (work.kind === 'swap') stuck = instead !== undefined;
-      const result = instead ?? carryOut(work);
+      if (work.kind === 'swap') stuck = forcedResult !== undefined;
+      const result = forcedResult ?? carryOut(work);
       post({ kind: 'done', ticket, result });
     },
-    /** Ends the work in flight, but its result cannot be written down. */
+    /** Performs the pending work, and then simulates a failed write of the journal. */
     finishUnwritten(): void {
       if (pending === null) return;
       const { ticket, work } = pending;
@@ -169,29 +175,33 @@ export function fleetOfOne(
         lost: { kind: 'done', ticket, result: carryOut(work) },
       });
     },
+    /** Finishes work until none is pending. */
     settle(): void {
       for (let i = 0; pending !== null && i < 100; i++) this.finish();
     },
-    /** `kill -9`, before or after the work in flight was carried out, and a new start from the disk. */
+    /** Kills the sidecar before or after it performs the pending work, and restarts it. */
     crash(when: 'before' | 'after' = 'before'): void {
       if (pending !== null && when === 'after') carryOut(pending.work);
       pending = null;
-      take(resume(recovered(), now++));
+      applyDecision(resume(recoverJournal(), now++));
     },
-    /** The startup probe asks, and the app starts where it passes. */
+    /** Runs the startup probe, and starts the app if the probe passes. */
     start(): void {
-      if (!mayStart(pod.journal)) return;
+      if (!mayStart(state.journal)) return;
       post({ kind: 'started' });
       running ??= inPlace;
     },
-    /** The kubelet starts the app's container again; not in the milliseconds between a swap and what follows on it. */
+    /**
+     * Restarts the app on the files in place. The few milliseconds between a swap and the next step
+     * are not simulated, so it does nothing then.
+     */
     restartApp(): void {
-      const step = pod.journal.try?.step;
-      if (pod.journal.booted && step !== 'fire' && step !== 'back' && step !== 'leave')
+      const step = state.journal.try?.step;
+      if (state.journal.booted && step !== 'fire' && step !== 'back' && step !== 'leave')
         running = inPlace;
     },
     bootstrap(content: string): void {
-      if (pod.journal.good !== null || pod.journal.try !== null) return;
+      if (state.journal.good !== null || state.journal.try !== null) return;
       [inPlace, folderInPlace] = [content, '..boot'];
       post({ kind: 'bootstrapped', onDisk: { content, revision: null, files: [], folders: [] } });
     },
@@ -207,11 +217,11 @@ const WATCH: Assign['handle'] = {
   verify: { kind: 'http', port: 8080, path: '/version', jsonPath: null, equals: 'Revision' },
 };
 
-/** `content` is its revision's name, too. */
+/** An assignment event with the next epoch. `content` is also the revision's name. */
 export function assigned(
   content: string,
   attempt: string,
-  more: Partial<Assign> = {},
+  overrides: Partial<Assign> = {},
 ): SidecarEvent {
   const file = {
     source: 'configmaps/web',
@@ -239,12 +249,12 @@ export function assigned(
     timeoutMs: 3000,
     containerId: null,
     appRuns: true,
-    ...more,
+    ...overrides,
   };
   return { kind: 'assign', assign };
 }
 
-/** An app that runs `r1`, booted on it. */
+/** A pod whose app has started on `r1`. Its `acks` and `done` are empty. */
 export function aRunningPod(
   behaviour?: (content: string) => Behaviour,
   watches = false,

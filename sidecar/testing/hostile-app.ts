@@ -1,40 +1,43 @@
+/**
+ * A test app that attacks the sidecar through their shared volume. Until it is killed, it replaces
+ * the sidecar's files with traps that could lead the sidecar out of the volume, or block it.
+ * Usage: `node hostile-app.ts VOLUME OUTSIDE`, where OUTSIDE is a folder that must stay untouched.
+ */
+
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 
-/**
- * An app that may write into its volume, and puts everywhere what leads the sidecar out of it, or keeps it waiting: run with the volume, and a
- * folder outside. It goes on until it is killed.
- */
 const [volume = '', outside = ''] = process.argv.slice(2);
 const fifo = path.join(volume, 'fifo');
 
-const INSTEAD: readonly ((at: string) => void)[] = [
-  (at) => fs.symlinkSync(path.join(outside, 'precious'), at),
-  (at) => fs.symlinkSync(path.join(outside, 'folder'), at),
-  (at) => fs.symlinkSync(path.join(outside, 'fifo'), at),
-  (at) => fs.symlinkSync(at, at),
-  (at) => fs.symlinkSync('..', at),
-  (at) => fs.linkSync(fifo, at),
-  (at) => fs.writeFileSync(at, 'junk', { flag: 'wx' }),
-  (at) => fs.closeSync(sparse(at)),
-  (at) => fs.mkdirSync(at),
-  (at) => {
-    fs.mkdirSync(at);
-    fs.mkdirSync(path.join(at, 'deep/er'), { recursive: true });
+/** Each function puts something at a path that was just deleted. The last one leaves it missing. */
+const TRAPS: readonly ((target: string) => void)[] = [
+  (target) => fs.symlinkSync(path.join(outside, 'precious'), target),
+  (target) => fs.symlinkSync(path.join(outside, 'folder'), target),
+  (target) => fs.symlinkSync(path.join(outside, 'fifo'), target),
+  (target) => fs.symlinkSync(target, target),
+  (target) => fs.symlinkSync('..', target),
+  (target) => fs.linkSync(fifo, target),
+  (target) => fs.writeFileSync(target, 'junk', { flag: 'wx' }),
+  (target) => fs.closeSync(createHugeFile(target)),
+  (target) => fs.mkdirSync(target),
+  (target) => {
+    fs.mkdirSync(target);
+    fs.mkdirSync(path.join(target, 'deep/er'), { recursive: true });
   },
   () => undefined,
 ];
 
-/** Nothing in it, and no end that anybody would reach. */
-function sparse(at: string): number {
-  const fd = fs.openSync(at, 'wx');
+/** A sparse file of 8 TiB: it takes no space, but is too long to read to its end. */
+function createHugeFile(target: string): number {
+  const fd = fs.openSync(target, 'wx');
   fs.ftruncateSync(fd, 2 ** 43);
   return fd;
 }
 
-/** All names below the volume, the sidecar's for a moment as well, each before what is in it. */
-function names(): string[] {
+/** The paths that the sidecar uses in the volume, including its temporary ones. */
+function listTargets(): string[] {
   const reserved = [
     '..data',
     '..data_tmp',
@@ -52,9 +55,10 @@ function names(): string[] {
 }
 
 let seed = 7;
-function pick<T>(of: readonly T[]): T | undefined {
+/** Picks with a linear congruential generator, so that each run draws the same numbers. */
+function pick<T>(choices: readonly T[]): T | undefined {
   seed = (seed * 1_103_515_245 + 12_345) % 2 ** 31;
-  return of[Math.floor((seed / 2 ** 31) * of.length)];
+  return choices[Math.floor((seed / 2 ** 31) * choices.length)];
 }
 
 if (!fs.existsSync(fifo)) execFileSync('mkfifo', [fifo]);
@@ -62,14 +66,14 @@ const pause = new Int32Array(new SharedArrayBuffer(4));
 process.stdout.write('ready\n');
 for (;;) {
   try {
-    const at = pick(names()) ?? '';
-    // By itself it cannot get out: only who follows its links can.
-    if (!fs.realpathSync(path.dirname(at)).startsWith(fs.realpathSync(volume))) continue;
-    fs.rmSync(at, { recursive: true, force: true });
-    pick(INSTEAD)?.(at);
+    const target = pick(listTargets()) ?? '';
+    // Never follow our own symlinks, so that any damage outside the volume is the sidecar's.
+    if (!fs.realpathSync(path.dirname(target)).startsWith(fs.realpathSync(volume))) continue;
+    fs.rmSync(target, { recursive: true, force: true });
+    pick(TRAPS)?.(target);
   } catch {
-    // The sidecar was there first.
+    // The sidecar, or an earlier trap, has changed the path.
   }
-  // Slow enough that some of what the sidecar does comes through, and is raced at its end.
+  // Sleep for up to 5 ms, so that the sidecar sometimes reaches its later steps.
   Atomics.wait(pause, 0, 0, pick([0, 1, 2, 5]));
 }

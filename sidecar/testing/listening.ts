@@ -4,20 +4,20 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { TestContext } from 'node:test';
 
-/** What a server answers: a status, and what becomes its JSON. */
+/** Handles one request. Returns the status, and the value to send as JSON (default: `{}`). */
 export type Answers = (
   method: string,
   path: string,
   body: string,
   request: IncomingMessage,
-) => readonly [status: number, said?: unknown];
+) => readonly [status: number, json?: unknown];
 
-/** A server on the loopback that ends with the test; its port. */
+/** Starts an HTTP server on the loopback, and returns its port. It closes when the test ends. */
 export async function listening(t: TestContext, answers: Answers): Promise<number> {
   const server = http.createServer((request, response) => {
     void text(request).then((body) => {
-      const [status, said = {}] = answers(request.method ?? '', request.url ?? '', body, request);
-      response.writeHead(status).end(JSON.stringify(said));
+      const [status, json = {}] = answers(request.method ?? '', request.url ?? '', body, request);
+      response.writeHead(status).end(JSON.stringify(json));
     });
   });
   server.listen(0, '127.0.0.1');

@@ -1,3 +1,5 @@
+/** Lets tests call the handle `model` directly, without the sidecar's state machine or volumes. */
+
 import { Handle, handleToWire } from '../../crds/handles/handle.ts';
 import { runnerFor, readHandle } from '../handles/index.ts';
 import type { DiskRevision } from '../state/journal.ts';
@@ -6,9 +8,10 @@ import type { HandleContext } from '../handles/kind.ts';
 /** A request in the Open Inference Protocol, V2. */
 export const SAMPLE = '{"inputs":[{"name":"x","shape":[1],"datatype":"FP32","data":[0]}]}';
 
-type Around = {
+type ContextOptions = {
   readonly isRollback?: boolean;
   readonly timeoutMs?: number;
+  /** Further fields of model.json, besides the name and the version. */
   readonly pointer?: object;
   /** `/proc` of the pod. */
   readonly proc?: string;
@@ -17,10 +20,14 @@ type Around = {
   readonly logins?: string;
 };
 
-/** The handle of a policy, with the files of one version. `pointer`: what model.json says besides. */
+/**
+ * Returns the handle's steps for the model server at `port`. `handleFields` override the policy's
+ * `handle.model`. Each step takes the version of the model `fraud` that model.json should name. The
+ * `text` of `precheck` replaces the whole file.
+ */
 export function appAt(
   port: number,
-  more: object = {},
+  handleFields: object = {},
   {
     isRollback = false,
     timeoutMs = 5000,
@@ -28,15 +35,17 @@ export function appAt(
     proc = '/nowhere',
     models = '/nowhere',
     logins = '',
-  }: Around = {},
+  }: ContextOptions = {},
 ) {
-  const told = readHandle(
-    handleToWire(Handle.parse({ model: { server: 'Triton', port, samples: [SAMPLE], ...more } })),
+  const handle = readHandle(
+    handleToWire(
+      Handle.parse({ model: { server: 'Triton', port, samples: [SAMPLE], ...handleFields } }),
+    ),
     null,
   );
-  const kind = runnerFor(told);
+  const runner = runnerFor(handle);
   const { signal } = new AbortController();
-  const had: DiskRevision[] = [];
+  const appliedRevisions: DiskRevision[] = [];
   const revisionAt = (version: string): DiskRevision => {
     const file = {
       source: 'configmaps/fraud',
@@ -47,16 +56,16 @@ export function appAt(
     } as const;
     return { content: version, revision: version, files: [file], folders: [] };
   };
-  const at = (version: string, text?: string): HandleContext => {
+  const contextFor = (version: string, text?: string): HandleContext => {
     const context = {
       onDisk: revisionAt(version),
       isRollback,
-      known: () => had,
+      known: () => appliedRevisions,
       read: ({ revision }: DiskRevision) =>
         text ?? JSON.stringify({ name: 'fraud', version: revision, ...pointer }),
       now: () => performance.now(),
       wallClock: () => 7,
-      quote: (said: string) => said,
+      quote: (appText: string) => appText,
       logins,
       proc,
       models,
@@ -66,13 +75,14 @@ export function appAt(
     return context as unknown as HandleContext;
   };
   return {
-    precheck: (version: string, text?: string) => kind.precheck(told, null, at(version, text)),
+    precheck: (version: string, text?: string) =>
+      runner.precheck(handle, null, contextFor(version, text)),
     fire: async (version: string) => {
-      const fired = await kind.fire(told, null, at(version));
-      if (fired.kind === 'fired') had.unshift(revisionAt(version));
+      const fired = await runner.fire(handle, null, contextFor(version));
+      if (fired.kind === 'fired') appliedRevisions.unshift(revisionAt(version));
       return fired;
     },
     keep: (version: string, sinceMs: number) =>
-      kind.keep?.(told, sinceMs, { ...at(version), timeoutMs: 600_000 }),
+      runner.keep?.(handle, sinceMs, { ...contextFor(version), timeoutMs: 600_000 }),
   };
 }

@@ -1,23 +1,28 @@
+/**
+ * A fake model server with the V2 repository API. Like Triton, it also accepts a load request with
+ * a config, which creates an alias for a version. test/on-cluster/e2e uses real servers.
+ */
+
 import { once } from 'node:events';
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { TestContext } from 'node:test';
 import { json } from 'node:stream/consumers';
 
-/** What a version in the repository answers to a request; null: it does not load. `silent`: what is asked of it has no answer. */
+/**
+ * The server's repository, by names such as `fraud-2`. A number is the version's result for every
+ * inference. With null, the version fails to load. With `silent`, requests for it hang.
+ */
 export type Versions = Readonly<Record<string, number | null | 'silent'>>;
 
-/**
- * A stand-in for a server with the documented V2 repository API, and Triton's load call that brings a config. test/on-cluster/e2e has the real ones.
- * `asked`: each request that changes something or infers, such as `load fraud-2`.
- */
+/** Starts the server with the versions in `loaded`. It closes when the test ends. */
 export async function modelServer(
   t: TestContext,
   versions: Versions,
   loaded: readonly string[] = [],
 ) {
   const models = new Map<string, { readonly answers: number } | { readonly config: Alias }>();
-  const asked: string[] = [];
+  const requests: string[] = [];
   const load = (name: string, config?: string): object | null => {
     const answers = versions[name];
     if (config !== undefined) models.set(name, { config: JSON.parse(config) });
@@ -25,6 +30,7 @@ export async function modelServer(
     else return null;
     return {};
   };
+  /** The inference result of a version or an alias. Null if it is not loaded. */
   const answerOf = (name: string): number | null => {
     const model = models.get(name);
     if (model === undefined) return null;
@@ -32,10 +38,11 @@ export async function modelServer(
       ? model.answers
       : answerOf(model.config.ensemble_scheduling.step[0].model_name);
   };
-  const answer = (method: string, path: string, body: Body): object | null => {
-    const [, name = '', what = ''] = /([^/]+)\/(load|unload|infer|config)$/.exec(path) ?? [];
-    if (method === 'POST' && what !== '') asked.push(`${what} ${name}`);
-    switch (what) {
+  /** Returns the body of the response, or null for a 400. */
+  const handleRequest = (method: string, path: string, body: Body): object | null => {
+    const [, name = '', action = ''] = /([^/]+)\/(load|unload|infer|config)$/.exec(path) ?? [];
+    if (method === 'POST' && action !== '') requests.push(`${action} ${name}`);
+    switch (action) {
       case 'load':
         return load(name, body.parameters?.config);
       case 'unload':
@@ -54,7 +61,12 @@ export async function modelServer(
         if (model === undefined) return null;
         return 'config' in model
           ? model.config
-          : { name, max_batch_size: 8, input: [X], output: [{ ...X, name: 'y' }] };
+          : {
+              name,
+              max_batch_size: 8,
+              input: [INPUT_TENSOR],
+              output: [{ ...INPUT_TENSOR, name: 'y' }],
+            };
       }
       default:
         return path === '/v2/repository/index'
@@ -67,10 +79,10 @@ export async function modelServer(
     if (url.split('/').some((name) => versions[name] === 'silent')) return;
     const read = method === 'POST' ? (json(request) as Promise<Body>) : Promise.resolve({});
     void read.then((body) => {
-      const said = answer(method, url, body);
+      const reply = handleRequest(method, url, body);
       response
-        .writeHead(said === null ? 400 : 200)
-        .end(JSON.stringify(said ?? { error: 'no such model' }));
+        .writeHead(reply === null ? 400 : 200)
+        .end(JSON.stringify(reply ?? { error: 'no such model' }));
     });
   });
   for (const name of loaded) load(name);
@@ -79,9 +91,10 @@ export async function modelServer(
   t.after(() => void server.close());
   return {
     port: (server.address() as AddressInfo).port,
-    asked: () => asked.splice(0),
+    /** The load, unload and infer requests since the last call, such as `load fraud-2`. */
+    asked: () => requests.splice(0),
     answerOf,
-    /** As after a start. */
+    /** Unloads everything, as a restart of the server would. */
     forget: () => models.clear(),
   };
 }
@@ -91,4 +104,4 @@ type Alias = {
 };
 type Body = { readonly parameters?: { readonly config?: string } };
 
-const X = { name: 'x', data_type: 'TYPE_FP32', dims: [1], format: 'FORMAT_NONE' };
+const INPUT_TENSOR = { name: 'x', data_type: 'TYPE_FP32', dims: [1], format: 'FORMAT_NONE' };

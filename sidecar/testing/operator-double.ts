@@ -1,3 +1,8 @@
+/**
+ * A fake operator for tests of the sidecar. It is a real WebSocket server over TLS, but makes no
+ * decisions: the test sends the assignments, and reads the sidecar's frames.
+ */
+
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import https from 'node:https';
@@ -26,19 +31,20 @@ export type Bytes = { readonly [source in SourcePath]?: Readonly<Record<string, 
 
 export type OperatorDouble = {
   readonly address: string;
+  /** The Authorization header of each connection so far. */
   readonly tokens: string[];
   /** Streams that are open. */
   streams(): readonly WebSocket[];
-  /** The next frame of that kind that was not taken yet. */
+  /** Takes the sidecar's oldest unread frame of this type, or waits for one. */
   next<T extends FromSidecar['type']>(type: T): Promise<Extract<FromSidecar, { type: T }>>;
   assign(frame: Assign, bytes: Bytes): void;
   send(frame: object | Buffer): void;
-  /** What binary frames a `want` is answered with; by default the bytes of the last assignment. */
+  /** How to answer a `want`, the sidecar's request for files. The default sends them. */
   answer: 'files' | 'nothing';
   close(): Promise<void>;
 };
 
-/** A real wss server that speaks the operator's side of the link, and decides nothing. */
+/** Starts the server on a free port. `names` are the names in its certificate. */
 export async function operatorDouble(
   { issue }: TestCa,
   { names = ['127.0.0.1'], host = '127.0.0.1' } = {},
@@ -57,21 +63,23 @@ export async function operatorDouble(
   const waiting: (() => void)[] = [];
   let bytes: Bytes = {};
   const tokens: string[] = [];
-  let last: Assign | null = null;
-  const serve = (want: Want, socket: WebSocket): void => {
-    const files = last?.files ?? [];
-    const say = (content: Buffer) => {
+  let lastAssignment: Assign | null = null;
+  const answerWant = (want: Want, socket: WebSocket): void => {
+    const files = lastAssignment?.files ?? [];
+    const sendInChunks = (content: Buffer) => {
       for (let at = 0; at < content.length; at += CHUNK_BYTES)
         socket.send(content.subarray(at, at + CHUNK_BYTES));
     };
     const bytesOf = ({ source, key }: Pick<FileEntry, 'source' | 'key'>) =>
       Buffer.from(bytes[source]?.[key] ?? '');
-    if (want.files === 'list') return say(listOf(files));
-    const named = want.files.flatMap((it) => (typeof it === 'number' ? [] : it));
-    for (const each of named) say(bytesOf(each));
+    if (want.files === 'list') return sendInChunks(encodeFileList(files));
+    const wantedByName = want.files.flatMap((it) => (typeof it === 'number' ? [] : it));
+    for (const each of wantedByName) sendInChunks(bytesOf(each));
     const ordered = inOrder(files);
-    const onDisk = want.files.flatMap((it) => (typeof it === 'number' ? (ordered[it] ?? []) : []));
-    say(Buffer.concat(onDisk.map(bytesOf)));
+    const wantedByIndex = want.files.flatMap((it) =>
+      typeof it === 'number' ? (ordered[it] ?? []) : [],
+    );
+    sendInChunks(Buffer.concat(wantedByIndex.map(bytesOf)));
   };
   sockets.on('connection', (socket, request) => {
     tokens.push(request.headers.authorization ?? '');
@@ -79,7 +87,7 @@ export async function operatorDouble(
     socket.on('message', (data: Buffer) => {
       const frame = fromWireNames(JSON.parse(data.toString())) as FromSidecar;
       frames.push(frame);
-      if (frame.type === 'want' && double.answer === 'files') serve(frame, socket);
+      if (frame.type === 'want' && double.answer === 'files') answerWant(frame, socket);
       for (const wake of waiting.splice(0)) wake();
     });
   });
@@ -98,11 +106,11 @@ export async function operatorDouble(
         await new Promise<void>((resolve) => waiting.push(resolve));
       }
     },
-    assign(frame, its) {
-      bytes = its;
-      last = frame;
-      if (frame.files.length <= MAX_STATED) return send(frame);
-      const list = listOf(frame.files);
+    assign(frame, assignedBytes) {
+      bytes = assignedBytes;
+      lastAssignment = frame;
+      if (frame.files.length <= MAX_INLINE_FILES) return send(frame);
+      const list = encodeFileList(frame.files);
       send({
         ...frame,
         files: [],
@@ -120,10 +128,13 @@ export async function operatorDouble(
   return double;
 }
 
-/** Of more files the operator sends a list. */
-const MAX_STATED = 350;
+/**
+ * An assignment with more files has only the digest and size of their list. The sidecar then
+ * requests the list.
+ */
+const MAX_INLINE_FILES = 350;
 
-function listOf(files: readonly FileEntry[]): Buffer {
+function encodeFileList(files: readonly FileEntry[]): Buffer {
   return Buffer.from(JSON.stringify(files));
 }
 
@@ -135,8 +146,8 @@ export const HUP: Handle = {
   verify: { kind: 'workers' },
 };
 
-/** An assignment of these bytes; `more` says what the test is about. */
-export function anAssignment(bytes: Bytes, more: Partial<Assign> = {}): Assign {
+/** Builds an assignment of these files. By default it reloads the app with SIGHUP. */
+export function anAssignment(bytes: Bytes, overrides: Partial<Assign> = {}): Assign {
   const sources = Object.keys(bytes) as SourcePath[];
   const files = sources.flatMap((source) =>
     Object.entries(bytes[source] ?? {}).map(([key, content]) => {
@@ -163,7 +174,7 @@ export function anAssignment(bytes: Bytes, more: Partial<Assign> = {}): Assign {
     timeoutMs: 2000,
     containerId: null,
     appRuns: true,
-    ...more,
+    ...overrides,
   };
 }
 

@@ -1,3 +1,8 @@
+/**
+ * A pod without Kubernetes, for tests: a temporary folder for its volumes, the sidecar and an app
+ * as real processes, and a fake operator.
+ */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
@@ -8,14 +13,14 @@ import { type App, startApp } from './app.ts';
 import { type TestCa, testCa } from './certificate.ts';
 import { type OperatorDouble, operatorDouble } from './operator-double.ts';
 
-/** A pod without Kubernetes: a folder for its volumes, the sidecar as a process, a real app beside it, and an operator to talk to. */
 export type Pod = {
   readonly root: string;
   readonly ca: TestCa;
   readonly operator: OperatorDouble;
   readonly appName: string;
+  /** The path at which the app sees this key. */
   file(source: string, key: string): string;
-  /** Starts the sidecar's process; `env` on top of what it needs. */
+  /** Starts the sidecar's process. `env` adds to its default variables, or overrides them. */
   start(env?: Readonly<Record<string, string>>): Promise<Sidecar>;
   startApp(): Promise<App>;
   close(): Promise<void>;
@@ -24,19 +29,22 @@ export type Pod = {
 export type Sidecar = {
   readonly process: ChildProcess;
   readonly log: () => readonly { readonly msg: string; readonly [field: string]: unknown }[];
+  /** The raw stdout and stderr so far. `log` returns the same lines, parsed. */
   readonly text: () => string;
+  /** Calls the HTTP startup probe. */
   startup(): Promise<{ readonly status: number; readonly text: string }>;
-  /** Until it has ended by itself. */
+  /** Resolves when the process has exited. */
   ended(): Promise<void>;
   kill(signal: NodeJS.Signals): Promise<void>;
 };
 
+/** `command` has the arguments with which `node` runs the sidecar. */
 export async function aPod(
   sources: readonly string[] = ['configmaps/web'],
   command: readonly string[] = [path.resolve(import.meta.dirname, '../main.ts')],
-  where: string = os.tmpdir(),
+  parentFolder: string = os.tmpdir(),
 ): Promise<Pod> {
-  const root = fs.mkdtempSync(path.join(where, 'sidecar-pod-'));
+  const root = fs.mkdtempSync(path.join(parentFolder, 'sidecar-pod-'));
   const ca = await testCa();
   const operator = await operatorDouble(ca);
   const file = (source: string, key: string) => path.join(root, 'volumes', source, 'files', key);
@@ -45,8 +53,8 @@ export async function aPod(
   fs.writeFileSync(path.join(root, 'token/token'), 'a-token\n');
   fs.writeFileSync(path.join(root, 'ca/ca.crt'), ca.ca);
   const running: { stop(): Promise<void> }[] = [];
-  // Found by its name in the machine's /proc, so it is like no other.
-  const appName = `app${process.pid}x${counter++}`.slice(-15);
+  // The sidecar searches the host's /proc, so the name must be unique. Linux keeps 15 characters.
+  const appName = `app${process.pid}x${podCount++}`.slice(-15);
 
   return {
     root,
@@ -73,12 +81,19 @@ export async function aPod(
           .split('\n')
           .slice(0, -1)
           .map((line) => JSON.parse(line));
-      const isOver = () => child.exitCode !== null || child.signalCode !== null;
-      const ended = async () => void (isOver() || (await once(child, 'exit')));
-      running.push({ stop: async () => void (isOver() || (child.kill('SIGKILL'), await ended())) });
+      const hasExited = () => child.exitCode !== null || child.signalCode !== null;
+      const ended = async () => {
+        if (!hasExited()) await once(child, 'exit');
+      };
+      const stop = async () => {
+        if (hasExited()) return;
+        child.kill('SIGKILL');
+        await ended();
+      };
+      running.push({ stop });
       await until(
         `the sidecar has started or ended: ${text}`,
-        () => isOver() || log().some(({ msg }) => msg === 'started'),
+        () => hasExited() || log().some(({ msg }) => msg === 'started'),
       );
       return {
         process: child,
@@ -109,4 +124,4 @@ export async function aPod(
   };
 }
 
-let counter = 0;
+let podCount = 0;

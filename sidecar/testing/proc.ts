@@ -1,8 +1,11 @@
+/** A fake /proc in a temporary folder, for tests of the code that finds the app's processes. */
+
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
 
+/** A fake process. `comm` is its name, and `start` its start time. */
 export type MadeUp = {
   readonly pid: number;
   readonly comm: string;
@@ -13,7 +16,7 @@ export type MadeUp = {
   readonly cmdline?: string;
 };
 
-/** A made-up /proc with these processes. */
+/** Returns the path of a fake /proc with these processes. It is removed when the test ends. */
 export function aProc(t: TestContext, processes: readonly MadeUp[]): string {
   const root = fs.mkdtempSync(path.join(os.tmpdir(), 'sidecar-proc-'));
   t.after(() => fs.rmSync(root, { recursive: true, force: true }));
@@ -28,6 +31,7 @@ export function addProcess(
 ): void {
   const folder = path.join(root, String(pid));
   fs.mkdirSync(folder, { recursive: true });
+  // Fields 3 to 24 of `stat` in proc(5). The start time is field 22.
   const fields = [state, parent, ...Array.from({ length: 17 }, () => 0), start, 0, 0];
   fs.writeFileSync(path.join(folder, 'stat'), `${pid} (${comm}) ${fields.join(' ')}\n`);
   fs.writeFileSync(path.join(folder, 'cgroup'), `0::${cgroup}\n`);

@@ -1,23 +1,29 @@
+/**
+ * A worker thread that reads a volume nonstop while a test swaps it, to show that swaps are atomic.
+ * Each poll reads in two ways, as apps do:
+ * - The files `a` and `b` through one open `..data` folder. They must be of the same revision.
+ * - One of the paths in `alone`, in turn. The file must exist and be complete.
+ */
+
 import fs from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
 
-/** What a reader who polled without a pause has seen. `wrong`: each kind of thing that no reader may see. */
+/** The thread's report, which it posts when it stops. */
 export type Polled = {
   readonly polls: number;
+  /** The number of different revisions that it read. */
   readonly seen: number;
   readonly ms: number;
+  /** Each distinct violation: a partial file, a mix of two revisions, or a failed read. */
   readonly wrong: readonly string[];
 };
 
-/** Of what both threads share: the reader counts its polls, and ends when it is told to. */
+/** Indexes into the array `shared`: the count of polls, and the flag that stops the thread. */
 export const [POLLS, STOP] = [0, 1];
-/** A file is this many times the four digits of its revision. */
+/** Each file consists of its revision's four digits, repeated this many times. */
 export const TIMES = 250;
 
-/**
- * A thread that polls two files, as apps do: both of one revision, by the folder that `..data` leads to at that moment, which the layout
- * of the kubelet is made for; and one alone, by its own path, each in its turn.
- */
+// The test imports this file too, for the constants above.
 if (parentPort !== null) {
   const { folder, alone, shared } = workerData as {
     folder: string;

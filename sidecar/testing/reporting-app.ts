@@ -1,7 +1,9 @@
 /**
- * An app as a process of its own, for tests: `node reporting-app.ts FOLDER LOG [watch]`. It reads `app.conf` in FOLDER when it starts, and when it
- * is told: by POST /-/reload or, with `watch`, by the rename of `..data`, as one does that watches a mounted ConfigMap. Each of these is a line of
- * LOG. GET /version says what it runs; it keeps that where the config says `bad`. Its port is the first line on stdout.
+ * A test app that reports which config it runs: `node reporting-app.ts FOLDER LOG [watch]`.
+ * - It reads FOLDER/app.conf at its start and on each reload, and adds the text to LOG as a line.
+ * - A POST, such as to /-/reload, reloads it. With `watch`, a rename of `..data` does so instead.
+ * - A reload keeps the old config if the new one begins with `bad`.
+ * - GET /version returns the running config. The port is the first line on stdout.
  */
 
 import fs from 'node:fs';
@@ -9,30 +11,30 @@ import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 
-const [folder = '', log = '', watches] = process.argv.slice(2);
-let runs = read();
-fs.writeFileSync(log, `${runs}\n`);
+const [folder = '', log = '', mode] = process.argv.slice(2);
+let runningConfig = readConfig();
+fs.writeFileSync(log, `${runningConfig}\n`);
 
-function read(): string {
+function readConfig(): string {
   return fs.readFileSync(path.join(folder, 'app.conf'), 'utf8').trim();
 }
 
-function told(): void {
-  const config = read();
+function reload(): void {
+  const config = readConfig();
   fs.appendFileSync(log, `${config}\n`);
-  if (!config.startsWith('bad')) runs = config;
+  if (!config.startsWith('bad')) runningConfig = config;
 }
 
-// The folder itself goes when the test is over.
-if (watches === 'watch')
+// The test's cleanup also triggers the watch, so app.conf may be gone.
+if (mode === 'watch')
   fs.watch(
     folder,
-    (_, name) => name === '..data' && fs.existsSync(path.join(folder, 'app.conf')) && told(),
+    (_, name) => name === '..data' && fs.existsSync(path.join(folder, 'app.conf')) && reload(),
   );
 
 const server = http.createServer((request, response) => {
-  if (request.url === '/version') return response.end(runs);
-  if (request.method === 'POST' && watches === undefined) told();
+  if (request.url === '/version') return response.end(runningConfig);
+  if (request.method === 'POST' && mode === undefined) reload();
   return response.writeHead(204).end();
 });
 server.listen(0, '127.0.0.1', () => console.log((server.address() as AddressInfo).port));

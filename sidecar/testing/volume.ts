@@ -1,3 +1,8 @@
+/**
+ * Volumes in temporary folders, for tests of the sidecar's file handling. They are removed when the
+ * test ends.
+ */
+
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -10,25 +15,29 @@ import { contentOf, type FileEntry, type SourcePath } from '../../lib/protocol/p
 import { stage, receive } from '../files/staging.ts';
 import { volumesByHand, parseVolumes } from '../files/read-volumes.ts';
 
+/** The files of a revision, such as `{ 'configmaps/web': { 'app.conf': 'x' } }`. */
 export type Texts = { readonly [source in SourcePath]?: Readonly<Record<string, string | Buffer>> };
 
-/** Where the volumes of a pod are, so that to sync them takes no time. */
+/** A folder in memory, if there is one, so that fsync takes no time. */
 export const IN_MEMORY = fs.existsSync('/dev/shm') ? '/dev/shm' : os.tmpdir();
 
-/** Source folders in a temporary place, which goes with the test. */
+/** The volumes of a pod with a handwritten manifest: one for each source. */
 export function aVolume(
   t: TestContext,
   sources: readonly string[] = ['configmaps/web'],
   optional: readonly string[] = [],
-  below = os.tmpdir(),
+  parentFolder = os.tmpdir(),
 ) {
-  const root = fs.mkdtempSync(path.join(below, 'sidecar-files-'));
+  const root = fs.mkdtempSync(path.join(parentFolder, 'sidecar-files-'));
   for (const source of sources)
     fs.mkdirSync(path.join(root, 'volumes', source), { recursive: true });
-  return inVolumes(t, root, volumesByHand(path.join(root, 'volumes'), new Set(optional)));
+  return openVolumes(t, root, volumesByHand(path.join(root, 'volumes'), new Set(optional)));
 }
 
-/** Sources as the kubelet mounts them: each key is a symlink through `..data`. The folder that they are in. */
+/**
+ * Writes sources as the kubelet mounts them, with each key a symlink through `..data`. Returns
+ * their parent folder.
+ */
 export function mountedSources(t: TestContext, texts: Texts): string {
   const root = fs.mkdtempSync(path.join(os.tmpdir(), 'sidecar-sources-'));
   t.after(() => fs.rmSync(root, { recursive: true }));
@@ -44,48 +53,48 @@ export function mountedSources(t: TestContext, texts: Texts): string {
   return root;
 }
 
-/** An injected pod's volumes; the text is FLEETRELOAD_VOLUMES. */
+/** The volumes of an injected pod. `volumes` has the format of FLEETRELOAD_VOLUMES. */
 export function injectedVolumes(t: TestContext, volumes: readonly object[]) {
   const root = fs.mkdtempSync(path.join(os.tmpdir(), 'sidecar-files-'));
   const layout = parseVolumes(JSON.stringify(volumes));
   for (const { name } of layout)
     fs.mkdirSync(path.join(root, 'volumes', name), { recursive: true });
-  return inVolumes(t, root, layout);
+  return openVolumes(t, root, layout);
 }
 
-function inVolumes(t: TestContext, root: string, volumes: readonly Volume[]) {
+function openVolumes(t: TestContext, root: string, volumes: readonly Volume[]) {
   const folders = createFolders(root, volumes);
   t.after(() => {
     for (const { fd, app } of folders.values()) for (const each of [fd, app.fd]) fs.closeSync(each);
     fs.rmSync(root, { recursive: true, force: true });
   });
-  /** What the app sees. */
+  /** A path in the folder that the app mounts. */
   const at = (source: string, name = '') => path.join(root, 'volumes', source, 'files', name);
-  /** What the sidecar keeps. */
+  /** A path in the volume's root, where the sidecar stores the revisions. */
   const volume = (source: string, name = '') => path.join(root, 'volumes', source, name);
   return {
     root,
     folders,
-    /** With a folder for each volume. */
+    /** The parent folder of all volumes. */
     mounts: path.join(root, 'volumes'),
     at,
     volume,
-    /** Stages, and writes what is missing. */
     put: (revision: string | null, texts: Texts, reuse: readonly DiskRevision[] = []) =>
       put(folders, revision, texts, reuse),
     list: (source: string) => fs.readdirSync(at(source)).toSorted(),
-    /** What the app sees of the volume, but for our names. */
+    /** Like `list`, without the sidecar's own entries, such as `..data`. */
     visible: (volume: string) =>
       fs
         .readdirSync(at(volume))
         .filter((name) => !name.startsWith('..'))
         .toSorted(),
-    /** Timestamped folders. */
+    /** The timestamped folders of the stored revisions. */
     kept: (source: string) => fs.readdirSync(volume(source)).filter((name) => /^\.\.\d/.test(name)),
     read: (source: string, key: string) => fs.readFileSync(at(source, key), 'utf8'),
   };
 }
 
+/** Stages a revision and writes its files. The app sees them only after a swap. */
 export function put(
   folders: Folders,
   revision: string | null,
@@ -104,6 +113,7 @@ export function put(
   }
 }
 
+/** Describes these files in the form that `stage` takes. */
 export function wantedOf(revision: string | null, texts: Texts) {
   const sources = Object.keys(texts) as SourcePath[];
   const files = sources.flatMap((source) =>

@@ -28,14 +28,14 @@ const sha256 = (bytes: Buffer) => createHash('sha256').update(bytes).digest('hex
 
 type Answer = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** Serves these files over HTTPS. `instead` may return a handler that overrides the response for a path. */
+/** Serves these files over HTTPS. `overrideFor` may return another handler for a path. */
 async function aHost(
   t: TestContext,
   files: Readonly<Record<string, Buffer>>,
-  instead: (path: string) => Answer | undefined = () => undefined,
+  overrideFor: (path: string) => Answer | undefined = () => undefined,
 ) {
   const { ca, issue } = await testCa();
-  const asked: {
+  const requests: {
     readonly path: string;
     readonly range: string | undefined;
     readonly login: string | undefined;
@@ -44,9 +44,9 @@ async function aHost(
     await issue(['localhost', '127.0.0.1']),
     (request, response) => {
       const { url = '', headers } = request;
-      asked.push({ path: url, range: headers.range, login: headers.authorization });
-      const other = instead(url);
-      if (other !== undefined) return other(request, response);
+      requests.push({ path: url, range: headers.range, login: headers.authorization });
+      const override = overrideFor(url);
+      if (override !== undefined) return override(request, response);
       const bytes = files[url];
       if (bytes === undefined) return void response.writeHead(404).end();
       const from = Number(/^bytes=(\d+)-$/.exec(headers.range ?? '')?.[1] ?? 0);
@@ -79,7 +79,7 @@ async function aHost(
   mkdirSync(models);
   const { port } = server.address() as AddressInfo;
   const at = `https://localhost:${port}`;
-  const fetching: FetchSpec = {
+  const defaultSpec: FetchSpec = {
     volume: 'models',
     hosts: ['localhost'],
     most: 1_000_000,
@@ -93,7 +93,7 @@ async function aHost(
     signal: new AbortController().signal,
     throwIfStopped: () => {},
   };
-  const has = (
+  const describeFiles = (
     paths: Readonly<Record<string, string>>,
     bytes: Readonly<Record<string, Buffer>> = files,
   ) =>
@@ -109,8 +109,8 @@ async function aHost(
     bytes = files,
   ) =>
     fetchModel(
-      { name: 'fraud', version, uri: null, memory: null, files: has(paths, bytes) },
-      { ...fetching, ...more },
+      { name: 'fraud', version, uri: null, memory: null, files: describeFiles(paths, bytes) },
+      { ...defaultSpec, ...more },
       context,
     );
   return {
@@ -118,25 +118,26 @@ async function aHost(
     at,
     models,
     logins,
-    asked,
-    has,
+    requests,
+    describeFiles,
     fetchVersion,
     read: (path: string) => readFileSync(join(models, path)),
   };
 }
 
 const FILES = { '/w': WEIGHTS, '/c': CONFIG };
-const BOTH = { '1/model.onnx': '/w', 'config.pbtxt': '/c' };
+/** Maps each file's path in the model to its path on the host. */
+const MODEL_PATHS = { '1/model.onnx': '/w', 'config.pbtxt': '/c' };
 
 test("a version's files are downloaded to their paths, and shared files are downloaded once", async (t) => {
   const host = await aHost(t, FILES);
-  assert.equal(await host.fetchVersion('1', BOTH), WEIGHTS.length + CONFIG.length);
+  assert.equal(await host.fetchVersion('1', MODEL_PATHS), WEIGHTS.length + CONFIG.length);
   assert.ok(host.read('fraud-1/1/model.onnx').equals(WEIGHTS));
   assert.ok(host.read('fraud-1/config.pbtxt').equals(CONFIG));
-  assert.deepEqual(host.asked[0], { path: '/w', range: undefined, login: 'Bearer hf_123' });
-  await host.fetchVersion('2', BOTH);
-  await host.fetchVersion('1', BOTH);
-  assert.equal(host.asked.length, 2);
+  assert.deepEqual(host.requests[0], { path: '/w', range: undefined, login: 'Bearer hf_123' });
+  await host.fetchVersion('2', MODEL_PATHS);
+  await host.fetchVersion('1', MODEL_PATHS);
+  assert.equal(host.requests.length, 2);
   assert.ok(host.read('fraud-2/1/model.onnx').equals(WEIGHTS));
 
   mkdirSync(join(host.models, 'fraud-0'));
@@ -164,10 +165,10 @@ test('requests to a bucket are signed, but redirected requests are not', async (
     { hosts: ['localhost', '127.0.0.1'], auth: null, bucket },
   );
   assert.match(
-    host.asked[0]?.login ?? '',
+    host.requests[0]?.login ?? '',
     /^AWS4-HMAC-SHA256 Credential=AKID\/\d{8}\/eu-central-1\/s3\/aws4_request, /,
   );
-  assert.equal(host.asked[1]?.login, undefined);
+  assert.equal(host.requests[1]?.login, undefined);
   assert.ok(host.read('fraud-1/m').equals(WEIGHTS));
 });
 
@@ -178,9 +179,9 @@ test('an interrupted download resumes where it stopped', async (t) => {
     response.write(WEIGHTS.subarray(0, 100_000), () => response.destroy());
   };
   const host = await aHost(t, FILES, () => (breaks-- > 0 ? broken : undefined));
-  await host.fetchVersion('1', BOTH);
+  await host.fetchVersion('1', MODEL_PATHS);
   assert.ok(host.read('fraud-1/1/model.onnx').equals(WEIGHTS));
-  assert.match(host.asked[1]?.range ?? '', /^bytes=[1-9]\d*-$/);
+  assert.match(host.requests[1]?.range ?? '', /^bytes=[1-9]\d*-$/);
 });
 
 test('a 503 is retried, and is reported if it persists', async (t) => {
@@ -188,7 +189,7 @@ test('a 503 is retried, and is reported if it persists', async (t) => {
   const host = await aHost(t, FILES, () =>
     busy-- > 0 ? (_, response) => void response.writeHead(503).end() : undefined,
   );
-  await host.fetchVersion('1', BOTH);
+  await host.fetchVersion('1', MODEL_PATHS);
   assert.ok(host.read('fraud-1/1/model.onnx').equals(WEIGHTS));
   busy = Infinity;
   await assert.rejects(
@@ -201,7 +202,7 @@ test('a file with the wrong sha256 is discarded', async (t) => {
   const host = await aHost(t, FILES);
   const wrong = { ...FILES, '/w': Buffer.from('another') };
   await assert.rejects(
-    host.fetchVersion('1', BOTH, {}, wrong),
+    host.fetchVersion('1', MODEL_PATHS, {}, wrong),
     /^Error: 1\/model\.onnx has the sha256 [0-9a-f]{64} in place of [0-9a-f]{64}: it was discarded$/,
   );
   assert.ok(!existsSync(join(host.models, 'fraud-1')));
@@ -213,7 +214,7 @@ test('redirects are followed only over HTTPS to allowed hosts, without forwardin
     (location: string): Answer =>
     (_, response) =>
       void response.writeHead(302, { Location: location }).end();
-  const places: Record<string, string> = {
+  const redirects: Record<string, string> = {
     '/plain': 'http://localhost/w',
     '/away': 'https://evil.example/w',
     '/round': '/round',
@@ -223,7 +224,7 @@ test('redirects are followed only over HTTPS to allowed hosts, without forwardin
     { ...FILES, '/plain': WEIGHTS, '/away': WEIGHTS, '/round': WEIGHTS, '/near': WEIGHTS },
     (path) => {
       if (path === '/near') return to(`https://127.0.0.1:${host.port}/w`);
-      return places[path] === undefined ? undefined : to(places[path]);
+      return redirects[path] === undefined ? undefined : to(redirects[path]);
     },
   );
   await assert.rejects(
@@ -235,10 +236,10 @@ test('redirects are followed only over HTTPS to allowed hosts, without forwardin
     /evil\.example is not one of handle\.model\.fetch\.hosts/,
   );
   await assert.rejects(host.fetchVersion('1', { m: '/round' }), /redirects more than 5 times/);
-  host.asked.splice(0);
+  host.requests.splice(0);
   await host.fetchVersion('1', { m: '/near' }, { hosts: ['localhost', '127.0.0.1'] });
   assert.deepEqual(
-    host.asked.map(({ login }) => login),
+    host.requests.map(({ login }) => login),
     ['Bearer hf_123', undefined],
   );
 });
@@ -251,7 +252,7 @@ test('the size limit is enforced with and without Content-Length', async (t) => 
   };
   const host = await aHost(t, FILES, (path) => (path === '/c' ? endless : undefined));
   await assert.rejects(
-    host.fetchVersion('1', BOTH, { most: 200_000 }),
+    host.fetchVersion('1', MODEL_PATHS, { most: 200_000 }),
     /is larger than the 200000 bytes that are left of handle\.model\.fetch\.maxSize/,
   );
   await assert.rejects(host.fetchVersion('1', { c: '/c' }), /c is larger than the 1000000 bytes/);
@@ -266,17 +267,17 @@ test('a symlink that the app created is not followed', async (t) => {
   const outside = join(host.models, '../outside');
   mkdirSync(outside);
   symlinkSync(outside, join(host.models, 'fraud-1'));
-  await assert.rejects(host.fetchVersion('1', BOTH), /volume "models": /);
+  await assert.rejects(host.fetchVersion('1', MODEL_PATHS), /volume "models": /);
   assert.deepEqual(readdirSync(outside), []);
 });
 
 test("a version's files are downloaded before it is loaded, and it is refused without handle.model.fetch", async (t) => {
   const host = await aHost(t, FILES);
   const server = await modelServer(t, { 'fraud-1': 1 });
-  const pointer = { files: host.has(BOTH) };
+  const pointer = { files: host.describeFiles(MODEL_PATHS) };
   const { models } = host;
   const fetch = { volume: 'models', hosts: ['localhost'], ca: { configMap: { name: 'ca' } } };
-  // The login's folder is that of the sidecar.
+  // The sidecar reads the host's CA from the folder `logins`.
   const app = appAt(server.port, { fetch }, { pointer, models, logins: host.logins });
   assert.deepEqual(await app.precheck('1'), { kind: 'seen', before: null });
   assert.ok(host.read('fraud-1/1/model.onnx').equals(WEIGHTS));

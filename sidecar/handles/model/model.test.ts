@@ -1,3 +1,9 @@
+/**
+ * Tests the handle `model` against a fake server. `precheck` loads and tests a version, `fire`
+ * switches clients to it, and `keep` is the upkeep that runs the given number of ms later.
+ * `server.asked()` returns the requests since its last call.
+ */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appAt } from '../../testing/model-app.ts';
@@ -105,7 +111,7 @@ test('other models of the server are left alone', async (t) => {
   assert.equal(await app.keep('1', 60_000), null);
 });
 
-const wrong: readonly (readonly [text: string, message: string])[] = [
+const invalidModelFiles: readonly (readonly [text: string, message: string])[] = [
   [
     '{"name":"fraud","version":"2","memory":"much"}',
     'model.json: memory must be a quantity such as "4Gi"',
@@ -129,7 +135,7 @@ const wrong: readonly (readonly [text: string, message: string])[] = [
     'model.json: version must begin with a digit, and have only letters, digits, . and _, such as "2" or "v1.4"',
   ],
 ];
-for (const [text, message] of wrong)
+for (const [text, message] of invalidModelFiles)
   test(`a model.json that says ${text} is refused before the server is asked`, async () => {
     assert.deepEqual(await appAt(1).precheck('2', text), {
       kind: 'failed',

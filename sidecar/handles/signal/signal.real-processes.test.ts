@@ -23,50 +23,50 @@ before(() => (folder = fs.mkdtempSync(path.join(os.tmpdir(), 'sidecar-real-'))))
 after(() => fs.rmSync(folder, { recursive: true }));
 
 test('a process is absent until it starts, and can then be signalled', async (t) => {
-  const name = aName();
-  assert.deepEqual(look(name), {
+  const name = aUniqueProgram();
+  assert.deepEqual(find(name), {
     kind: 'failed',
     message: `no process named ${name} runs`,
     appReached: false,
     absent: true,
   });
   const child = await start(t, name);
-  assert.equal(send(name, seen(name)), 'fired');
+  assert.equal(send(name, mustFind(name)), 'fired');
   await until('it was told', () => child.signalCode === 'SIGHUP');
 });
 
 test('only the oldest process with the name is signalled', async (t) => {
-  const name = aName();
+  const name = aUniqueProgram();
   const [oldest, younger] = [await start(t, name), await start(t, name)];
-  assert.equal(send(name, seen(name)), 'fired');
+  assert.equal(send(name, mustFind(name)), 'fired');
   await until('it was told', () => oldest.signalCode === 'SIGHUP');
-  assert.equal(seen(name).pid, younger.pid);
+  assert.equal(mustFind(name).pid, younger.pid);
 });
 
 test('a zombie is ignored', async (t) => {
-  const name = aName();
+  const name = aUniqueProgram();
   // The shell becomes a sleep, which waits for no child.
   const parent = spawn('sh', ['-c', `${path.join(folder, name)} 0 & exec sleep 1000`], {
     stdio: 'ignore',
   });
   t.after(() => parent.kill('SIGKILL'));
-  await until('there is a zombie', () => zombies(name) === 1);
-  assert.equal(message(look(name)), `no process named ${name} runs`);
+  await until('there is a zombie', () => countZombies(name) === 1);
+  assert.equal(message(find(name)), `no process named ${name} runs`);
 });
 
 test('a process that exits after it was found is not signalled', async (t) => {
-  const name = aName();
+  const name = aUniqueProgram();
   const child = await start(t, name);
-  const before = seen(name);
+  const before = mustFind(name);
   child.kill('SIGKILL');
   await once(child, 'exit');
   assert.equal(send(name, before), `${name} ${before.pid} was gone before SIGHUP was sent`);
 });
 
 test('a process that reuses the pid is not signalled', async (t) => {
-  const name = aName();
+  const name = aUniqueProgram();
   const child = await start(t, name);
-  const now = seen(name);
+  const now = mustFind(name);
   // Pretend that an earlier process had the same pid.
   const earlier = { ...now, startTime: String(Number(now.startTime) - 1) };
   assert.equal(send(name, earlier), `${name} ${now.pid} was gone before SIGHUP was sent`);
@@ -79,7 +79,7 @@ test('a process that reuses the pid is not signalled', async (t) => {
 test('process 1 of a PID namespace is never signalled', {
   skip: !isRoot && 'a namespace takes root',
 }, async (t) => {
-  const name = aName();
+  const name = aUniqueProgram();
   const outer = spawn(
     'unshare',
     ['--pid', '--fork', '--kill-child', '--mount-proc', path.join(folder, name), '1000'],
@@ -88,14 +88,14 @@ test('process 1 of a PID namespace is never signalled', {
   t.after(() => outer.kill('SIGKILL'));
   await until('it runs', () => listProcesses('/proc').some((each) => each.name === name));
   const inside = `/proc/${listProcesses('/proc').find((each) => each.name === name)?.pid}/root/proc`;
-  const says = `${name} is process 1, which is never signalled: set shareProcessNamespace: true in the pod`;
-  assert.equal(message(findTarget(hup(name), null, { proc: inside, self: 30 })), says);
+  const expected = `${name} is process 1, which is never signalled: set shareProcessNamespace: true in the pod`;
+  assert.equal(message(findTarget(hup(name), null, { proc: inside, self: 30 })), expected);
 });
 
 test("signalling another user's process fails with advice about runAsUser", {
   skip: !isRoot && 'another uid takes root',
 }, async (t) => {
-  const name = aName();
+  const name = aUniqueProgram();
   const child = await start(t, name);
   // Another user may not be able to read this folder, nor the Node in it.
   const { stderr } = spawnSync('/bin/sh', ['-c', `kill -HUP ${child.pid}`], {
@@ -108,13 +108,13 @@ test("signalling another user's process fails with advice about runAsUser", {
   const refuse = () => {
     throw Object.assign(new Error('kill EPERM'), { code: 'EPERM' });
   };
-  const { pid } = seen(name);
-  const says = `may not send SIGHUP to ${name} ${pid}: the sidecar runs as uid 0; give it its runAsUser`;
+  const { pid } = mustFind(name);
+  const expected = `may not send SIGHUP to ${name} ${pid}: the sidecar runs as uid 0; give it its runAsUser`;
   assert.equal(
     message(
-      sendSignal(hup(name), seen(name), { proc: '/proc', kill: refuse, wallClock: Date.now }),
+      sendSignal(hup(name), mustFind(name), { proc: '/proc', kill: refuse, wallClock: Date.now }),
     ),
-    says,
+    expected,
   );
   assert.equal(child.signalCode, null);
 });
@@ -123,12 +123,12 @@ function hup(name: string): Signal {
   return { signal: 'SIGHUP', process: name, container: null };
 }
 
-function look(name: string) {
+function find(name: string) {
   return findTarget(hup(name), null, { proc: '/proc', self: process.pid });
 }
 
-function seen(name: string): AppProcesses {
-  const found = look(name);
+function mustFind(name: string): AppProcesses {
+  const found = find(name);
   assert.ok(found.kind === 'seen' && found.before !== null, JSON.stringify(found));
   return found.before;
 }
@@ -147,7 +147,7 @@ function message(result: { readonly kind: string; readonly message?: string }): 
 }
 
 /** Copies `sleep` to a unique name. The kernel keeps only 15 characters of a name. */
-function aName(): string {
+function aUniqueProgram(): string {
   const name = `z${process.pid}r${counter++}`;
   fs.copyFileSync(fs.realpathSync('/bin/sleep'), path.join(folder, name));
   fs.chmodSync(path.join(folder, name), 0o755);
@@ -161,7 +161,7 @@ async function start(t: TestContext, name: string): Promise<ChildProcess> {
   return child;
 }
 
-function zombies(name: string): number {
+function countZombies(name: string): number {
   const stats = fs.readdirSync('/proc').filter((entry) => /^\d+$/.test(entry));
   return stats.filter((entry) => statOf(entry).includes(`(${name}) Z `)).length;
 }

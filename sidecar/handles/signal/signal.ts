@@ -73,20 +73,26 @@ export function findTarget(
       `several processes named ${name} run in different containers (${pids}): name the container in handle.signal.container`,
     );
   }
+  return { kind: 'seen', before: withWorkers(master, all, proc) };
+}
+
+/** Records the master with its workers, so that `verify` can tell whether it has replaced them. */
+function withWorkers(
+  master: RunningProcess,
+  all: readonly RunningProcess[],
+  proc: string,
+): AppProcesses {
+  const { name } = master;
   const children = all.filter(({ parent }) => parent === master.pid);
   // If some children have the master's name, the other children are helpers and not workers.
   const sameName = children.some((child) => child.name === name);
-  const workerProcesses = children.filter((child) => !sameName || child.name === name);
+  const allWorkers = children
+    .filter((child) => !sameName || child.name === name)
+    .map(({ pid, startTime }) => ({ pid, startTime }));
   // A worker that is shutting down after an earlier reload counts as draining.
-  const [draining = [], workers = []] = [true, false].map((quitting) =>
-    workerProcesses
-      .filter(({ pid }) => isQuitting(readTitle(proc, pid)) === quitting)
-      .map(({ pid, startTime }) => ({ pid, startTime })),
-  );
-  return {
-    kind: 'seen',
-    before: { pid: master.pid, startTime: master.startTime, name, workers, draining, sameName },
-  };
+  const draining = allWorkers.filter(({ pid }) => isQuitting(readTitle(proc, pid)));
+  const workers = allWorkers.filter(({ pid }) => !isQuitting(readTitle(proc, pid)));
+  return { pid: master.pid, startTime: master.startTime, name, workers, draining, sameName };
 }
 
 /** Sends the signal, if the process is still the one that `findTarget` found. */

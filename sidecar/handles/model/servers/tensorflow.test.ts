@@ -12,32 +12,40 @@ import { reloadRequest } from './tensorflow.ts';
 
 test("the request is the one that TensorFlow Serving's own Python classes make", () => {
   const config = { name: 'fraud', uri: '/models/fraud', versions: [1n, 300n], labelled: 300n };
-  const made =
+  const expectedHex =
     '0a3d0a3b0a390a056672617564120d2f6d6f64656c732f6672617564220a74656e736f72666c6f773a08b206050a0301ac02420b0a06737461626c6510ac02';
-  assert.equal(reloadRequest(config).toString('hex'), made);
+  assert.equal(reloadRequest(config).toString('hex'), expectedHex);
 });
 
+/** A compression flag and a 32-bit length precede each gRPC message. */
+const GRPC_PREFIX_BYTES = 5;
+/** The protobuf tag of the field `model_version_policy`. */
+const VERSION_POLICY_TAG = 0x3a;
+/** From that tag to the first version, past the tags and lengths of three nested fields. */
+const VERSIONS_OFFSET = 7;
+
 /** Decodes a config request. Assumes that versions are below 128 and that the labelled version comes last. */
-function configIn(message: Buffer): {
+function decodeConfig(message: Buffer): {
   readonly versions: readonly number[];
   readonly stable: number | null;
 } {
-  const policy = message.indexOf(Buffer.from([0x3a]), message.indexOf('tensorflow'));
-  const length = message[policy + 6] ?? 0;
-  const versions = [...message.subarray(policy + 7, policy + 7 + length)];
+  const policy = message.indexOf(Buffer.from([VERSION_POLICY_TAG]), message.indexOf('tensorflow'));
+  const start = policy + VERSIONS_OFFSET;
+  const length = message[start - 1] ?? 0;
+  const versions = [...message.subarray(start, start + length)];
   return { versions, stable: message.includes('stable') ? (message.at(-1) ?? null) : null };
 }
 
-/** Version 9 does not load. */
+/** A new version is LOADING until its status has been polled once. Version 9 fails to load. */
 async function aServer(t: TestContext) {
   const loaded = new Map<number, 'LOADING' | 'AVAILABLE' | 'END'>();
-  const configs: ReturnType<typeof configIn>[] = [];
+  const configs: ReturnType<typeof decodeConfig>[] = [];
   let stable: number | null = null;
   const grpc = http2.createServer();
   grpc.on('stream', (stream, headers) => {
     void buffer(stream).then((body) => {
       assert.equal(headers[':path'], '/tensorflow.serving.ModelService/HandleReloadConfigRequest');
-      const config = configIn(body.subarray(5));
+      const config = decodeConfig(body.subarray(GRPC_PREFIX_BYTES));
       configs.push(config);
       const isAvailable = config.stable === null || loaded.get(config.stable) === 'AVAILABLE';
       if (isAvailable) {

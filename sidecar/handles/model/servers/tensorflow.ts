@@ -98,27 +98,52 @@ type Config = {
   readonly labelled: bigint | null;
 };
 
-/** Encodes a ReloadConfigRequest. The numbers are the field numbers in TensorFlow Serving's protocol buffers. */
+/** The field numbers in TensorFlow Serving's protocol buffers, by message. */
+const FIELDS = {
+  request: { config: 1 },
+  serverConfig: { modelList: 1 },
+  modelList: { config: 1 },
+  model: { name: 1, basePath: 2, platform: 4, versionPolicy: 7, versionLabels: 8 },
+  versionPolicy: { specific: 102 },
+  specific: { versions: 1 },
+  mapEntry: { key: 1, value: 2 },
+};
+const WIRE_TYPES = { varint: 0n, lengthDelimited: 2n };
+
+/** Encodes a ReloadConfigRequest. */
 export function reloadRequest({ name, uri, versions, labelled }: Config): Buffer {
-  const specific = field(102, field(1, Buffer.concat(versions.map(varint))));
-  const labels =
-    labelled === null
-      ? []
-      : [field(8, Buffer.concat([field(1, LABEL), varint(2n << 3n), varint(labelled)]))];
+  const specificVersions = field(FIELDS.specific.versions, Buffer.concat(versions.map(varint)));
+  const labels = labelled === null ? [] : [field(FIELDS.model.versionLabels, labelEntry(labelled))];
   const model = Buffer.concat([
-    field(1, name),
-    field(2, uri),
-    field(4, 'tensorflow'),
-    field(7, specific),
+    field(FIELDS.model.name, name),
+    field(FIELDS.model.basePath, uri),
+    field(FIELDS.model.platform, 'tensorflow'),
+    field(FIELDS.model.versionPolicy, field(FIELDS.versionPolicy.specific, specificVersions)),
     ...labels,
   ]);
-  return field(1, field(1, field(1, model)));
+  const modelList = field(FIELDS.modelList.config, model);
+  const serverConfig = field(FIELDS.serverConfig.modelList, modelList);
+  return field(FIELDS.request.config, serverConfig);
+}
+
+/** Encodes the map entry that points LABEL at a version. */
+function labelEntry(version: bigint): Buffer {
+  const { key, value } = FIELDS.mapEntry;
+  return Buffer.concat([field(key, LABEL), tag(value, WIRE_TYPES.varint), varint(version)]);
+}
+
+function tag(number: number, wireType: bigint): Buffer {
+  return varint((BigInt(number) << 3n) | wireType);
 }
 
 /** Encodes a length-delimited field: a string, bytes, or a nested message. */
 function field(number: number, value: string | Buffer): Buffer {
   const bytes = Buffer.from(value as string);
-  return Buffer.concat([varint((BigInt(number) << 3n) | 2n), varint(BigInt(bytes.length)), bytes]);
+  return Buffer.concat([
+    tag(number, WIRE_TYPES.lengthDelimited),
+    varint(BigInt(bytes.length)),
+    bytes,
+  ]);
 }
 
 function varint(value: bigint): Buffer {
@@ -161,10 +186,11 @@ export async function callGrpc(
   const headers: Record<string, unknown> = {};
   for (const event of ['response', 'trailers'])
     call.on(event, (more: object) => Object.assign(headers, more));
-  const length = Buffer.alloc(5);
-  length.writeUInt32BE(message.length, 1);
+  // A gRPC message starts with one byte for "compressed", and four for its length.
+  const prefix = Buffer.alloc(5);
+  prefix.writeUInt32BE(message.length, 1);
   try {
-    await once(call.resume().end(Buffer.concat([length, message])), 'end', {
+    await once(call.resume().end(Buffer.concat([prefix, message])), 'end', {
       signal: abortedOrTimedOut,
     });
   } catch (error) {
