@@ -1,3 +1,5 @@
+/** Checks the messages, phases and Events that the docs list against those in the code. */
+
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -13,10 +15,13 @@ const code = globSync('{operator,sidecar,cli,lib,crds}/**/*.ts', {
 const sentences = code.flatMap((file) => sentencesIn(readFileSync(file, 'utf8')));
 
 const reasons = listReasons();
-const said = [...sentences, ...reasons.map(({ words }) => words)];
+const messagesInCode = [...sentences, ...reasons.map(({ words }) => words)];
 
-/** In a backticked message there may be backticks: it ends where its cell does, or at <br>. */
-const cells = text
+/**
+ * The backticked messages in the first column of the page's tables. A message may contain backticks
+ * itself, so it ends only with its cell or at <br>. Single words and lists of words are skipped.
+ */
+const documentedMessages = text
   .split('\n')
   .filter((line) => line.startsWith('| '))
   .flatMap((row) => (row.slice(2).split(' | ')[0] ?? '').split(' <br> '))
@@ -24,9 +29,11 @@ const cells = text
   .map((cell) => cell.slice(1, -1));
 
 test('every message on the troubleshooting page exists in the code', () => {
-  assert.ok(cells.length > 20);
+  assert.ok(documentedMessages.length > 20);
   assert.deepEqual(
-    cells.filter((message) => !said.some((sentence) => isSaidBy(message, sentence))),
+    documentedMessages.filter(
+      (message) => !messagesInCode.some((sentence) => isSaidBy(message, sentence)),
+    ),
     [],
   );
 });
@@ -41,6 +48,7 @@ test('every phase, and so every reason of a condition, has its row', () => {
 
 test('every Event is in the list, as it is written', () => {
   const events = readFileSync('operator/report/events.ts', 'utf8');
+  // Matches the reason in `normal('X'`, `warning('X'` and `reason: 'X'`.
   const written = [
     ...events.matchAll(/\b(?:(normal|warning)\(\s*(?:isHeld \? [^:]*: )?|reason: )'([A-Z]\w+)'/g),
   ].map(({ 2: reason = '' }) => reason);

@@ -28,7 +28,7 @@ test(
     const [costly] = DEFINITIONS.map((path) => readFileSync(path, 'utf8')).filter((text) =>
       text.includes('self in ["1%"'),
     );
-    const said = refusals(
+    const errors = refusals(
       ['-'],
       `${costly?.replaceAll(/self in \["1%".*\]/g, 'self.matches("^(100|[1-9][0-9]?)%$")')}
 ---
@@ -44,24 +44,24 @@ spec: { validations: [{ expression: isSemver(object.spec.version) }] }
 `,
     );
     assert.match(
-      said,
+      errors,
       /^CustomResourceDefinition .*properties\[upTo\].*: estimated rule cost exceeds budget by factor of 3/m,
     );
-    assert.match(said, /^Pod newer: .*unknown field "spec.resources"$/m);
-    assert.match(said, /^ValidatingAdmissionPolicy newer: .*undeclared reference to 'isSemver'/m);
+    assert.match(errors, /^Pod newer: .*unknown field "spec.resources"$/m);
+    assert.match(errors, /^ValidatingAdmissionPolicy newer: .*undeclared reference to 'isSemver'/m);
   },
 );
 
 test('that version is the one that the chart names', () => {
-  const [, asked] =
+  const [, libraryMinor] =
     /apiextensions-apiserver v0\.(\d+)\./.exec(
       readFileSync('test/cluster/go/oldest/go.mod', 'utf8'),
     ) ?? [];
-  const [, named] =
+  const [, chartMinor] =
     /^kubeVersion: ">=1\.(\d+)\./m.exec(readFileSync('charts/fleet-reload/Chart.yaml', 'utf8')) ??
     [];
-  assert.ok(asked);
-  assert.equal(asked, named);
+  assert.ok(libraryMinor);
+  assert.equal(libraryMinor, chartMinor);
 });
 
 function refusals(paths: readonly string[], input = ''): string {

@@ -1,6 +1,7 @@
 /**
- * The reporter of `node --test` in hack/make/tiers.sh. `make test` runs `node --test` several times, so each run appends its failures and its counts to
- * the file that TEST_RESULTS names. `node test/reporter.ts` prints them after the last run: a CI often shows only the last 100 lines.
+ * The reporter of `node --test` in hack/make/tiers.sh. `make test` runs `node --test` several
+ * times, so each run appends its failures and its counts to the file that TEST_RESULTS names.
+ * `node test/reporter.ts` prints them after the last run: a CI often shows only the last 100 lines.
  */
 
 import { appendFileSync, readFileSync } from 'node:fs';
@@ -26,6 +27,9 @@ const COUNTS = {
 };
 const MAX_TITLES = 8;
 const MAX_DETAIL_LINES = 72;
+const HEAD_LINES = 24;
+/** The ellipsis between head and tail takes one line. */
+const TAIL_LINES = MAX_DETAIL_LINES - HEAD_LINES - 1;
 const MAX_LINE_LENGTH = 400;
 
 /** Node's `spec` reporter, without the counts of this one run. */
@@ -36,7 +40,7 @@ export default async function* report(events: AsyncIterable<TestEvent>): AsyncGe
 async function* recordResults(events: AsyncIterable<TestEvent>): AsyncGenerator<TestEvent> {
   for await (const event of events) {
     const { type, data } = event;
-    if (type === 'test:fail' && !data.todo && !isOnlyParent(data.details.error))
+    if (type === 'test:fail' && !data.todo && !isCausedBySubtests(data.details.error))
       record({
         kind: 'failure',
         title: `${data.name} (${testFile(data)})`,
@@ -74,18 +78,19 @@ function testFile({
   return relative('.', entryFile);
 }
 
-function isOnlyParent(error: Error): boolean {
+function isCausedBySubtests(error: Error): boolean {
   return 'failureType' in error && error.failureType === 'subtestsFailed';
 }
 
-function describe({ cause, message }: Error): string {
-  const text =
-    cause instanceof Error
-      ? (cause.stack ?? cause.message)
-      : typeof cause === 'object'
-        ? inspect(cause)
-        : message;
-  return text.replaceAll(/^\s+at .*node:.*$/gm, '');
+/** Describes a failure, without the stack frames of Node's own modules. */
+function describe(error: Error): string {
+  return describeCause(error).replaceAll(/^\s+at .*node:.*$/gm, '');
+}
+
+/** The test runner wraps the value that a test threw, and keeps it in `cause`. */
+function describeCause({ cause, message }: Error): string {
+  if (cause instanceof Error) return cause.stack ?? cause.message;
+  return typeof cause === 'object' ? inspect(cause) : message;
 }
 
 export function record(result: Result): void {
@@ -127,7 +132,7 @@ function shorten(details: string): readonly string[] {
     .flatMap((line) => (line.trim() === '' ? [] : [`  ${line.slice(0, MAX_LINE_LENGTH)}`]));
   return lines.length <= MAX_DETAIL_LINES
     ? lines
-    : [...lines.slice(0, 24), '  …', ...lines.slice(25 - MAX_DETAIL_LINES)];
+    : [...lines.slice(0, HEAD_LINES), '  …', ...lines.slice(-TAIL_LINES)];
 }
 
 if (import.meta.main) {

@@ -33,12 +33,13 @@ export type ApiUser = {
    * and word length errors differently, so both are removed for those versions.
    */
   readonly alike: (refusal: string) => string;
+  /** Deletes the namespace. */
   readonly leave: () => Promise<void>;
 };
 
-/** Installs the API, and makes a namespace for one test file. */
+/** Installs the CRDs, and creates a namespace for one test file. */
 export async function anApiUser(): Promise<ApiUser> {
-  // Without it kubectl would go to whatever cluster its user has.
+  // Without KUBECONFIG, kubectl would use the developer's own cluster.
   assert.ok(process.env.KUBECONFIG, 'set KUBECONFIG: see test/cluster/up.sh');
   const namespace = `api-${randomBytes(4).toString('hex')}`;
   const run = (args: readonly string[], stdin = '') =>

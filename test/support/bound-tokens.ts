@@ -1,11 +1,14 @@
+/**
+ * Creates ServiceAccount tokens that are bound to pods, on a real API server. The pods are never
+ * scheduled, because a token needs only the Pod object.
+ */
+
 import { randomBytes, sign } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Kube } from '../../lib/kube/client.ts';
 import { AUDIENCE } from '../../lib/protocol/protocol.ts';
 import { until } from './until.ts';
-
-/* Pods' tokens, made by the real API server and reviewed by it. The pods are never scheduled: a token is bound to the object. */
 
 export type BoundPod = { readonly namespace: string; readonly name: string; readonly uid: string };
 

@@ -9,7 +9,7 @@ export const CANARY = 'canary-7Zq4mX1pV8tB';
  * The marker as text, in hex, and in base64 at all three alignments. The base64 forms omit the
  * characters that depend on the surrounding bytes.
  */
-const SIGNS: readonly string[] = [
+const ENCODINGS: readonly string[] = [
   CANARY,
   Buffer.from(CANARY).toString('hex'),
   ...[0, 1, 2].map((offset) => {
@@ -24,8 +24,8 @@ const SIGNS: readonly string[] = [
 export type Said = { readonly where: string; readonly text: string };
 
 /** Returns the places whose text contains the marker. */
-export function hitsIn(said: readonly Said[]): readonly string[] {
-  return said
-    .filter(({ text }) => SIGNS.some((sign) => text.includes(sign)))
+export function hitsIn(texts: readonly Said[]): readonly string[] {
+  return texts
+    .filter(({ text }) => ENCODINGS.some((encoding) => text.includes(encoding)))
     .map(({ where }) => where);
 }

@@ -17,9 +17,9 @@ export type Cluster = {
 };
 
 export async function createCluster(kubeconfig = process.env.KUBECONFIG): Promise<Cluster> {
-  // Without it we would go to whatever cluster the user has.
+  // Without a kubeconfig, the client would use the developer's own cluster.
   assert.ok(kubeconfig, 'set KUBECONFIG, KUBECTL and CLUSTER: see test/cluster/up.sh');
-  const kube = asStory(await connect({ version: 'e2e', kubeconfig }));
+  const kube = withTestFieldManager(await connect({ version: 'e2e', kubeconfig }));
   const end = new AbortController();
   return {
     kube,
@@ -53,15 +53,15 @@ const nothing = () => {};
 const SILENT = { debug: nothing, info: nothing, warn: nothing, error: nothing };
 
 /** Sets a separate field manager, so that managedFields tells the test's writes from the operator's. */
-function asStory(kube: Kube): Kube {
-  const by = (given?: CallOptions) => ({
-    ...given,
-    query: { fieldManager: 'e2e', ...given?.query },
+function withTestFieldManager(kube: Kube): Kube {
+  const withManager = (options?: CallOptions) => ({
+    ...options,
+    query: { fieldManager: 'e2e', ...options?.query },
   });
   return {
     ...kube,
-    create: (path, body, given) => kube.create(path, body, by(given)),
-    replace: (path, body, given) => kube.replace(path, body, by(given)),
-    patch: (path, body, kind, given) => kube.patch(path, body, kind, by(given)),
+    create: (path, body, options) => kube.create(path, body, withManager(options)),
+    replace: (path, body, options) => kube.replace(path, body, withManager(options)),
+    patch: (path, body, kind, options) => kube.patch(path, body, kind, withManager(options)),
   };
 }

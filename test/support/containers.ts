@@ -1,3 +1,5 @@
+/** Inspects the containers of the test cluster: their status, host processes and logs. */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { OwnerReference } from '../../lib/kube/client.ts';

@@ -28,9 +28,9 @@ export async function createFaultProxy(target: {
   readonly port: number;
 }): Promise<FaultProxy> {
   const pairs = new Set<Pair>();
-  const stuck = new WeakSet<Socket>();
+  const stalledSockets = new WeakSet<Socket>();
   let stalled = false;
-  let cutIn = Number.POSITIVE_INFINITY;
+  let bytesUntilCut = Number.POSITIVE_INFINITY;
   let made = 0;
 
   const server = createServer((client) => {
@@ -39,10 +39,11 @@ export async function createFaultProxy(target: {
     pairs.add(pair);
     forward(client, pair.upstream, (bytes) => bytes);
     forward(pair.upstream, client, (bytes) => {
-      const left = bytes.subarray(0, cutIn);
-      if (left.length < bytes.length) setImmediate(cut, pair);
-      cutIn = left.length < bytes.length ? Number.POSITIVE_INFINITY : cutIn - left.length;
-      return left;
+      const forwarded = bytes.subarray(0, bytesUntilCut);
+      const isCut = forwarded.length < bytes.length;
+      if (isCut) setImmediate(cut, pair);
+      bytesUntilCut = isCut ? Number.POSITIVE_INFINITY : bytesUntilCut - forwarded.length;
+      return forwarded;
     });
     for (const socket of [client, pair.upstream]) {
       socket.on('close', () => {
@@ -57,23 +58,23 @@ export async function createFaultProxy(target: {
     from.on('data', (bytes) => {
       if (!to.write(pass(bytes))) from.pause();
     });
-    to.on('drain', () => stuck.has(from) || from.resume());
+    to.on('drain', () => stalledSockets.has(from) || from.resume());
     from.on('end', () => to.end());
     // The 'close' handler passes a reset on to the other socket.
     from.on('error', () => {});
   };
 
   const hold = (socket: Socket) => {
-    stuck.add(socket);
+    stalledSockets.add(socket);
     socket.pause();
   };
   const release = (socket: Socket) => {
-    stuck.delete(socket);
+    stalledSockets.delete(socket);
     socket.resume();
   };
   const listen = (port: number) =>
     new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
-  const each = (act: (socket: Socket) => void) =>
+  const forEachSocket = (act: (socket: Socket) => void) =>
     [...pairs].forEach(({ client, upstream }) => [client, upstream].forEach(act));
 
   await listen(0);
@@ -85,21 +86,21 @@ export async function createFaultProxy(target: {
     reset: () => [...pairs].forEach(cut),
     stall: () => {
       stalled = true;
-      each(hold);
+      forEachSocket(hold);
     },
-    stallPresent: () => each(hold),
+    stallPresent: () => forEachSocket(hold),
     resume: () => {
       stalled = false;
-      each(release);
+      forEachSocket(release);
     },
     refuse: async () => void server.close(),
     accept: () => listen(port),
     cutAfter: (bytes) => {
-      cutIn = bytes;
+      bytesUntilCut = bytes;
     },
     close: async () => {
       server.close();
-      each((socket) => socket.destroy());
+      forEachSocket((socket) => socket.destroy());
     },
   };
 }

@@ -1,3 +1,8 @@
+/**
+ * A fleet is a test app with sidecars on the real cluster: its pods, its source and its policy.
+ * Tests use it to edit the source, wait for the rollout, and check which apps reloaded.
+ */
+
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
@@ -59,19 +64,29 @@ export type Fleet = {
   readonly whole: (replicas: number) => Promise<void>;
 };
 
+/** How many times each app was told to reload, by pod name. */
 export type Told = Readonly<Record<string, number>>;
+/** The version that each app serves, by pod name. */
 export type Serving = Readonly<Record<string, string>>;
 export type Event = { readonly type: string; readonly reason: string; readonly message: string };
 
 /** Describes a test app: its manifests, and how to query it. */
 export type Kind = {
   readonly replicas: number;
-  /** Without `metadata.namespace`. `pods` comes last, when the operator has adopted the source, so that no pod waits for its files. */
+  /**
+   * YAML without `metadata.namespace`. `pods` is applied after the operator has adopted the source,
+   * so that no pod waits for its files.
+   */
   readonly manifests: { readonly policy: string; readonly pods: string };
+  /** Builds the ConfigMap or Secret that holds `content`. */
   readonly source: (content: string, annotations: Readonly<Record<string, string>>) => object;
+  /** The initial content of the source. */
   readonly first: string;
+  /** The name of the app's container. */
   readonly container: string;
+  /** Matches the line that the app logs for each reload. */
   readonly told: RegExp;
+  /** Asks the pod at this IP address for its version. */
   readonly serves: (ip: string) => Promise<string>;
 };
 
@@ -85,9 +100,9 @@ export async function createFleet(
 ): Promise<Fleet> {
   if (!isThere) await makeAnew(namespace);
   const statuses: ReloadPolicyStatus[] = [];
-  const at = `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}`;
+  const apiPath = `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}`;
   const policies = await cluster.follow<ReloadPolicy>(
-    `${at}/reloadpolicies`,
+    `${apiPath}/reloadpolicies`,
     ({ metadata, status }) => {
       if (metadata.name === 'web' && status) statuses.push(status);
     },
@@ -133,17 +148,20 @@ export async function createFleet(
         `rollout ${rollout} has ended`,
         (it) => it.rollout === rollout && it.outcome !== undefined,
       );
-      // The Reload is the record: written after the status.
+      // The operator writes the Reload after the policy's status.
       await until(
         `Reload web-${rollout} says so`,
         async () => (await fleet.reload(rollout))?.status?.outcome !== undefined,
       );
       return (await fleet.reload(rollout)) as Reload;
     },
-    reload: (rollout) => cluster.kube.get<Reload>(`${at}/reloads/web-${rollout}`),
+    reload: (rollout) => cluster.kube.get<Reload>(`${apiPath}/reloads/web-${rollout}`),
     events: async () =>
-      (await cluster.kube.list<Event>(`/api/v1/namespaces/${namespace}/events`, { query: OURS }))
-        .items,
+      (
+        await cluster.kube.list<Event>(`/api/v1/namespaces/${namespace}/events`, {
+          query: POLICY_EVENTS,
+        })
+      ).items,
     pod: (name) => {
       const pod = pods().find(({ metadata }) => metadata.name === name);
       if (!pod) throw new Error(`there is no pod ${name}`);
@@ -166,8 +184,8 @@ export async function createFleet(
       Object.fromEntries(
         await Promise.all(
           pods().map(
-            async ({ metadata, status: of }) =>
-              [metadata.name, await kind.serves(of?.podIP ?? '')] as const,
+            async ({ metadata, status: podStatus }) =>
+              [metadata.name, await kind.serves(podStatus?.podIP ?? '')] as const,
           ),
         ),
       ),
@@ -217,8 +235,9 @@ export async function createFleet(
   return fleet;
 }
 
-const OURS = { fieldSelector: 'involvedObject.kind=ReloadPolicy,involvedObject.name=web' };
+const POLICY_EVENTS = { fieldSelector: 'involvedObject.kind=ReloadPolicy,involvedObject.name=web' };
 
+/** Deletes and recreates the namespace, with the label `fleetreload.dev/protect=manual`. */
 export function makeAnew(namespace: string): Promise<void> {
   return recreateNamespace(namespace, { 'fleetreload.dev/protect': 'manual' });
 }

@@ -1,3 +1,5 @@
+/** Helpers for tests in which the webhook injects the sidecar. */
+
 import type { Pod } from './containers.ts';
 import type { Fleet, Kind } from './fleet.ts';
 import { nginxFleet } from './nginx-fleet.ts';
@@ -33,11 +35,15 @@ export function hasSidecar(pod: object): boolean {
   return (spec.initContainers ?? []).some(({ name }) => name === 'fleet-reload');
 }
 
+/** The message of the policy's Protected condition. */
 export function messageOf(fleet: Fleet): string {
   return fleet.status().conditions?.find(({ type }) => type === 'Protected')?.message ?? '';
 }
 
-/** One more nginx beside the Deployment's. */
+/**
+ * The JSON manifest of a standalone nginx pod that the policy selects. `mount` adds fields to its
+ * config mount.
+ */
 export function aPod(name: string, mount: object = {}): string {
   const locked = {
     allowPrivilegeEscalation: false,

@@ -10,9 +10,9 @@ export function keepaliveIn(
   for (const line of readFileSync('/proc/net/tcp', 'utf8').split('\n').slice(1)) {
     // As in proc_pid_net(5): two addresses in hex, the state, the queues, and `timer:jiffies`.
     const [, local, remote, state, , timer = ''] = line.trim().split(/\s+/);
-    const isIt =
+    const hasPort =
       'localPort' in of ? portOf(local) === of.localPort : portOf(remote) === of.remotePort;
-    if (state !== ESTABLISHED || !isIt) continue;
+    if (state !== ESTABLISHED || !hasPort) continue;
     const [kind, jiffies = ''] = timer.split(':');
     return kind === KEEPALIVE ? Number.parseInt(jiffies, 16) / USER_HZ : null;
   }

@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { machine } from './machine.ts';
 
+/** A request that the listener received. */
 export type Heard = {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
@@ -10,12 +11,15 @@ export type Heard = {
   readonly isAnswered: boolean;
 };
 
-/** A server on this machine that pods reach, such as a chat or a collector. It keeps what it was sent, oldest first. */
+/**
+ * An HTTP server on the host that stands in for a chat service or a collector. Pods can reach it.
+ */
 export type Listener = {
   readonly url: (path: string) => string;
+  /** The requests for this path, oldest first. */
   readonly heard: (path: string) => readonly Heard[];
   /** With false, the server reads each request and then drops the connection without a response. */
-  readonly answers: (does: boolean) => void;
+  readonly answers: (shouldAnswer: boolean) => void;
   /** Stops listening, so that connections are refused. */
   readonly close: () => void;
   /** Listens again at the same address. */
@@ -46,7 +50,7 @@ export async function createListener(answer = '{}'): Promise<Listener> {
   return {
     url: (path) => `http://${host}:${port}${path}`,
     heard: (path) => heard.filter((each) => each.path === path),
-    answers: (does) => void (isAnswering = does),
+    answers: (shouldAnswer) => void (isAnswering = shouldAnswer),
     close: () => {
       server.close();
       server.closeAllConnections();

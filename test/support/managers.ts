@@ -1,3 +1,5 @@
+/** Collects the field managers of a test's objects, to check which fields the operator wrote. */
+
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { kubectl } from './kubectl.ts';
@@ -49,12 +51,12 @@ export async function objectsIn(namespace: string): Promise<readonly Managed[]> 
   )
     .trim()
     .split('\n');
-  const asked = [
+  const commands = [
     ['get', kinds.join(), '-n', namespace],
     ['get', 'namespaces', `--field-selector=metadata.name=${namespace}`],
   ];
   const found = await Promise.all(
-    asked.map((args) => kubectl([...args, '--show-managed-fields', '-o', 'json'])),
+    commands.map((args) => kubectl([...args, '--show-managed-fields', '-o', 'json'])),
   );
   return found.flatMap(
     (text) => (JSON.parse(text) as { readonly items: readonly Managed[] }).items,

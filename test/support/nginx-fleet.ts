@@ -3,7 +3,10 @@ import { get } from 'node:http';
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import type { Kind } from './fleet.ts';
 
-/** The fleet of examples/nginx itself, with fewer pods and shorter bakes: so the example is what is tested. */
+/**
+ * Builds a fleet from the manifests in examples/nginx, so that the tests also cover the example.
+ * The caller sets the replicas, the waves and `maxUnavailable`.
+ */
 export function nginxFleet({ replicas, ...spec }: { readonly replicas: number } & Spec): Kind {
   const policy = parse(read('3-policy.yaml')) as Manifest;
   const [deployment] = parseAllDocuments(read('4-web.yaml')).map(

@@ -1,3 +1,8 @@
+/**
+ * Steps and assertions for tests that disrupt a single rollout of an `appFleet`. A test calls
+ * `atRest` first, and passes the result to the other steps.
+ */
+
 import assert from 'node:assert/strict';
 import { appConfig } from './app-fleet.ts';
 import { pidOf, restartsOf } from './containers.ts';
@@ -14,7 +19,7 @@ export async function atRest(fleet: Fleet): Promise<Start> {
   return { old: fleet.told(), rollout: (fleet.status().rollout ?? 0) + 1 };
 }
 
-/** With these waves the canary bakes until the story gives the policy other waves. So the story cannot miss the bake. */
+/** The canary keeps baking until the test changes the waves, so the test cannot miss the bake. */
 export const ENDLESS_BAKE = {
   waves: [
     { upTo: 1, bake: '1h' },
@@ -28,7 +33,7 @@ export const SHORT_BAKE = {
   ],
 };
 
-/** Each different start of the canary's bake, in all statuses so far. */
+/** The distinct start times of the canary's bake, from all statuses so far. */
 export function canaryBakeStarts(fleet: Fleet): readonly string[] {
   return [
     ...new Set(
@@ -112,7 +117,10 @@ export async function whileSilent(
 const REFUSED =
   /GET 127\.0\.0\.1:8080\/version answered "v\d" for 6s, not "v\d"; back on [0-9a-f]{16}; (kubectl logs|its log says:) \S/;
 
-/** The canary of apps that watch their files kept its old config. It sees one swap for the candidate, and one for the way back. */
+/**
+ * Asserts a rollback to v1 in a fleet of three apps that watch their files, after the canary
+ * ignored the edit. The canary sees two file swaps: to the candidate, and back to stable.
+ */
 export async function goesBack(fleet: Fleet, start: Start, canary: string): Promise<void> {
   const reload = await fleet.ended(start.rollout);
   assert.equal(reload.status?.outcome, 'RolledBack', reload.status?.message);

@@ -31,16 +31,16 @@ type Lease = KubeObject & { readonly spec?: { readonly holderIdentity?: string }
 
 export const SYSTEM = 'fleet-reload-system';
 export const CHART = `${import.meta.dirname}/../../charts/fleet-reload`;
-const QUICK = ['lease.duration=4s', 'lease.renewDeadline=3s', 'lease.retryPeriod=500ms'];
+const SHORT_LEASE = ['lease.duration=4s', 'lease.renewDeadline=3s', 'lease.retryPeriod=500ms'];
 /** The chart's default Lease settings. */
 export const USUAL_LEASE = [
   'lease.duration=15s',
   'lease.renewDeadline=10s',
   'lease.retryPeriod=2s',
 ];
-const LEADER = 'fleetreload.dev/leader';
+const LEADER_LABEL = 'fleetreload.dev/leader';
 
-/** What `describeInstall` gave after the last install of this process. */
+/** The fingerprint after the last install by this process. An unchanged install is not repeated. */
 let lastInstall = '';
 
 /**
@@ -52,15 +52,18 @@ export async function installOperator(
   values: readonly string[] = [],
 ): Promise<Operator> {
   const isOwn = !isShared() || values.length > 0;
-  if (isOwn && lastInstall !== (await describeInstall(values))) {
+  if (isOwn && lastInstall !== (await fingerprintInstall(values))) {
     await applyOperator(values);
-    lastInstall = await describeInstall(values);
+    lastInstall = await fingerprintInstall(values);
   }
   return await followOperator(cluster);
 }
 
-/** The result changes with the values, with each change of a Deployment, and with each change by Helm, which keeps a Secret for each revision. */
-async function describeInstall(values: readonly string[]): Promise<string> {
+/**
+ * The fingerprint changes with the values, with each change of a Deployment, and with each Helm
+ * upgrade, because Helm keeps a Secret for each revision.
+ */
+async function fingerprintInstall(values: readonly string[]): Promise<string> {
   const versions = 'jsonpath={.items[*].metadata.uid} {.items[*].metadata.generation}';
   return `${values.join()} ${await kubectl(['get', 'deployments,secrets', '-n', SYSTEM, '-o', versions])}`;
 }
@@ -87,7 +90,9 @@ export async function followOperator({ follow }: Cluster): Promise<Operator> {
   };
   const isSettled = () => {
     return (
-      pods().length === 2 && pods().every(isReady) && holder()?.metadata.labels?.[LEADER] === 'true'
+      pods().length === 2 &&
+      pods().every(isReady) &&
+      holder()?.metadata.labels?.[LEADER_LABEL] === 'true'
     );
   };
   const operator: Operator = {
@@ -124,7 +129,7 @@ export async function followOperator({ follow }: Cluster): Promise<Operator> {
     otherLeads: (before) =>
       until(
         `another process than ${before} leads`,
-        () => identity() !== before && holder()?.metadata.labels?.[LEADER] === 'true',
+        () => identity() !== before && holder()?.metadata.labels?.[LEADER_LABEL] === 'true',
         60_000,
       ),
     connected: (namespace) => {
@@ -138,15 +143,18 @@ export async function followOperator({ follow }: Cluster): Promise<Operator> {
   return operator;
 }
 
-/** Installs or upgrades our release, and waits until it is ready. What a story took away or changed is put back. `more`: values that are lists or objects. */
+/**
+ * Installs or upgrades our release, and waits until it is ready. Restores objects that a test
+ * changed or deleted. `values` are passed with `--set`, and `more` with `--set-json`.
+ */
 export async function applyOperator(
   values: readonly string[] = [],
   more: Readonly<Record<string, unknown>> = {},
 ): Promise<void> {
   await makeSystem();
   // Take over CRDs that an API test applied with kubectl, and overwrite changes by earlier tests.
-  const there = ['--take-ownership', '--force-conflicts'];
-  const set = [...QUICK, ...values].flatMap((value) => ['--set', value]);
+  const takeOver = ['--take-ownership', '--force-conflicts'];
+  const set = [...SHORT_LEASE, ...values].flatMap((value) => ['--set', value]);
   const json = Object.entries(more).flatMap(([name, value]) => [
     '--set-json',
     `${name}=${JSON.stringify(value)}`,
@@ -157,7 +165,7 @@ export async function applyOperator(
     '--install',
     '--wait',
     '--timeout=2m',
-    ...there,
+    ...takeOver,
     ...set,
     ...json,
   ).catch(async (error: unknown) => {
@@ -197,14 +205,14 @@ function connectedIn(log: readonly string[], namespace: string): ReadonlySet<str
   const pods = new Set<string>();
   for (const line of log) {
     if (!line.includes('"pod connected"') && !line.includes('"pod away"')) continue;
-    const said = JSON.parse(line) as {
+    const entry = JSON.parse(line) as {
       readonly namespace: string;
       readonly pod: string;
       readonly msg: string;
     };
-    if (said.namespace !== namespace) continue;
-    if (said.msg === 'pod connected') pods.add(said.pod);
-    else pods.delete(said.pod);
+    if (entry.namespace !== namespace) continue;
+    if (entry.msg === 'pod connected') pods.add(entry.pod);
+    else pods.delete(entry.pod);
   }
   return pods;
 }

@@ -7,7 +7,7 @@ export function plainFleet(kind: Kind): Kind {
     ...kind,
     manifests: {
       ...kind.manifests,
-      pods: stringify(plain(parse(kind.manifests.pods) as Deployment)),
+      pods: stringify(withoutSidecar(parse(kind.manifests.pods) as Deployment)),
     },
   };
 }
@@ -23,9 +23,9 @@ type PodSpec = {
   }[];
 };
 
-const OURS = /^fleet-|-stable$/;
+const SIDECAR_VOLUME = /^fleet-|-stable$/;
 
-function plain(deployment: Deployment): Deployment {
+function withoutSidecar(deployment: Deployment): Deployment {
   const { metadata, spec } = deployment.spec.template;
   const {
     initContainers: _sidecar,
@@ -44,7 +44,7 @@ function plain(deployment: Deployment): Deployment {
         volumeMounts: container.volumeMounts.map(({ subPath: _folder, ...mount }) => mount),
       })),
       volumes: volumes
-        .filter(({ name }) => !OURS.test(name))
+        .filter(({ name }) => !SIDECAR_VOLUME.test(name))
         .map((volume) =>
           volume.name === 'web-config'
             ? { name: volume.name, configMap: { name: 'web-config' } }

@@ -1,4 +1,4 @@
-/** Objects with bytes that are no UTF-8. Only a client that speaks protobuf can send them. */
+/** Creates objects that contain invalid UTF-8. Only a protobuf client can send them. */
 
 import { findCredentials, createTransport } from '../../lib/kube/transport.ts';
 
@@ -11,6 +11,7 @@ export async function createPodWithRawByte(
   name: string,
   as?: string,
 ): Promise<Buffer> {
+  // The field numbers are those of k8s.io/api/core/v1/generated.proto.
   const csi = field(
     28,
     field(1, 'example.com'),
@@ -18,6 +19,7 @@ export async function createPodWithRawByte(
   );
   const volume = field(1, field(1, 'raw'), field(2, csi));
   const dropAll = field(1, field(2, 'ALL'));
+  // A boolean field is its number shifted past wire type 0, followed by its value.
   const noEscalation = Buffer.from([7 << 3, 0]);
   const asNonRoot = Buffer.from([5 << 3, 1]);
   const restricted = field(
@@ -30,6 +32,7 @@ export async function createPodWithRawByte(
   const container = field(2, field(1, 'app'), field(2, 'none'), restricted);
   const schedulerName = field(19, 'nobody');
   const pod = [field(1, field(1, name)), field(2, volume, container, schedulerName)];
+  // Kubernetes' envelope: the magic bytes, the API version and kind, and then the object.
   const body = Buffer.concat([
     Buffer.from('k8s\0'),
     field(1, field(1, 'v1'), field(2, 'Pod')),

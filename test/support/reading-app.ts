@@ -1,6 +1,9 @@
 /**
- * An app that shows what it can read, for pods: `node --input-type=module-typescript -e` runs this text, so that it needs no volume of its own. It logs
- * `saw [...]` whenever its mounts show something else, a line `path mode[:group] content` for each file, and `told` for each reload by a signal or over HTTP.
+ * A test app that logs the files in its mounts. Pods run this source with `node -e`, so the app
+ * needs no volume of its own.
+ *
+ * It logs `saw [...]` whenever the files change, with one entry `path mode[:group] content` for
+ * each file. It logs `told` for each reload signal or request.
  */
 
 import { readdirSync, readFileSync, statSync } from 'node:fs';

@@ -1,3 +1,8 @@
+/**
+ * Installs releasing-app.ts with Helm, for tests of releases. A release is a new pod template,
+ * which may arrive together with a config edit.
+ */
+
 import { readFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -21,14 +26,14 @@ export type ReleasedFleet = {
   /** The pods' responses, sorted. `v1 1` means app version v1 with config 1. */
   readonly says: () => Promise<readonly string[]>;
   /** Waits until the pods give exactly these responses. */
-  readonly comesTo: (...said: readonly string[]) => Promise<void>;
+  readonly comesTo: (...responses: readonly string[]) => Promise<void>;
   /** `helm upgrade`, which keeps the values that are not given. `wait: false`: it does not wait for the pods. */
   readonly upgrade: (values: Values, options?: { readonly wait?: boolean }) => Promise<void>;
   readonly helm: (...args: readonly string[]) => Promise<string>;
   readonly kubectl: (...args: readonly string[]) => Promise<string>;
   readonly until: (what: string, holds: (status: Status) => boolean) => Promise<void>;
   /** The number of pods that give this response. */
-  readonly count: (said: string) => Promise<number>;
+  readonly count: (response: string) => Promise<number>;
   /** How many pods were ever created. */
   readonly started: () => number;
   /** The fewest Ready pods at any moment since the install. */
@@ -38,12 +43,13 @@ export type ReleasedFleet = {
   readonly awaitsApproval: () => Promise<void>;
   readonly approve: () => Promise<void>;
   /** Waits until the rollout is rolled back and the pods give these responses. */
-  readonly isRefused: (...said: readonly string[]) => Promise<void>;
+  readonly isRefused: (...responses: readonly string[]) => Promise<void>;
 };
 
+/** How an edit reaches the app: by replacing its pods, or by a hot reload over HTTP. */
 export type Way = 'restart' | 'hot';
 
-/** `spec`: more fields of the workload's spec. */
+/** The chart's `values`, and extra fields for the specs of the policy and the workload (`spec`). */
 export type Shape = { readonly values?: Values; readonly policy?: object; readonly spec?: object };
 
 /** The second wave waits for a person. */
@@ -53,7 +59,7 @@ export const APPROVAL = {
     { upTo: '100%', bake: '1s', approval: 'Required' },
   ],
 };
-/** A gate that fails for `wrong`. */
+/** An HTTP gate that fails if the version or the config contains `wrong`. */
 export const ORDERS = {
   gates: { http: [{ name: 'order', port: 8080, path: '/order', interval: '1s' }] },
   waves: [
@@ -62,7 +68,8 @@ export const ORDERS = {
   ],
 };
 
-export const all = (count: number, said: string) => Array.from({ length: count }, () => said);
+export const all = (count: number, response: string) =>
+  Array.from({ length: count }, () => response);
 
 const CHART = `${import.meta.dirname}/release-chart`;
 const HANDLES = {
@@ -81,6 +88,7 @@ export async function createReleasedFleet(
     `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`,
   );
   const uids = new Set<string>();
+  // Negative until the install has finished, so that the initial start does not count.
   let fewestReady = Number.NEGATIVE_INFINITY;
   const followed = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`, (pod) => {
     keepLogs(pod);
@@ -92,12 +100,12 @@ export async function createReleasedFleet(
     followed.list().filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   const run = (...args: readonly string[]) => kubectl([...args, '-n', namespace]);
   const helm = (...args: readonly string[]) => onCluster('helm', ...args, '-n', namespace);
-  const set = (given: Values) =>
+  const toSetFlags = (given: Values) =>
     Object.entries(given).flatMap(([key, value]) => [
       typeof value === 'string' ? '--set-string' : '--set',
       `${key}=${value}`,
     ]);
-  const untilIt = async (what: string, holds: () => boolean | Promise<boolean>) => {
+  const waitFor = async (what: string, holds: () => boolean | Promise<boolean>) => {
     await until(what, holds, 180_000).catch(async (error: unknown) => {
       throw new Error(
         `${String(error)}: ${JSON.stringify([await fleet.says(), status()], null, 1)}`,
@@ -116,10 +124,10 @@ export async function createReleasedFleet(
           ),
         )
       ).toSorted(),
-    comesTo: (...said) =>
-      untilIt(
-        `the pods say ${said.join(', ')}`,
-        async () => (await fleet.says()).join() === said.toSorted().join(),
+    comesTo: (...responses) =>
+      waitFor(
+        `the pods say ${responses.join(', ')}`,
+        async () => (await fleet.says()).join() === responses.toSorted().join(),
       ),
     upgrade: async (given, { wait = true } = {}) =>
       void (await helm(
@@ -127,13 +135,13 @@ export async function createReleasedFleet(
         'web',
         CHART,
         '--reuse-values',
-        ...set(given),
+        ...toSetFlags(given),
         ...(wait ? ['--wait', '--timeout=3m'] : []),
       )),
     helm,
     kubectl: run,
-    until: (what, holds) => untilIt(what, () => holds(status())),
-    count: async (said) => (await fleet.says()).filter((it) => it === said).length,
+    until: (what, holds) => waitFor(what, () => holds(status())),
+    count: async (response) => (await fleet.says()).filter((it) => it === response).length,
     started: () => uids.size,
     fewestReady: () => fewestReady,
     scale: (replicas) => run('scale', 'deployment/web', `--replicas=${replicas}`),
@@ -145,15 +153,15 @@ export async function createReleasedFleet(
       await fleet.awaitsApproval();
       await createRequest({ namespace }, { action: 'Approve', rollout: status().rollout, wave: 2 });
     },
-    isRefused: async (...said) => {
+    isRefused: async (...responses) => {
       await fleet.until(
         'the rollout went back',
         ({ phase, outcome }) => phase === 'Degraded' && outcome === 'RolledBack',
       );
-      await fleet.comesTo(...said);
+      await fleet.comesTo(...responses);
     },
   };
-  const made = {
+  const policyManifest = {
     apiVersion: 'fleetreload.dev/v1alpha1',
     kind: 'ReloadPolicy',
     metadata: { name: 'web', namespace },
@@ -168,7 +176,7 @@ export async function createReleasedFleet(
       ...policy,
     },
   };
-  await kubectl(['apply', '-f', '-'], JSON.stringify(made));
+  await kubectl(['apply', '-f', '-'], JSON.stringify(policyManifest));
   const app = stripTypeScriptTypes(readFileSync(`${import.meta.dirname}/releasing-app.ts`, 'utf8'));
   await helm(
     'install',
@@ -178,7 +186,7 @@ export async function createReleasedFleet(
     `app=${JSON.stringify(app)}`,
     '--set-json',
     `spec=${JSON.stringify(spec)}`,
-    ...set(values),
+    ...toSetFlags(values),
     '--wait',
     '--timeout=3m',
   );

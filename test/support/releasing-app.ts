@@ -19,8 +19,8 @@ process.once('SIGTERM', () => process.exit(0));
 function read(): string {
   const files = readdirSync('/config').filter((name) => !name.startsWith('..'));
   const texts = files.toSorted().map((name) => readFileSync(`/config/${name}`, 'utf8'));
-  const said = [process.env['VERSION'], ...texts.toReversed()].join(' ');
-  if (!said.includes('bad')) return said;
-  console.error(`no such setting: ${said}`);
+  const settings = [process.env['VERSION'], ...texts.toReversed()].join(' ');
+  if (!settings.includes('bad')) return settings;
+  console.error(`no such setting: ${settings}`);
   process.exit(3);
 }

@@ -24,7 +24,7 @@ type Config = {
 
 let config = read();
 const totals = { requests_total: 0, errors_total: 0 };
-let takenAt = performance.now();
+let loadedAt = performance.now();
 const server = createServer((request, response) => {
   const answer = (status: number, body: string) => void response.writeHead(status).end(body);
   switch (`${request.method} ${request.url}`) {
@@ -37,7 +37,7 @@ const server = createServer((request, response) => {
       return answer(200, JSON.stringify({ version: config.version }));
     case 'GET /healthz':
       return answer(
-        performance.now() - takenAt < (config.unreadyAfterMs ?? Number.POSITIVE_INFINITY)
+        performance.now() - loadedAt < (config.unreadyAfterMs ?? Number.POSITIVE_INFINITY)
           ? 200
           : 503,
         '',
@@ -78,7 +78,7 @@ async function reload(): Promise<void> {
   await sleep(Number(process.env.RELOAD_MS));
   if (next.refuse !== undefined) throw new Error(next.refuse);
   config = next;
-  takenAt = performance.now();
+  loadedAt = performance.now();
 }
 
 function read(): Config {

@@ -1,3 +1,12 @@
+/**
+ * Runs the scripts in test/node-only/scenarios/renewals. They show what rolls out when people edit
+ * the sources A and B while a machine renews the Secret P. `A1` is version 1 of A.
+ *
+ * - `> A1 P1` applies these versions.
+ * - `> A1 fails` and `> A1 needs P1` declare which combinations the app cannot run.
+ * - Indented lines are the expected output: what the pods got. `UPDATE=1` rewrites them.
+ */
+
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -13,10 +22,7 @@ type Change = (written: string, renewed: string) => Promise<readonly string[]> |
 
 const FOLDER = new URL('../node-only/scenarios/renewals/', import.meta.url);
 
-/**
- * What goes out next, when people write A and B, and a machine renews P: a test for each file in test/node-only/scenarios/renewals. Lines that start with '>' are what happens:
- * new versions, or what apps do with them. The indented lines are what pods got. `UPDATE=1` rewrites those.
- */
+/** Registers a test for each script. `open` sets up the system under test. */
 export function testRenewals(title: string, open: (fits: Fits) => Change | Promise<Change>): void {
   for (const file of readdirSync(FOLDER))
     test(`${title}: ${file}`, async () => {
@@ -47,7 +53,8 @@ async function replay(
   const transcript: string[] = [];
   for (const line of lines) {
     transcript.push(line);
-    if (!/^>( \w\d)+$/.test(line)) continue;
+    const appliesVersions = /^>( \w\d)+$/.test(line);
+    if (!appliesVersions) continue;
     for (const version of line.slice(2).split(' ')) live.set(version.slice(0, 1), version);
     const [a, b, p = ''] = live.values();
     const got = await change(`${a} ${b}`, p);

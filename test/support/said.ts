@@ -1,3 +1,8 @@
+/**
+ * Collects all text in a cluster outside Secrets, to search it for leaks. Logs are saved as pods
+ * change, and objects before their namespace is deleted.
+ */
+
 import {
   type Dirent,
   linkSync,
@@ -13,20 +18,15 @@ import { kubectl } from './kubectl.ts';
 import { keepManagers, type Managed, objectsIn } from './managers.ts';
 import type { Operator } from './operator.ts';
 
-/*
- * Collects all text in a cluster outside Secrets, to search it for leaks. Logs are saved as pods change,
- * and objects before their namespace is deleted.
- */
-
-const home = () => dirname(process.env.KUBECONFIG ?? '');
-const kept = (...path: readonly string[]) => join(home(), 'said', ...path);
+const clusterFolder = () => dirname(process.env.KUBECONFIG ?? '');
+const savedPath = (...path: readonly string[]) => join(clusterFolder(), 'said', ...path);
 
 /** Hard-links the pod's log files, so that they can be read after the pod is deleted. */
 export function keepLogs({ metadata: { namespace, name, uid } }: Pick<Pod, 'metadata'>): void {
   const folder = `${namespace}_${name}_${uid}`;
-  const from = join(home(), 'podlogs', folder);
+  const from = join(clusterFolder(), 'podlogs', folder);
   for (const file of filesBelow(from)) {
-    const to = kept('logs', folder, relative(from, file));
+    const to = savedPath('logs', folder, relative(from, file));
     mkdirSync(dirname(to), { recursive: true });
     try {
       linkSync(file, to);
@@ -44,12 +44,12 @@ export function keepLogs({ metadata: { namespace, name, uid } }: Pick<Pod, 'meta
 export async function keepWords(namespace: string, operator: Operator): Promise<void> {
   const objects = await objectsIn(namespace);
   keepManagers(namespace, objects);
-  mkdirSync(kept('words'), { recursive: true });
+  mkdirSync(savedPath('words'), { recursive: true });
   const words = [
-    ...objects.filter(({ kind }) => kind !== 'Secret').map(wordsOf),
+    ...objects.filter(({ kind }) => kind !== 'Secret').map(toSearchText),
     ...(await metricsOf(operator)),
   ];
-  writeFileSync(kept('words', `${namespace}-${Date.now()}.json`), JSON.stringify(words));
+  writeFileSync(savedPath('words', `${namespace}-${Date.now()}.json`), JSON.stringify(words));
 }
 
 /** All text of the run, both saved and current. */
@@ -57,9 +57,9 @@ export async function everythingSaid(operator: Operator): Promise<readonly Said[
   const cluster = new RegExp(`/kube-${process.env.CLUSTER}(-sys)?(/|$)`, 'm');
   return [
     ...['log', 'podlogs', 'said/logs']
-      .flatMap((folder) => filesBelow(join(home(), folder)))
+      .flatMap((folder) => filesBelow(join(clusterFolder(), folder)))
       .map((file) => ({ where: file, text: read(file) })),
-    ...filesBelow(kept('words')).flatMap(
+    ...filesBelow(savedPath('words')).flatMap(
       (file) => JSON.parse(readFileSync(file, 'utf8')) as readonly Said[],
     ),
     ...(await everyObject()),
@@ -69,15 +69,16 @@ export async function everythingSaid(operator: Operator): Promise<readonly Said[
 }
 
 async function metricsOf(operator: Operator): Promise<readonly Said[]> {
-  const asked = operator.pods().map(async ({ metadata, status }): Promise<readonly Said[]> => {
+  const scrapes = operator.pods().map(async ({ metadata, status }): Promise<readonly Said[]> => {
     const answer = await fetch(`http://${status?.podIP}:9090/metrics`).catch(() => null);
     return answer === null
       ? []
       : [{ where: `metrics of ${metadata.name}`, text: await answer.text() }];
   });
-  return (await Promise.all(asked)).flat();
+  return (await Promise.all(scrapes)).flat();
 }
 
+/** The arguments and the environment of each matching process. */
 export function processesWhere(isOurs: (pid: number) => boolean): readonly Said[] {
   return readdirSync('/proc')
     .filter((entry) => /^\d+$/.test(entry) && isOurs(Number(entry)))
@@ -90,19 +91,19 @@ export function processesWhere(isOurs: (pid: number) => boolean): readonly Said[
 /** Every object that can be listed except Secrets, with its managedFields. */
 async function everyObject(): Promise<readonly Said[]> {
   const kinds = (await kubectl(['api-resources', '--verbs=list', '-o', 'name'])).trim().split('\n');
-  const asked = kinds.filter((kind) => kind !== 'secrets').join();
+  const nonSecretKinds = kinds.filter((kind) => kind !== 'secrets').join();
   const found = await kubectl([
     'get',
-    asked,
+    nonSecretKinds,
     '--all-namespaces',
     '--show-managed-fields',
     '-o',
     'json',
   ]);
-  return (JSON.parse(found) as { readonly items: readonly Managed[] }).items.map(wordsOf);
+  return (JSON.parse(found) as { readonly items: readonly Managed[] }).items.map(toSearchText);
 }
 
-function wordsOf(object: Managed): Said {
+function toSearchText(object: Managed): Said {
   const { kind, metadata } = object;
   return {
     where: `${kind} ${[metadata.namespace, metadata.name].filter(Boolean).join('/')}`,

@@ -1,3 +1,5 @@
+/** Finds the messages in source code, and matches them against quoted messages. */
+
 /**
  * Extracts the string literals of three or more words, with `…` for each placeholder. Skips
  * comments, imports and multi-line strings.
@@ -9,7 +11,8 @@ export function sentencesIn(code: string): readonly string[] {
     .map((line) => withoutPlaceholders(line.replace(/ \/\/ .*$/, '')))
     .flatMap((line) =>
       [...line.matchAll(/`([^`]*)`|'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"/g)].map(
-        ([, a, b, c]) => a ?? b ?? c ?? '',
+        ([, template, singleQuoted, doubleQuoted]) =>
+          template ?? singleQuoted ?? doubleQuoted ?? '',
       ),
     )
     .map((text) => text.replaceAll('\\n', '').replaceAll(/\\(.)/g, '$1'))
@@ -18,11 +21,11 @@ export function sentencesIn(code: string): readonly string[] {
 
 /** Replaces the innermost placeholders first, because a placeholder may contain a template of its own. */
 function withoutPlaceholders(line: string): string {
-  const less = line.replaceAll(
+  const replaced = line.replaceAll(
     /\$\{(?:[^{}`]|\{[^{}`]*\})*(?:`[^`]*`(?:[^{}`]|\{[^{}`]*\})*)*\}/g,
     '…',
   );
-  return less === line ? line : withoutPlaceholders(less);
+  return replaced === line ? line : withoutPlaceholders(replaced);
 }
 
 /** Whether either text contains all parts of the other, in order. `…` matches anything. */

@@ -1,3 +1,8 @@
+/**
+ * Turns the injector's test cases (the shapes of lib/inject/testing/shapes.ts) into pods that run
+ * on a real cluster.
+ */
+
 import { readFileSync } from 'node:fs';
 import type { Container, Mount, PodManifest } from '../../lib/kube/pod-spec.ts';
 import { shownBy } from '../../lib/inject/filled-volumes.ts';
@@ -15,21 +20,21 @@ export function runnable({ pod, policy }: Shape): RunnablePod {
   const { spec } = pod;
   const { signal, http, verify } = policy.spec.handle;
   const port = http?.port ?? verify?.http?.port;
-  const isTold = ({ name }: Container) =>
+  const getsReloads = ({ name }: Container) =>
     signal ? name === signal.container : name === spec.containers[0]?.name;
-  const reading = (container: Container): App => {
-    const asked = {
+  const withReadingApp = (container: Container): App => {
+    const options = {
       mounts: mountsOf(container, pod),
       isGrouped: spec.securityContext?.fsGroup !== undefined,
       endsAtOnce: readsOnce(pod, container.name),
-      ...(isTold(container) && (signal ? { title: signal.process } : { port })),
+      ...(getsReloads(container) && (signal ? { title: signal.process } : { port })),
     };
     const command = [
       '/usr/bin/node',
       '--input-type=module-typescript',
       '-e',
       APP,
-      JSON.stringify(asked),
+      JSON.stringify(options),
     ];
     return { ...container, image: 'localhost/node:24', command };
   };
@@ -38,8 +43,8 @@ export function runnable({ pod, policy }: Shape): RunnablePod {
     spec: {
       ...spec,
       terminationGracePeriodSeconds: 1,
-      ...(spec.initContainers && { initContainers: spec.initContainers.map(reading) }),
-      containers: spec.containers.map(reading),
+      ...(spec.initContainers && { initContainers: spec.initContainers.map(withReadingApp) }),
+      containers: spec.containers.map(withReadingApp),
     },
   };
 }
@@ -73,7 +78,7 @@ export function readsOnce({ spec }: PodManifest, container: string): boolean {
 
 /** The paths at which the container mounts a ConfigMap or a Secret. */
 function mountsOf({ volumeMounts = [] }: Container, { spec }: PodManifest): readonly string[] {
-  const shows = ({ name }: Mount) =>
+  const isConfigMount = ({ name }: Mount) =>
     (spec.volumes ?? []).some((volume) => volume.name === name && shownBy(volume).length > 0);
-  return volumeMounts.filter(shows).map(({ mountPath }) => mountPath);
+  return volumeMounts.filter(isConfigMount).map(({ mountPath }) => mountPath);
 }

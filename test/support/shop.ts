@@ -1,4 +1,7 @@
-/** A namespace for stories about the label. */
+/**
+ * Fixtures for tests of the label `fleetreload.dev/protect`. A "shop" is a namespace with small
+ * busybox workloads, for which the operator generates the policies.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isReady, type Pod, SOME_CPU } from './containers.ts';
@@ -9,6 +12,7 @@ import { until } from './until.ts';
 
 export const API = 'fleetreload.dev/v1alpha1';
 
+/** The spec of a ReloadClass with short bakes. */
 export const QUICK = {
   waves: [
     { upTo: 1, bake: '1s' },
@@ -25,7 +29,7 @@ export const configOf = (name: string, version: string) => ({
 
 export const READINESS = { tcpSocket: { port: 8080 }, periodSeconds: 1 };
 
-/** The app ends at once on the version `bad`. */
+/** A container that reads `version` from the ConfigMap `name`, and exits if the value is `bad`. */
 export const containerOf = (name: string) => ({
   name: 'app',
   image: 'localhost/busybox:1',
@@ -103,12 +107,15 @@ export async function createShop({ namespace, cluster, t }: Stage, classSpec: ob
     run,
     apply,
     setClass,
+    /** Every pod seen so far, by uid. */
     seen,
     pods,
     status,
     wait,
+    /** `value` is the suffix for `kubectl label`: `=true` sets the label, and `-` removes it. */
     protect: (value = '=true') =>
       run('label', 'namespace', namespace, `fleetreload.dev/protect${value}`),
+    /** Waits until the policies' names, sorted and joined with commas, equal `expected`. */
     hasPolicies: (expected: string) =>
       wait(`the policies are ${expected || 'gone'}`, () => names() === expected),
     isWhole: (count: number) =>

@@ -7,23 +7,23 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 
-const said = [
+const settings = [
   readFileSync('/config/version', 'utf8'),
   readFileSync('/alone/version', 'utf8'),
   process.env['VERSION'],
 ].join(' ');
-if (said.includes('bad')) {
-  console.error(`no such setting: ${said}`);
+if (settings.includes('bad')) {
+  console.error(`no such setting: ${settings}`);
   process.exit(3);
 }
-const read = () =>
+const readGreeting = () =>
   existsSync('/config/greeting') ? ` ${readFileSync('/config/greeting', 'utf8')}` : '';
-let greeting = read();
+let greeting = readGreeting();
 const server = createServer(({ url }, response) => {
-  if (url === '/reload') greeting = read();
+  if (url === '/reload') greeting = readGreeting();
   response
-    .writeHead(said.includes('slow') ? 503 : 200, { connection: 'close' })
-    .end(said + greeting);
+    .writeHead(settings.includes('slow') ? 503 : 200, { connection: 'close' })
+    .end(settings + greeting);
 }).listen(8080);
 // Keep serving while the node may still route requests to this pod.
 process.once('SIGTERM', () => setTimeout(() => server.close(() => process.exit(0)), 2_000));

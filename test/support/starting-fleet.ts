@@ -23,6 +23,7 @@ export type StartingFleet = {
   readonly until: (what: string, holds: (status: Status) => boolean) => Promise<void>;
   /** Waits until there are exactly this many pods, and all are Ready. */
   readonly whole: (replicas: number) => Promise<void>;
+  /** Each pod's HTTP response: see starting-app.ts. */
   readonly says: () => Promise<readonly string[]>;
   readonly close: () => Promise<void>;
 };
@@ -30,9 +31,11 @@ export type StartingFleet = {
 export type Shape = {
   readonly kind?: 'Deployment' | 'StatefulSet';
   readonly replicas: number;
-  /** YAML. */
+  /** Becomes the policy's `spec.waves` as it is, without being parsed. */
   readonly waves?: string;
+  /** Extra fields for the policy's spec. */
   readonly policy?: object;
+  /** Extra fields for the workload's spec. */
   readonly workload?: object;
   /** The policy has only `targets`. */
   readonly smallest?: boolean;
@@ -96,7 +99,7 @@ export async function createStartingFleet(
           pods().length === replicas && pods().every((pod) => isReady(pod) && hasController(pod)),
         120_000,
       ),
-    says: () => Promise.all(pods().map(({ status: of }) => ask(`http://${of?.podIP}:8080/`))),
+    says: () => Promise.all(pods().map((pod) => ask(`http://${pod.status?.podIP}:8080/`))),
     close: async () =>
       void (await kubectl([
         'delete',

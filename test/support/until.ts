@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const PAUSE_MS = { least: 10, most: 250 };
+const PAUSE_MS = { min: 10, max: 250 };
 
 /** Polls until `condition` is true. After `ms`, throws an error that includes `what`. */
 export async function until(
@@ -9,11 +9,12 @@ export async function until(
   ms = 20_000,
 ): Promise<void> {
   const end = performance.now() + ms;
-  for (let askedAt = performance.now(); !(await condition()); askedAt = performance.now()) {
+  for (let checkedAt = performance.now(); !(await condition()); checkedAt = performance.now()) {
     if (performance.now() > end) throw new Error(`waited ${ms} ms in vain until ${what}`);
-    // A condition that runs kubectl without a pause takes a whole processor from what it waits for.
+    // Pause twice as long as the check took. Running kubectl back to back would take a whole CPU
+    // away from the cluster.
     await sleep(
-      Math.min(PAUSE_MS.most, Math.max(PAUSE_MS.least, 2 * (performance.now() - askedAt))),
+      Math.min(PAUSE_MS.max, Math.max(PAUSE_MS.min, 2 * (performance.now() - checkedAt))),
     );
   }
 }

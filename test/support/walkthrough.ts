@@ -1,3 +1,5 @@
+/** Tests a Markdown page: runs its shell blocks, and compares their output with the page. */
+
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -65,13 +67,13 @@ export async function walk(page: string, onStep: (step: Step) => void = () => {}
  * Returns null if the output matches the page, ignoring values that vary between runs. A line `…`
  * matches any lines, and `…` within a line matches any text.
  */
-export function difference(says: string, printed: string): string | null {
-  const pattern = masked(says)
+export function difference(expected: string, printed: string): string | null {
+  const pattern = masked(expected)
     .split('\n')
     .map((line) => (line === '…' ? '(?:.*\n)*' : `${line.split('…').map(escaped).join('.*')}\n`))
     .join('');
   if (new RegExp(`^${pattern}$`).test(`${masked(printed)}\n`)) return null;
-  return `the page says\n${masked(says)}\nit prints\n${masked(printed)}`;
+  return `the page says\n${masked(expected)}\nit prints\n${masked(printed)}`;
 }
 
 function escaped(text: string): string {
@@ -109,7 +111,12 @@ function runBlock(
   bin: string,
 ): Promise<{ readonly status: number; readonly stdout: string; readonly stderr: string }> {
   const env = { ...process.env, PATH: [bin, process.env.PATH].join(delimiter) };
-  const options = { env, timeout: MAX_MS, killSignal: 'SIGKILL', maxBuffer: 16 << 20 } as const;
+  const options = {
+    env,
+    timeout: BLOCK_TIMEOUT_MS,
+    killSignal: 'SIGKILL',
+    maxBuffer: 16 << 20,
+  } as const;
   return new Promise((done) =>
     execFile('bash', ['-euo', 'pipefail', '-c', commands], options, (error, stdout, stderr) =>
       done({
@@ -121,5 +128,4 @@ function runBlock(
   );
 }
 
-/** The timeout for one block. */
-const MAX_MS = 180_000;
+const BLOCK_TIMEOUT_MS = 180_000;

@@ -8,8 +8,8 @@ import { SYSTEM } from './operator.ts';
  */
 export type Writes = Readonly<Record<string, number | string>>;
 
-/** Kinds that nobody but users and us writes to: every request is counted, also one that changes nothing. */
-const OURS = [
+/** Only users and the operator write these kinds, so we count all write requests, even no-ops. */
+const COUNTED_KINDS = [
   'reloadpolicies',
   'reloads',
   'reloadrequests',
@@ -17,8 +17,11 @@ const OURS = [
   'secrets',
   'tokenreviews',
 ];
-/** Kinds that others write to as well: their objects' versions in the namespaces of the fleet and of the operator. */
-const SHARED = [
+/**
+ * For these kinds we compare resource versions, in the fleet's and the operator's namespace. This
+ * also works for kinds that other controllers write.
+ */
+const VERSIONED_KINDS = [
   'events',
   'pods',
   'configmaps',
@@ -28,7 +31,9 @@ const SHARED = [
 ];
 
 export async function writesOf({ namespace }: Fleet): Promise<Writes> {
-  const requests = Object.fromEntries(OURS.map((resource) => [`requests to write ${resource}`, 0]));
+  const requests = Object.fromEntries(
+    COUNTED_KINDS.map((resource) => [`requests to write ${resource}`, 0]),
+  );
   for (const line of (await kubectl(['get', '--raw', '/metrics'])).split('\n')) {
     const { resource = '', verb = '' } =
       /^apiserver_request_total\{.*\bresource="(?<resource>\w+)".*\bverb="(?<verb>\w+)"/.exec(line)
@@ -38,8 +43,10 @@ export async function writesOf({ namespace }: Fleet): Promise<Writes> {
       requests[key] = (requests[key] ?? 0) + Number(line.split(' ').at(-1));
   }
   const versions = await Promise.all(
-    [namespace, SYSTEM].flatMap((of) =>
-      SHARED.map(async (kind) => [`${kind} in ${of}`, await versionsOf(kind, of)] as const),
+    [namespace, SYSTEM].flatMap((scope) =>
+      VERSIONED_KINDS.map(
+        async (kind) => [`${kind} in ${scope}`, await versionsOf(kind, scope)] as const,
+      ),
     ),
   );
   return { ...requests, ...Object.fromEntries(versions) };

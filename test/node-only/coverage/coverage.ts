@@ -1,3 +1,5 @@
+/** Checks whether the webhook can pin the pods of real Helm charts. This is not code coverage. */
+
 import { randomUUID } from 'node:crypto';
 import { API_VERSION } from '../../../crds/kind.ts';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
@@ -12,14 +14,14 @@ export type Shape = { readonly id: string; readonly kind: string; readonly pod: 
 export type Covered = { readonly id: string; readonly missing: string | null };
 
 /** Kubernetes puts these in every namespace. They are not app config. */
-const CLUSTERS = ['ConfigMap/kube-root-ca.crt'];
+const BUILT_IN_SOURCES = ['ConfigMap/kube-root-ca.crt'];
 
 const pin = createPinning({ askSlot: async () => 'away', newSlot: randomUUID });
 
 /** Runs the webhook's code on the pod, with a policy that has only targets. */
 export async function cover({ id, kind, pod }: Shape): Promise<Covered> {
   const sources = referencesIn(pod.spec as Referring).filter(
-    (source) => !CLUSTERS.includes(source),
+    (source) => !BUILT_IN_SOURCES.includes(source),
   );
   if (kind === 'Job' || kind === 'CronJob')
     return { id, missing: `each pod of a ${kind} reads its config as it starts` };
@@ -33,10 +35,10 @@ export async function cover({ id, kind, pod }: Shape): Promise<Covered> {
     };
   const pinning = await pin({ policy: policy.data, pod, dryRun: true });
   if (pinning.kind !== 'pinned') return { id, missing: pinning.message };
-  const left = referencesIn(pinning.pod.spec as Referring).filter(
-    (ref) => !CLUSTERS.includes(ref) && !sources.some((it) => isPinned(it, ref)),
+  const unpinned = referencesIn(pinning.pod.spec as Referring).filter(
+    (ref) => !BUILT_IN_SOURCES.includes(ref) && !sources.some((it) => isPinned(it, ref)),
   );
-  return { id, missing: left.length === 0 ? null : `${left.join(', ')}: not pinned` };
+  return { id, missing: unpinned.length === 0 ? null : `${unpinned.join(', ')}: not pinned` };
 }
 
 function isPinned(source: string, ref: string): boolean {

@@ -3,20 +3,20 @@ import type { Shape } from './coverage.ts';
 
 /** Picks the `count` most diverse shapes. Each pick is the one farthest from those already chosen. */
 export function mostDifferent(shapes: readonly Shape[], count: number): readonly Shape[] {
-  const all = shapes.map((shape) => ({ shape, has: featuresOf(shape) }));
-  const chosen = all.toSorted((a, b) => b.has.size - a.has.size).slice(0, 1);
+  const all = shapes.map((shape) => ({ shape, features: featuresOf(shape) }));
+  const chosen = all.toSorted((a, b) => b.features.size - a.features.size).slice(0, 1);
   while (chosen.length < Math.min(count, all.length)) {
-    const nearest = (one: (typeof all)[number]) =>
-      Math.min(...chosen.map((other) => distance(one.has, other.has)));
+    const distanceToChosen = (one: (typeof all)[number]) =>
+      Math.min(...chosen.map((other) => distance(one.features, other.features)));
     const [next] = all
       .filter((one) => !chosen.includes(one))
-      .toSorted((a, b) => nearest(b) - nearest(a));
+      .toSorted((a, b) => distanceToChosen(b) - distanceToChosen(a));
     if (next) chosen.push(next);
   }
   return chosen.map(({ shape }) => shape);
 }
 
-/** 0 where they are the same, 1 where they share nothing. */
+/** The Jaccard distance: 0 for equal sets, and 1 for sets that share nothing. */
 function distance(a: ReadonlySet<string>, b: ReadonlySet<string>): number {
   return 1 - a.intersection(b).size / a.union(b).size;
 }
@@ -36,7 +36,7 @@ function featuresOf({ kind, pod }: Shape): ReadonlySet<string> {
     ...volumes.flatMap(featuresOfVolume),
     ...containers.flatMap(featuresOfContainer),
     ...initContainers.flatMap((container) =>
-      featuresOfContainer(container).map((its) => `init ${its}`),
+      featuresOfContainer(container).map((feature) => `init ${feature}`),
     ),
     ...(containers.length > 1 ? ['several containers'] : []),
   ]);

@@ -40,7 +40,7 @@ export type Driver = {
 
 type Content = RevisionContent & { readonly text: string; readonly secret: string | null };
 
-const KEY = Buffer.alloc(32, 7);
+const DIGEST_KEY = Buffer.alloc(32, 7);
 
 /** One policy and its pods in memory, around the real planner. Time passes only when a test says so. */
 export class Fleet {
@@ -48,11 +48,13 @@ export class Fleet {
   now = 1_000_000;
 
   policy: Policy;
-  /** `handle.restartOn`, `mode: Leave` and `mode: Pin`. */
+  /** The policy has `handle.restartOn`. */
   hasRestartOn = false;
   /** With `hasRestartOn`: the pods have no pin, as with a handle that only reloads. */
   onlyReloads = false;
+  /** `mode: Leave`. */
   isLeaving = false;
+  /** `mode: Pin`. */
   isPinning = false;
   repin: Situation['repin'];
   isGenerated = false;
@@ -60,6 +62,7 @@ export class Fleet {
   last: Plan | null = null;
   /** What the last plan was made from. Null: the next reconcile is due in any case. */
   reconciledInputs: readonly unknown[] | null = null;
+  /** A log of what happened, which `tell` appends to. */
   readonly told: { readonly at: number; readonly what: string }[] = [];
 
   leaderSince = 0;
@@ -69,6 +72,7 @@ export class Fleet {
 
   source: Source = { kind: 'present', revision: 'r1' };
   edited: Burst | null = null;
+  /** The revision in `<source>-stable`. */
   bootable: Revision | null = null;
   readonly expiries = new Map<Revision, number>();
   /** Revisions that were made from a `text`. Scripted pods need only a name, such as `r2`. */
@@ -99,12 +103,14 @@ export class Fleet {
   readonly app = new App();
   /** The controller's memory: how many pods it has made, and those that are yet to appear. */
   readonly controller = { made: 0, coming: [] as { readonly pod: Pod; readonly at: number }[] };
-  /** By uid: the revision of the pod's files, the text with which its app started, and the Secret when the pod was made. */
+  /** By uid: the revision of the pod's files. */
   readonly files = new Map<
     string,
     { readonly revision: Revision; readonly at: number; readonly proof: 'Booted' | 'Confirmed' }
   >();
+  /** By uid: the text with which the app started. */
   readonly startedOn = new Map<string, string>();
+  /** By uid: the content of the Secret that the pod was created with. */
   readonly startedWith = new Map<string, string | null>();
 
   /** A test's assertions: `check` after each second of `runs`, `checkPlan` after each reconcile. */
@@ -150,7 +156,10 @@ export class Fleet {
     };
   }
 
-  /** Plans, records the progress, and acts, as operator/runtime/reconcile.ts does. `dies`: the operator ends after the record. */
+  /**
+   * Plans, records the progress, and acts, as operator/runtime/reconcile.ts does. With `dies`, the
+   * operator crashes before it acts. `news` are the assignments that were sent to sidecars.
+   */
   reconcile(dies = false): Plan & { readonly news: readonly Assignment[] } {
     const { progress: before, message, pods } = this;
     this.noteEdit();
@@ -165,15 +174,15 @@ export class Fleet {
     if (progress.rollout !== before?.rollout) this.actions = null;
     if (!dies) this.requests = this.requests.filter(({ reload }) => reload !== answer?.reload);
     // With `restartOn`, only the next reconcile knows whether a new revision reloads pods or replaces them.
-    const isTurning =
+    const mayChangeDriver =
       this.hasRestartOn &&
       (before?.stable !== progress.stable || before.candidate !== progress.candidate);
-    const news = dies || isTurning ? [] : this.driver.act(this, situation, planned);
+    const news = dies || mayChangeDriver ? [] : this.driver.act(this, situation, planned);
     this.checkPlan(situation, planned, pods);
-    return { ...planned, news, restarts: isTurning ? null : planned.restarts };
+    return { ...planned, news, restarts: mayChangeDriver ? null : planned.restarts };
   }
 
-  /** Plays so many seconds. Returns true as soon as `isDone`. */
+  /** Plays up to `seconds` seconds. Stops and returns true as soon as `isDone` does. */
   async runs(seconds: number, isDone: () => boolean = () => false): Promise<boolean> {
     for (let i = 0; i < seconds; i++, this.now += 1_000) {
       await this.driver.playSecond(this);
@@ -220,8 +229,10 @@ export class Fleet {
   }
 
   /**
-   * The workload gets another template, or goes back to one. The containers of `v2 needs 2` start only on config with a 2. `v1#a` has the pod spec
-   * of `v1`, and another checksum. The webhook holds a Deployment's set at its size.
+   * Gives the workload a new template, or returns to an earlier one. The webhook holds a
+   * Deployment's ReplicaSet at its current size. `hash` also describes the template:
+   * - `v2 needs 2` starts only on config that contains a 2.
+   * - `v1#a` has the pod spec of `v1`, and another checksum annotation.
    */
   release(hash: string): void {
     const { owner } = this.workload;
@@ -244,6 +255,7 @@ export class Fleet {
     this.templates = [...this.templates.filter((it) => it !== before), next];
   }
 
+  /** Whether the webhook limits the pace of a release. */
   get isBounding(): boolean {
     return this.policy.releases !== 'None' && !this.isLeaving && this.cluster.webhook === 'answers';
   }
@@ -272,14 +284,14 @@ export class Fleet {
       .split(', ')
       .map((part, i) => ({ key: i === 0 ? 'app.conf' : 'listen.conf', bytes: Buffer.from(part) }));
     const sources: SourceContent[] = [
-      { kind: 'ConfigMap', name: 'web', digest: digestOf(files, KEY), files },
+      { kind: 'ConfigMap', name: 'web', digest: digestOf(files, DIGEST_KEY), files },
     ];
     if (secret !== null) {
       const password = [{ key: 'password', bytes: Buffer.from(secret) }];
       sources.push({
         kind: 'Secret',
         name: 'db',
-        digest: digestOf(password, KEY),
+        digest: digestOf(password, DIGEST_KEY),
         files: password,
       });
     }

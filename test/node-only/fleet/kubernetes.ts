@@ -8,7 +8,7 @@ import type { Fleet } from './fleet.ts';
 /** Kubernetes writes times in whole seconds. */
 const toStamp = (at: number) => Math.floor(at / 1000) * 1000;
 
-/** Terminating pods go, and the controller makes as many pods as it wants. */
+/** Removes terminating pods, adds delayed ones, and runs the workload's controller once. */
 export async function runControllers(fleet: Fleet): Promise<void> {
   const { cluster, controller, workload, now } = fleet;
   const appeared = controller.coming.filter(({ at }) => now >= at).map(({ pod }) => pod);
@@ -28,11 +28,14 @@ export function hasRoom({ cluster, pods }: Fleet): boolean {
   return !cluster.quota && pods.length < cluster.maxPods;
 }
 
-/** It deletes pods by their numbers. It updates the highest old pod when all are Ready, unless our webhook refuses that. */
+/**
+ * Scales by ordinal. When all pods are Ready, deletes the outdated pod with the highest ordinal,
+ * unless our webhook refuses that.
+ */
 async function runStatefulSet(fleet: Fleet): Promise<void> {
   const { workload, controller, templates, last } = fleet;
   const newest = hashOf(templates.at(-1) as Template);
-  const ordinalOf = ({ name }: Pod) => Number(name.slice(4));
+  const ordinalOf = ({ name }: Pod) => Number(name.slice('web-'.length));
   for (const pod of fleet.pods)
     if (ordinalOf(pod) >= workload.wanted) fleet.change(pod.uid, { terminating: true });
   const own = fleet.pods.filter((pod) => ordinalOf(pod) < workload.wanted);
@@ -67,7 +70,7 @@ async function runDeployment(fleet: Fleet): Promise<void> {
 export function writeSet(
   fleet: Fleet,
   name: string,
-  wish: number,
+  requestedSize: number,
   changes: Pick<Template, 'bound'> | null = null,
 ): void {
   const { wanted } = fleet.workload;
@@ -76,13 +79,14 @@ export function writeSet(
     const { bound: _, ...unbounded } = before;
     const set = changes === null ? before : { ...unbounded, ...changes };
     const bound = fleet.cluster.webhook === 'answers' ? set.bound : undefined;
-    const isCap = bound?.role === 'candidate' || bound?.role === 'refused';
-    const size =
-      bound === undefined
-        ? wish
-        : isCap
-          ? Math.min(wish, Math.max(bound.pods, sizeOf(before)))
-          : Math.max(wish, wanted - bound.pods);
+    let size = requestedSize;
+    if (bound !== undefined) {
+      // A cap stops growth, but does not shrink the set. Any other bound is a floor.
+      const isCap = bound.role === 'candidate' || bound.role === 'refused';
+      size = isCap
+        ? Math.min(requestedSize, Math.max(bound.pods, sizeOf(before)))
+        : Math.max(requestedSize, wanted - bound.pods);
+    }
     return { ...set, size, desired: wanted };
   });
 }
@@ -94,13 +98,14 @@ function syncDeployment(fleet: Fleet): void {
   const newest = templates.at(-1) as Template;
   const active = templates.filter((set) => sizeOf(set) > 0);
   const total = active.reduce((sum, set) => sum + sizeOf(set), 0);
+  // The Deployment was scaled: its sets are resized in proportion.
   if (active.some(({ desired }) => desired !== wanted)) {
     const shareOf = (set: Template) =>
       active.length === 1 ? wanted : Math.round((sizeOf(set) * (wanted && wanted + surge)) / total);
     for (const set of active) writeSet(fleet, set.name, shareOf(set));
     return;
   }
-  const olds = active.filter((set) => set !== newest);
+  const oldSets = active.filter((set) => set !== newest);
   // While it is paused, the largest of several sets gets what is left of the surge.
   const [largest] = active.toSorted((a, b) => sizeOf(b) - sizeOf(a));
   if (workload.isPaused && largest)
@@ -110,11 +115,12 @@ function syncDeployment(fleet: Fleet): void {
       active.length > 1 ? sizeOf(largest) + wanted + surge - total : wanted,
     );
   if (ownPace === 'Recreate') {
-    for (const set of olds) writeSet(fleet, set.name, 0);
-    if (olds.length === 0 && fleet.pods.every((pod) => pod.templateHash === hashOf(newest)))
+    for (const set of oldSets) writeSet(fleet, set.name, 0);
+    if (oldSets.length === 0 && fleet.pods.every((pod) => pod.templateHash === hashOf(newest)))
       writeSet(fleet, newest.name, wanted);
     return;
   }
+  // A rolling update first grows the new set, as far as maxSurge allows.
   const raised = Math.min(wanted, sizeOf(newest) + Math.max(0, wanted + surge - total));
   if (raised !== sizeOf(newest)) return writeSet(fleet, newest.name, raised);
   const countReady = (set: Template) =>
@@ -122,10 +128,11 @@ function syncDeployment(fleet: Fleet): void {
       sizeOf(set),
       fleet.serving.filter((pod) => !pod.isDetached && pod.templateHash === hashOf(set)).length,
     );
+  // Then it shrinks the old sets as far as maxUnavailable allows, unready pods first.
   let removable = total - (wanted - unavailable) - (sizeOf(newest) - countReady(newest));
   let spare = active.reduce((sum, set) => sum + countReady(set), 0) - (wanted - unavailable);
   if (removable <= 0) return;
-  for (const set of olds) {
+  for (const set of oldSets) {
     const unready = Math.min(removable, sizeOf(set) - countReady(set));
     const ready = Math.max(0, Math.min(spare, countReady(set)));
     [removable, spare] = [removable - unready, spare - ready];
@@ -226,7 +233,9 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
     };
   const pinned = fleet.textOf(pod);
   const text = pinned === 'live' ? fleet.text : pinned;
-  if (!text.includes(/ needs ([^#]*)/.exec(pod.templateHash ?? '')?.[1] ?? '')) return pod;
+  // The template `v2 needs 2` starts only on config that contains a 2.
+  const requiredText = / needs ([^#]*)/.exec(pod.templateHash ?? '')?.[1] ?? '';
+  if (!text.includes(requiredText)) return pod;
   const isRefused = text.includes('bad') || !app.fits(text, fleet.startedWith.get(pod.uid) ?? null);
   const crashes =
     isRefused ||
@@ -239,8 +248,8 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
     pinned === app.poison ||
     !text.includes(app.needs.get(pod.name) ?? '');
   // Most pods just stay Ready, and the same object is quick to compare.
-  const wasWell = pod.readySince !== undefined && pod.firstReadyAt !== undefined && !pod.trouble;
-  if (wasWell && !crashes && !failsProbe) return pod;
+  const wasHealthy = pod.readySince !== undefined && pod.firstReadyAt !== undefined && !pod.trouble;
+  if (wasHealthy && !crashes && !failsProbe) return pod;
 
   const { trouble: _, readySince, ...rest } = pod;
   const started = { ...rest, phase: 'Running' as const, begunAt: pod.begunAt ?? now };
@@ -259,8 +268,8 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
 /** The kubelet starts the container again, and waits longer each time. */
 function crash(pod: Pod, now: number): Pod {
   const before = pod.containers[0]?.starts ?? [pod.begunAt ?? now];
-  const starts =
-    now > (before.at(-1) ?? 0) + 5_000 * (before.length - 1) ? [...before, now] : before;
+  const backoffMs = 5_000 * (before.length - 1);
+  const starts = now > (before.at(-1) ?? 0) + backoffMs ? [...before, now] : before;
   const trouble = {
     cause: 'ended',
     message: 'container app ended with exit code 1',

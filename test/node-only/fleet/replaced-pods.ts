@@ -36,7 +36,7 @@ const RESTART_ON = { keys: ['listen.*'], variables: false, timeout: '1m' };
 /** How long sidecars take to report to a new leader. */
 const REPORT_MS = 15_000;
 
-/** No pod exists yet. */
+/** Creates a fleet that has no pods yet. */
 export function createRestartingFleet(
   replicas: number,
   text = 'good 1',
@@ -49,7 +49,7 @@ export function createRestartingFleet(
   return fleet;
 }
 
-/** All pods are Ready on stable. */
+/** Creates a fleet, and runs it until its pods are Ready on stable. */
 export async function aRestartingFleet(
   ...args: Parameters<typeof createRestartingFleet>
 ): Promise<Fleet> {
@@ -108,7 +108,7 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
   const contents = [...fleet.contents.values()].filter(({ name }) => inUse.includes(name));
   const lacksPods =
     templates.reduce((sum, { size = 0 }) => sum + size, 0) > pods.filter(isTargetPod).length;
-  const looking: PodInput = {
+  const podInput: PodInput = {
     contents,
     isLabelled: true,
     editedAt: new Map(),
@@ -127,38 +127,41 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
   const isReplacing =
     !fleet.hasRestartOn ||
     isReplacedNow(RESTART_ON, { contents, progress, selected: pods, running: running() });
-  const isStarted = (pod: Pod) => isReplacing || isReleased(progress, templateOfPod(pod));
+  const usesReplaceDriver = (pod: Pod) => isReplacing || isReleased(progress, templateOfPod(pod));
   const left = Math.max(0, fleet.serving.length - (cluster.minAvailable ?? 0));
   const budget = { name: 'web', namespace: 'shop', selector: { matchLabels: {} }, left };
   return {
     pods: targetPods.map((pod) =>
-      withOwner(isStarted(pod) ? asReplaced(fleet, pod, looking) : asReloading(fleet, pod), pod),
+      withOwner(
+        usesReplaceDriver(pod) ? asReplaced(fleet, pod, podInput) : asReloading(fleet, pod),
+        pod,
+      ),
     ),
     departed: departedPods(
       pods,
       (pod) => (fleet.hasRestartOn ? reportedFiles(fleet, pod)?.revision : undefined),
-      looking,
+      podInput,
     ),
     driver: isReplacing ? 'replace' : 'reload',
     workloads: observeOwners(pods, templates, {
-      ...looking,
+      ...podInput,
       isBounded: () => fleet.policy.releases !== 'None' && !fleet.isLeaving,
     }),
-    unwanted: findUnwantedPods({ ...looking, selected: pods, templates }, () => undefined),
+    unwanted: findUnwantedPods({ ...podInput, selected: pods, templates }, () => undefined),
     kept: contents.map(({ name }) => name),
     budgets: budgetsOver(targetPods, isReplacing && cluster.minAvailable !== null ? [budget] : []),
     isChanging: fleet.workload.isChanging === true,
   };
 }
 
-function asReplaced(fleet: Fleet, pod: Pod, looking: PodInput): TargetPod {
-  if (fleet.isLeaving) return leavingPod(pod, pod.slot !== undefined, looking);
-  if (!fleet.hasRestartOn) return restartingPod(pod, looking);
+function asReplaced(fleet: Fleet, pod: Pod, podInput: PodInput): TargetPod {
+  if (fleet.isLeaving) return leavingPod(pod, pod.slot !== undefined, podInput);
+  if (!fleet.hasRestartOn) return restartingPod(pod, podInput);
   const startedAt = fleet.progress?.startedAt ?? null;
   return (fleet.onlyReloads ? podOfRelease : reloadedPod)(
     pod,
     { hasSidecar: true, running: reportedFiles(fleet, pod)?.revision, startedAt },
-    looking,
+    podInput,
   );
 }
 
@@ -194,7 +197,7 @@ function act(
   situation: Situation,
   { progress, restarts, forSidecars, sets }: Plan,
 ): readonly Assignment[] {
-  if (restarts !== null) offerPlaces(fleet, { ...situation, progress }, restarts);
+  if (restarts !== null) offerSlots(fleet, { ...situation, progress }, restarts);
   assert.ok(
     sets.every(({ size }) => size >= 0),
     'the API server refuses negative replicas',
@@ -202,9 +205,9 @@ function act(
   for (const { template, bound, size } of sets)
     writeSet(fleet, template, size, bound === null ? {} : { bound });
   for (const { uid, way } of restarts?.replace ?? [])
-    if (!fleet.cluster.unreplaced.has(uid)) takePod(fleet, way, uid);
-  for (const uid of restarts?.deleteDetached ?? []) takePod(fleet, 'end', uid);
-  for (const uid of restarts?.evictDetached ?? []) takePod(fleet, 'end', uid);
+    if (!fleet.cluster.unreplaced.has(uid)) removePod(fleet, way, uid);
+  for (const uid of restarts?.deleteDetached ?? []) removePod(fleet, 'end', uid);
+  for (const uid of restarts?.evictDetached ?? []) removePod(fleet, 'end', uid);
   for (const uid of restarts?.reattach ?? []) reattach(fleet, uid);
   if (!fleet.hasRestartOn) return [];
   const news = forSidecars.filter(
@@ -227,15 +230,15 @@ function reattach(fleet: Fleet, uid: string): void {
   fleet.pods = fleet.pods.map((pod) => (pod.uid === uid ? attached(pod) : pod));
 }
 
-function takePod(fleet: Fleet, way: string, uid: string): void {
+function removePod(fleet: Fleet, way: string, uid: string): void {
   fleet.tell(`${way} ${uid}`);
   fleet.change(uid, way === 'detach' ? { isDetached: true } : { terminating: true });
 }
 
-function offerPlaces(
+function offerSlots(
   { slots, contents, templates, pods }: Fleet,
   snapshot: Situation & Pick<Plan, 'progress'>,
-  { slots: room, startsOn }: Restarts,
+  { slots: freeSlots, startsOn }: Restarts,
 ): void {
   const [stable = null, candidate = null] = [
     snapshot.progress.stable,
@@ -251,7 +254,7 @@ function offerPlaces(
   slots.offer('web', {
     stable,
     candidate,
-    freeSlots: room,
+    freeSlots,
     known: null,
     templates: rules,
     seen,

@@ -20,12 +20,12 @@ import { nearly } from './mutate.ts';
 import { fuzzConversations, FRAMES } from './rounds.ts';
 
 const files = { conf: Buffer.from('one'), empty: Buffer.alloc(0) };
-const stated = { type: 'assign', epoch: [5, 2], ...anAssignment('r1', files) } as const;
-const { content } = stated;
+const sentAssign = { type: 'assign', epoch: [5, 2], ...anAssignment('r1', files) } as const;
+const { content } = sentAssign;
 
 const agoMs = fc.constantFrom(0, 7, 0.5);
 const epoch = fc.constantFrom([5, 1], [5, 2], [5, 3], [4, 9], [1e9, 0]);
-const tried = {
+const attemptFields = {
   content: fc.constant(content),
   revision: fc.constantFrom('r1', 'r2'),
   attempt: fc.constantFrom('1.1', '2.r1'),
@@ -47,11 +47,11 @@ const aGoodHello = fc
         agoMs,
       }),
     ),
-    refused: fc.option(fc.record({ ...tried, because: message, agoMs })),
-    trying: fc.option(fc.record(tried)),
+    refused: fc.option(fc.record({ ...attemptFields, because: message, agoMs })),
+    trying: fc.option(fc.record(attemptFields)),
     booted: fc.boolean(),
   })
-  .map((said) => aHello(said as unknown as Partial<Hello>));
+  .map((fields) => aHello(fields as unknown as Partial<Hello>));
 const aWant = fc.record({
   type: fc.constant('want'),
   epoch,
@@ -70,7 +70,7 @@ const aWant = fc.record({
 const anAck = fc.record({
   type: fc.constant('ack'),
   epoch,
-  ...tried,
+  ...attemptFields,
   outcome: fc.oneof(
     fc.record({
       kind: fc.constant('applied'),
@@ -100,50 +100,54 @@ const aFrame = fc.record({
   isBinary: fc.integer({ min: 0, max: 30 }).map((n) => n === 0),
 });
 const aConversation = fc.record({
-  greets: fc.integer({ min: 0, max: 9 }).map((n) => n > 0),
+  startsWithHello: fc.integer({ min: 0, max: 9 }).map((n) => n > 0),
   frames: fc.array(aFrame, { minLength: 1, maxLength: 20 }),
 });
 
 test(`the operator survives ${FRAMES} fuzzed frames without leaking memory, and malformed ones have no effect`, async (t) => {
-  const { frames, grownMb } = await fuzzConversations(aConversation, ({ greets, frames: said }) => {
-    const { stream, hellos, acks, closes } = aStream(greets);
-    let heard = 0;
-    for (const { bytes, isBinary } of said) {
-      if (bytes.length > MAX_FRAME_BYTES || closes.length > 0) break; // ws would not give it to us.
-      const effects = hellos.length + acks.length;
-      stream.emit('message', bytes, isBinary);
-      heard += 1;
-      if (closes.length > 0)
-        assert.equal(hellos.length + acks.length, effects, 'what ended the stream had no effect');
-    }
-    assert.ok(closes.length <= 1, 'it ends once');
-    for (const { code, says } of closes) {
-      assert.ok(Object.values(ENDINGS).some((ending) => ending.code === code));
-      assert.match(says, /^[\x20-\x7e]{1,123}$/, 'a reason that fits into a close frame');
-    }
-    // Until this stream sends an assignment, a hello may name an attempt from an earlier stream.
-    const tries = greets ? [stated] : hellos.flatMap(({ trying }) => trying ?? []);
-    assert.ok(acks.length <= tries.length, 'an assignment is answered once');
-    for (const ack of acks) {
-      assert.ok(tries.some((it) => isSameTry(it, ack)));
-      if (greets) assert.ok(ack.epoch[0] === 5 && ack.epoch[1] >= 1 && ack.epoch[1] <= 2);
-    }
-    for (const words of [
-      ...acks.map((ack) => (ack.outcome.kind === 'refused' ? ack.outcome.message : '')),
-      ...hellos.map((it) => it.refused?.message ?? ''),
-    ]) {
-      assert.doesNotMatch(words, /[\p{Cc}\p{Cf}\p{Cs}]/u);
-      assert.ok(words.length <= 8 * 1024);
-    }
-    stream.emit('close');
-    return Math.max(1, heard);
-  });
+  const { frames, grownMb } = await fuzzConversations(
+    aConversation,
+    ({ startsWithHello, frames: incoming }) => {
+      const { stream, hellos, acks, closes } = aStream(startsWithHello);
+      let delivered = 0;
+      for (const { bytes, isBinary } of incoming) {
+        if (bytes.length > MAX_FRAME_BYTES || closes.length > 0) break; // ws would not give it to us.
+        const effects = hellos.length + acks.length;
+        stream.emit('message', bytes, isBinary);
+        delivered += 1;
+        if (closes.length > 0)
+          assert.equal(hellos.length + acks.length, effects, 'what ended the stream had no effect');
+      }
+      assert.ok(closes.length <= 1, 'it ends once');
+      for (const { code, says } of closes) {
+        assert.ok(Object.values(ENDINGS).some((ending) => ending.code === code));
+        assert.match(says, /^[\x20-\x7e]{1,123}$/, 'a reason that fits into a close frame');
+      }
+      // Until this stream sends an assignment, a hello may name an attempt from an earlier stream.
+      const tries = startsWithHello ? [sentAssign] : hellos.flatMap(({ trying }) => trying ?? []);
+      assert.ok(acks.length <= tries.length, 'an assignment is answered once');
+      for (const ack of acks) {
+        assert.ok(tries.some((it) => isSameTry(it, ack)));
+        if (startsWithHello)
+          assert.ok(ack.epoch[0] === 5 && ack.epoch[1] >= 1 && ack.epoch[1] <= 2);
+      }
+      for (const words of [
+        ...acks.map((ack) => (ack.outcome.kind === 'refused' ? ack.outcome.message : '')),
+        ...hellos.map((it) => it.refused?.message ?? ''),
+      ]) {
+        assert.doesNotMatch(words, /[\p{Cc}\p{Cf}\p{Cs}]/u);
+        assert.ok(words.length <= 8 * 1024);
+      }
+      stream.emit('close');
+      return Math.max(1, delivered);
+    },
+  );
   t.diagnostic(`${frames} frames, live memory grew by ${grownMb.toFixed(1)} MB`);
   assert.ok(grownMb < 20, `live memory grew by ${grownMb} MB`);
 });
 
-/** The stream of a pod that has been told to run r1. */
-function aStream(greets: boolean) {
+/** A session on a fake socket. With `startsWithHello`, the pod has already been assigned r1. */
+function aStream(startsWithHello: boolean) {
   const clock = turnedClock();
   const hellos: Hello[] = [];
   const acks: Ack[] = [];
@@ -156,25 +160,25 @@ function aStream(greets: boolean) {
     close: (code: number, says: string) => void closes.push({ code, says }),
     terminate: () => {},
   });
-  const quiet = () => {};
+  const noop = () => {};
   const { countFrame } = createAllowance(clock);
   const session = createSession({
     pod: aPod('1'),
     stream: stream as unknown as WebSocket,
     clock,
-    log: { debug: quiet, info: quiet, warn: quiet, error: quiet },
+    log: { debug: noop, info: noop, warn: noop, error: noop },
     counters: NO_COUNTERS,
     countFrame,
-    turn: async () => quiet,
+    turn: async () => noop,
     listOf: () => null,
     hello: (hello) => void hellos.push(hello),
     ack: (ack) => void acks.push(ack),
-    answer: quiet,
-    left: quiet,
+    answer: noop,
+    left: noop,
   });
-  if (greets) {
+  if (startsWithHello) {
     stream.emit('message', Buffer.from(JSON.stringify(aHello())), false);
-    session.sendAssign(stated, [5, 1], ({ key }) => files[key as keyof typeof files]);
+    session.sendAssign(sentAssign, [5, 1], ({ key }) => files[key as keyof typeof files]);
     hellos.length = 0;
   }
   return { stream, hellos, acks, closes };

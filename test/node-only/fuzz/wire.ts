@@ -11,7 +11,7 @@ type Frame = {
   readonly payload?: Buffer;
   readonly fin?: boolean;
   readonly reserved?: number;
-  /** Masked as the other side would. */
+  /** Inverts the masking rule: a client does not mask, and a server does. */
   readonly wrongMask?: boolean;
   /** Overrides the payload length in the header. */
   readonly announced?: bigint;
@@ -20,6 +20,7 @@ type Frame = {
 const [CONTINUATION, TEXT, BINARY, CLOSE, PING, PONG] = [0, 1, 2, 8, 9, 10] as const;
 const MASK = Buffer.from([0x5a, 0x01, 0xff, 0x80]);
 
+/** Encodes one frame. */
 export function wire(speaker: Speaker, frame: Frame): Buffer {
   const {
     opcode,
@@ -38,6 +39,9 @@ export function wire(speaker: Speaker, frame: Frame): Buffer {
   return Buffer.concat([head, MASK, payload.map((byte, i) => byte ^ (MASK[i % 4] ?? 0))]);
 }
 
+/**
+ * A length below 126 fits in the first byte. 126 announces a 16-bit length, and 127 a 64-bit one.
+ */
 function lengthOf(length: bigint, isMasked: boolean): Buffer {
   const bit = isMasked ? 0x80 : 0;
   if (length < 126n) return Buffer.from([bit | Number(length)]);
@@ -47,9 +51,9 @@ function lengthOf(length: bigint, isMasked: boolean): Buffer {
   return head;
 }
 
-/** A message as a whole, or in fragments with a ping between them. */
 export type Message = { readonly bytes: Buffer; readonly isBinary: boolean };
 
+/** Splits the message into fragments at `cuts`, with a ping between each two. */
 export function encodeMessage(
   speaker: Speaker,
   { bytes, isBinary }: Message,
@@ -74,7 +78,7 @@ export function encodeMessage(
 /** A protocol violation: its description and its bytes. */
 export type Fault = { readonly what: string; readonly bytes: Buffer };
 
-/** `limit`: the longest message that the other side takes. Each of these ends the stream, whatever follows. */
+/** Violations that must close the stream. `limit` is the receiver's maximum message size. */
 export function aFault(speaker: Speaker, limit: number): fc.Arbitrary<Fault> {
   const fault = (what: string, ...frames: readonly Frame[]) => ({
     what,
@@ -149,6 +153,7 @@ export type Conversation = {
   /** The valid messages before the ending, each given as the offsets at which it is fragmented. */
   readonly before: readonly (readonly number[])[];
   readonly ending: Ending;
+  /** Valid messages after the ending, which the receiver must ignore. */
   readonly after: readonly (readonly number[])[];
   /** The offsets at which the byte stream is split into writes. */
   readonly pieces: readonly number[];
@@ -184,13 +189,13 @@ export function bytesOf(
   { before, ending, after, pieces, spoil }: Conversation,
   messageOf: (n: number) => Message,
 ): Buffer[] {
-  const heard = before.map((offsets, n) => encodeMessage(speaker, messageOf(n), offsets));
-  const late = after.map((offsets, n) =>
+  const validMessages = before.map((offsets, n) => encodeMessage(speaker, messageOf(n), offsets));
+  const afterEnding = after.map((offsets, n) =>
     encodeMessage(speaker, messageOf(before.length + n), offsets),
   );
   const all = Buffer.concat([
-    ...heard,
-    ...endingOf(speaker, ending, messageOf(before.length), late),
+    ...validMessages,
+    ...endingOf(speaker, ending, messageOf(before.length), afterEnding),
   ]);
   const bytes = spoil === null ? all : spoil(all);
   const ends = pieces.map((at) => at % (bytes.length + 1)).toSorted((a, b) => a - b);
@@ -201,16 +206,16 @@ function endingOf(
   speaker: Speaker,
   ending: Ending,
   next: Message,
-  late: readonly Buffer[],
+  afterEnding: readonly Buffer[],
 ): readonly Buffer[] {
   switch (ending.how) {
     case 'fault':
-      return [ending.fault.bytes, ...late];
+      return [ending.fault.bytes, ...afterEnding];
     case 'close':
       return [
         wire(speaker, { opcode: PONG }),
         wire(speaker, { opcode: CLOSE, payload: Buffer.from([0x03, 0xe8]) }),
-        ...late,
+        ...afterEnding,
       ];
     case 'cut': {
       const whole = encodeMessage(speaker, next, []);

@@ -1,7 +1,9 @@
 /**
- * A sidecar lives as long as its pod: months. The frames in `0.1.0.json` were recorded when it was made, and are never edited. If a test fails here,
- * pods with that sidecar would lose their stream, or refuse every edit: keep the field, or let PROTOCOL_VERSION grow and say so in the changelog.
- * A new version adds its own file.
+ * Checks that the operator still works with older sidecars, which may run for months. Each version
+ * has a file of recorded frames, such as `0.1.0.json`. Never edit those files.
+ *
+ * If a test fails here, pods with that sidecar would lose their stream or refuse every edit. Keep
+ * the field, or raise PROTOCOL_VERSION and say so in the changelog.
  */
 
 import assert from 'node:assert/strict';
@@ -62,13 +64,13 @@ for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
       assert.fail(`the operator ended the stream: ${message}`),
     );
     const next = async () => (await Promise.race([sidecar.next(), ended])) as object;
-    const heard = [await next(), await next()];
+    const received = [await next(), await next()];
     const { access } = hears[2] as GateQuestion;
     const asking = link.ask('1', { port: 9090, path: '/health', access, timeoutMs: 5_000 });
     const question = (await next()) as GateQuestion;
     sidecar.say({ ...(says.at(-1) as GateAnswer), id: question.id });
     await asking;
-    assert.partialDeepStrictEqual([...heard, question], hears);
+    assert.partialDeepStrictEqual([...received, question], hears);
   });
 
   test(`sidecar ${version} receives every handle in fields that it knows`, () => {

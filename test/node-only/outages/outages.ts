@@ -1,3 +1,5 @@
+/** Real outages caused by config, each reduced to one edit that play.ts can simulate. */
+
 import type { Edit } from './play.ts';
 
 export type Outage = Edit & {

@@ -6,12 +6,12 @@ import { sayReasons } from '../../../lib/model/reasons.ts';
 import { compareWithStable } from '../../../lib/preflight/content-faults.ts';
 import { aFleet, apply, askedPods, change, type Fleet, measureGates } from '../fleet/index.ts';
 
-/** What the edit does to a pod that has it for so long. */
+/** What the edit does to a pod that has run it for `afterMinutes`. */
 export type Harm = {
   readonly afterMinutes: number;
   /** `crashes`: containers end. `serves badly`: probes stay green, no request fails, and only a gate that the user wrote can see it. */
   readonly kind: 'crashes' | 'fails requests' | 'serves badly';
-  /** What a gate on metrics measures then. */
+  /** The value that a metrics gate measures once the harm has begun. */
   readonly measured?: number;
 };
 
@@ -22,14 +22,17 @@ export type Played = {
   /** How many pods ever had the edit. */
   readonly had: number;
   readonly isStopped: boolean;
-  /** The operator's own words. */
+  /** The final message in the policy's status. */
   readonly message: string;
 };
 
 export const PODS = 20;
 const STEP_MS = 15_000;
 
-/** The real preflight and the real planner, on twenty pods in memory. `settings`: the policy's spec beside its selector, in YAML. */
+/**
+ * Rolls the edit out to twenty pods in memory, with the real preflight and planner. `settings` is
+ * the policy's spec without its targets, in YAML.
+ */
 export function play({ before, after, harm }: Edit, settings = ''): Played {
   const spec = ReloadPolicySpec.parse({
     targets: { selector: { matchLabels: { app: 'web' } } },
@@ -54,7 +57,7 @@ export function play({ before, after, harm }: Edit, settings = ''): Played {
   };
 }
 
-/** Answers how many pods had the edit in that time. */
+/** Simulates `hours` hours, and returns how many pods got the edit. */
 function runFor(fleet: Fleet, hours: number, harm: Harm | null): number {
   const had = new Set<string>();
   for (const end = fleet.now + hours * 3_600_000; fleet.now < end; fleet.now += STEP_MS) {

@@ -1,6 +1,9 @@
+/** Plays an outage and formats the result, for `make outages` and for the docs. */
+
 import type { Outage } from './outages.ts';
 import { play, type Played, PODS } from './play.ts';
 
+/** An outage's result with the default policy, and with its remedy's settings if it has any. */
 export type Told = {
   readonly outage: Outage;
   readonly byDefault: Played;

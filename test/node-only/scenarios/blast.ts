@@ -1,6 +1,6 @@
 import type { Fleet } from '../fleet/index.ts';
 
-/** Remembers which pods were ever given a revision, be it that they refused it. */
+/** Tracks each revision's blast radius: the pods that ever got it, even if they refused it. */
 export function createBlast() {
   const seen = new Set<string>();
   const reached = new Map<string, Set<string>>();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, aPolicy, apply, askedPods } from '../fleet/index.ts';
 
-// A story of 600 pods is none that anybody would read.
+// This is not a .txt scenario, because the output for 600 pods would be too long to read.
 const policy = aPolicy({
   waves: [
     { upTo: 300, bakeMs: 10_000, approval: false, spread: null },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aFleet, askedPods, refuse } from '../fleet/index.ts';
 
-// Twenty-one times the same is no story.
+// This is not a .txt scenario, because it repeats the same steps 21 times.
 test('twenty failed revisions are remembered; of one more, the oldest is forgotten', () => {
   const fleet = aFleet(2);
   fleet.reconcile();

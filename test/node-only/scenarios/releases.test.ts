@@ -11,24 +11,24 @@ const here = new URL('releases/', import.meta.url);
 for (const file of readdirSync(here)) {
   test(file, async () => {
     const script = readFileSync(new URL(file, here), 'utf8');
-    const told = await retell(script);
-    if (process.env['UPDATE']) writeFileSync(new URL(file, here), told);
-    else assert.equal(told, script);
+    const transcript = await retell(script);
+    if (process.env['UPDATE']) writeFileSync(new URL(file, here), transcript);
+    else assert.equal(transcript, script);
   });
 }
 
 async function retell(script: string): Promise<string> {
   let fleet = createRestartingFleet(0);
-  const told: string[] = [];
+  const transcript: string[] = [];
   for (const line of script.split('\n').filter((it) => !it.startsWith('  '))) {
-    told.push(line);
+    transcript.push(line);
     const [mark, action, ...args] = line.split(' ');
     if (mark !== '>') continue;
     if (action === 'Deployment' || action === 'StatefulSet')
       fleet = await createFleet(action, args);
-    else told.push(...((await perform(fleet, action ?? '', args)) ?? []));
+    else transcript.push(...((await perform(fleet, action ?? '', args)) ?? []));
   }
-  return told.join('\n');
+  return transcript.join('\n');
 }
 
 /** Such as `Deployment 4 reloads surge=0 unavailable=1`. Without settings, the strategy is Kubernetes' default. */
@@ -74,9 +74,7 @@ async function perform(
     case 'run':
       return await run(fleet, Number(rest));
     case 'message':
-      return [
-        `  ${[...fleet.contents.values()].reduce((text, { name, text: content }) => text.replaceAll(name, `"${content}"`), fleet.message)}`,
-      ];
+      return [`  ${describeMessage(fleet)}`];
     case 'pods':
       return [`  ${describePods(fleet)}`];
     case 'ages':
@@ -239,6 +237,7 @@ async function perform(
   }
 }
 
+/** Lets time pass, and returns a line for each second in which the state changed. */
 async function run(fleet: Fleet, seconds: number): Promise<readonly string[]> {
   const lines: string[] = [];
   let last = '';
@@ -255,6 +254,15 @@ async function run(fleet: Fleet, seconds: number): Promise<readonly string[]> {
   return lines;
 }
 
+/** The status message, with each revision's name replaced by its config text. */
+function describeMessage({ contents, message }: Fleet): string {
+  return [...contents.values()].reduce(
+    (result, { name, text }) => result.replaceAll(name, `"${text}"`),
+    message,
+  );
+}
+
+/** Such as `3 × v1 + good 1`: the count, template and config. Unready pods are in brackets. */
 function describePods(fleet: Fleet): string {
   const names = fleet.pods.flatMap((pod) => {
     const name = `${pod.templateHash} + ${fleet.textOf(pod)}`;

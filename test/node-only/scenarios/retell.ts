@@ -1,3 +1,5 @@
+/** Runs a .txt scenario against the planner. README.md explains the verbs and the output. */
+
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { TargetPod, Plan } from '../../../lib/model/situation.ts';
 import { createBlast } from './blast.ts';
@@ -16,9 +18,9 @@ import {
 /** Plays the lines that start with '> ' and puts the planner's answers, indented, after each. */
 export function retell(script: string): string {
   let fleet = aFleet(0);
-  let truth = new Map<string, TargetPod>();
+  let podsBeforeTakeover = new Map<string, TargetPod>();
   const blast = createBlast();
-  let last: Pick<Plan, 'measure' | 'gates'> = { measure: null, gates: [] };
+  let lastPlan: Pick<Plan, 'measure' | 'gates'> = { measure: null, gates: [] };
   const lines = script.split('\n').filter((line) => !line.startsWith('  '));
   return lines
     .flatMap((line) => [line, ...(line.startsWith('> ') ? perform(line.slice(2)) : [])])
@@ -97,7 +99,7 @@ export function retell(script: string): string {
         change(fleet, name, { running: { revision: rest, at: fleet.now, proof: 'Booted' } });
         return [];
       case 'ack':
-        for (const pod of named(args)) apply(fleet, pod);
+        for (const pod of askedPodsNamed(args)) apply(fleet, pod);
         return [];
       case 'refuse':
         for (const pod of askedPods(fleet)) refuse(fleet, pod, args.join(' '));
@@ -118,7 +120,7 @@ export function retell(script: string): string {
         });
         return [];
       case 'restart':
-        again(name);
+        restartApp(name);
         return [];
       case 'away':
         change(fleet, name, { link: { kind: 'away', since: fleet.now } });
@@ -127,11 +129,11 @@ export function retell(script: string): string {
         change(fleet, name, { link: { kind: 'connected' } });
         return [];
       case 'leader':
-        truth = new Map(fleet.scriptedPods);
+        podsBeforeTakeover = new Map(fleet.scriptedPods);
         fleet.takeOver();
         return [];
       case 'report':
-        for (const it of name ? args : [...truth.keys()]) report(it);
+        for (const it of name ? args : [...podsBeforeTakeover.keys()]) report(it);
         return [];
       case 'settle':
         settle();
@@ -175,9 +177,9 @@ export function retell(script: string): string {
         recordMeasurement(fleet, name, measurementOf(args[1] ?? '', args.slice(2), fleet.now));
         return [];
       case 'measuring':
-        return [measureLine(last)];
+        return [measureLine(lastPlan)];
       case 'gates':
-        return [...gateLines(last)];
+        return [...gateLines(lastPlan)];
       case 'waves':
         return fleet.progress === null ? [] : [...waveLines(fleet.progress)];
       case 'quarantine':
@@ -191,7 +193,7 @@ export function retell(script: string): string {
     }
   }
 
-  function again(name: string): void {
+  function restartApp(name: string): void {
     const { startedAt = [] } = fleet.scriptedPods.get(name) ?? {};
     change(fleet, name, { startedAt: [...startedAt, fleet.now], endedAt: [] });
   }
@@ -201,23 +203,23 @@ export function retell(script: string): string {
     const wave = words.find((word) => word.startsWith('wave='))?.slice(5);
     const by = words.find((word) => word.startsWith('by='))?.slice(3) ?? 'alice';
     const reason = words.filter((word) => !/^(wave|by)=/.test(word)).join(' ') || null;
-    const said = {
+    const request = {
       by,
       reason,
       ...(action === 'approve' || action === 'promote'
         ? { wave: wave === undefined ? null : Number(wave) }
         : {}),
     };
-    fleet.say({ [action]: said });
+    fleet.say({ [action]: request });
   }
 
-  function named(names: string[]): TargetPod[] {
+  function askedPodsNamed(names: string[]): TargetPod[] {
     return askedPods(fleet).filter((pod) => names.length === 0 || names.includes(pod.name));
   }
 
   /** The sidecar says hello to the new leader; an assignment under way is not part of it. */
   function report(name: string): void {
-    const known = truth.get(name);
+    const known = podsBeforeTakeover.get(name);
     if (known)
       change(fleet, name, {
         link: { kind: 'connected' },
@@ -238,7 +240,7 @@ export function retell(script: string): string {
   function reconcile(): string[] {
     const before = fleet.progress;
     const { progress, news, wakeAt, answer, measure, gates, restarts } = fleet.reconcile();
-    last = { measure, gates };
+    lastPlan = { measure, gates };
     const acknowledged = progress.actions.filter((it) => !before?.actions.includes(it));
     const { candidate, stable, wave, phase, reasons, outcome } = progress;
     const what =

@@ -1,3 +1,5 @@
+/** Parses the arguments of scenario lines into the planner's types. */
+
 import type {
   Gate,
   Measurement,
@@ -10,11 +12,11 @@ import type {
 export function policyOf(settings: readonly string[], before: Policy): Policy {
   return settings.reduce((policy, setting) => {
     const [key = '', value = ''] = setting.split('=');
-    return { ...policy, ...changed(policy, key, value) };
+    return { ...policy, ...parseSetting(policy, key, value) };
   }, before);
 }
 
-function changed(policy: Policy, key: string, value: string): Partial<Policy> {
+function parseSetting(policy: Policy, key: string, value: string): Partial<Policy> {
   const { waves, trigger } = policy;
   const ms = Number.parseFloat(value) * 1000;
   switch (key) {
@@ -146,7 +148,10 @@ export function measurementOf(kind: string, words: readonly string[], at: number
   }
 }
 
-/** Such as `retry web-1 rollout=1 by=alice the upstream is back`, `goTo web-undo-x r1 by=bob r2 is slow`; `missing`: nobody keeps it. */
+/**
+ * Such as `retry web-1 rollout=1 by=alice the upstream is back`, or `goTo web-undo-x r1 by=bob r2
+ * is slow`. The word `missing` means that the revision is no longer stored.
+ */
 export function requestOf([
   kind = '',
   reload = '',

@@ -91,27 +91,28 @@ export function playActionsAndGates(
     );
   }
 
+  /** Performs an action as the user alice. */
   function act(action: Action): void {
     const { rollout = 0, waves = [], quarantined = [] } = fleet.progress ?? {};
-    const said = { by: 'alice', reason: `at ${fleet.now}` };
+    const author = { by: 'alice', reason: `at ${fleet.now}` };
     const ask = (kind: RevisionRequest['kind'], revision: Revision, of: number | null) => {
       fleet.requests = [
         ...fleet.requests,
-        { ...said, reload: `${kind} ${fleet.now}`, kind, revision, rollout: of, missing: null },
+        { ...author, reload: `${kind} ${fleet.now}`, kind, revision, rollout: of, missing: null },
       ];
     };
     fleet.tell(`alice: ${action}`);
     switch (action) {
       case 'pause':
       case 'abort':
-        return fleet.say({ [action]: said });
+        return fleet.say({ [action]: author });
       case 'resume':
         return fleet.say({ pause: null });
       case 'approve':
       case 'promote':
-        return fleet.say({ [action]: { ...said, wave: waves.length + 1 } });
+        return fleet.say({ [action]: { ...author, wave: waves.length + 1 } });
       case 'promote fully':
-        return fleet.say({ promote: { ...said, wave: null } });
+        return fleet.say({ promote: { ...author, wave: null } });
       case 'retry':
         for (const it of quarantined) if (it.rollout === rollout) aborted.delete(it.revision);
         return ask('retry', '', rollout);
@@ -160,7 +161,7 @@ export function playActionsAndGates(
   fleet.checkPlan = (situation, plan, pods) => {
     checkPlan(situation, plan, pods);
     ignoredAt = null;
-    const { progress: before, actions, measured, policy } = situation;
+    const { progress: before } = situation;
     const after = plan.progress;
     // A policy that lost its status has forgotten the quarantine.
     if (before === null) return aborted.clear();
@@ -173,14 +174,19 @@ export function playActionsAndGates(
       after.candidate === null || !aborted.has(after.candidate),
       'an aborted revision does not roll out again without a retry',
     );
-    const isSameRollout = after.rollout === before.rollout;
-    const opened = isSameRollout ? before.waves.length : 0;
-    const isPromoted =
-      isSameRollout &&
-      actions?.promote != null &&
-      (actions.promote.wave ?? Number.POSITIVE_INFINITY) > opened;
-    const newWave = after.waves[opened];
-    const isBack = after.noWaves === 'GoingBack';
+    const step = describeStep(situation, before, after);
+    checkApproval(situation, step);
+    if (before.candidate === null) return;
+    checkAbort(situation, step, before.candidate);
+    checkSecondTry(step);
+    if (!step.isSameRollout) return;
+    checkHolds(situation, plan, step);
+    checkGatePassed(situation, step);
+    checkFailureIsNoticed(step);
+  };
+
+  function checkApproval({ actions, policy }: Situation, step: RolloutStep): void {
+    const { after, isSameRollout, opened, newWave, isPromoted } = step;
     const needsApproval = after.noWaves === null && after.startedBy?.kind !== 'Renewal';
     if (
       needsApproval &&
@@ -190,16 +196,21 @@ export function playActionsAndGates(
         isPromoted || (isSameRollout && actions?.approve?.wave === opened + 1),
         'a wave that needs approval does not open without one',
       );
+  }
 
-    if (before.candidate === null) return;
+  function checkAbort({ actions }: Situation, step: RolloutStep, candidate: Revision): void {
+    const { before, after } = step;
     if (actions?.abort != null && causeOf(before).restart === null) {
       promise(
         after.candidate === null && after.stable === before.stable,
         'an abort ends the rollout at once',
       );
       // If the rollout had only a new template, its content is stable and stays good.
-      if (before.candidate !== before.stable) aborted.add(before.candidate);
+      if (candidate !== before.stable) aborted.add(candidate);
     }
+  }
+
+  function checkSecondTry({ before, after }: RolloutStep): void {
     const isSuspected = after.quarantined.some(
       ({ rollout, reason }) => rollout === before.rollout && reason === 'Suspected',
     );
@@ -207,16 +218,22 @@ export function playActionsAndGates(
       !isSuspected || before.startedBy?.kind !== 'SecondTry',
       'a second suspicion refuses the edit',
     );
-    if (!isSameRollout) return;
-    const isForward = newWave !== undefined || after.outcome === 'Succeeded';
-    if (actions?.pause != null || (situation.freeze !== null && !isBack) || after.failed !== null)
+  }
+
+  function checkHolds({ actions, freeze }: Situation, plan: Plan, step: RolloutStep): void {
+    const { before, after, isForward } = step;
+    const isFrozen = freeze !== null && after.noWaves !== 'GoingBack';
+    if (actions?.pause != null || isFrozen || after.failed !== null)
       promise(
         (!isForward || isEndedByTemplate(fleet, before, after)) && plan.restarts?.slots === 0,
         'a rollout that is paused, frozen or failed gives the candidate to no further pod (I10)',
       );
-    const isBakeMeasured =
-      measured?.rollout === before.rollout && measured.since === before.bakeStartedAt;
-    const isMeasured = isBakeMeasured && measured.wave === before.wave;
+  }
+
+  function checkGatePassed(situation: Situation, step: RolloutStep): void {
+    const { policy } = situation;
+    const { before, after, opened, isPromoted, isForward, measuredWave } = step;
+    const isMeasured = measuredWave === before.wave;
     // At zero replicas no pod needs protection, and no gate can be measured.
     const needsGate = after.noWaves === null && !isPromoted && fleet.workload.wanted > 0;
     // The next template ends the last bake, if an earlier wave has passed and no gate has failed.
@@ -235,7 +252,7 @@ export function playActionsAndGates(
     // A wave that adds no pod continues the bake, whose pods were compared already.
     const reachOf = (wave: number) =>
       countReached(before.waves[wave]?.upTo ?? 0, fleet.workload.wanted);
-    const addsNoPod = isBakeMeasured && reachOf(before.wave) <= reachOf(measured.wave);
+    const addsNoPod = measuredWave !== null && reachOf(before.wave) <= reachOf(measuredWave);
     const wasCompared = isComparing && addsNoPod && isLastResultPass;
     const hasGatePassed = isMeasured ? isLastResultPass : cannotCompare || wasCompared;
     if (endsWave)
@@ -245,8 +262,11 @@ export function playActionsAndGates(
         situation.now - situation.leaderSince >= Math.min(...policy.waves.map((it) => it.bakeMs)),
         'a new leader compares the pods for a whole bake',
       );
+  }
+
+  function checkFailureIsNoticed({ before, after, isPromoted, measuredWave }: RolloutStep): void {
     const isIgnored =
-      isMeasured &&
+      measuredWave === before.wave &&
       !hasReason(after, 'AwaitingReports') &&
       !isLastResultPass &&
       !isPromoted &&
@@ -256,7 +276,7 @@ export function playActionsAndGates(
     ignoredAt = isIgnored ? fleet.now : null;
     if (isIgnored) countIgnoredFailure();
     else reconcilesAfterFailure = 0;
-  };
+  }
 
   return {
     /** No random action follows, and the gate keeps this result. */
@@ -265,6 +285,41 @@ export function playActionsAndGates(
       result = lastResult;
     },
   };
+}
+
+/** What one reconcile did to the rollout. */
+type RolloutStep = {
+  readonly before: Progress;
+  readonly after: Progress;
+  readonly isSameRollout: boolean;
+  /** How many waves of this rollout had opened before the reconcile. */
+  readonly opened: number;
+  readonly newWave: Progress['waves'][number] | undefined;
+  /** A promotion covers the next wave. */
+  readonly isPromoted: boolean;
+  /** A wave opened, or the rollout succeeded. */
+  readonly isForward: boolean;
+  /** The wave in which the current bake was measured, or null if it has no measurements. */
+  readonly measuredWave: number | null;
+};
+
+function describeStep(
+  { actions, measured }: Situation,
+  before: Progress,
+  after: Progress,
+): RolloutStep {
+  const isSameRollout = after.rollout === before.rollout;
+  const opened = isSameRollout ? before.waves.length : 0;
+  const newWave = after.waves[opened];
+  const isPromoted =
+    isSameRollout &&
+    actions?.promote != null &&
+    (actions.promote.wave ?? Number.POSITIVE_INFINITY) > opened;
+  const isForward = newWave !== undefined || after.outcome === 'Succeeded';
+  const isBakeMeasured =
+    measured?.rollout === before.rollout && measured.since === before.bakeStartedAt;
+  const measuredWave = isBakeMeasured ? measured.wave : null;
+  return { before, after, isSameRollout, opened, newWave, isPromoted, isForward, measuredWave };
 }
 
 /** The next template came when all replicas served the candidate, so no further pod gets it. */

@@ -1,3 +1,5 @@
+/** The storage of the simulated API server. kube.ts is the operator's client for it. */
+
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
@@ -5,7 +7,7 @@ import { textOfBytes } from './content.ts';
 import type { SourceData } from '../../../lib/sources/source-kinds.ts';
 import type { ReloadRequest } from '../../../crds/reload-request.ts';
 
-/** What the API server keeps, by name; pods by uid. Bodies of writes have been through JSON. */
+/** The type of object in each table. Pods are keyed by uid, and all other objects by name. */
 export type Objects = {
   readonly policies: ReloadPolicy;
   readonly reloads: Reload;
@@ -31,15 +33,16 @@ export const TABLES = [
   'nodes',
 ] as const satisfies readonly Table[];
 
-/** One row of what a watch tells; null: it is gone. */
+/** One watch event. `object` is null for a deletion. */
 export type Change = { readonly key: string; readonly object: Objects[Table] | null };
 
 export type Api = {
   readonly tables: { readonly [T in Table]: Map<string, Objects[T]> };
-  /** All that ever changed, for the watches. */
+  /** The full history of each table, from which the watches read. */
   readonly changes: Readonly<Record<Table, Change[]>>;
-  /** False: whoever reads gets no answer. */
+  /** If false, every GET and LIST fails. */
   readable: boolean;
+  /** The latest resourceVersion. */
   version: number;
 };
 
@@ -82,17 +85,17 @@ export function put<T extends Table>(
   changes[table].push({ key, object });
 }
 
-/** The policy as it is now; undefined where it was deleted. */
+/** Returns undefined if the policy does not exist. */
 export function policyIn({ tables }: Api): ReloadPolicy | undefined {
   return tables.policies.get(POLICY);
 }
 
-/** The text that the source says; null where there is no source. */
+/** The text in the source ConfigMap, such as `good-7`, or null if the source does not exist. */
 export function sourceText({ tables }: Api): string | null {
   return textOfBytes(tables.configmaps.get(SOURCE)?.data?.['app.conf']);
 }
 
-/** `resourceVersion`, and what an object that is new has besides. */
+/** Allocates the metadata of a new object. */
 export function metadataIn(
   api: Api,
   now: number,

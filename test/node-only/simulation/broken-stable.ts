@@ -16,15 +16,18 @@ export function isPromoted({ progress }: Fleet): boolean {
   );
 }
 
-/** Returns a check for after each second. At zero replicas a change passes unchecked, as without us. */
+/**
+ * Returns a check to run after each second: broken config must not become stable. At zero replicas
+ * it may, because there is no pod to try it on.
+ */
 export function checkBrokenStable(fleet: Fleet, promise: AssertPromise): () => void {
-  let before: string | undefined;
+  let previousStable: string | undefined;
   return () => {
-    const stable = fleet.progress?.stable ?? before;
+    const stable = fleet.progress?.stable ?? previousStable;
     // Without a bake, an app that reloads may confirm the config before it crashes.
-    const isOrdered = fleet.onlyReloads && isPromoted(fleet);
-    if (stable !== before && isStableBroken(fleet) && !isOrdered)
+    const isForcedByPromotion = fleet.onlyReloads && isPromoted(fleet);
+    if (stable !== previousStable && isStableBroken(fleet) && !isForcedByPromotion)
       promise(fleet.workload.wanted === 0, 'broken config becomes stable only at zero replicas');
-    before = stable;
+    previousStable = stable;
   };
 }

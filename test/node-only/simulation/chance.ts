@@ -1,3 +1,8 @@
+/**
+ * Generates the random lines of a story, which happenings.ts plays. A line is either a step that is
+ * due anyway (see due.ts), or a disturbance from outside, such as an edit or a crash.
+ */
+
 import { TABLES } from './api.ts';
 import { TEMPERS } from './content.ts';
 import { due, nextDue, operatorsOf } from './due.ts';
@@ -7,27 +12,32 @@ import type { Context } from './world.ts';
 
 const MAX_PODS = 9;
 
-/** What a story is about: of all that may come from outside, each seed has some of it, often. */
+/**
+ * The profile of one seed. It uses only some kinds of disturbance, so each of them occurs often.
+ */
 export type Luck = {
   readonly random: Random;
+  /** The probability that the next line is a disturbance. */
   readonly unrest: number;
-  readonly outside: readonly Line[];
-  readonly settings: readonly Setting[];
+  /** The disturbances to choose from. */
+  readonly outside: readonly LineGenerator[];
+  /** The policy settings that this story varies. */
+  readonly settings: readonly SettingGenerator[];
 };
-type Line = (context: Context, random: Random) => string;
-type Setting = (random: Random) => string;
+type LineGenerator = (context: Context, random: Random) => string;
+type SettingGenerator = (random: Random) => string;
 
-/** Shares of happenings that come from outside: quiet stories get far, wild ones into corners. */
+/** Quiet stories get far into a rollout, and turbulent ones reach corner cases. */
 const UNREST = [0.01, 0.03, 0.1, 0.2];
 
 export function luckOf(random: Random): Luck {
   const unrest = random.pick(UNREST);
   const outside = [...ALWAYS, ...SOMETIMES.filter(() => random.chance(0.35)).flat()];
-  const settings = [...PLAIN, ...SPECIAL.filter(() => random.chance(0.3))];
+  const settings = [...BASIC_SETTINGS, ...OPTIONAL_SETTINGS.filter(() => random.chance(0.3))];
   return { random, unrest, outside, settings };
 }
 
-/** How a story begins: a policy, a fleet and its first revision, at rest. */
+/** The first lines of a story: a policy and 2 to 7 pods, settled on their first revision. */
 export function beginning({ random, settings }: Luck): readonly string[] {
   const pods = Array.from({ length: 2 + random.below(6) }, (_, i) => `join pod-${i + 1}`);
   return [
@@ -40,17 +50,17 @@ export function beginning({ random, settings }: Luck): readonly string[] {
   ];
 }
 
-/** What happens next. Most of it goes on by itself; now and then, by `unrest`, the outside has a say. */
+/** Picks the next line: usually a step that is due, and sometimes a disturbance. */
 export function nextLine(context: Context, luck: Luck): string {
   const { random, unrest } = luck;
   if (random.chance(0.003)) return 'rest';
-  if (random.chance(unrest)) return outside(context, luck);
+  if (random.chance(unrest)) return pickDisturbance(context, luck);
   const lines = due(context);
-  // Where all wait for the clock, it goes on to what comes next, unless somebody turns up first.
+  // Everything is waiting for a timer. Skip to the first one, unless a disturbance comes first.
   if (lines.length === 0) {
     const next = nextDue(context);
     return next === null || random.chance(0.2)
-      ? outside(context, luck)
+      ? pickDisturbance(context, luck)
       : `tick ${next - context.time.now()}`;
   }
   return random.chance(0.05)
@@ -58,36 +68,37 @@ export function nextLine(context: Context, luck: Luck): string {
     : random.pick(lines);
 }
 
-function outside(context: Context, { random, outside: lines, settings }: Luck): string {
+function pickDisturbance(context: Context, { random, outside: lines, settings }: Luck): string {
   if (random.chance(0.1)) return `policy ${random.pick(settings)(random)}`;
   return random.pick(lines)(context, random);
 }
 
-const edit: Line = (_, random) =>
+const edit: LineGenerator = (_, random) =>
   `edit ${random.pick(['good', 'good', ...TEMPERS])}-${random.below(12)}`;
-const podOf = (context: Context, random: Random) =>
+const pickPod = (context: Context, random: Random) =>
   context.pods.size > 0 ? random.pick([...context.pods.keys()]) : 'pod-1';
-const operatorOf = (context: Context, random: Random) =>
+const pickOperator = (context: Context, random: Random) =>
   random.pick([...operatorsOf(context), ['leader'] as const])[0];
-/** Most often it is the present rollout's. */
-const reloadOf = (context: Context, random: Random) =>
+/** Usually picks the Reload of the current rollout. */
+const pickReload = (context: Context, random: Random) =>
   random.chance(0.8) || context.api.tables.reloads.size === 0
     ? 'present'
     : random.pick([...context.api.tables.reloads.keys()]);
 
-const ALWAYS: readonly Line[] = [
+/** The disturbances of every story. An entry is repeated to make it more likely. */
+const ALWAYS: readonly LineGenerator[] = [
   edit,
   edit,
   edit,
   (context, random) =>
-    `answer ${operatorOf(context, random)} ${random.pick(['outage', 'lost', 'ok'])}`,
-  (context, random) => `pass ${operatorOf(context, random)}`,
+    `answer ${pickOperator(context, random)} ${random.pick(['outage', 'lost', 'ok'])}`,
+  (context, random) => `pass ${pickOperator(context, random)}`,
   () => 'policy paused=no',
   () => 'source readable',
 ];
 
-/** Each group is in a story or not. */
-const SOMETIMES: readonly (readonly Line[])[] = [
+/** Groups of related disturbances. A story uses a whole group, or none of it. */
+const SOMETIMES: readonly (readonly LineGenerator[])[] = [
   [
     () => 'touch source',
     () => 'touch policy',
@@ -98,62 +109,62 @@ const SOMETIMES: readonly (readonly Line[])[] = [
   [
     (_, random) =>
       `join pod-${1 + random.below(MAX_PODS)}${random.chance(0.1) ? ' unmanaged' : ''}`,
-    (context, random) => `${random.pick(['leave', 'terminate'])} ${podOf(context, random)}`,
+    (context, random) => `${random.pick(['leave', 'terminate'])} ${pickPod(context, random)}`,
   ],
-  [(context, random) => `${random.pick(['unready', 'exit'])} ${podOf(context, random)}`],
+  [(context, random) => `${random.pick(['unready', 'exit'])} ${pickPod(context, random)}`],
   [() => 'unready all'],
   [(_, random) => (random.chance(0.3) ? 'roll' : 'tick 6000')],
   // Sidecars and streams.
   [
-    (context, random) => `kill ${podOf(context, random)} now`,
-    (context, random) => `kill ${podOf(context, random)} after-work`,
-    (context, random) => `kill ${podOf(context, random)} after-record`,
+    (context, random) => `kill ${pickPod(context, random)} now`,
+    (context, random) => `kill ${pickPod(context, random)} after-work`,
+    (context, random) => `kill ${pickPod(context, random)} after-record`,
   ],
   [
-    (context, random) => `break ${podOf(context, random)}`,
-    (context, random) => `hear ${podOf(context, random)} last`,
+    (context, random) => `break ${pickPod(context, random)}`,
+    (context, random) => `hear ${pickPod(context, random)} last`,
   ],
-  [(context, random) => `${random.pick(['stop', 'continue'])} ${podOf(context, random)}`],
-  [(context, random) => `replay ${podOf(context, random)} ${1 + random.below(4)}`],
+  [(context, random) => `${random.pick(['stop', 'continue'])} ${pickPod(context, random)}`],
+  [(context, random) => `replay ${pickPod(context, random)} ${1 + random.below(4)}`],
   // Operators and their watches.
   [
     (_, random) => random.pick(['crash leader', 'elect']),
     (_, random) => random.pick(['elect', 'elect stale', 'crash old', 'notice']),
-    (context, random) => `dial ${podOf(context, random)} old`,
+    (context, random) => `dial ${pickPod(context, random)} old`,
   ],
   [() => 'elect anew'],
   [
     (context, random) =>
-      `show ${operatorOf(context, random)} ${random.pick(TABLES)} ${random.pick(['again', 'anew', 'all'])}`,
+      `show ${pickOperator(context, random)} ${random.pick(TABLES)} ${random.pick(['again', 'anew', 'all'])}`,
   ],
   [(_, random) => `clock ${random.pick([500, 5_000, 60_000, -500, -5_000, -60_000])}`],
   [
     (context, random) =>
-      random.chance(0.3) ? 'tick 3600000' : `collect ${operatorOf(context, random)}`,
+      random.chance(0.3) ? 'tick 3600000' : `collect ${pickOperator(context, random)}`,
   ],
-  // Persons.
+  // User actions, and gate results.
   [
     (context, random) =>
-      `say ${reloadOf(context, random)} ${random.pick(['abort', 'pause', '-pause', '-pause', 'pause=lunch', '-approve'])}`,
+      `say ${pickReload(context, random)} ${random.pick(['abort', 'pause', '-pause', '-pause', 'pause=lunch', '-approve'])}`,
     (context, random) =>
-      `say ${reloadOf(context, random)} ${random.pick(['promote', 'promote=1', 'promote=2', 'promote=3', '-promote', 'promote=16'])}`,
+      `say ${pickReload(context, random)} ${random.pick(['promote', 'promote=1', 'promote=2', 'promote=3', '-promote', 'promote=16'])}`,
     (context, random) =>
-      `say ${reloadOf(context, random)} ${random.pick(['pause promote', 'abort promote', 'pause approve=2', 'promote approve=2', '-pause promote=2'])}`,
+      `say ${pickReload(context, random)} ${random.pick(['pause promote', 'abort promote', 'pause approve=2', 'promote approve=2', '-pause promote=2'])}`,
   ],
   [
-    (context, random) => `say ${reloadOf(context, random)} approve=${1 + random.below(4)}`,
-    (context, random) => `say ${reloadOf(context, random)} approve=${1 + random.below(4)}`,
+    (context, random) => `say ${pickReload(context, random)} approve=${1 + random.below(4)}`,
+    (context, random) => `say ${pickReload(context, random)} approve=${1 + random.below(4)}`,
   ],
   [
     (context, random) =>
-      `say ${reloadOf(context, random)} retry=${random.pick(['mended', 'again', 'please'])}`,
+      `say ${pickReload(context, random)} retry=${random.pick(['mended', 'again', 'please'])}`,
   ],
   [
     (_, random) =>
       `request web-undo-${random.below(40)} ${random.pick(['good', 'good', 'bad', 'poison'])}-${random.below(12)}`,
   ],
   [
-    (context, random) => `unwish ${reloadOf(context, random)}`,
+    (context, random) => `unwish ${pickReload(context, random)}`,
     ({ api }, random) => `unwish ${random.pick(['present', ...api.tables.requests.keys()])}`,
   ],
   [
@@ -165,14 +176,14 @@ const SOMETIMES: readonly (readonly Line[])[] = [
   [(_, random) => `rival ${random.pick(['there', 'gone', 'gone'])}`],
   [
     (context, random) =>
-      `measure ${operatorOf(context, random)} ${random.pick(['errors', 'health', 'job'])} ${random.pick(FINDINGS)}`,
+      `measure ${pickOperator(context, random)} ${random.pick(['errors', 'health', 'job'])} ${random.pick(FINDINGS)}`,
     (context, random) =>
-      `measure ${operatorOf(context, random)} ${random.pick(['errors', 'health', 'job'])} ${random.pick(FINDINGS)}`,
+      `measure ${pickOperator(context, random)} ${random.pick(['errors', 'health', 'job'])} ${random.pick(FINDINGS)}`,
     (_, random) => `policy ${GATES(random)}`,
   ],
 ];
 
-const PLAIN: readonly Setting[] = [
+const BASIC_SETTINGS: readonly SettingGenerator[] = [
   (random) =>
     `waves=${random.pick(['1,50%,100%', '1,2,100%', '1,100%', '2,100%', '30%,60%,100%', '100%'])}`,
   (random) => `bake=${random.pick(['0s', '2s', '8s'])}`,
@@ -184,10 +195,10 @@ const PLAIN: readonly Setting[] = [
   (random) => `maxFailures=${random.pick(['0', '0', '1', '50%'])}`,
 ];
 
-const GATES: Setting = (random) =>
+const GATES: SettingGenerator = (random) =>
   `gates=${random.pick(['none', 'metrics', 'metrics', 'http', 'job', 'metrics,http,job'])}${random.pick(['', '', ',twice', ',dry', ',control', ',nodata-Fail', ',nodata-Pass'])}`;
 
-const SPECIAL: readonly Setting[] = [
+const OPTIONAL_SETTINGS: readonly SettingGenerator[] = [
   (random) => `approval=${random.pick(['0', '1', '2', '1,2', '3'])}`,
   (random) => `spread=${random.pick(['yes', 'no'])}`,
   (random) => `quiet=${random.pick(['0s', '2s', '5s'])}`,

@@ -1,8 +1,10 @@
+/** Writes the state of the simulated cluster to its API server. */
+
 import { put, SYSTEM, NAMESPACE } from './api.ts';
 import { isAsTold, isReady, kubePod } from './pod.ts';
 import type { Context } from './world.ts';
 
-/** What is there from the beginning. */
+/** Creates the namespaces and nodes that every story starts with. */
 export function tellCluster({ api }: Context): void {
   for (const namespace of [NAMESPACE, SYSTEM])
     put(api, 'namespaces', namespace, { annotations: {} });
@@ -10,7 +12,7 @@ export function tellCluster({ api }: Context): void {
     put(api, 'nodes', node, { 'topology.kubernetes.io/zone': node === 'node-3' ? 'b' : 'a' });
 }
 
-/** The kubelets and the controllers tell the API server how things are by now. */
+/** Brings the Pod objects up to date, as the kubelets and controllers would. */
 export function tellPods({ api, pods, wall }: Context): void {
   const { tables } = api;
   for (const { uid, name } of tables.pods.values())

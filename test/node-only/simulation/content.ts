@@ -2,8 +2,14 @@ import { createHash } from 'node:crypto';
 import { digestOf, type RevisionContent, revisionOf } from '../../../lib/sources/content.ts';
 
 /**
- * What the source says, such as `bad-7`. The word tells what apps make of it: good; bad (refused by every app); flaky (by every second
- * try); hang (no answer); crash (the app dies of it, and does not start with it); poison (taken, and not Ready some seconds later).
+ * The content of the simulated source, such as `bad-7`. The word, its temper, decides how apps
+ * react:
+ * - good: they accept it.
+ * - bad: they refuse it, and cannot start with it.
+ * - flaky: they refuse about half of all attempts.
+ * - hang: they do not answer.
+ * - crash: they exit, and cannot start with it.
+ * - poison: they accept it, and become unready a few seconds later.
  */
 export type Text = `${Temper}-${number}`;
 export type Temper = (typeof TEMPERS)[number];
@@ -11,7 +17,7 @@ export type Temper = (typeof TEMPERS)[number];
 export const TEMPERS = ['good', 'bad', 'flaky', 'hang', 'crash', 'poison'] as const;
 
 export const DIGEST_KEY = Buffer.alloc(32);
-/** In the bytes of every text, and nowhere else. */
+/** A marker in every config file. If it appears in a log or a status, content has leaked. */
 export const SECRET = 'xyzzy';
 
 export function temperOf(text: string): Temper {
@@ -38,7 +44,7 @@ export function revisionFor(text: string): RevisionContent {
   ]);
 }
 
-/** True for about half of all keys, and always for the same ones: a story that is cut shorter keeps its luck. */
+/** A coin flip that depends only on `key`, so removing lines from a story does not change it. */
 export function isHeads(key: string): boolean {
   return (createHash('sha256').update(key).digest()[0] ?? 0) < 128;
 }

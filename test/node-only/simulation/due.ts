@@ -1,3 +1,7 @@
+/**
+ * Finds the steps that operators, sidecars and kubelets are ready to take without outside input.
+ */
+
 import { isBehind } from './watches.ts';
 import { TABLES } from './api.ts';
 import { isReconcileDue, type Operator } from './operator.ts';
@@ -6,30 +10,30 @@ import { BOOT_TIMEOUT_MS, mayBoot, mayBootstrap, mayRestart } from './sidecar.ts
 import { workDue } from './work.ts';
 import type { Context } from './world.ts';
 
-/** What goes on by itself, as lines of a story; in no order that could be relied on outside. */
+/** The steps that can happen now, as lines of a story. Their order has no meaning. */
 export function due(context: Context): readonly string[] {
   return [
-    ...operatorsOf(context).flatMap(([name, operator]) => dueAt(context, name, operator)),
-    ...podsDue(context),
+    ...operatorsOf(context).flatMap(([name, operator]) => operatorSteps(context, name, operator)),
+    ...podSteps(context),
   ];
 }
 
-/** When something is due that waits for nothing but the clock; null where nothing is. */
+/** The time at which the next timer fires, or null if there is none. */
 export function nextDue(context: Context): number | null {
   const now = context.time.now();
   let next: number | null = null;
-  const at = (time: number | null) => {
+  const consider = (time: number | null) => {
     if (time !== null && time > now && (next === null || time < next)) next = time;
   };
-  at(context.time.next());
+  consider(context.time.next());
   for (const [, { wakeAt, notBefore, isTouched }] of operatorsOf(context)) {
-    at(wakeAt);
-    if (isTouched) at(notBefore);
+    consider(wakeAt);
+    if (isTouched) consider(notBefore);
   }
   for (const pod of context.pods.values()) {
     if (pod.stopped) continue;
-    at(workDue(context, pod));
-    at(pod.sidecar && pod.sidecar.startedAt + BOOT_TIMEOUT_MS);
+    consider(workDue(context, pod));
+    consider(pod.sidecar && pod.sidecar.startedAt + BOOT_TIMEOUT_MS);
   }
   return next;
 }
@@ -44,7 +48,7 @@ export function operatorsOf({
   ];
 }
 
-function dueAt(context: Context, name: string, operator: Operator): readonly string[] {
+function operatorSteps(context: Context, name: string, operator: Operator): readonly string[] {
   const { watches, calls, asking } = operator;
   const lines: string[] = [];
   if (calls.length > 0) lines.push(`answer ${name} ok`);
@@ -55,17 +59,17 @@ function dueAt(context: Context, name: string, operator: Operator): readonly str
   return lines;
 }
 
-function podsDue(context: Context): readonly string[] {
-  const acknowledged = new Set<string>();
-  for (const { up, pod } of context.streams) if (up.length > 0) acknowledged.add(pod);
-  const lines = [...acknowledged].map((name) => `hear ${name} first`);
-  for (const pod of context.pods.values()) podDue(context, pod, lines);
+function podSteps(context: Context): readonly string[] {
+  const podsWithUnreadFrames = new Set<string>();
+  for (const { up, pod } of context.streams) if (up.length > 0) podsWithUnreadFrames.add(pod);
+  const lines = [...podsWithUnreadFrames].map((name) => `hear ${name} first`);
+  for (const pod of context.pods.values()) addStepsOfPod(context, pod, lines);
   const next = nextReplaced(context);
   if (next !== null) lines.push(`replace ${next}`);
   return lines;
 }
 
-function podDue(context: Context, pod: Pod, lines: string[]): void {
+function addStepsOfPod(context: Context, pod: Pod, lines: string[]): void {
   const { name, app, sidecar, stream, managed, stopped, leaves } = pod;
   if (leaves !== 'no') lines.push(`leave ${name}`);
   if (app.alive && !app.warm) lines.push(`ready ${name}`);
@@ -86,7 +90,10 @@ function podDue(context: Context, pod: Pod, lines: string[]): void {
   if (mayBoot(pod)) lines.push(`boot ${name}`);
 }
 
-/** The Deployment replaces one pod after another, once those that it has made are Ready. */
+/**
+ * The next pod of a rolling update, or null. The Deployment replaces one pod at a time, and waits
+ * until its new pods are Ready.
+ */
 function nextReplaced({ pods, template }: Context): string | null {
   let oldest: string | null = null;
   for (const pod of pods.values()) {

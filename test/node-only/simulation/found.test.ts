@@ -1,4 +1,7 @@
-/** Stories that once broke a promise. A seed tells another story after each change of the code, so their lines are kept here. */
+/**
+ * Regression tests: stories that once broke a promise. They are written out, because a seed gives a
+ * different story whenever the code changes. happenings.ts defines their verbs.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

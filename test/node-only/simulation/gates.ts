@@ -7,7 +7,7 @@ import type { Operator } from './operator.ts';
 import { logOf } from './operator-context.ts';
 import type { Context } from './world.ts';
 
-/** A measurement under way: the story says what it finds, and when. */
+/** A pending measurement. A `measure` line of the story ends it, and chooses its result. */
 export type Asking = {
   readonly gate: string;
   readonly kind: 'metrics' | 'http' | 'job';
@@ -19,10 +19,10 @@ const EVERY_MS = 5_000;
 /** Longer than some bakes, as the warm-up of the real gate is. */
 const COMPARE_MS = 18_000;
 
-/** The real rounds, over measurements that the story ends. */
+/** The operator's real measuring loop, with fake gates whose results come from the story. */
 export function gatesOf(context: Context, self: () => Operator): Gates {
   const measuring = keepMeasuring({
-    gatesOf: (spec) => all(spec, self),
+    gatesOf: (spec) => fakeGates(spec, self),
     onNews: () => {
       self().isTouched = true;
     },
@@ -32,12 +32,14 @@ export function gatesOf(context: Context, self: () => Operator): Gates {
   return { ...measuring, keepBaseline: async () => undefined };
 }
 
-/** From the operator's own table: the planner waits for each of its gates, also a default one. */
-function all(spec: GatesSpec, self: () => Operator): readonly MeasuredGate[] {
+/**
+ * Uses the operator's own table, because the planner also waits for gates that are on by default.
+ */
+function fakeGates(spec: GatesSpec, self: () => Operator): readonly MeasuredGate[] {
   return mapGates(spec, (runner, entry, kind) => {
     const { name } = runner.plan(entry);
     if (kind === 'refusal') throw new Error('the simulated apps have no logs');
-    return kind === 'errors' ? quietErrorsGate(name) : gate(name, kind, { entry }, self);
+    return kind === 'errors' ? quietErrorsGate(name) : scriptedGate(name, kind, { entry }, self);
   });
 }
 
@@ -52,7 +54,7 @@ function quietErrorsGate(name: string): MeasuredGate {
   };
 }
 
-function gate(
+function scriptedGate(
   name: string,
   kind: Asking['kind'],
   spec: object,
@@ -66,7 +68,7 @@ function gate(
     measure: ({ measure }, signal) =>
       new Promise((resolve) => {
         const { asking } = self();
-        const it: Asking = {
+        const pending: Asking = {
           gate: name,
           kind,
           measure,
@@ -76,28 +78,34 @@ function gate(
           },
         };
         const forget = () =>
-          asking.splice(0, asking.length, ...asking.filter((other) => other !== it));
-        asking.push(it);
+          asking.splice(0, asking.length, ...asking.filter((other) => other !== pending));
+        asking.push(pending);
         signal.addEventListener('abort', forget);
       }),
   };
 }
 
-/** `holds`, `fails`, `nothing`, `unknown`, `mistake`, `runs`: what a measurement of that kind finds. */
+/**
+ * The result that a story gives to a measurement:
+ * - `holds`, `fails`: the gate's check passes, or fails.
+ * - `nothing`: there is no data yet.
+ * - `unknown`, `mistake`: measuring failed, because of an outage or of a mistake in the policy.
+ * - `runs`: a job is still running. Other gates pass.
+ */
 export type Finding = (typeof FINDINGS)[number];
 export const FINDINGS = ['holds', 'fails', 'nothing', 'unknown', 'mistake', 'runs'] as const;
 
-export function end({ kind, measure, end: tell }: Asking, finding: Finding): void {
+export function end({ kind, measure, end: finish }: Asking, finding: Finding): void {
   if (finding === 'unknown' || finding === 'mistake')
-    return tell({ kind: 'unknown', message: 'nobody answers', mistake: finding === 'mistake' });
+    return finish({ kind: 'unknown', message: 'nobody answers', mistake: finding === 'mistake' });
   switch (kind) {
     case 'metrics':
-      return tell({
+      return finish({
         kind: 'values',
         values: finding === 'nothing' ? [] : [finding === 'fails' ? 2 : 0],
       });
     case 'http':
-      return tell({
+      return finish({
         kind: 'answers',
         asked: finding === 'nothing' ? [] : measure.canary,
         wrong:
@@ -106,7 +114,7 @@ export function end({ kind, measure, end: tell }: Asking, finding: Finding): voi
             : [],
       });
     case 'job':
-      return tell({
+      return finish({
         kind: 'job',
         state: finding === 'fails' ? 'failed' : finding === 'holds' ? 'succeeded' : 'running',
         words: 'so it says',

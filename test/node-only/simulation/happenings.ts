@@ -1,3 +1,8 @@
+/**
+ * The verbs of a story. A line is a verb and its arguments, such as `kill pod-1 now`. Operators are
+ * named `leader` and `old`, which is a deposed leader that is still running.
+ */
+
 import { setImmediate as settle } from 'node:timers/promises';
 import type { Table } from './api.ts';
 import { tellPods } from './cluster.ts';
@@ -29,26 +34,26 @@ import * as user from './user.ts';
 import { copyWatches } from './watches.ts';
 import type { Context } from './world.ts';
 
-/** Lets one line of a story happen. What cannot happen now does not: so any line may be cut from a story. */
+/** Plays one line. An impossible step is ignored, so a story stays valid if any line is removed. */
 export async function happen(context: Context, line: string): Promise<void> {
   context.steps++;
   context.told.push(`> ${line}`);
-  await happens(context, line.split(' '));
+  await dispatch(context, line.split(' '));
   tellPods(context);
 }
 
-async function happens(context: Context, words: readonly string[]): Promise<void> {
-  const [action = '', who = '', how = ''] = words;
-  const pod = context.pods.get(who);
-  const operator = who === 'old' ? context.old : who === 'leader' ? context.leader : null;
+async function dispatch(context: Context, words: readonly string[]): Promise<void> {
+  const [action = '', subject = '', argument = ''] = words;
+  const pod = context.pods.get(subject);
+  const operator = subject === 'old' ? context.old : subject === 'leader' ? context.leader : null;
   switch (action) {
     // Time.
     case 'tick':
-      context.time.pass(Number(who));
-      // Timers may end what others wait for.
+      context.time.pass(Number(subject));
+      // Let the code that was waiting for these timers run.
       return await settle();
     case 'clock':
-      context.clockStep += Number(who);
+      context.clockStep += Number(subject);
       return;
     case 'rest':
       return await rest(context);
@@ -63,33 +68,33 @@ async function happens(context: Context, words: readonly string[]): Promise<void
     case 'wipe':
       return user.wipeStatus(context);
     case 'rival':
-      return user.rival(context, who === 'there');
+      return user.rival(context, subject === 'there');
     case 'touch':
-      return who === 'policy' ? user.editPolicy(context, []) : user.touchSource(context);
+      return subject === 'policy' ? user.editPolicy(context, []) : user.touchSource(context);
     case 'edit':
-      return user.edit(context, who as Text);
+      return user.edit(context, subject as Text);
     case 'delete':
       return user.deleteSource(context);
     case 'source':
-      context.api.readable = who === 'readable';
+      context.api.readable = subject === 'readable';
       return;
     case 'say':
-      return user.say(context, who, words.slice(2));
+      return user.say(context, subject, words.slice(2));
     case 'request':
-      return user.request(context, who, how as Text);
+      return user.request(context, subject, argument as Text);
     case 'unwish':
-      return user.deleteReload(context, who);
+      return user.deleteReload(context, subject);
     case 'freeze':
-      return user.freeze(context, who, true);
+      return user.freeze(context, subject, true);
     case 'thaw':
-      return user.freeze(context, who, false);
+      return user.freeze(context, subject, false);
     case 'roll':
       context.template++;
       return;
 
     // Pods.
     case 'join':
-      return pod ? undefined : join(context, who, how !== 'unmanaged');
+      return pod ? undefined : join(context, subject, argument !== 'unmanaged');
     case 'terminate':
     case 'replace':
       if (pod?.leaves === 'no') pod.leaves = action === 'replace' ? 'replaced' : 'for good';
@@ -97,8 +102,8 @@ async function happens(context: Context, words: readonly string[]): Promise<void
     case 'leave':
       return pod && leave(context, pod);
     case 'unready':
-      // A dependency that all share is away.
-      if (who === 'all') for (const { app } of context.pods.values()) app.warm = false;
+      // `unready all`: a shared dependency is down.
+      if (subject === 'all') for (const { app } of context.pods.values()) app.warm = false;
       if (pod) pod.app.warm = false;
       return;
     case 'ready':
@@ -122,7 +127,7 @@ async function happens(context: Context, words: readonly string[]): Promise<void
     case 'revive':
       return pod?.managed && pod.sidecar === null ? startSidecar(context, pod) : undefined;
     case 'kill':
-      return pod && kill(context, pod, how);
+      return pod && kill(context, pod, argument);
     case 'stop':
       if (pod) pod.stopped = true;
       return;
@@ -130,22 +135,23 @@ async function happens(context: Context, words: readonly string[]): Promise<void
       if (pod) pod.stopped = false;
       return;
     case 'replay':
-      return pod && replay(context, pod, Number(how));
+      return pod && replay(context, pod, Number(argument));
 
     // Streams.
     case 'dial': {
-      const to = how === 'old' ? context.old : context.leader;
+      const to = argument === 'old' ? context.old : context.leader;
       return pod && pod.stream === null && to ? accept(context, to, pod) : undefined;
     }
     case 'break':
       return pod?.stream ? breakStream(pod.stream) : undefined;
     case 'hear': {
+      // The operator reads from the pod's oldest stream with unread frames, or from its `last`.
       const waiting = context.streams.filter(
-        (stream) => stream.pod === who && stream.up.length > 0,
+        (stream) => stream.pod === subject && stream.up.length > 0,
       );
-      const stream = waiting.at(how === 'last' ? -1 : 0);
+      const stream = waiting.at(argument === 'last' ? -1 : 0);
       if (stream) hear(stream);
-      prune(context);
+      dropClosedStreams(context);
       return await settle();
     }
 
@@ -154,10 +160,10 @@ async function happens(context: Context, words: readonly string[]): Promise<void
       if (operator) reconcileOnce(context, operator);
       return await settle();
     case 'answer':
-      operator?.calls.shift()?.end(how as Answer);
+      operator?.calls.shift()?.end(argument as Answer);
       return await settle();
     case 'measure': {
-      const asking = operator?.asking.find(({ gate }) => gate === how);
+      const asking = operator?.asking.find(({ gate }) => gate === argument);
       if (asking) end(asking, words[3] as Finding);
       return await settle();
     }
@@ -165,17 +171,17 @@ async function happens(context: Context, words: readonly string[]): Promise<void
       if (operator) collect(context, operator);
       return await settle();
     case 'show':
-      return operator ? show(context, operator, how as Table, words[3] ?? '') : undefined;
+      return operator ? show(context, operator, argument as Table, words[3] ?? '') : undefined;
     case 'notice':
-      // What is under way when a process learns that it leads no more.
+      // The old leader learns that it has lost the Lease, possibly in the middle of a reconcile.
       if (context.old) context.old.hasNoticed = true;
       return;
     case 'crash':
       return operator ? crash(context, operator) : undefined;
     case 'elect':
-      // The Lease was deleted, and is made anew.
-      if (who === 'anew') context.transitions = 0;
-      return elect(context, who === 'stale');
+      // `elect anew`: the Lease was deleted and is created again.
+      if (subject === 'anew') context.transitions = 0;
+      return elect(context, subject === 'stale');
     default:
       throw new Error(`unknown line: ${words.join(' ')}`);
   }
@@ -191,18 +197,23 @@ function join(context: Context, name: string, isManaged: boolean): void {
 function leave(context: Context, pod: Pod): void {
   killSidecar(pod);
   context.pods.delete(pod.name);
-  // The API server tells of the one that is gone before it tells of the one that comes.
+  // Watches must see the deletion before they see the successor.
   tellPods(context);
   if (pod.leaves === 'replaced') join(context, pod.name, pod.managed);
 }
 
-/** Its container, by the kubelet. */
+/** The kubelet restarts the app's container. */
 function restart(context: Context, pod: Pod): void {
   if (mayRestart(context, pod))
     startApp(pod.app, pod.managed ? context.textOf(pod.disk.inPlace) : null, context.wall());
 }
 
-/** `now`, between the end of its work and the record of that, or between the record and what should follow. */
+/**
+ * Kills the sidecar. `when` is one of:
+ * - `now`.
+ * - `after-work`: its current work is done, but is not in the journal yet.
+ * - `after-record`: the journal is written, but the effects that follow have not run.
+ */
 function kill(context: Context, pod: Pod, when: string): void {
   pod.stopped = false;
   const { sidecar } = pod;
@@ -216,13 +227,13 @@ function kill(context: Context, pod: Pod, when: string): void {
   killSidecar(pod);
 }
 
-/** A frame that it heard earlier comes again. */
+/** Delivers an earlier assignment again. `back` is 1 for the latest. */
 function replay(context: Context, pod: Pod, back: number): void {
   const frame = context.promises.heardBy(pod).at(-back);
   if (frame !== undefined && pod.stream !== null) assigned(context, pod, JSON.stringify(frame));
 }
 
-/** kill -9, or the end of one that had lost the Lease: its streams end, and its calls are heard of no more. */
+/** Ends an operator's process. Its streams close, and its pending writes never complete. */
 function crash(context: Context, operator: Operator): void {
   for (const stream of context.streams.filter((it) => it.operator === operator))
     stream.down.push(null);
@@ -236,7 +247,10 @@ function crash(context: Context, operator: Operator): void {
   if (context.old === operator) context.old = null;
 }
 
-/** Another process takes the Lease. Whoever had it goes on for a while. Stale: its watches are as far as those of the one before. */
+/**
+ * A new process takes the Lease, and the previous leader keeps running as `old`. With `isStale`,
+ * the new leader's watches lag as far behind as those of the previous one.
+ */
 function elect(context: Context, isStale: boolean): void {
   const before = context.leader;
   if (before !== null && context.old !== null) crash(context, context.old);
@@ -249,8 +263,8 @@ function elect(context: Context, isStale: boolean): void {
   context.leader = operator;
 }
 
-/** Streams whose end both sides know of. */
-function prune(context: Context): void {
+/** A closed stream is kept until the operator has read all its frames. */
+function dropClosedStreams(context: Context): void {
   if (context.streams.every(({ socket, up }) => socket.readyState === 1 || up.length > 0)) return;
   const open = context.streams.filter(({ socket, up }) => socket.readyState === 1 || up.length > 0);
   context.streams.splice(0, context.streams.length, ...open);

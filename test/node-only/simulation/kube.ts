@@ -16,27 +16,30 @@ const REMOVABLE: Readonly<Record<string, Table>> = {
   reloadrequests: 'requests',
 };
 
-/** The API server, as one operator speaks to it: what is read comes at once; how a write ends, the story says. */
+/**
+ * One operator's client for the simulated API server. Reads return at once. A write waits for an
+ * `answer` line of the story, which decides how it ends.
+ */
 export function kubeOf(context: Context, self: () => Operator): Kube {
   const { api } = context;
   return {
     server: '',
     namespace: NAMESPACE,
     get: async <T>(path: string) => {
-      const { plural, name } = placeOf(path);
-      answered(context, `GET ${path}`);
+      const { plural, name } = parsePath(path);
+      assertReadable(context, `GET ${path}`);
       return (tableOf(context, plural).get(name ?? '') ?? null) as T | null;
     },
     list: async <T>(path: string, options?: CallOptions) => {
-      const { plural } = placeOf(path);
-      answered(context, `LIST ${path}`);
+      const { plural } = parsePath(path);
+      assertReadable(context, `LIST ${path}`);
       return {
         metadata: { resourceVersion: String(api.version) },
         items: list(context, plural, options?.query?.['fieldSelector']) as readonly T[],
       };
     },
     create: async <T>(path: string, body: object) => {
-      const { plural } = placeOf(path);
+      const { plural } = parsePath(path);
       context.promises.speaks(self(), body, plural);
       if (plural === 'events') return body as T;
       return (await ask(self(), `create ${plural}`, () =>
@@ -44,23 +47,23 @@ export function kubeOf(context: Context, self: () => Operator): Kube {
       )) as T;
     },
     replace: async <T>(path: string, body: object) => {
-      const { plural } = placeOf(path);
+      const { plural } = parsePath(path);
       context.promises.speaks(self(), body, plural);
       return (await ask(self(), `replace ${plural}`, () => replace(context, copyOf(body)))) as T;
     },
     patch: async <T>(path: string, body: object) => {
-      const { plural, name } = placeOf(path);
+      const { plural, name } = parsePath(path);
       context.promises.speaks(self(), body, plural);
       if (plural === 'reloadpolicies')
         return (await ask(self(), 'record', () =>
-          record(context, self(), name ?? '', copyOf(body) as readonly Operation[]),
+          patchPolicyStatus(context, self(), name ?? '', copyOf(body) as readonly Operation[]),
         )) as T;
       return (await ask(self(), `patch ${plural}`, () =>
         patchStatus(context, self(), plural, name ?? '', copyOf(body)),
       )) as T;
     },
     remove: (path) => {
-      const { plural, name } = placeOf(path);
+      const { plural, name } = parsePath(path);
       return ask(self(), `remove ${plural}`, () => {
         if (!tableOf(context, plural).has(name ?? '')) return false;
         context.promises.removes(self(), plural, name ?? '');
@@ -73,7 +76,7 @@ export function kubeOf(context: Context, self: () => Operator): Kube {
   };
 }
 
-/** A write. `lost`: it is done, and the answer does not come. */
+/** Queues a write until the story answers it. `run` applies it, even if the response is lost. */
 export function ask<T>(operator: Operator, what: string, run: () => T): Promise<T> {
   return new Promise((resolve, reject) => {
     const end = (how: Answer) => {
@@ -89,7 +92,10 @@ export function ask<T>(operator: Operator, what: string, run: () => T): Promise<
   });
 }
 
-/** Our own kinds are listed by name, and revisions by their label. Pods are listed for what they mount, which is nothing here. */
+/**
+ * The operator lists our own kinds by name, and revisions by label. It lists pods only to find the
+ * revisions that they mount, and simulated pods mount none.
+ */
 function list(context: Context, plural: string, fieldSelector: unknown): readonly object[] {
   const { api } = context;
   if (plural.startsWith('reload'))
@@ -107,7 +113,7 @@ function create(context: Context, operator: Operator, plural: string, body: obje
   const { metadata } = body as { metadata: { name: string } };
   const { name } = metadata;
   if (tableOf(context, plural).has(name))
-    throw refused(`${plural} ${name} exists`, 409, 'AlreadyExists');
+    throw apiError(`${plural} ${name} exists`, 409, 'AlreadyExists');
   const made = {
     ...body,
     metadata: { ...metadata, namespace: NAMESPACE, ...metadataIn(api, context.wall()) },
@@ -122,8 +128,8 @@ function create(context: Context, operator: Operator, plural: string, body: obje
 
 type Operation = { readonly op: 'test' | 'add'; readonly path: string; readonly value?: unknown };
 
-/** A JSON patch of a policy's status: what it tests has to be so, and what the CRD does not allow is refused. */
-function record(
+/** Applies a JSON patch to a policy's status. Throws if a `test` fails or the status is invalid. */
+function patchPolicyStatus(
   context: Context,
   operator: Operator,
   name: string,
@@ -131,7 +137,7 @@ function record(
 ): object {
   const { api } = context;
   const before = api.tables.policies.get(name);
-  if (before === undefined) throw refused(`${name} is not there`, 404, 'NotFound');
+  if (before === undefined) throw apiError(`${name} is not there`, 404, 'NotFound');
   const valueAt = (path: string) =>
     path
       .split('/')
@@ -142,7 +148,7 @@ function record(
       op === 'test' &&
       !isDeepStrictEqual(copyOf({ value: valueAt(path) ?? null }), { value: value ?? null })
     )
-      throw refused(`${name} was changed meanwhile: ${path}`, 409, 'Conflict');
+      throw apiError(`${name} was changed meanwhile: ${path}`, 409, 'Conflict');
   const status = operations.find(({ op }) => op === 'add')?.value;
   const written = {
     ...before,
@@ -161,9 +167,9 @@ function record(
 function replace({ api }: Context, body: object): object {
   const { metadata } = body as { metadata: { name: string; resourceVersion: string } };
   const before = api.tables.configmaps.get(metadata.name);
-  if (before === undefined) throw refused(`${metadata.name} is not there`, 404, 'NotFound');
+  if (before === undefined) throw apiError(`${metadata.name} is not there`, 404, 'NotFound');
   if (metadata.resourceVersion !== before.metadata.resourceVersion)
-    throw refused(`${metadata.name} was changed meanwhile`, 409, 'Conflict');
+    throw apiError(`${metadata.name} was changed meanwhile`, 409, 'Conflict');
   const resourceVersion = String(++api.version);
   const written = {
     ...body,
@@ -182,12 +188,15 @@ function patchStatus(
 ): object {
   const { api } = context;
   const before = api.tables[plural === 'reloads' ? 'reloads' : 'requests'].get(name);
-  if (before === undefined) throw refused(`${name} is not there`, 404, 'NotFound');
-  const { status, metadata: tested } = body as Partial<Reload>;
-  if (tested !== undefined && tested.resourceVersion !== before.metadata.resourceVersion)
-    throw refused(`${name} was changed meanwhile`, 409, 'Conflict');
+  if (before === undefined) throw apiError(`${name} is not there`, 404, 'NotFound');
+  const { status, metadata: precondition } = body as Partial<Reload>;
+  if (
+    precondition !== undefined &&
+    precondition.resourceVersion !== before.metadata.resourceVersion
+  )
+    throw apiError(`${name} was changed meanwhile`, 409, 'Conflict');
   const metadata = { ...before.metadata, resourceVersion: String(++api.version) };
-  // A merge patch: what it does not name stays.
+  // A merge patch keeps the fields that it does not name.
   const patched = { ...before, metadata, status: { ...before.status, ...status } };
   if (before.kind === 'Reload') {
     put(api, 'reloads', name, Reload.parse(patched));
@@ -199,8 +208,11 @@ function patchStatus(
   return after;
 }
 
-/** `/api/v1/namespaces/shop/configmaps/web`, `/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloads/web-1/status`, `/api/v1/configmaps`. */
-function placeOf(path: string): {
+/**
+ * Parses paths such as `/api/v1/configmaps` and
+ * `/apis/fleetreload.dev/v1alpha1/namespaces/shop/reloads/web-1/status`.
+ */
+function parsePath(path: string): {
   readonly plural: string;
   readonly name: string | undefined;
   readonly subresource: string | undefined;
@@ -225,12 +237,12 @@ function tableOf({ api }: Context, plural: string): ReadonlyMap<string, object> 
   return new Map();
 }
 
-function answered({ api }: Context, what: string): void {
+function assertReadable({ api }: Context, what: string): void {
   if (!api.readable)
     throw new KubeError(`${what}: no answer`, { status: null, reason: 'NoAnswer' });
 }
 
-function refused(message: string, status: number, reason: string): KubeError {
+function apiError(message: string, status: number, reason: string): KubeError {
   return new KubeError(message, { status, reason });
 }
 
@@ -238,6 +250,7 @@ function copyOf(body: object): object {
   return JSON.parse(JSON.stringify(body)) as object;
 }
 
+/** A stub for functions that the simulation must not call. */
 export const never = (): never => {
   throw new Error('not in the simulation');
 };

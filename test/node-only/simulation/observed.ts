@@ -5,19 +5,22 @@ import type { Report } from '../../../operator/link/report.ts';
 import type { Measured } from '../../../lib/model/situation.ts';
 import type { ReloadRequest } from '../../../crds/reload-request.ts';
 
-/** What a reconcile looked at, taken as it looked. */
+/**
+ * A snapshot of a reconcile's input. Promises judge the operator by what it could know, which may
+ * lag behind the cluster.
+ */
 export type Observed = {
   readonly policy: ReloadPolicy | null;
-  /** Of the selector. */
+  /** All pods that match the policy's selector. */
   readonly selected: readonly KubePod[];
-  /** Those that are not on their way out. */
+  /** The selected pods that are not terminating. */
   readonly pods: readonly KubePod[];
   readonly reports: ReadonlyMap<string, Report>;
   readonly reloads: ReadonlyMap<string, Reload>;
   readonly requests: readonly ReloadRequest[];
   readonly freeze: string | null;
   readonly measured: Measured | null;
-  /** What the source said; null where that was not known, or there was none: `isGone`. */
+  /** The source's text. Null if the read failed, or if the source is missing (`isGone`). */
   readonly text: string | null;
   readonly isGone: boolean;
   readonly at: number;

@@ -18,9 +18,14 @@ import { ask, kubeOf } from './kube.ts';
 import type { Operator } from './operator.ts';
 import type { Context } from './world.ts';
 
+/** The name of the write that raises the Lease's transitions, in `Operator.calls`. */
 export const RAISE = 'raise the Lease';
 
-/** All that a reconcile may touch, made of the little that there is. */
+/**
+ * Builds the context that the real reconcile runs on, with stubs for all that is not simulated.
+ * Reads are copied to `Operator.observed` for the promises. `self` is a function because the
+ * operator is created after its context.
+ */
 export function contextOf(
   context: Context,
   self: () => Operator,
@@ -53,7 +58,7 @@ export function contextOf(
     sees: SEES_ALL,
     policies: {
       get: () => {
-        const policy = newest(self());
+        const policy = newestPolicy(self());
         self().observed = { ...self().observed, policy };
         const known = self().watches.policies.known.get(POLICY);
         return known && { kind: 'policy', policy: known };
@@ -70,7 +75,7 @@ export function contextOf(
       get: (key) =>
         [...self().watches.pods.known.values()].find(({ name }) => name === key.split('/')[1]),
       list: () => {
-        look(context, self(), freezes.get);
+        snapshotInputs(context, self(), freezes.get);
         return [...self().watches.pods.known.values()];
       },
     },
@@ -136,7 +141,6 @@ export function contextOf(
     } as unknown as OperatorContext['metrics'],
     log: logOf(context, self) as unknown as OperatorContext['log'],
     now: context.wall,
-    // A reconcile that yields by the clock of this machine would make another story of the same seed.
     get lead() {
       return {
         transitions: () => self().epoch,
@@ -148,7 +152,9 @@ export function contextOf(
     },
   };
 
-  /** By compare-and-swap, so that one who has lost the Lease cannot. */
+  /**
+   * Raises the epoch above `seen`. Like the real compare-and-swap, it fails for a deposed leader.
+   */
   async function raiseAbove(seen: number): Promise<void> {
     const operator = self();
     if (seen < operator.epoch) return;
@@ -162,15 +168,15 @@ export function contextOf(
   }
 }
 
-/** All that it says goes into a log that people read. */
+/** A log that passes each line to the promises, which check it for leaked secrets. */
 export function logOf(context: Context, self: () => Operator): Log {
   const say = (fields: object, message: string) =>
     context.promises.speaks(self(), { ...fields, message }, 'log');
   return { debug: say, info: say, warn: say, error: say };
 }
 
-/** The reconcile takes the newer one of what the watch says and what it wrote. */
-function newest({ watches, wrote }: Operator): NonNullable<Operator['wrote']> | null {
+/** The policy that a reconcile uses: the watch's copy or its own last write, whichever is newer. */
+function newestPolicy({ watches, wrote }: Operator): NonNullable<Operator['wrote']> | null {
   const known = watches.policies.known.get(POLICY);
   if (known === undefined || wrote === null || wrote.metadata.uid !== known.metadata.uid)
     return known ?? null;
@@ -179,8 +185,8 @@ function newest({ watches, wrote }: Operator): NonNullable<Operator['wrote']> | 
     : known;
 }
 
-/** Taken together with the pods: between these looks nothing happens. */
-function look(
+/** Called when a reconcile lists the pods. It reads these other inputs in the same instant. */
+function snapshotInputs(
   context: Context,
   operator: Operator,
   frozenBy: (name: string) => string | null,

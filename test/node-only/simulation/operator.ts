@@ -24,7 +24,10 @@ import {
 } from './watches.ts';
 import type { Context } from './world.ts';
 
-/** One operator process: the real pass, the real roster, the real rounds of gates. It sees what its watches have told it, and waits for answers. */
+/**
+ * One simulated operator process, which runs the real reconcile, roster and gate loop. The story
+ * decides when its watches deliver events, and when its writes complete.
+ */
 export type Operator = {
   /** The epoch's first number. */
   epoch: number;
@@ -33,47 +36,57 @@ export type Operator = {
   readonly gates: Gates;
   readonly context: ReturnType<typeof contextOf>;
   watches: Watches;
-  /** Writes under way; the story says how each ends. */
+  /** Pending writes, oldest first. */
   readonly calls: Call[];
   /** Measurements under way. */
   readonly asking: Asking[];
   /** When another process took the Lease, by the monotonic clock. This one may not have noticed. */
   deposedAt: number | null;
   hasNoticed: boolean;
+  /** Something has changed, so a reconcile is needed. */
   isTouched: boolean;
-  /** By the machine's monotonic clock, as timers are. */
+  /** When the last reconcile asked to run again, by the monotonic clock. */
   wakeAt: number | null;
+  /** The end of the backoff after a failed reconcile. */
   notBefore: number;
+  /** A reconcile is running. */
   isPassing: boolean;
   isCollecting: boolean;
+  /** A reconcile is handing an assignment to the roster right now. */
   isPublishing: boolean;
-  /** What the reconcile under way, or the last one, looked at; the policy is the newest that it knows to be recorded. */
+  /** The input of the latest reconcile. Its `policy` is updated by each status write. */
   observed: Observed;
-  /** By the reconcile under way, or since the last one: revisions that it named, and the content that it asked of pods. */
+  /** The revisions assigned since the latest reconcile began. */
   readonly stated: Set<string>;
+  /**
+   * By pod uid: the new content requested since the latest reconcile began, except for rollbacks.
+   */
   readonly asked: Map<string, string>;
-  /** What it wrote last. */
+  /** The policy as of this operator's last status write. */
   wrote: ReloadPolicy | null;
 };
 
 export type Call = { readonly what: string; readonly end: (how: Answer) => void };
-/** `lost`: it is done, and the answer does not come. */
+/**
+ * How a write ends. `outage`: it is not applied. `lost`: it is applied, but the response is lost.
+ */
 export type Answer = 'ok' | 'outage' | 'lost';
 
 export const KEY = `${NAMESPACE}/${POLICY}`;
 const BACKOFF_MS = 1_000;
 
-/** A process that takes the Lease: its first lists are whole and fresh. */
+/** Creates a process that has just taken the Lease. Its watches start up to date. */
 export function createOperator(context: Context, epoch: number): Operator {
   const touch = () => {
     operator.isTouched = true;
-    // As lead.ts does it: an epoch above ours was seen, since the Lease was deleted or restored.
-    const seen = pods.outrankedBy();
+    // As in the real leader: a sidecar may know a higher epoch if the Lease was deleted or
+    // restored.
+    const seen = roster.outrankedBy();
     if (seen !== null && !operator.calls.some(({ what }) => what === RAISE))
       operator.context.lead.raiseAbove(seen[0]).catch(touch);
   };
   const self = () => operator;
-  const pods = createRoster({
+  const roster = createRoster({
     clock: { now: context.wall },
     log: logOf(context, self),
     onChange: touch,
@@ -82,7 +95,7 @@ export function createOperator(context: Context, epoch: number): Operator {
   const operator: Operator = {
     epoch,
     since: context.wall(),
-    roster: pods,
+    roster,
     gates,
     watches: createWatches(context.api),
     calls: [],
@@ -101,7 +114,7 @@ export function createOperator(context: Context, epoch: number): Operator {
     wrote: null,
     context: contextOf(context, self, gates),
   };
-  pods.lead(epoch);
+  roster.lead(epoch);
   return operator;
 }
 
@@ -158,16 +171,16 @@ export function collect(context: Context, operator: Operator): void {
     });
 }
 
-/** A sidecar is let in: its pod must be in our own copy. */
+/** Accepts a sidecar's connection, if the operator's watch already knows the pod. */
 export function accept(context: Context, operator: Operator, pod: Pod): void {
   if (!operator.watches.pods.known.has(pod.uid) || pod.sidecar === null) return;
   const stream = openStream(pod.name, operator);
   pod.stream = stream;
   context.streams.push(stream);
-  const its = { uid: pod.uid, namespace: NAMESPACE, name: pod.name };
-  operator.roster.welcome(its, (told) => {
+  const identity = { uid: pod.uid, namespace: NAMESPACE, name: pod.name };
+  operator.roster.welcome(identity, (callbacks) => {
     const session = createSession({
-      pod: its,
+      pod: identity,
       countFrame: () => null,
       stream: asWebSocket(stream),
       clock: { now: context.wall, after: context.time.after, every: never },
@@ -176,7 +189,7 @@ export function accept(context: Context, operator: Operator, pod: Pod): void {
       turn: async () => () => {},
       listOf: () => null,
       answer: () => {},
-      ...told,
+      ...callbacks,
     });
     return {
       ...session,
@@ -189,18 +202,23 @@ export function accept(context: Context, operator: Operator, pod: Pod): void {
   sayHello(context, pod);
 }
 
-/** Its watch tells of the next change in that table, of all there are, lists again, or is told old ones once more. */
+/**
+ * Delivers the next watch event of a table. `how` can ask for something else:
+ * - `all`: delivers all pending events.
+ * - `anew`: lists the table again.
+ * - `again`: rewinds the watch, so that its last events are repeated.
+ */
 export function show({ api }: Context, operator: Operator, table: Table, how: string): void {
   const { watches } = operator;
   if (how === 'again') return goBack(watches, table, countRepeatable(api, operator, table));
   if (how === 'anew')
-    return listAgain(api, watches, table).forEach((change) => hear(operator, change));
+    return listAgain(api, watches, table).forEach((change) => handleWatchEvent(operator, change));
   for (
     let change = nextChange(api, watches, table);
     change !== null;
     change = how === 'all' ? nextChange(api, watches, table) : null
   )
-    hear(operator, change);
+    handleWatchEvent(operator, change);
 }
 
 /**
@@ -215,11 +233,11 @@ function countRepeatable(api: Context['api'], { watches, wrote }: Operator, tabl
   return shown < 0 ? max : Math.min(max, shown);
 }
 
-/** As lead.ts does it. */
-function hear(operator: Operator, { table, before, object }: Told): void {
+/** Mirrors the real leader's watch handlers. */
+function handleWatchEvent(operator: Operator, { table, before, object }: Told): void {
   operator.isTouched = true;
   if (table === 'policies')
-    policyTold(
+    forgetDeletedPolicy(
       operator,
       before as Objects['policies'] | undefined,
       object as Objects['policies'] | null,
@@ -231,7 +249,7 @@ function hear(operator: Operator, { table, before, object }: Told): void {
   }
 }
 
-function policyTold(
+function forgetDeletedPolicy(
   operator: Operator,
   before: ReloadPolicy | undefined,
   after: ReloadPolicy | null,

@@ -1,3 +1,5 @@
+/** A simulated pod: its volume and its app. content.ts explains how the app reacts to each text. */
+
 import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
 import type { Assign } from '../../../lib/protocol/protocol.ts';
 import { NAMESPACE } from './api.ts';
@@ -11,31 +13,34 @@ export type Pod = {
   readonly uid: string;
   readonly bornAt: number;
   readonly managed: boolean;
-  /** Of its Deployment, which makes other pods of another one. */
+  /** The number of the Deployment's template that the pod was created from. */
   readonly template: number;
   readonly node: string;
-  /** On its way out; `replaced`: another one of that name comes after it. */
+  /** Whether the pod is terminating. A `replaced` pod gets a successor with the same name. */
   leaves: 'no' | 'for good' | 'replaced';
   /** The emptyDir: it lives as long as the pod. */
   readonly disk: Disk;
   readonly app: App;
-  /** Null while it does not run. */
+  /** Null while the sidecar is not running. */
   sidecar: Sidecar | null;
-  /** SIGSTOP: its sidecar neither hears nor does anything, and its stream stays open. */
+  /** The sidecar is frozen, as by SIGSTOP. Its stream stays open. */
   stopped: boolean;
   stream: Stream | null;
 };
 
-/** `assign`: the last one that was worked on, which says whether the app watches its files. */
 type Disk = {
   journal: string | null;
+  /** The digest of the content that the app sees. */
   inPlace: string | null;
+  /** The folder that holds this content. */
   folder: string | null;
+  /** Counts the staged folders, to give each a new name. */
   staged: number;
+  /** The last assignment that was worked on. Its handle says whether the app watches its files. */
   assign: Assign | null;
 };
 
-/** The app's container. `runs` is the text that it took last. */
+/** The app's container. `runs` is the last text that the app loaded. */
 export type App = {
   alive: boolean;
   runs: string | null;
@@ -46,11 +51,13 @@ export type App = {
   unreadySince: number | null;
   /** When it ended; null while it runs, and before its first start. */
   endedAt: number | null;
-  /** Its readiness probe passes, as far as it depends on nothing that it was given. */
+  /** The app has warmed up and can reach its dependencies. */
   warm: boolean;
+  /** A `poison` text is making the readiness probe fail. */
   poisoned: boolean;
 };
 
+/** `born` is a serial number, which makes the uid unique. */
 export function aPod(
   name: string,
   born: number,
@@ -84,7 +91,7 @@ export function aPod(
   };
 }
 
-/** What the API server says of it. */
+/** The pod as the API server shows it. */
 export function kubePod({ name, uid, bornAt, managed, app, template, node, leaves }: Pod): KubePod {
   const { alive, startedAt } = app;
   return {
@@ -114,18 +121,18 @@ export function kubePod({ name, uid, bornAt, managed, app, template, node, leave
   };
 }
 
-/** Kubernetes writes times so. */
+/** Kubernetes writes times in whole seconds. */
 function toSecond(at: number): number {
   return Math.floor(at / 1000) * 1000;
 }
 
-/** Whether the API server has nothing else to say of it by now. */
-export function isAsTold({ app, leaves }: Pod, told: KubePod | undefined): boolean {
-  const container = told?.containers[0];
+/** Whether the API server's copy of the pod is up to date. */
+export function isAsTold({ app, leaves }: Pod, stored: KubePod | undefined): boolean {
+  const container = stored?.containers[0];
   return (
     container !== undefined &&
-    told?.terminating === (leaves !== 'no') &&
-    (told.phase === 'Pending') === (app.startedAt === null) &&
+    stored?.terminating === (leaves !== 'no') &&
+    (stored.phase === 'Pending') === (app.startedAt === null) &&
     container.ready === isReady(app) &&
     (container.id !== null) === app.alive &&
     container.starts.at(-1) === (app.startedAt === null ? undefined : toSecond(app.startedAt))
@@ -150,7 +157,10 @@ export function boots(text: string | null): boolean {
   return text === null || !['bad', 'crash'].includes(temperOf(text));
 }
 
-/** What the app answers to its handle. `keeps`: it goes on with what it had. */
+/**
+ * Tells the app to reload. It `takes` the text, `keeps` its old config, or `hangs`. `luck` is the
+ * key of the coin flip for a flaky text.
+ */
 export function tell(app: App, text: string, luck: string): 'takes' | 'keeps' | 'hangs' {
   switch (temperOf(text)) {
     case 'bad':

@@ -21,7 +21,10 @@ import { actionsAreAcknowledgedOnce } from './promises/actions.ts';
 import { requestsAreAnswered } from './promises/requests.ts';
 import type { Context } from './world.ts';
 
-/** Told of everything as it happens; each says when it is broken. The numbers are those of docs/design/promises.md. */
+/**
+ * The invariants of the simulation. Each one listens to the events of promises/hooks.ts, and fails
+ * the story if it is broken. Numbers such as I1 refer to docs/design/promises.md.
+ */
 export type Promises = ReturnType<typeof createPromises>;
 
 export function createPromises(context: () => Context) {

@@ -1,15 +1,16 @@
 /** Numbers that look random and follow from the seed alone. */
 export type Random = {
-  /** From 0 up to, and without, `n`. */
+  /** An integer from 0 to `n - 1`. */
   readonly below: (n: number) => number;
+  /** True with the probability `share`, which is from 0 to 1. */
   readonly chance: (share: number) => boolean;
-  /** Throws where there is nothing to pick. */
+  /** Throws if the list is empty. */
   readonly pick: <T>(from: readonly T[]) => T;
 };
 
 /** Marsaglia's xorshift: 32 bits of state are plenty for a story. */
 export function seeded(seed: number): Random {
-  // Neighbouring seeds begin far apart, and none at 0, from where it never leaves.
+  // The factor spreads consecutive seeds apart. A state of 0 would stay 0 for ever.
   let state = Math.imul(seed + 1, 0x9e3779b1) || 1;
   const next = (): number => {
     state ^= state << 13;

@@ -10,11 +10,15 @@ import type { AssertPromise } from './fleet-report.ts';
 import { templateOfPod } from '../../../operator/observe/observe-workloads.ts';
 import { allowedUnavailable, countReached } from '../../../operator/plan/pods/shares.ts';
 
+/**
+ * I1: the candidate reaches no more pods than the open wave allows, and config that every app
+ * refuses reaches only one pod. Config is identified by its text, such as `good 3` or `bad 4`.
+ */
 export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
   const textsByUid = () => new Map(fleet.pods.map((pod) => [pod.uid, fleet.textOf(pod)]));
   let before = textsByUid();
-  const stables = new Set<string | undefined>();
-  let mayStepAside = false;
+  const stableTexts = new Set<string | undefined>();
+  let maySkipWaves = false;
   const predecessors = trackPredecessors(fleet);
   return () => {
     predecessors.update();
@@ -32,37 +36,37 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
     const reach = countReached(progress?.waves.at(-1)?.upTo ?? 0, workload.wanted);
     // Where nothing serves, all pods get the change at once, as without us.
     const noWaves = progress?.noWaves ?? progress?.releases.find((it) => !it.isPassed)?.noWaves;
-    if (progress?.candidate == null) mayStepAside = false;
-    mayStepAside ||= fleet.serving.length === 0 || isStableBroken(fleet);
-    stables.add(stable);
+    if (progress?.candidate == null) maySkipWaves = false;
+    maySkipWaves ||= fleet.serving.length === 0 || isStableBroken(fleet);
+    stableTexts.add(stable);
     // Nothing holds the way back (I18), even to config that became stable at zero replicas.
-    const goesBack = noWaves === 'GoingBack' && stables.has(candidate);
-    const stepsAside = mayStepAside && noWaves != null;
+    const goesBack = noWaves === 'GoingBack' && stableTexts.has(candidate);
+    const skipsWaves = maySkipWaves && noWaves != null;
     for (const pod of changed) {
       const text = fleet.textOf(pod);
-      if (text === stable || (text === candidate && stepsAside) || forced.includes(pod)) continue;
+      if (text === stable || (text === candidate && skipsWaves) || forced.includes(pod)) continue;
       const withText = fleet.pods.filter(
         (it) => fleet.textOf(it) === text && !it.terminating && !forced.includes(it),
       );
       const replaced = predecessors.of(pod);
-      const hadText = replaced !== undefined && fleet.textOf(replaced) === text;
+      const predecessorHadText = replaced !== undefined && fleet.textOf(replaced) === text;
       // Canaries of an earlier pod spec are on another target, and only a sidecar takes them back.
       const areOthersOnNewSpec = withText
         .filter((it) => it.templateHash !== pod.templateHash)
         .every((it) => isOnNewSpecOfStatefulSet(fleet, it));
-      const leavesCanaries =
-        (onNewSpec.includes(pod) || areOthersOnNewSpec || hadText) && !fleet.onlyReloads;
+      const countsOwnTemplateOnly =
+        (onNewSpec.includes(pod) || areOthersOnNewSpec || predecessorHadText) && !fleet.onlyReloads;
       const count = withText.filter(
-        (it) => !leavesCanaries || it.templateHash === pod.templateHash,
+        (it) => !countsOwnTemplateOnly || it.templateHash === pod.templateHash,
       ).length;
       // The last wave reaches all pods, including those of a surge.
       if (text === candidate && progress?.waves.at(-1)?.upTo !== '100%')
         promise(count <= reach, 'no pod gets the candidate beyond the open wave (I1)', text);
-      const refusing = hadText ? count : withText.length;
+      const refusing = predecessorHadText ? count : withText.length;
       // A promotion ignores a failure. Only a pod that is replaced still waits for the first one (I15).
-      const isOrdered =
+      const isOrderedByPerson =
         text === candidate && (goesBack || (isPromoted(fleet) && !booted.includes(pod)));
-      if (text.startsWith('bad') && !isOrdered)
+      if (text.startsWith('bad') && !isOrderedByPerson)
         promise(refusing <= 1, 'a revision that every pod refuses reaches one (I1)', text);
     }
   };
@@ -93,6 +97,7 @@ function trackPredecessors(fleet: Fleet) {
   };
 }
 
+/** I15: a rollout removes a Ready pod only if enough other pods are serving. */
 export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => void {
   let before = fleet.serving;
   /** By uid: the replicas that the workload wanted when the pod's ReplicaSet was scaled below its Ready pods. */
@@ -112,8 +117,8 @@ export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => v
     checkReloads(onCandidate);
 
     // A promotion may make config stable before it crashes. Nothing holds a person's way back (I18).
-    const judgedApart = isPromoted(fleet) || isTakenBack(fleet) ? crashed : onCandidate;
-    const taken = lost.filter((pod) => !fleet.drained.has(pod.uid) && !judgedApart.includes(pod));
+    const exempt = isPromoted(fleet) || isTakenBack(fleet) ? crashed : onCandidate;
+    const taken = lost.filter((pod) => !fleet.drained.has(pod.uid) && !exempt.includes(pod));
     // A reload that goes wrong costs its one pod, whatever the strategy allows.
     const allowed = workload.unavailable + Number(fleet.onlyReloads);
     // A pod goes a second after its ReplicaSet was lowered. A scale-up in between comes too late.

@@ -1,16 +1,19 @@
-/** Releases, undos and other things at random, for each kind of workload and each way to deliver config: what has to hold at every step. */
+/**
+ * Plays random releases, edits, undos and faults, for each kind of workload, with pins and with
+ * sidecars. Checks the promises of docs/design/promises.md after every simulated second.
+ */
 
 import { test } from 'node:test';
 import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { checkBrokenStable, isStableBroken } from './broken-stable.ts';
-import { promisesOf } from './fleet-report.ts';
+import { type AssertPromise, promisesOf } from './fleet-report.ts';
 import { seeded } from './random.ts';
 import { checkAvailability, checkReach } from './release-promises.ts';
 import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
 
 /**
- * These come to rare states.
+ * These seeds reach rare states.
  * - 100000: a wave adds no pod, under a gate that compares.
  * - 100005: a StatefulSet gets a new pod spec in the second wave of an edit.
  * - 100017: a StatefulSet grows during a release.
@@ -61,11 +64,11 @@ const HAPPENINGS = [
 ];
 
 test('releases keep every promise', (t) =>
-  playSeeds(t, stories('without actions'), (seed) => tell(seed, null)));
+  playSeeds(t, stories('without actions'), (seed) => playStory(seed, null)));
 
 test('releases keep every promise with actions and gate results', async (t) => {
   const reached: Reached = new Map();
-  await playSeeds(t, stories('with actions'), (seed) => tell(seed, reached));
+  await playSeeds(t, stories('with actions'), (seed) => playStory(seed, reached));
   const accepted = ['pause', 'promote', 'abort', 'retry', 'goTo'].map(
     (action) => `${action} accepted`,
   );
@@ -74,8 +77,11 @@ test('releases keep every promise with actions and gate results', async (t) => {
     assertReached(reached, [...accepted, 'resumed', 'a gate passed', 'a gate failed']);
 });
 
-/** The seed says which workload it is: a StatefulSet or a Deployment with one of two strategies, with pins or with sidecars. */
-async function createFleet(seed: number, chance: (below: number) => number): Promise<Fleet> {
+/**
+ * The seed selects the workload: a StatefulSet, or a Deployment with or without a surge. Even seeds
+ * use sidecars, and odd seeds use pins.
+ */
+async function createFleet(seed: number, randomBelow: (below: number) => number): Promise<Fleet> {
   const waves = ([1, '50%', '100%'] as const).map((upTo) => ({
     upTo,
     bakeMs: 8_000,
@@ -85,28 +91,28 @@ async function createFleet(seed: number, chance: (below: number) => number): Pro
   const policy = {
     waves,
     timeoutMs: 10_000,
-    releases: chance(4) === 0 ? 'All' : 'WithConfig',
+    releases: randomBelow(4) === 0 ? 'All' : 'WithConfig',
   } as const;
   const fleet = createRestartingFleet(
-    2 + chance(6),
+    2 + randomBelow(6),
     'good 0',
     seed % 3 === 0 ? 'StatefulSet' : 'Deployment',
     policy,
   );
   if (seed % 3 === 1)
-    fleet.workload = { ...fleet.workload, surge: 1 + chance(3), unavailable: chance(2) };
+    fleet.workload = { ...fleet.workload, surge: 1 + randomBelow(3), unavailable: randomBelow(2) };
   if (seed % 3 === 2) fleet.workload = { ...fleet.workload, surge: 0, unavailable: 1 };
   fleet.hasRestartOn = fleet.onlyReloads = seed % 2 === 0;
-  fleet.app.startsInMs = 1_000 * chance(4);
+  fleet.app.startsInMs = 1_000 * randomBelow(4);
   fleet.reconcile();
   await fleet.runs(20);
   return fleet;
 }
 
 /** `reached` is null for a story without actions and gates. */
-async function tell(seed: number, reached: Reached | null): Promise<void> {
-  const { below: chance } = seeded(seed);
-  const fleet = await createFleet(seed, chance);
+async function playStory(seed: number, reached: Reached | null): Promise<void> {
+  const { below: randomBelow } = seeded(seed);
+  const fleet = await createFleet(seed, randomBelow);
   const promise = promisesOf(fleet);
   const checks = [checkReach, checkAvailability, checkBrokenStable].map((it) => it(fleet, promise));
   fleet.check = () => {
@@ -114,17 +120,31 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
   };
   const actions = reached && playActionsAndGates(fleet, seeded(seed + 2_000_000), promise, reached);
 
+  await playRandomEvents(fleet, randomBelow);
+
+  fleet.tell('> rest');
+  fleet.freeze = null;
+  fleet.workload = { ...fleet.workload, wanted: Math.max(1, fleet.workload.wanted) };
+  actions?.calmDown('pass');
+  await checkRolloutEnds(fleet, promise);
+  await checkGoodRelease(fleet, promise);
+}
+
+async function playRandomEvents(
+  fleet: Fleet,
+  randomBelow: (below: number) => number,
+): Promise<void> {
   /** What the pipeline has applied, oldest first. */
   const applied = [{ hash: 'v1', text: 'good 0' }];
   const apply = async (hash: string, text: string) => {
     fleet.text = text;
     // The template comes with its config, or after it.
-    await fleet.runs(chance(3) === 0 ? chance(5) : 0);
+    await fleet.runs(randomBelow(3) === 0 ? randomBelow(5) : 0);
     fleet.release(hash);
     applied.push({ hash, text });
   };
   for (let step = 2; step < 16; step++) {
-    const happening = HAPPENINGS[chance(HAPPENINGS.length)] ?? 'wait';
+    const happening = HAPPENINGS[randomBelow(HAPPENINGS.length)] ?? 'wait';
     const text = `${happening.startsWith('bad') ? 'bad' : 'good'} ${step}`;
     const before = applied.at(-2);
     fleet.tell(`> ${happening} ${step}`);
@@ -138,25 +158,34 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
     else if (happening === 'freeze')
       fleet.freeze = fleet.freeze === null ? 'the namespace is frozen' : null;
     else if (happening === 'die') fleet.reconcile(true);
-    else if (happening === 'drain') fleet.drain(fleet.pods[chance(fleet.pods.length)]?.uid ?? '');
-    else if (happening === 'scale') fleet.workload = { ...fleet.workload, wanted: chance(8) };
+    else if (happening === 'drain')
+      fleet.drain(fleet.pods[randomBelow(fleet.pods.length)]?.uid ?? '');
+    else if (happening === 'scale') fleet.workload = { ...fleet.workload, wanted: randomBelow(8) };
     if (happening === 'die' || happening === 'leader') fleet.takeOver();
-    await fleet.runs(1 + chance(40));
+    await fleet.runs(1 + randomBelow(40));
   }
+}
 
-  fleet.tell('> rest');
-  fleet.freeze = null;
-  fleet.workload = { ...fleet.workload, wanted: Math.max(1, fleet.workload.wanted) };
-  actions?.calmDown('pass');
-  const isWhole = () =>
-    fleet.serving.length === fleet.workload.wanted && fleet.pods.length === fleet.workload.wanted;
-  const hasEnded = () =>
-    fleet.progress?.candidate === null && fleet.progress.phase !== 'Progressing';
-  const isOver = () => isWhole() && hasEnded();
+/** Exactly the wanted number of pods exist, and all of them are serving. */
+function hasAllPods({ serving, pods, workload }: Fleet): boolean {
+  return serving.length === workload.wanted && pods.length === workload.wanted;
+}
+
+function isOver(fleet: Fleet): boolean {
+  return (
+    hasAllPods(fleet) &&
+    fleet.progress?.candidate === null &&
+    fleet.progress.phase !== 'Progressing'
+  );
+}
+
+/** The last rollout must end, unless it needs a fix from a person. */
+async function checkRolloutEnds(fleet: Fleet, promise: AssertPromise): Promise<void> {
   const hasReason = (code: string) =>
     fleet.progress?.reasons.some(({ reason }) => reason === code) === true;
   // A StatefulSet cannot make a pod on its old pod spec. The status asks for `kubectl rollout undo`.
-  const waitsForTemplate = () => isWhole() && hasReason('PodsWait') && hasReason('TemplateRefused');
+  const waitsForTemplate = () =>
+    hasAllPods(fleet) && hasReason('PodsWait') && hasReason('TemplateRefused');
   const restsOnBrokenStable = () =>
     isStableBroken(fleet) &&
     fleet.progress?.outcome != null &&
@@ -172,15 +201,18 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
     keepsLastPods() ||
     restsOnBrokenStable();
   promise(
-    await fleet.runs(400, () => isOver() || waitsForFix()),
+    await fleet.runs(400, () => isOver(fleet) || waitsForFix()),
     'every rollout ends, and the fleet is whole (I14, I16)',
   );
+}
 
+/** Whatever happened before, a good release must reach all pods. */
+async function checkGoodRelease(fleet: Fleet, promise: AssertPromise): Promise<void> {
   fleet.tell('> a good release');
   fleet.text = 'good at last';
   fleet.release('last');
-  const isOut = () =>
-    isOver() &&
+  const hasReachedAll = () =>
+    isOver(fleet) &&
     fleet.pods.every((pod) => fleet.textOf(pod) === 'good at last' && pod.templateHash === 'last');
   const { check } = fleet;
   fleet.check = () => {
@@ -188,13 +220,13 @@ async function tell(seed: number, reached: Reached | null): Promise<void> {
     const onNewest = fleet.pods.filter(
       ({ templateHash, terminating }) => templateHash === 'last' && !terminating,
     );
-    const looksFinished = onNewest.length === fleet.pods.length && isWhole();
+    const looksFinished = onNewest.length === fleet.pods.length && hasAllPods(fleet);
     promise(
       !looksFinished || fleet.with('good at last') === onNewest.length,
       'no workload looks finished on other content (I17)',
     );
   };
-  promise(await fleet.runs(400, isOut), 'a good release ends');
+  promise(await fleet.runs(400, hasReachedAll), 'a good release ends');
   await fleet.runs(3);
   promise(
     fleet.templates.every(({ bound }) => (bound?.role ?? 'rest') === 'rest') &&

@@ -6,18 +6,19 @@ import type { Context } from './world.ts';
 import { progressOf } from '../../../lib/policy/policy-status.ts';
 
 /** A fleet that does not come to rest in so many steps never will. */
-const LONGEST = 4_000;
-/** Longer than anybody waits for anything, but for windows, holds that end, and deadlines: those come with the next look. */
+const MAX_STEPS = 4_000;
+/** Longer than any timer, except those for windows, the end of a hold, and deadlines. */
 const QUIET_MS = 60_000;
-/** Who looks again and again, be it at each opening of a window, and moves nobody, does not disturb the rest. */
-const LOOKS = 20;
-/** A rollout that nobody moves is left alone until its deadline: so often, as it counts anew from the end of a hold. */
-const DEADLINES = 3;
-const LOOKING = /^(pass|answer|show|measure) /;
+/** An operator that wakes up this often without affecting a pod counts as being at rest. */
+const MAX_IDLE_POLLS = 20;
+/** How often the clock skips ahead for a stuck rollout. Its deadline restarts after each hold. */
+const MAX_DEADLINES = 3;
+/** Story lines that involve no pod: a reconcile, an API response, a watch event, a measurement. */
+const POLLING_LINE = /^(pass|answer|show|measure) /;
 
 /**
- * Nothing new happens any more: who was cut off returns, the API server answers, one operator leads, and the clock goes on
- * until nobody has anything left to do. Then everything must be where it is promised to be.
+ * Runs the simulation without new faults until nothing is left to do, and then checks the promises
+ * about the final state. First the API server recovers, and exactly one operator is left to lead.
  */
 export async function rest(context: Context): Promise<void> {
   context.api.readable = true;
@@ -26,36 +27,34 @@ export async function rest(context: Context): Promise<void> {
   context.promises.rests();
   let steps = 0;
   let quietSince = context.time.now();
-  let looks = 0;
+  let idlePolls = 0;
   let deadlines = 0;
-  while (steps < LONGEST) {
+  while (steps < MAX_STEPS) {
     const lines = due(context);
-    const consequences = context.told.length;
+    const logLengthBefore = context.told.length;
     for (const line of lines) {
       await happen(context, line);
       if (context.failure !== null) return;
     }
     steps += lines.length;
-    if (lines.some((line) => !LOOKING.test(line))) looks = 0;
-    if (
-      lines.some((line) => !line.startsWith('pass')) ||
-      context.told.length > consequences + lines.length
-    )
-      quietSince = context.time.now();
+    if (lines.some((line) => !POLLING_LINE.test(line))) idlePolls = 0;
+    const hasOnlyReconciled = lines.every((line) => line.startsWith('pass'));
+    const hasLoggedEffects = context.told.length > logLengthBefore + lines.length;
+    if (!hasOnlyReconciled || hasLoggedEffects) quietSince = context.time.now();
     if (due(context).length > 0) continue;
     context.promises.waits();
     const next = nextDue(context);
-    // A clock that was set back puts a deadline off by as much: then it comes soon after the look that it was expected at.
+    // A clock that was set back delays a deadline, so a timer that is due soon is still awaited.
     const isQuiet =
       next === null ||
       (context.time.now() - quietSince > QUIET_MS && next - context.time.now() > QUIET_MS);
-    const isStill = isQuiet || looks++ > LOOKS;
-    const deadlineMs = deadlineIn(context) ?? windowOpensIn(context);
-    if (isStill && (deadlineMs === null || deadlines === DEADLINES))
+    const isStill = isQuiet || idlePolls++ > MAX_IDLE_POLLS;
+    const deadlineMs = activeDeadlineMs(context) ?? windowOpensIn(context);
+    if (isStill && (deadlineMs === null || deadlines === MAX_DEADLINES))
       return context.promises.atRest();
     if (isStill) {
       deadlines++;
-      looks = 0;
+      idlePolls = 0;
     }
     await happen(
       context,
@@ -66,8 +65,8 @@ export async function rest(context: Context): Promise<void> {
   context.promises.restless(due(context));
 }
 
-/** Of the rollout that is under way and waits for no person; null where there is none. */
-function deadlineIn({ api }: Context): number | null {
+/** The policy's deadline, or null unless a rollout is Progressing. */
+function activeDeadlineMs({ api }: Context): number | null {
   const policy = policyIn(api);
   if (
     policy?.status?.candidateRevision === undefined ||
@@ -77,7 +76,7 @@ function deadlineIn({ api }: Context): number | null {
   return millis(policy.spec.deadline);
 }
 
-/** A rollout that is waiting for its window is not at rest. Null if there is none. */
+/** The ms to wait for the next window, or null if no rollout is waiting for one. */
 function windowOpensIn({ api, wall }: Context): number | null {
   const progress = progressOf(policyIn(api)?.status);
   const closed = progress?.reasons.find((it) => it.reason === 'WindowClosed');

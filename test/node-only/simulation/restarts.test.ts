@@ -1,11 +1,14 @@
-/** Pods that are replaced in waves, and whatever may happen to them. The promises are those of docs/design/promises.md. */
+/**
+ * Plays random edits and faults on a workload whose pods are replaced in waves, and checks the
+ * promises of docs/design/promises.md. A story is the run of one seed.
+ */
 
 import { test } from 'node:test';
 import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { checkBrokenStable, isStableBroken } from './broken-stable.ts';
-import { promisesOf } from './fleet-report.ts';
-import { seeded } from './random.ts';
+import { type AssertPromise, promisesOf } from './fleet-report.ts';
+import { type Random, seeded } from './random.ts';
 import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { isTargetPod } from '../../../operator/observe/selected-pods.ts';
@@ -86,12 +89,12 @@ const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds }
 
 for (const kind of KINDS)
   test(`pods of a ${kind} that restart in waves keep every promise`, (t) =>
-    playSeeds(t, stories(`of a ${kind}`), (seed) => tell(seed, kind, null)));
+    playSeeds(t, stories(`of a ${kind}`), (seed) => playStory(seed, kind, null)));
 
 test('pods that restart in waves keep every promise with actions and gate results', async (t) => {
   const reached: Reached = new Map();
   await playSeeds(t, stories('with actions'), (seed) =>
-    tell(seed, KINDS[seed % KINDS.length] ?? 'Deployment', reached),
+    playStory(seed, KINDS[seed % KINDS.length] ?? 'Deployment', reached),
   );
   // Other seeds may miss a rare state by chance.
   if (!areSeedsFixed) return;
@@ -110,139 +113,33 @@ test('pods that restart in waves keep every promise with actions and gate result
 });
 
 /** `reached` is null for a story without actions and gates. */
-async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<void> {
-  const { below: chance } = seeded(seed);
-  // Of its own, so that each seed still tells the story that it told before.
-  const { below: another } = seeded(seed + 1_000_000);
-  const acting = seeded(seed + 2_000_000);
+async function playStory(seed: number, kind: Kind, reached: Reached | null): Promise<void> {
+  const { below: randomBelow } = seeded(seed);
+  // Separate generators, so that their draws do not change the stories of the regression seeds.
+  const { below: takeoverBelow } = seeded(seed + 1_000_000);
+  const actionRandom = seeded(seed + 2_000_000);
   const withApprovals = (list: (typeof WAVES)[number] = []) =>
-    list.map((it) => ({ ...it, approval: reached !== null && acting.chance(0.3) }));
+    list.map((it) => ({ ...it, approval: reached !== null && actionRandom.chance(0.3) }));
   const waves = withApprovals(WAVES[0]);
-  const policy = { waves, maxUnavailable: `${1 + chance(99)}%`, timeoutMs: 10_000 } as const;
-  const fleet = createRestartingFleet(
-    1 + chance(8),
-    'good 0',
-    kind === 'StatefulSet' ? kind : 'Deployment',
-    policy,
-  );
-  if (kind === 'Deployment without a surge')
-    fleet.workload = { ...fleet.workload, surge: 0, unavailable: 1 + chance(4) };
-  fleet.app.endsAlone = chance(2) === 0;
-  if (chance(3) === 0) fleet.workload = { ...fleet.workload, minReadyMs: 1_000 * chance(20) };
-  // Kubernetes tells times in whole seconds, and nodes have clocks of their own.
-  fleet.now += chance(1_000);
-  if (chance(2) === 0) fleet.cluster.nodesAheadMs = chance(60_000) - 30_000;
-  if (chance(2) === 0) fleet.cluster.serverAheadMs = chance(60_000) - 30_000;
-  // A machine renews a Secret that the apps read as they start.
-  if (chance(2) === 0) fleet.secret = 'p0';
-  fleet.policy = {
-    ...fleet.policy,
-    trigger: { ...fleet.policy.trigger, renewalIntervalMs: 20_000 },
-  };
-  fleet.app.fits = (_, secret) => secret?.includes('rubbish') !== true;
+  const fleet = createRandomFleet(kind, waves, randomBelow);
   const promise = promisesOf(fleet);
 
-  let edits = 0;
-  /** Somebody but us takes pods away. */
-  let isDisturbed = false;
-  let isWebhookAway = false;
-  let wentAtOnce = false;
-  let isScaling = false;
-  /** Revisions that became stable at zero replicas. They go to all new pods, as without us. */
-  const unguarded = new Set<string | null>();
-  const seen = new Set<string>();
-  let servedBefore = fleet.workload.wanted;
-  const checkStable = checkBrokenStable(fleet, promise);
-  fleet.check = () => {
-    checkStable();
-    const { progress, pods, workload } = fleet;
-    if (progress === null) return;
-    const { candidate, stable } = progress;
-    const upTo = progress.waves.at(-1)?.upTo;
-    // New ones: who has it keeps it when the fleet shrinks.
-    const fresh = pods.filter(({ uid }) => !seen.has(uid));
-    for (const { uid } of fresh) seen.add(uid);
-    // The last wave reaches all pods, so a detached one may still serve beside its successor.
-    const inWave = pods.filter((pod) => !pod.terminating && !(pod.isDetached && upTo === '100%'));
-    if (candidate !== stable && fresh.some((pod) => fleet.revisionOf(pod) === candidate))
-      promise(
-        inWave.filter((pod) => fleet.revisionOf(pod) === candidate).length <=
-          (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
-        'no pod gets the candidate beyond the open wave (I1)',
-      );
-    if (workload.wanted === 0) unguarded.add(progress.stable);
-    const isRefused = (pod: Pod) =>
-      fleet.textOf(pod).startsWith('bad') || fleet.startedWith.get(pod.uid)?.includes('rubbish');
-    const bad = pods
-      .filter(isRefused)
-      .flatMap((pod) => fleet.revisionOf(pod) ?? [])
-      .filter((revision) => !unguarded.has(revision))
-      .map((revision) => fleet.countOn(revision));
-    // Without the webhook new pods have no pin, and read the edit itself.
-    // If no pod has ever been Ready, an edit goes to all at once.
-    wentAtOnce ||= progress.noWaves === 'NeverReady';
-    if (!isWebhookAway && !wentAtOnce)
-      promise(Math.max(0, ...bad) <= 1, 'a revision that every pod refuses reaches one (I1)');
-    const startedWith = fleet.pods.flatMap(({ uid, terminating }) =>
-      terminating ? [] : [fleet.startedWith.get(uid) ?? ''],
-    );
-    const spoilt = Object.groupBy(
-      startedWith.filter((secret) => secret.includes('rubbish')),
-      (secret) => secret,
-    );
-    if (!isDisturbed) {
-      const max = Math.max(0, ...Object.values(spoilt).map((pods = []) => pods.length));
-      promise(max <= 1, 'each time a machine renews something to rubbish, this reaches one pod');
-      const away =
-        kind === 'StatefulSet'
-          ? 1
-          : allowedUnavailable(fleet.policy.maxUnavailable, workload.wanted);
-      const serving = fleet.serving.length;
-      // A tighter limit cannot bring back the pods that are away already.
-      promise(serving >= Math.min(workload.wanted - away, servedBefore), 'enough pods serve (I1)');
-      servedBefore = serving;
-    }
-  };
-
-  /** When the operator took a Ready pod away, each time. A detached pod still serves. */
-  const taken: number[] = [];
-  const countRelieved = trackDetached(fleet);
-  fleet.checkPlan = (situation, { progress }, podsBefore) => {
-    const lie = findLie(fleet, situation, progress, podsBefore);
-    promise(lie === null, 'the status is true (I13)', lie ?? '');
-    const lost =
-      podsBefore.filter(({ readySince, terminating }) => readySince !== undefined && !terminating)
-        .length - fleet.serving.length;
-    const relieved = countRelieved();
-    if (lost === 0) return;
-    taken.push(
-      ...Array<number>(lost).fill(
-        Math.floor((fleet.now + fleet.cluster.serverAheadMs) / 1000) * 1000,
-      ),
-    );
-    // A rollback ends a detached pod when its successor serves, even beside broken pods.
-    if (progress.candidate === null && lost === relieved) return;
-    const away = countWithoutSuccessor(taken, fleet);
-    const { wanted, owner } = fleet.workload;
-    const max =
-      owner.kind === 'StatefulSet' ? 1 : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
-    promise(
-      away <= max || fleet.serving.length >= wanted - max,
-      'the operator takes no more Ready pods than allowed (I15)',
-      `it has taken ${away}`,
-    );
-  };
+  const faults: Faults = { isDisturbed: false, hasWebhookFailed: false };
+  installPodChecks(fleet, kind, faults, promise);
+  installPlanChecks(fleet, promise);
 
   fleet.reconcile();
   await fleet.runs(5);
-  const actions = reached && playActionsAndGates(fleet, acting, promise, reached);
-  fleet.app.startsInMs = 1_000 * chance(9);
+  const actions = reached && playActionsAndGates(fleet, actionRandom, promise, reached);
+  fleet.app.startsInMs = 1_000 * randomBelow(9);
+  let edits = 0;
+  let isScaling = false;
   for (let step = 0; step < 25; step++) {
     // Actions and gates need rollouts that come as far as a bake, so their stories have fewer faults.
-    const isQuiet = actions !== null && acting.chance(0.6);
+    const isQuiet = actions !== null && actionRandom.chance(0.6);
     const happening = isQuiet
-      ? acting.pick(['edit', 'wait', 'wait'] as const)
-      : (HAPPENINGS[chance(HAPPENINGS.length)] ?? 'wait');
+      ? actionRandom.pick(['edit', 'wait', 'wait'] as const)
+      : (HAPPENINGS[randomBelow(HAPPENINGS.length)] ?? 'wait');
     fleet.tell(`> ${happening}`);
     switch (happening) {
       case 'edit':
@@ -266,55 +163,55 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
         fleet.takeOver();
         break;
       case 'kill': {
-        const pod = fleet.pods[chance(fleet.pods.length)];
-        isDisturbed = true;
+        const pod = fleet.pods[randomBelow(fleet.pods.length)];
+        faults.isDisturbed = true;
         if (pod) fleet.change(pod.uid, { terminating: true });
         break;
       }
       case 'scale':
-        isDisturbed = true;
-        fleet.workload = { ...fleet.workload, wanted: chance(9) };
+        faults.isDisturbed = true;
+        fleet.workload = { ...fleet.workload, wanted: randomBelow(9) };
         break;
       case 'die':
         fleet.reconcile(true);
-        fleet.takeOver(another(2) === 0);
+        fleet.takeOver(takeoverBelow(2) === 0);
         break;
       case 'leader':
         // The last pods that the leader gave slots are yet to appear.
-        fleet.cluster.lateMs = 1_000 * another(5);
-        await fleet.runs(another(4));
-        fleet.takeOver(another(2) === 0);
+        fleet.cluster.lateMs = 1_000 * takeoverBelow(5);
+        await fleet.runs(takeoverBelow(4));
+        fleet.takeOver(takeoverBelow(2) === 0);
         fleet.cluster.lateMs = 0;
         break;
       case 'webhook':
-        isDisturbed = true;
-        isWebhookAway = true;
+        faults.isDisturbed = true;
+        faults.hasWebhookFailed = true;
         fleet.cluster.webhook = fleet.cluster.webhook === 'answers' ? 'unreachable' : 'answers';
         break;
       case 'quota':
         fleet.cluster.quota = !fleet.cluster.quota;
-        isDisturbed = true;
+        faults.isDisturbed = true;
         break;
       case 'node':
         fleet.cluster.node = !fleet.cluster.node;
-        isDisturbed = true;
+        faults.isDisturbed = true;
         break;
       case 'dependency':
-        isDisturbed = true;
+        faults.isDisturbed = true;
         fleet.app.dependency = !fleet.app.dependency;
         break;
       case 'budget':
-        fleet.cluster.minAvailable = fleet.cluster.minAvailable === null ? chance(9) : null;
+        fleet.cluster.minAvailable = fleet.cluster.minAvailable === null ? randomBelow(9) : null;
         break;
       case 'waves':
         fleet.policy = {
           ...fleet.policy,
-          waves: withApprovals(WAVES[chance(WAVES.length)]),
-          maxUnavailable: `${1 + chance(99)}%`,
+          waves: withApprovals(WAVES[randomBelow(WAVES.length)]),
+          maxUnavailable: `${1 + randomBelow(99)}%`,
         };
         break;
       case 'autoscaler':
-        isDisturbed = true;
+        faults.isDisturbed = true;
         isScaling = !isScaling;
         break;
       case 'freeze':
@@ -323,18 +220,158 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
       case 'wait':
         break;
     }
-    for (let seconds = 1 + chance(25); seconds > 0; seconds -= 5) {
+    for (let seconds = 1 + randomBelow(25); seconds > 0; seconds -= 5) {
       if (isScaling)
         fleet.workload = {
           ...fleet.workload,
-          wanted: Math.max(1, fleet.workload.wanted + chance(3) - 1),
+          wanted: Math.max(1, fleet.workload.wanted + randomBelow(3) - 1),
         };
       await fleet.runs(Math.min(5, seconds));
     }
   }
 
+  await checkRecovery(fleet, actions, actionRandom, promise);
+}
+
+function createRandomFleet(
+  kind: Kind,
+  waves: (typeof WAVES)[number],
+  randomBelow: Random['below'],
+): Fleet {
+  const policy = { waves, maxUnavailable: `${1 + randomBelow(99)}%`, timeoutMs: 10_000 } as const;
+  const fleet = createRestartingFleet(
+    1 + randomBelow(8),
+    'good 0',
+    kind === 'StatefulSet' ? kind : 'Deployment',
+    policy,
+  );
+  if (kind === 'Deployment without a surge')
+    fleet.workload = { ...fleet.workload, surge: 0, unavailable: 1 + randomBelow(4) };
+  fleet.app.endsAlone = randomBelow(2) === 0;
+  if (randomBelow(3) === 0)
+    fleet.workload = { ...fleet.workload, minReadyMs: 1_000 * randomBelow(20) };
+  // Kubernetes tells times in whole seconds, and nodes have clocks of their own.
+  fleet.now += randomBelow(1_000);
+  if (randomBelow(2) === 0) fleet.cluster.nodesAheadMs = randomBelow(60_000) - 30_000;
+  if (randomBelow(2) === 0) fleet.cluster.serverAheadMs = randomBelow(60_000) - 30_000;
+  // A machine renews a Secret that the apps read as they start.
+  if (randomBelow(2) === 0) fleet.secret = 'p0';
+  fleet.policy = {
+    ...fleet.policy,
+    trigger: { ...fleet.policy.trigger, renewalIntervalMs: 20_000 },
+  };
+  fleet.app.fits = (_, secret) => secret?.includes('rubbish') !== true;
+  return fleet;
+}
+
+/** The faults that a story has had so far. Each one turns some checks off. */
+type Faults = {
+  /** Something other than the operator may have made pods unavailable. */
+  isDisturbed: boolean;
+  hasWebhookFailed: boolean;
+};
+
+/** After each second, checks how far a revision has spread and how many pods are serving (I1). */
+function installPodChecks(fleet: Fleet, kind: Kind, faults: Faults, promise: AssertPromise): void {
+  let wentAtOnce = false;
+  /** Revisions that became stable at zero replicas. They go to all new pods, as without us. */
+  const unguarded = new Set<string | null>();
+  const seen = new Set<string>();
+  let servedBefore = fleet.workload.wanted;
+  const checkStable = checkBrokenStable(fleet, promise);
+  fleet.check = () => {
+    checkStable();
+    const { progress, pods, workload } = fleet;
+    if (progress === null) return;
+    const { candidate, stable } = progress;
+    const upTo = progress.waves.at(-1)?.upTo;
+    // Only a new pod triggers the check: existing pods keep the candidate after a scale-down.
+    const fresh = pods.filter(({ uid }) => !seen.has(uid));
+    for (const { uid } of fresh) seen.add(uid);
+    // The last wave reaches all pods, so a detached one may still serve beside its successor.
+    const inWave = pods.filter((pod) => !pod.terminating && !(pod.isDetached && upTo === '100%'));
+    if (candidate !== stable && fresh.some((pod) => fleet.revisionOf(pod) === candidate))
+      promise(
+        inWave.filter((pod) => fleet.revisionOf(pod) === candidate).length <=
+          (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
+        'no pod gets the candidate beyond the open wave (I1)',
+      );
+    if (workload.wanted === 0) unguarded.add(progress.stable);
+    const isRefused = (pod: Pod) =>
+      fleet.textOf(pod).startsWith('bad') || fleet.startedWith.get(pod.uid)?.includes('rubbish');
+    const bad = pods
+      .filter(isRefused)
+      .flatMap((pod) => fleet.revisionOf(pod) ?? [])
+      .filter((revision) => !unguarded.has(revision))
+      .map((revision) => fleet.countOn(revision));
+    // Without the webhook new pods have no pin, and read the edit itself.
+    // If no pod has ever been Ready, an edit goes to all at once.
+    wentAtOnce ||= progress.noWaves === 'NeverReady';
+    if (!faults.hasWebhookFailed && !wentAtOnce)
+      promise(Math.max(0, ...bad) <= 1, 'a revision that every pod refuses reaches one (I1)');
+    const startedWith = fleet.pods.flatMap(({ uid, terminating }) =>
+      terminating ? [] : [fleet.startedWith.get(uid) ?? ''],
+    );
+    const byBadSecret = Object.groupBy(
+      startedWith.filter((secret) => secret.includes('rubbish')),
+      (secret) => secret,
+    );
+    if (!faults.isDisturbed) {
+      const max = Math.max(0, ...Object.values(byBadSecret).map((pods = []) => pods.length));
+      promise(max <= 1, 'each time a machine renews something to rubbish, this reaches one pod');
+      const away =
+        kind === 'StatefulSet'
+          ? 1
+          : allowedUnavailable(fleet.policy.maxUnavailable, workload.wanted);
+      const serving = fleet.serving.length;
+      // A tighter limit cannot bring back the pods that are away already.
+      promise(serving >= Math.min(workload.wanted - away, servedBefore), 'enough pods serve (I1)');
+      servedBefore = serving;
+    }
+  };
+}
+
+/** After each reconcile, checks the status (I13) and how many Ready pods were removed (I15). */
+function installPlanChecks(fleet: Fleet, promise: AssertPromise): void {
+  /** When the operator took a Ready pod away, each time. A detached pod still serves. */
+  const taken: number[] = [];
+  const countRelieved = trackDetached(fleet);
+  fleet.checkPlan = (situation, { progress }, podsBefore) => {
+    const falseStatus = findFalseStatus(fleet, situation, progress, podsBefore);
+    promise(falseStatus === null, 'the status is true (I13)', falseStatus ?? '');
+    const lost =
+      podsBefore.filter(({ readySince, terminating }) => readySince !== undefined && !terminating)
+        .length - fleet.serving.length;
+    const relieved = countRelieved();
+    if (lost === 0) return;
+    taken.push(
+      ...Array<number>(lost).fill(
+        Math.floor((fleet.now + fleet.cluster.serverAheadMs) / 1000) * 1000,
+      ),
+    );
+    // A rollback ends a detached pod when its successor serves, even beside broken pods.
+    if (progress.candidate === null && lost === relieved) return;
+    const away = countWithoutSuccessor(taken, fleet);
+    const { wanted, owner } = fleet.workload;
+    const max =
+      owner.kind === 'StatefulSet' ? 1 : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
+    promise(
+      away <= max || fleet.serving.length >= wanted - max,
+      'the operator takes no more Ready pods than allowed (I15)',
+      `it has taken ${away}`,
+    );
+  };
+}
+
+/** Ends the faults. The fleet must then settle on stable, and a good edit must reach all pods. */
+async function checkRecovery(
+  fleet: Fleet,
+  actions: ReturnType<typeof playActionsAndGates> | null,
+  actionRandom: Random,
+  promise: AssertPromise,
+): Promise<void> {
   fleet.tell('> rest');
-  let gateResult = actions ? acting.pick(['pass', 'fail', 'no answer'] as const) : 'pass';
+  let gateResult = actions ? actionRandom.pick(['pass', 'fail', 'no answer'] as const) : 'pass';
   actions?.calmDown(gateResult);
   const isUndoOpen = fleet.requests.some(({ kind }) => kind === 'goTo');
   if (fleet.secret !== null) fleet.secret = 'last';
@@ -347,10 +384,11 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
   fleet.app.dependency = true;
   fleet.freeze = null;
   if (fleet.workload.wanted === 0) fleet.workload = { ...fleet.workload, wanted: 2 };
-  // Who came without a pin gets one: a rollout sees to that by itself, and else `kubectl reload pin`.
+  // Pods that started without a pin get one from a rollout, or else from `kubectl reload pin`.
   fleet.isPinning = true;
   await settle(fleet);
-  // A rollout that has lost its canaries, or has no way back, says that it waits for a person. The person mends the config.
+  // A rollout that has lost its canaries, or cannot roll back, waits for a person to fix the
+  // config.
   if (
     fleet.progress?.candidate != null &&
     fleet.progress.phase === 'Degraded' &&
@@ -400,10 +438,10 @@ async function tell(seed: number, kind: Kind, reached: Reached | null): Promise<
     'all started with what was renewed last',
     refusals.join(),
   );
-  const replaced = fleet.told.length;
+  const logLength = fleet.told.length;
   fleet.takeOver();
   await fleet.runs(60);
-  promise(fleet.told.length === replaced, 'another leader replaces no pod (I7)');
+  promise(fleet.told.length === logLength, 'another leader replaces no pod (I7)');
   Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
   actions?.calmDown('pass');
   fleet.text = 'good at last';
@@ -457,8 +495,11 @@ async function settle(fleet: Fleet): Promise<void> {
   });
 }
 
-/** Compares the public status with what the apps of all Ready pods started on, whether these pods are detached or terminating. */
-function findLie(
+/**
+ * Compares the public status with the config that the Ready pods started on, including detached and
+ * terminating pods. Describes the first false claim, or returns null.
+ */
+function findFalseStatus(
   fleet: Fleet,
   situation: Situation,
   progress: Progress,
@@ -466,8 +507,8 @@ function findLie(
 ): string | null {
   const serving = pods.filter((pod) => pod.readySince !== undefined || isTargetPod(pod));
   const guarded = new Set(serving.flatMap(({ uid, slot }) => (slot === undefined ? [] : uid)));
-  const sight = { serving, guarded, whyLeftOut: () => null, jobs: 0, unseen: [], restless: [] };
-  const { phase, conditions } = judgeStatus(situation, progress, sight);
+  const podView = { serving, guarded, whyLeftOut: () => null, jobs: 0, unseen: [], restless: [] };
+  const { phase, conditions } = judgeStatus(situation, progress, podView);
   const isProtected = conditions.some(
     ({ type, status }) => type === 'Protected' && status === 'True',
   );

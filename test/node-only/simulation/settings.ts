@@ -3,7 +3,10 @@ import type { Share } from '../../../crds/schedule.ts';
 
 type Spec = ReloadPolicy['spec'];
 
-/** Such as `waves=1,50%,100% bake=5s retries=1 approval=1,3 gates=metrics,job windows=10`. */
+/**
+ * Applies the settings of a story's `policy` line to a spec. For example: `waves=1,50%,100% bake=5s
+ * retries=1 approval=1,3 gates=metrics,job windows=10`.
+ */
 export function specOf(settings: readonly string[], before: Spec): Partial<Spec> {
   return settings.reduce<Spec>((spec, setting) => {
     const [key = '', value = ''] = setting.split('=');
@@ -71,7 +74,7 @@ function changeOf(
     case 'history':
       return { revisionHistoryLimit: Number(value) };
     case 'windows':
-      // For half of the time.
+      // `windows=10` opens a window every 10 minutes, for 5 minutes.
       return {
         windows:
           value === 'no'
@@ -94,7 +97,10 @@ const HANDLES: Readonly<Record<string, Pick<Spec['handle'], 'signal' | 'fileWatc
   },
 };
 
-/** Of `metrics`, `http`, `job`, and what becomes of the first one: `nodata-Fail`, `twice`, `dry`, `control`. */
+/**
+ * The words `metrics`, `http` and `job` each add a gate. With `twice`, the first two fail only at
+ * the second failure. `nodata-Fail`, `nodata-Pass`, `dry` and `control` modify the metrics gate.
+ */
 function gatesOf(words: readonly string[]): Partial<Spec['gates']> {
   const has = (word: string) => words.includes(word);
   const failures = has('twice') ? 2 : 1;

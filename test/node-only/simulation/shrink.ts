@@ -1,12 +1,15 @@
 import { Broken } from './promises/judge.ts';
 import { retell, type Story } from './story.ts';
 
-/** Fewer lines than this are not worth a rest in their place. */
-const MANY = 8;
+/** A shorter chunk is not worth replacing with a `rest` line. */
+const MIN_LINES_FOR_REST = 8;
 
 /**
- * The shortest story that is found in `limitMs` and breaks the same promise. Parts are cut, or left to go on by themselves, for as long as it still breaks: large
- * ones first; then each line again and again, since what needed it may be gone by then.
+ * Returns the shortest story, found within `limitMs`, that breaks the same promise.
+ *
+ * Each chunk of lines is removed, or replaced with `rest`, which lets pending work finish. The
+ * chunk size halves in each round. Single lines are tried until none can be removed, because one
+ * removal can make another line unnecessary.
  */
 export async function shrink(story: Story, limitMs: number): Promise<Story> {
   const endsAt = performance.now() + limitMs;
@@ -23,8 +26,8 @@ export async function shrink(story: Story, limitMs: number): Promise<Story> {
       const cut = (...instead: string[]) =>
         best.lines.toSpliced(Math.max(0, from), size + Math.min(0, from), ...instead);
       const shorter =
-        (await ifBroken(story, cut())) ??
-        (size >= MANY ? await ifBroken(story, cut('rest')) : null);
+        (await reproduce(story, cut())) ??
+        (size >= MIN_LINES_FOR_REST ? await reproduce(story, cut('rest')) : null);
       if (shorter === null) continue;
       best = shorter;
       isShorter = true;
@@ -34,13 +37,14 @@ export async function shrink(story: Story, limitMs: number): Promise<Story> {
   return best;
 }
 
-async function ifBroken(story: Story, lines: readonly string[]): Promise<Story | null> {
-  const told = await retell(lines, !story.isBrokenBefore);
-  return promiseOf(told) === promiseOf(story) ? told : null;
+/** Replays `lines`. Returns null unless they break the same promise as `story`. */
+async function reproduce(story: Story, lines: readonly string[]): Promise<Story | null> {
+  const replayed = await retell(lines, !story.isBrokenBefore);
+  return brokenPromise(replayed) === brokenPromise(story) ? replayed : null;
 }
 
 /** What broke, without the details, which change as lines are cut. */
-function promiseOf({ failure }: Story): string | null {
+function brokenPromise({ failure }: Story): string | null {
   if (failure === null) return null;
   if (failure instanceof Broken) return failure.promise;
   return failure instanceof Error ? failure.message : 'something was thrown that is no error';

@@ -1,3 +1,8 @@
+/**
+ * A simulated sidecar: the real decision logic and driver, with a fake disk and a fake app. The
+ * story decides when a frame arrives and when a piece of work finishes.
+ */
+
 import { createHash } from 'node:crypto';
 import { STABLE } from './api.ts';
 import { revisionFor, textOfBytes } from './content.ts';
@@ -11,17 +16,17 @@ import { boots, type Pod, startApp, type tell } from './pod.ts';
 import { move, resultOf } from './work.ts';
 import type { Context } from './world.ts';
 
-/** The real pod and its driver, over a disk and an app that are a few fields. Work ends when the story says so. */
 export type Sidecar = {
   readonly startedAt: number;
   driver: Driver;
+  /** The work in progress. `answer` is the app's response to the handle, once it has fired. */
   inFlight: {
     readonly ticket: number;
     readonly work: Work;
     readonly since: number;
     answer: ReturnType<typeof tell> | null;
   } | null;
-  /** `after record`: it is killed with the next write of its journal done, and nothing that should follow. */
+  /** `dies after record`: the sidecar is killed right after the next write of its journal. */
   fate: 'lives' | 'dies after record' | 'dead';
 };
 
@@ -30,14 +35,19 @@ export const BOOT_TIMEOUT_MS = 3_000;
 export function startSidecar(context: Context, pod: Pod): void {
   const now = context.time.now();
   const journal = recover(context, pod);
-  const sidecar: Sidecar = { startedAt: now, driver: UNBORN, inFlight: null, fate: 'lives' };
+  const sidecar: Sidecar = {
+    startedAt: now,
+    driver: PLACEHOLDER_DRIVER,
+    inFlight: null,
+    fate: 'lives',
+  };
   pod.sidecar = sidecar;
   sidecar.driver = createDriver(resume(journal, now), {
     now: context.time.now,
-    write: (kept) => {
+    write: (updated) => {
       if (sidecar.fate === 'dead') return;
-      context.promises.wrote(pod, kept);
-      pod.disk.journal = JSON.stringify(kept);
+      context.promises.wrote(pod, updated);
+      pod.disk.journal = JSON.stringify(updated);
       if (sidecar.fate === 'dies after record') sidecar.fate = 'dead';
     },
     run: (effect) => {
@@ -52,7 +62,7 @@ export function startSidecar(context: Context, pod: Pod): void {
           };
           if (effect.work.kind === 'receive') {
             const files = effect.work.missingFiles.map(({ source, key }) => ({ source, key }));
-            say(pod, { type: 'want', epoch: effect.work.assign.epoch, files });
+            sendFrame(pod, { type: 'want', epoch: effect.work.assign.epoch, files });
           }
           return;
         case 'abandon':
@@ -60,7 +70,7 @@ export function startSidecar(context: Context, pod: Pod): void {
           return;
         case 'ack':
           context.promises.acked(pod, effect.ack);
-          return say(pod, effect.ack);
+          return sendFrame(pod, effect.ack);
         case 'collect':
           return;
       }
@@ -68,7 +78,7 @@ export function startSidecar(context: Context, pod: Pod): void {
   });
 }
 
-/** Its end of the stream goes with it; what it has sent is still heard. */
+/** Also closes the stream. The operator still receives the frames that were already sent. */
 export function killSidecar(pod: Pod): void {
   if (pod.sidecar) pod.sidecar.fate = 'dead';
   pod.sidecar = null;
@@ -80,20 +90,20 @@ export function sayHello(context: Context, pod: Pod): void {
   if (!pod.sidecar) return;
   const frame = buildHello(pod.sidecar.driver.state().journal, context.time.now(), null);
   context.promises.greets(pod, frame);
-  say(pod, frame);
+  sendFrame(pod, frame);
 }
 
-/** The sidecar hears the next frame of its stream. */
+/** Delivers the operator's next frame to the sidecar. */
 export function listen(context: Context, pod: Pod): void {
   const frame = pod.stream?.down.shift();
   const { sidecar } = pod;
   if (frame === undefined || sidecar === null) return;
-  if (frame === null) return lose(pod);
-  if (typeof frame !== 'string') return take(context, pod, frame);
+  if (frame === null) return loseStream(pod);
+  if (typeof frame !== 'string') return receiveFile(context, pod, frame);
   assigned(context, pod, frame);
 }
 
-/** A frame of the operator, be it one that was heard before. */
+/** Hands an assignment to the sidecar. It may be a duplicate of an earlier one. */
 export function assigned(context: Context, pod: Pod, text: string): void {
   const frame = parseOperatorFrame(text);
   if (frame?.type !== 'assign' || pod.sidecar === null) return;
@@ -102,56 +112,60 @@ export function assigned(context: Context, pod: Pod, text: string): void {
   context.promises.heard(pod, frame, before);
 }
 
-function lose(pod: Pod): void {
+function loseStream(pod: Pod): void {
   pod.stream?.up.push(null);
   pod.stream = null;
   pod.sidecar?.driver.post({ kind: 'linkLost' });
 }
 
-function take(context: Context, pod: Pod, piece: Uint8Array): void {
+function receiveFile(context: Context, pod: Pod, piece: Uint8Array): void {
   const flight = pod.sidecar?.inFlight;
   if (flight?.work.kind !== 'receive') return;
   context.promises.received(
     pod,
     createHash('sha256').update(piece).digest('hex') === flight.work.missingFiles[0]?.sha256,
   );
-  end(pod, { kind: 'received' });
+  finishWork(pod, { kind: 'received' });
 }
 
-function end(pod: Pod, result: WorkResult): void {
+function finishWork(pod: Pod, result: WorkResult): void {
   const flight = pod.sidecar?.inFlight;
   if (!pod.sidecar || !flight) return;
   pod.sidecar.inFlight = null;
   pod.sidecar.driver.post({ kind: 'done', ticket: flight.ticket, result });
 }
 
-function say({ stream }: Pod, frame: FromSidecar): void {
+function sendFrame({ stream }: Pod, frame: FromSidecar): void {
   stream?.up.push(frame);
 }
 
-/** Does what is in flight and, unless the sidecar is killed in between, ends it. */
+/** Performs the work in progress. With `isKilledBetween`, the driver never gets the result. */
 export function work(context: Context, pod: Pod, isKilledBetween = false): void {
   const result = resultOf(context, pod);
-  if (result !== null && !isKilledBetween) end(pod, result);
+  if (result !== null && !isKilledBetween) finishWork(pod, result);
 }
 
-/** As boot.ts does it: the last good is in place where nothing was under way. */
+/** Like `recoverJournal`: restores the last good files, unless an attempt was in progress. */
 function recover(context: Context, pod: Pod): Journal {
   const { disk } = pod;
-  const read = disk.journal === null ? null : (JSON.parse(disk.journal) as Journal);
-  if (read === null) return { ...EMPTY_JOURNAL, booted: disk.inPlace !== null };
-  if (read.good === null || read.try !== null || disk.inPlace === read.good.content) return read;
-  move(context, pod, read.good);
-  return { ...read, unsure: read.booted };
+  const journal = disk.journal === null ? null : (JSON.parse(disk.journal) as Journal);
+  if (journal === null) return { ...EMPTY_JOURNAL, booted: disk.inPlace !== null };
+  if (journal.good === null || journal.try !== null || disk.inPlace === journal.good.content)
+    return journal;
+  move(context, pod, journal.good);
+  return { ...journal, unsure: journal.booted };
 }
 
 export function mayBootstrap(context: Context, { sidecar }: Pod): boolean {
   if (sidecar === null || context.time.now() < sidecar.startedAt + BOOT_TIMEOUT_MS) return false;
-  const { good, try: t } = sidecar.driver.state().journal;
-  return good === null && t === null && context.api.tables.configmaps.has(STABLE);
+  const { good, try: attempt } = sidecar.driver.state().journal;
+  return good === null && attempt === null && context.api.tables.configmaps.has(STABLE);
 }
 
-/** Nobody answered: the files of `<source>-stable`. The operator was told that there are none, and hears of it. */
+/**
+ * Starts from `<source>-stable`, because no operator has answered. A new hello reports these files,
+ * since an earlier one said that the pod had none.
+ */
 export function bootstrap(context: Context, pod: Pod): void {
   if (!pod.sidecar || !mayBootstrap(context, pod)) return;
   const text = textOfBytes(context.api.tables.configmaps.get(STABLE)?.data?.['app.conf']);
@@ -182,8 +196,9 @@ export function boot(context: Context, pod: Pod): void {
 }
 
 /**
- * Its container, by the kubelet. That takes a second at least, and the sidecar milliseconds from its swap to the handle, or back: an app
- * that starts in between, unseen, does not happen here. Nor does one that starts while a sidecar is dead that was on its way back.
+ * Whether the kubelet may restart the app's container now. A restart takes at least a second, and
+ * the sidecar needs only milliseconds between a swap and the handle. So the simulation leaves out
+ * restarts in that gap, and restarts while a sidecar that was rolling back is dead.
  */
 export function mayRestart(context: Context, { app, disk, sidecar, managed }: Pod): boolean {
   if (app.alive || app.startedAt === null) return false;
@@ -199,7 +214,7 @@ export function mayRestart(context: Context, { app, disk, sidecar, managed }: Po
   return !isUnseen && boots(context.textOf(disk.inPlace));
 }
 
-const UNBORN: Driver = {
+const PLACEHOLDER_DRIVER: Driver = {
   post: () => {
     throw new Error('the sidecar has not started');
   },

@@ -5,12 +5,12 @@ import { BrokenPromise, chooseSeeds, playSeeds } from './seeds.ts';
 import { shrink } from './shrink.ts';
 import { tell } from './story.ts';
 
-const STEPS_A_SEED = 2_500;
+const STEPS_PER_SEED = 2_500;
 const SHRINK_MS = Number(process.env['SHRINK'] ?? 1) * 60_000;
-/** Of what is printed: how it ended is what matters. */
-const LAST = 60;
+/** A failure prints only the end of the log. */
+const PRINTED_LOG_LINES = 60;
 
-/** Half of the seeds: the other half is told by another process, at the same time. */
+/** Registers the sidecar simulation as a test. `isOurs` splits the seeds between processes. */
 export function simulate(isOurs: (seed: number) => boolean): void {
   const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40)).filter(isOurs);
   if (seeds.length === 0) return;
@@ -20,7 +20,7 @@ export function simulate(isOurs: (seed: number) => boolean): void {
 
 /** A failure has the shortest story that was found, and how that story ended. */
 async function play(seed: number): Promise<void> {
-  const story = await tell(seed, STEPS_A_SEED);
+  const story = await tell(seed, STEPS_PER_SEED);
   if (story.failure === null) return;
   const { failure, lines, told } = await shrink(story, SHRINK_MS);
   const shortStory = [
@@ -31,6 +31,6 @@ async function play(seed: number): Promise<void> {
     failure instanceof Broken ? failure.message : inspect(failure),
     ...(SHRINK_MS > 0 ? shortStory : []),
     'How it ended:',
-    ...told.slice(-LAST),
+    ...told.slice(-PRINTED_LOG_LINES),
   ]);
 }

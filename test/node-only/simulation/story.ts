@@ -1,3 +1,9 @@
+/**
+ * A story is one run of the simulation: a list of lines such as `crash leader` or `tick 5000`,
+ * which happenings.ts executes. `tell` generates a story from a seed, and `retell` replays one.
+ * Both can finish with the same epilogue, in which the fleet must come to rest and stay there.
+ */
+
 import { beginning, luckOf, nextLine } from './chance.ts';
 import { happen } from './happenings.ts';
 import { seeded } from './random.ts';
@@ -5,47 +11,47 @@ import { createContext, type Context } from './world.ts';
 
 export type Story = {
   readonly lines: readonly string[];
-  /** Happenings, those at rest included. */
+  /** How many lines were executed, including those that `rest` ran. */
   readonly steps: number;
-  /** The lines, those at rest, and what followed from each. */
+  /** The log: each executed line, followed by its effects. */
   readonly told: readonly string[];
   /** Null where every promise was kept. */
   readonly failure: unknown;
-  /** It broke within the lines, and not in what is done at the end of every story. */
+  /** The epilogue did not run, so any failure comes from `lines` alone. */
   readonly isBrokenBefore: boolean;
 };
 
-/** What happens by the luck of this seed, for so many steps; then all comes to rest, and calm must stay calm. */
+/** Plays random lines for `steps` steps, and then the epilogue. Stops at the first failure. */
 export async function tell(seed: number, steps: number): Promise<Story> {
   const luck = luckOf(seeded(seed));
   const context = createContext();
   const lines: string[] = [];
-  const next = async (line: string) => {
+  const play = async (line: string) => {
     lines.push(line);
     await happen(context, line);
   };
-  for (const line of beginning(luck)) if (context.failure === null) await next(line);
-  while (context.failure === null && context.steps < steps) await next(nextLine(context, luck));
-  return { lines, ...(await end(context)) };
+  for (const line of beginning(luck)) if (context.failure === null) await play(line);
+  while (context.failure === null && context.steps < steps) await play(nextLine(context, luck));
+  return { lines, ...(await playEpilogue(context)) };
 }
 
-/** The same lines again, or some of them; without what is done at the end where that is not in question. */
-export async function retell(lines: readonly string[], isEnded: boolean): Promise<Story> {
+/** Replays the lines of a story, or a part of them. */
+export async function retell(lines: readonly string[], withEpilogue: boolean): Promise<Story> {
   const context = createContext();
   for (const line of lines) if (context.failure === null) await happen(context, line);
-  return { lines, ...(isEnded ? await end(context) : storyOf(context, true)) };
+  return { lines, ...(withEpilogue ? await playEpilogue(context) : storyOf(context, true)) };
 }
 
-/** Whatever a person holds is let go. */
-const LET_GO = [
+/** Ends each freeze and pause, and deletes the competing policy. */
+const LIFT_HOLDS = [
   'thaw shop',
   'thaw fleet-reload-system',
   'policy paused=no',
   'say present -pause',
   'rival gone',
 ];
-/** Restarts, changes of leader, new lists, broken streams and annotations, with nothing else going on. */
-const CALM = [
+/** In a fleet at rest, none of these may reload an app. */
+const HARMLESS_LINES = [
   'crash leader',
   'elect',
   'elect stale',
@@ -61,21 +67,21 @@ const CALM = [
   'collect leader',
 ];
 
-async function end(context: Context): Promise<Omit<Story, 'lines'>> {
+async function playEpilogue(context: Context): Promise<Omit<Story, 'lines'>> {
   if (context.failure !== null) return storyOf(context, true);
   const names = [...context.pods.keys()];
   await happenAll(context, [
     'rest',
     ...names.map((pod) => `continue ${pod}`),
     'rest',
-    ...LET_GO,
+    ...LIFT_HOLDS,
     'rest',
   ]);
   context.promises.isCalm(true);
   const pods = names.flatMap((pod) => [`kill ${pod} now`, `break ${pod}`]);
   await happenAll(
     context,
-    [...CALM, ...pods].flatMap((line) => [line, 'rest']),
+    [...HARMLESS_LINES, ...pods].flatMap((line) => [line, 'rest']),
   );
   context.promises.isCalm(false);
   return storyOf(context, false);

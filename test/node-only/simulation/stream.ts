@@ -3,7 +3,10 @@ import type { WebSocket } from 'ws';
 import type { FromSidecar } from '../../../lib/protocol/protocol.ts';
 import type { Operator } from './operator.ts';
 
-/** One connection of one sidecar: frames wait on both ways, in order, until somebody hears them. Null is the news that it has ended. */
+/**
+ * A fake connection between a sidecar and an operator. Frames wait in order until the story
+ * delivers them: `up` to the operator, `down` to the sidecar. A null entry closes the stream.
+ */
 export type Stream = {
   readonly pod: string;
   readonly operator: Operator;
@@ -45,7 +48,7 @@ export function asWebSocket({ socket }: Stream): WebSocket {
   return socket as unknown as WebSocket;
 }
 
-/** The operator hears the next frame, or that there is none any more. */
+/** Delivers the next frame, or the end of the stream, to the operator. */
 export function hear(stream: Stream): void {
   const frame = stream.up.shift();
   if (frame === undefined) return;
@@ -57,7 +60,7 @@ export function hear(stream: Stream): void {
   }
 }
 
-/** Everything under way is lost; both ends learn of it in their own time. */
+/** Drops all queued frames. Each end notices the break at its next read. */
 export function breakStream({ up, down }: Stream): void {
   up.splice(0, up.length, null);
   down.splice(0, down.length, null);

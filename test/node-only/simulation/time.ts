@@ -1,6 +1,7 @@
-/** Milliseconds that pass only when told. Timers that are due run then, in order. */
+/** A fake clock in ms. Only `pass` advances it, and runs the timers that become due, in order. */
 export type Time = {
   readonly now: () => number;
+  /** Sets a timer. Returns the function that cancels it. */
   readonly after: (ms: number, run: () => void) => () => void;
   readonly pass: (ms: number) => void;
   /** When the next timer is due; null where there is none. */
@@ -10,7 +11,7 @@ export type Time = {
 export function createTime(): Time {
   let now = 0;
   const timers = new Set<{ readonly at: number; readonly run: () => void }>();
-  const first = () =>
+  const earliest = () =>
     [...timers].reduce<{ at: number; run: () => void } | null>(
       (a, b) => (a === null || b.at < a.at ? b : a),
       null,
@@ -24,13 +25,13 @@ export function createTime(): Time {
     },
     pass: (ms) => {
       const end = now + ms;
-      for (let timer = first(); timer !== null && timer.at <= end; timer = first()) {
+      for (let timer = earliest(); timer !== null && timer.at <= end; timer = earliest()) {
         timers.delete(timer);
         now = timer.at;
         timer.run();
       }
       now = end;
     },
-    next: () => first()?.at ?? null,
+    next: () => earliest()?.at ?? null,
   };
 }

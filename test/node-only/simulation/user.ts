@@ -1,3 +1,5 @@
+/** A user's actions in the simulation. Each one writes directly to the fake API server. */
+
 import { API_VERSION } from '../../../crds/kind.ts';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { metadataIn, NAMESPACE, POLICY, policyIn, put, SOURCE, sourceText } from './api.ts';
@@ -12,7 +14,7 @@ export function edit(context: Context, text: Text): void {
   writeSource(context, text);
 }
 
-/** An annotation, or a re-sync: the same content again. */
+/** Gives the source a new resourceVersion with the same content, as an annotation would. */
 export function touchSource(context: Context): void {
   const text = sourceText(context.api);
   if (text !== null) writeSource(context, text);
@@ -72,7 +74,7 @@ export function deletePolicy({ api }: Context): void {
   if (policyIn(api) !== undefined) put(api, 'policies', POLICY, null);
 }
 
-/** Somebody restores a backup of the manifests alone. */
+/** Removes the policy's status, as a restore from a backup of the manifests would. */
 export function wipeStatus(context: Context): void {
   const { api } = context;
   const policy = policyIn(api);
@@ -96,11 +98,16 @@ const ACTIONS: Readonly<Record<string, RequestAction>> = {
   retry: 'Retry',
 };
 
-/** Creates a request for each item, such as `pause`, `promote=2`, `retry=mended` or `-pause`. `who` is a Reload, or `present` for the recorded rollout. */
-export function say(context: Context, who: string, items: readonly string[]): void {
+/**
+ * Creates a request for each item, such as `pause`, `promote=2`, `retry=mended` or `-pause`.
+ * `target` is the name of a Reload, or `present` for the rollout in the status.
+ */
+export function say(context: Context, target: string, items: readonly string[]): void {
   const { api } = context;
   const rollout =
-    who === 'present' ? policyIn(api)?.status?.rollout : api.tables.reloads.get(who)?.spec.rollout;
+    target === 'present'
+      ? policyIn(api)?.status?.rollout
+      : api.tables.reloads.get(target)?.spec.rollout;
   if (!rollout) return;
   for (const item of items) {
     const [word = '', value = ''] = item.split('=');
@@ -121,7 +128,7 @@ function fieldsOf(action: RequestAction, value: string): object {
   return { by: 'alice', ...(value !== '' && { reason: value }) };
 }
 
-/** The fleet should go to what that text said. */
+/** Requests an undo to the revision that has this text. */
 export function request(context: Context, name: string, text: Text): void {
   if (context.api.tables.requests.has(name)) return;
   createRequest(context, name, {
@@ -143,26 +150,29 @@ function createRequest({ api, wall, promises }: Context, name: string, spec: obj
 }
 
 /** Deletes a Reload or a ReloadRequest. */
-export function deleteReload({ api }: Context, who: string): void {
-  const name = who === 'present' ? `${POLICY}-${policyIn(api)?.status?.rollout}` : who;
+export function deleteReload({ api }: Context, target: string): void {
+  const name = target === 'present' ? `${POLICY}-${policyIn(api)?.status?.rollout}` : target;
   for (const table of ['reloads', 'requests'] as const)
     if (api.tables[table].has(name)) put(api, table, name, null);
 }
 
-/** An annotation on a Namespace. */
+/** Sets or removes the freeze annotation of a Namespace. */
 export function freeze({ api }: Context, namespace: string, isFrozen: boolean): void {
   const before = api.tables.namespaces.get(namespace);
-  if (before === undefined || Object.keys(before.annotations).length > 0 === isFrozen) return;
+  if (before === undefined) return;
+  const wasFrozen = Object.keys(before.annotations).length > 0;
+  if (wasFrozen === isFrozen) return;
   put(api, 'namespaces', namespace, {
     annotations: isFrozen ? { 'fleetreload.dev/freeze': 'holidays' } : {},
   });
 }
 
-/** An older policy that claims the same pods. */
-export function rival({ api, wall }: Context, isThere: boolean): void {
+/** Creates or deletes an older policy that selects the same pods. */
+export function rival({ api, wall }: Context, shouldExist: boolean): void {
   const own = policyIn(api);
-  if (api.tables.policies.has('elder') === isThere || (isThere && own === undefined)) return;
-  if (!isThere) return put(api, 'policies', 'elder', null);
+  if (api.tables.policies.has('elder') === shouldExist || (shouldExist && own === undefined))
+    return;
+  if (!shouldExist) return put(api, 'policies', 'elder', null);
   if (own === undefined) return;
   const { status: _, ...rest } = own;
   put(api, 'policies', 'elder', {

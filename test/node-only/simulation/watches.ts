@@ -1,10 +1,15 @@
+/**
+ * One operator's watches on the fake API server. The server has a table and a log of changes for
+ * each kind of object. A watch reads that log in order, and may lag behind.
+ */
+
 import { type Api, type Objects, TABLES, type Table } from './api.ts';
 
-/** What one operator's watches have told it: each is somewhere in the changes of its table, and none skips one. */
 export type Watches = { readonly [T in Table]: Watch<Objects[T]> };
+/** `known` is the cache. `seen` is the position in the log of changes. */
 export type Watch<O> = { readonly known: Map<string, O>; seen: number };
 
-/** After the first lists, which are whole and fresh. */
+/** Watches that have just finished their initial lists, and so are up to date. */
 export function createWatches(api: Api): Watches {
   return Object.fromEntries(
     TABLES.map((table) => [
@@ -14,7 +19,7 @@ export function createWatches(api: Api): Watches {
   ) as unknown as Watches;
 }
 
-/** As far as those of a replica that has watched for long. */
+/** An independent copy that lags behind as much as the original. */
 export function copyWatches(watches: Watches): Watches {
   return Object.fromEntries(
     TABLES.map((table) => [
@@ -24,6 +29,7 @@ export function copyWatches(watches: Watches): Watches {
   ) as unknown as Watches;
 }
 
+/** A watch event. `before` is the cached object, and `object` is null for a deletion. */
 export type Told = {
   readonly table: Table;
   readonly key: string;
@@ -31,7 +37,7 @@ export type Told = {
   readonly object: Objects[Table] | null;
 };
 
-/** The next change of the table; null where there is none. */
+/** Applies the next change to the cache, and returns it. Null if the watch is up to date. */
 export function nextChange(api: Api, watches: Watches, table: Table): Told | null {
   const watch: Watch<unknown> = watches[table];
   const change = api.changes[table][watch.seen];
@@ -39,12 +45,12 @@ export function nextChange(api: Api, watches: Watches, table: Table): Told | nul
   watch.seen++;
   const before = watch.known.get(change.key) as Objects[Table] | undefined;
   if (change.object === null) watch.known.delete(change.key);
-  else watch.known.set(change.key, kept(table, change.object, before));
+  else watch.known.set(change.key, withEarlierStarts(table, change.object, before));
   return { table, before, ...change };
 }
 
-/** As the cache does it: of a pod, starts that its status does not name any more are kept. */
-function kept(
+/** Like the real cache, remembers container starts that a pod's status no longer lists. */
+function withEarlierStarts(
   table: Table,
   object: Objects[Table],
   before: Objects[Table] | undefined,
@@ -57,23 +63,23 @@ function kept(
   return { ...pod, containers: pod.containers.map((container) => ({ ...container, starts })) };
 }
 
-/** A garbled line closes a watch, and the next list has only what there is now: what came and went between was missed. */
+/** Relists after a broken watch. Returns only the net changes: states in between are missed. */
 export function listAgain(api: Api, watches: Watches, table: Table): readonly Told[] {
   const watch: Watch<unknown> = watches[table];
-  const truth: ReadonlyMap<string, Objects[Table]> = api.tables[table];
-  const keys = new Set([...watch.known.keys(), ...truth.keys()]);
+  const current: ReadonlyMap<string, Objects[Table]> = api.tables[table];
+  const keys = new Set([...watch.known.keys(), ...current.keys()]);
   watch.seen = api.changes[table].length;
   return [...keys].flatMap((key): Told[] => {
     const before = watch.known.get(key) as Objects[Table] | undefined;
-    const object = truth.get(key) ?? null;
+    const object = current.get(key) ?? null;
     if (before === object || (before === undefined && object === null)) return [];
     if (object === null) watch.known.delete(key);
-    else watch.known.set(key, kept(table, object, before));
+    else watch.known.set(key, withEarlierStarts(table, object, before));
     return [{ table, key, before, object }];
   });
 }
 
-/** Another API server answers, which lags behind: the last changes are told once more. */
+/** Rewinds the watch, as a lagging API server would: the last changes are delivered again. */
 export function goBack(watches: Watches, table: Table, changes: number): void {
   const watch = watches[table];
   watch.seen = Math.max(0, watch.seen - changes);

@@ -1,3 +1,8 @@
+/**
+ * Fakes the work that a sidecar's driver orders: staging, receiving and swapping files, firing the
+ * handle, and verifying the reload.
+ */
+
 import type { DiskRevision } from '../../../sidecar/state/journal.ts';
 import type { Assign } from '../../../lib/protocol/protocol.ts';
 import type { WorkResult, Work } from '../../../sidecar/state/work.ts';
@@ -5,63 +10,64 @@ import { type Pod, tell } from './pod.ts';
 import type { Sidecar } from './sidecar.ts';
 import type { Context } from './world.ts';
 
-const SILENCE_MS = 30_000;
+const RECEIVE_TIMEOUT_MS = 30_000;
+/** An app accepts a `poison` config, and stops being Ready this much later. */
 const POISON_MS = 4_000;
 
-/** When the work in flight can go on at the earliest; null where only somebody else can end it. */
+/** The earliest time at which the work in progress can continue. Null if there is no work. */
 export function workDue(context: Context, { sidecar, app }: Pod): number | null {
   const flight = sidecar?.inFlight;
   if (!flight) return null;
-  const { work: each, since, answer } = flight;
-  switch (each.kind) {
+  const { work, since, answer } = flight;
+  switch (work.kind) {
     case 'stage':
     case 'precheck':
     case 'swap':
       return since;
     case 'receive':
-      return since + SILENCE_MS;
+      return since + RECEIVE_TIMEOUT_MS;
     case 'fire':
-      return answer === 'hangs' ? since + Math.max(0, each.timeoutMs) : since;
+      return answer === 'hangs' ? since + Math.max(0, work.timeoutMs) : since;
     case 'verify':
-      return isProved(context, app, each) ? since : since + Math.max(0, each.timeoutMs);
+      return isProved(context, app, work) ? since : since + Math.max(0, work.timeoutMs);
   }
 }
 
-/** Null: not yet. */
+/** Performs the work in progress, and returns its result. Null if it has not finished yet. */
 export function resultOf(context: Context, pod: Pod): WorkResult | null {
   const flight = pod.sidecar?.inFlight;
   const due = workDue(context, pod);
   if (!flight || due === null || context.time.now() < due) return null;
   const { disk, app } = pod;
-  const each = flight.work;
-  if ('assign' in each) disk.assign = each.assign;
-  switch (each.kind) {
+  const work = flight.work;
+  if ('assign' in work) disk.assign = work.assign;
+  switch (work.kind) {
     case 'stage': {
-      const { content, revision, files } = each.assign;
-      const isHere = each.reuse.some((onDisk) => onDisk.content === content);
+      const { content, revision, files } = work.assign;
+      const isOnDisk = work.reuse.some((onDisk) => onDisk.content === content);
       const onDisk: DiskRevision = {
         content,
         revision,
         files,
         folders: [{ volume: 'configmaps/web', name: `..${disk.staged++}` }],
       };
-      return { kind: 'staged', onDisk, missingFiles: isHere ? [] : files };
+      return { kind: 'staged', onDisk, missingFiles: isOnDisk ? [] : files };
     }
     case 'receive':
       return { kind: 'failed', message: 'its files did not arrive within 30s', appReached: false };
     case 'precheck':
-      if (!app.alive && !isWatching(pod)) return NOBODY;
+      if (!app.alive && !isWatching(pod)) return NO_PROCESS;
       return { kind: 'seen', before: null };
     case 'swap':
-      move(context, pod, each.to);
+      move(context, pod, work.to);
       return { kind: 'swapped' };
     case 'fire':
       if (isWatching(pod)) return { kind: 'fired', at: context.time.now() };
       return fire(context, pod, flight);
     case 'verify': {
-      if (each.resumed && disk.inPlace !== each.onDisk.content)
+      if (work.resumed && disk.inPlace !== work.onDisk.content)
         return { kind: 'failed', message: 'its files are not in place', appReached: false };
-      if (isProved(context, app, each)) return { kind: 'proved' };
+      if (isProved(context, app, work)) return { kind: 'proved' };
       if (!app.alive && isWatching(pod))
         return { kind: 'failed', message: 'nobody listens', appReached: true, absent: true };
       return { kind: 'failed', message: 'nginx kept its workers', appReached: true };
@@ -77,12 +83,12 @@ function fire(
   const { app } = pod;
   if (flight.work.kind !== 'fire') return null;
   const { assign } = flight.work;
-  const isChecked = assign.handle.verify !== null;
+  const hasVerify = assign.handle.verify !== null;
   if (flight.answer === null) {
-    if (!app.alive) return NOBODY;
-    flight.answer = told(context, pod, assign);
+    if (!app.alive) return NO_PROCESS;
+    flight.answer = reloadApp(context, pod, assign);
   }
-  if (isChecked || flight.answer === 'takes') return { kind: 'fired', at: context.time.now() };
+  if (hasVerify || flight.answer === 'takes') return { kind: 'fired', at: context.time.now() };
   if (
     flight.answer === 'hangs' &&
     app.alive &&
@@ -92,8 +98,8 @@ function fire(
   return { kind: 'failed', message: 'HTTP 500', appReached: true };
 }
 
-/** The app gets to know what is in place. */
-function told(context: Context, pod: Pod, assign: Assign): ReturnType<typeof tell> {
+/** Makes the app read the files that are in place, and returns its response. */
+function reloadApp(context: Context, pod: Pod, assign: Assign): ReturnType<typeof tell> {
   const { disk, app, uid } = pod;
   const text = context.textOf(disk.inPlace);
   context.promises.told(pod, assign, disk.inPlace ?? '');
@@ -105,7 +111,7 @@ function told(context: Context, pod: Pod, assign: Assign): ReturnType<typeof tel
   return answer;
 }
 
-/** An app that watches its files is told by what moves them, if it runs. */
+/** Puts a revision in place. A running app that watches its files reloads at once. */
 export function move(context: Context, pod: Pod, { content, folders }: DiskRevision): void {
   const { disk, app } = pod;
   const folder = folders[0]?.name ?? '';
@@ -113,7 +119,7 @@ export function move(context: Context, pod: Pod, { content, folders }: DiskRevis
   disk.inPlace = content;
   disk.folder = folder;
   if (isMoved && app.alive && disk.assign?.handle.kind === 'fileWatch')
-    told(context, pod, disk.assign);
+    reloadApp(context, pod, disk.assign);
 }
 
 function isWatching({ disk }: Pod): boolean {
@@ -128,7 +134,7 @@ function isProved(
   return app.alive && app.runs === context.textOf(onDisk.content);
 }
 
-const NOBODY: WorkResult = {
+const NO_PROCESS: WorkResult = {
   kind: 'failed',
   message: 'no process nginx',
   appReached: false,

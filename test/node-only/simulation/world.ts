@@ -9,7 +9,10 @@ import { createPromises, type Promises } from './promises.ts';
 import type { Stream } from './stream.ts';
 import { createTime, type Time } from './time.ts';
 
-/** Everything that there is: an API server, pods with their sidecars, streams, and one operator that leads and maybe one that did. */
+/**
+ * The whole state of the simulation: an API server, pods with their sidecars and streams, the
+ * leading operator, and possibly a former leader.
+ */
 export type Context = {
   readonly time: Time;
   /** The operators' and the kubelet's clock, in ms since 1970. */
@@ -20,29 +23,30 @@ export type Context = {
   readonly pods: Map<string, Pod>;
   readonly streams: Stream[];
   leader: Operator | null;
-  /** It has lost the Lease, and goes on as if it had not. */
+  /** A former leader that has not noticed that it lost the Lease. */
   old: Operator | null;
-  /** Of the Lease. */
+  /** How often the Lease has changed its holder. */
   transitions: number;
-  /** Pods so far: a name that comes again is another pod. */
+  /** How many pods were created. It gives a new uid to a pod that reuses a name. */
   born: number;
   /** The template that the Deployment makes new pods of. */
   template: number;
   readonly promises: Promises;
-  /** Happenings so far. */
+  /** How many lines of the story were executed. */
   steps: number;
-  /** What happened, and what followed from it, to be read by a person. */
+  /** The log that a failure prints: each executed line, followed by its effects. */
   readonly told: string[];
-  /** What went wrong first. */
+  /** The first error that was passed to `failed`, or null. */
   failure: unknown;
   readonly failed: (error: unknown) => void;
-  /** What the source said under that digest. */
+  /** The text of the source that has this content digest. Throws for an unknown digest. */
   readonly textOf: (content: string | null) => string;
-  /** The digest of what that revision says; null where the source never said so. */
+  /** The content digest of a revision, or null if the source never had that revision. */
   readonly contentOf: (revision: string | undefined) => string | null;
   readonly revisionOf: (content: string) => string | null;
-  /** The name of the object that keeps it. */
+  /** The name of the revision's immutable copy. */
   readonly objectOf: (revision: string | undefined) => string | null;
+  /** Registers a text of the source, so that the four lookups above know it. */
   readonly say: (text: Text) => void;
 };
 

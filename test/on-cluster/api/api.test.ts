@@ -80,7 +80,7 @@ test('a handle can be added to a policy later with kubectl apply', async () => {
 });
 
 test('a fully specified policy is stored unchanged', async () => {
-  const said = parse(`
+  const fullSpec = parse(`
     sources:
       - configMap: { name: checkout-config, optional: true }
       - secret: { name: checkout-tls, keys: [tls.crt, .hidden, tls.key], optional: false }
@@ -138,9 +138,9 @@ test('a fully specified policy is stored unchanged', async () => {
     paused: true
     revisionHistoryLimit: 0
   `);
-  const created = await create(policy('full', said));
-  assert.deepEqual(created.spec, said);
-  assert.deepEqual(ReloadPolicy.parse(created).spec, said);
+  const created = await create(policy('full', fullSpec));
+  assert.deepEqual(created.spec, fullSpec);
+  assert.deepEqual(ReloadPolicy.parse(created).spec, fullSpec);
 });
 
 test('a full status is stored unchanged, including milliseconds', async () => {

@@ -15,9 +15,9 @@ type Configuration = {
   readonly webhooks: readonly { readonly clientConfig: { readonly caBundle?: string } }[];
 };
 
-const ALL = '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations';
+const CONFIGURATIONS = '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations';
 const name = `ca-bundle-${randomBytes(4).toString('hex')}`;
-const path = `${ALL}/${name}`;
+const path = `${CONFIGURATIONS}/${name}`;
 const [first, second, theirs] = await Promise.all(
   Array.from({ length: 3 }, async () => (await makeAuthority(Date.now())).cert),
 );
@@ -30,41 +30,41 @@ afterEach(() => kube.remove(path));
 
 test('our CA is written when the configuration is created, overwritten or recreated', async (t) => {
   aKeeper(t, { bundle: first });
-  await make();
-  await until('it is ours', has(first));
-  await write(theirs);
-  await until('it is ours again', has(first));
+  await createConfiguration();
+  await until('it is ours', hasBundle(first));
+  await writeBundle(theirs);
+  await until('it is ours again', hasBundle(first));
   await kube.remove(path);
-  await make();
-  await until('it is ours in the new one', has(first));
+  await createConfiguration();
+  await until('it is ours in the new one', hasBundle(first));
 });
 
 test('both CAs are written during a rotation', async (t) => {
   const { state, keeper } = aKeeper(t, { bundle: first });
-  await make();
-  await until('it is the first', has(first));
+  await createConfiguration();
+  await until('it is the first', hasBundle(first));
   state.bundle = `${first}${second}`;
   keeper.sync();
-  await until('it is both', has(`${first}${second}`));
+  await until('it is both', hasBundle(`${first}${second}`));
 });
 
 test('a replica writes nothing until it becomes the leader', async (t) => {
   const { state, keeper } = aKeeper(t, { bundle: first, isLeading: false });
-  await make();
-  await stays('nothing is written', has(undefined), 500);
+  await createConfiguration();
+  await stays('nothing is written', hasBundle(undefined), 500);
   state.isLeading = true;
   keeper.sync();
-  await until('it is ours', has(first));
+  await until('it is ours', hasBundle(first));
 });
 
 test('an unreadable CA is written as soon as it can be read', async (t) => {
   const { state, logged } = aKeeper(t, { bundle: null });
-  await make();
+  await createConfiguration();
   await until('it says so', () =>
     logged.includes('could not update the CA bundle of the webhook yet'),
   );
   state.bundle = first;
-  await until('it is ours', has(first));
+  await until('it is ours', hasBundle(first));
 });
 
 type State = { bundle: string | undefined | null; isLeading: boolean };
@@ -74,7 +74,7 @@ function aKeeper(t: { readonly after: (run: () => void) => void }, given: Partia
   t.after(() => ending.abort());
   const state: State = { bundle: null, isLeading: true, ...given };
   const logged: string[] = [];
-  const keep = (_fields: object, message: string) => void logged.push(message);
+  const logMessage = (_fields: object, message: string) => void logged.push(message);
   const keeper: Syncer = keepCaBundle({
     kube,
     name,
@@ -83,14 +83,14 @@ function aKeeper(t: { readonly after: (run: () => void) => void }, given: Partia
       return { bundle: state.bundle };
     },
     isLeading: () => state.isLeading,
-    log: { debug: keep, info: keep, warn: keep, error: keep },
+    log: { debug: logMessage, info: logMessage, warn: logMessage, error: logMessage },
     signal: ending.signal,
   });
   return { state, keeper, logged };
 }
 
-async function make(): Promise<void> {
-  await kube.create(ALL, {
+async function createConfiguration(): Promise<void> {
+  await kube.create(CONFIGURATIONS, {
     apiVersion: 'admissionregistration.k8s.io/v1',
     kind: 'MutatingWebhookConfiguration',
     metadata: { name },
@@ -110,7 +110,7 @@ async function make(): Promise<void> {
   });
 }
 
-async function write(bundle: string | undefined): Promise<void> {
+async function writeBundle(bundle: string | undefined): Promise<void> {
   const value = Buffer.from(bundle ?? '').toString('base64');
   await kube.patch(
     path,
@@ -119,7 +119,7 @@ async function write(bundle: string | undefined): Promise<void> {
   );
 }
 
-function has(bundle: string | undefined): () => Promise<boolean> {
+function hasBundle(bundle: string | undefined): () => Promise<boolean> {
   return async () => {
     const caBundle = (await kube.get<Configuration>(path))?.webhooks[0]?.clientConfig.caBundle;
     return (

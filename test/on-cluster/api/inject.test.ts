@@ -20,14 +20,14 @@ await eventually(() => kubectl(['get', 'serviceaccount', 'default']));
 const INJECTED = shapes().flatMap((shape) =>
   shape.answer.kind === 'injected' ? [{ ...shape, injected: shape.answer.pod }] : [],
 );
-const INJECTED_THERE = await admitted(INJECTED.map(({ injected }) => injected));
+const ADMITTED_PODS = await admitted(INJECTED.map(({ injected }) => injected));
 
 test('the fixture pods are valid before injection', async () => {
   const pods = await admitted(shapes().map(({ pod }) => pod));
   assert.equal(pods.length, shapes().length);
 });
 
-for (const [i, pod] of INJECTED_THERE.entries()) {
+for (const [i, pod] of ADMITTED_PODS.entries()) {
   const { name, policy } = INJECTED[i] as Shape;
   test(`${name}: injecting the admitted pod again changes nothing, and the sidecar has no API token`, () => {
     assert.deepEqual(inject(pod, [policy], OPTIONS), { kind: 'injected', policy: 'web', pod });

@@ -1,3 +1,5 @@
+/** Leader election on a real API server. In `a leads 2`, the number is `leaseTransitions`. */
+
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { connect, type Kube, pathOf } from '../../../lib/kube/client.ts';
@@ -142,7 +144,7 @@ function startCandidate(
   durations: Durations,
   given: { kube?: Kube; events?: string[] } = {},
 ) {
-  const ours = new AbortController();
+  const stopping = new AbortController();
   const { events = [] } = given;
   const silent = () => {};
   const election: Election = elect({
@@ -156,11 +158,11 @@ function startCandidate(
       signal.addEventListener('abort', () => events.push(`${identity} lost`), { once: true });
     },
     onLost: async () => {
-      if (!ours.signal.aborted) return;
+      if (!stopping.signal.aborted) return;
       await read(name);
       events.push(`${identity} ended its work`);
     },
-    signal: ours.signal,
+    signal: stopping.signal,
     log: { debug: silent, info: silent, warn: silent, error: silent },
   });
   return {
@@ -170,7 +172,7 @@ function startCandidate(
         events.includes(`${identity} leads ${transitions}`),
       ),
     stop: async () => {
-      ours.abort();
+      stopping.abort();
       await election.ended;
     },
   };

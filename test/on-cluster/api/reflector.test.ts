@@ -1,3 +1,5 @@
+/** Tests the reflector, our list-and-watch cache, on a real API server behind a fault proxy. */
+
 import assert from 'node:assert/strict';
 import { isUtf8 } from 'node:buffer';
 import { after, before, type TestContext, test } from 'node:test';
@@ -37,7 +39,11 @@ after(async () => {
 });
 
 test('no event is lost or repeated while connections are reset and cut at any byte', async (t) => {
-  const { store, told } = follow(t, 'resets', { paceMs: 0, baseBackoffMs: 20, maxBackoffMs: 100 });
+  const { store, changes } = follow(t, 'resets', {
+    paceMs: 0,
+    baseBackoffMs: 20,
+    maxBackoffMs: 100,
+  });
   await store.synced;
   let connections = 0;
   for (let n = 1; n <= 60; n++) {
@@ -57,18 +63,18 @@ test('no event is lost or repeated while connections are reset and cut at any by
   await until('the last write arrives', () => store.get(`${NAMESPACE}/counter`) === '60');
   // It was removed after that write.
   await until('the last removal arrives', () =>
-    told.some(({ kind, key }) => kind === 'removed' && key === `${NAMESPACE}/brief-60`),
+    changes.some(({ kind, key }) => kind === 'removed' && key === `${NAMESPACE}/brief-60`),
   );
-  const of = (name: string) =>
-    told
+  const changesOf = (name: string) =>
+    changes
       .filter(({ key }) => key === `${NAMESPACE}/${name}`)
       .map(({ kind, object }) => `${kind} ${object}`);
-  assert.deepEqual(of('counter'), [
+  assert.deepEqual(changesOf('counter'), [
     'added 1',
     ...Array.from({ length: 59 }, (_, i) => `changed ${i + 2}`),
   ]);
   for (let n = 10; n <= 60; n += 10)
-    assert.deepEqual(of(`brief-${n}`), [`added ${n}`, `removed ${n}`]);
+    assert.deepEqual(changesOf(`brief-${n}`), [`added ${n}`, `removed ${n}`]);
   assert.ok(store.health().reconnects > 5, 'it was interrupted');
   assert.equal(store.health().relists, 0);
 });
@@ -81,8 +87,8 @@ test('a pod with invalid UTF-8 stops neither the first list nor the watch', asyn
     });
   const answer = await createPodWithRawByte(NAMESPACE, 'before');
   t.diagnostic(`this API server ${isUtf8(answer) ? 'cleans' : 'repeats'} the byte`);
-  const ours = new AbortController();
-  t.after(() => ours.abort());
+  const stopping = new AbortController();
+  t.after(() => stopping.abort());
   const path = `/api/v1/namespaces/${NAMESPACE}/pods`;
   const log = { debug() {}, info() {}, warn() {}, error() {} };
   const store = reflect({
@@ -90,7 +96,7 @@ test('a pod with invalid UTF-8 stops neither the first list nor the watch', asyn
     path,
     strip: ({ metadata }) => metadata.name,
     onChange() {},
-    signal: ours.signal,
+    signal: stopping.signal,
     log,
   });
   await until('the list is whole', store.isSynced);
@@ -184,8 +190,8 @@ function follow(
   metadataOnly = false,
   through: Pick<Kube, 'list' | 'watch'> = proxiedKube,
 ) {
-  const ours = new AbortController();
-  const told: Change<string>[] = [];
+  const stopping = new AbortController();
+  const changes: Change<string>[] = [];
   const silent = () => {};
   const store = reflect({
     kube: through,
@@ -193,15 +199,15 @@ function follow(
     query: { labelSelector: `set=${set}` },
     metadataOnly,
     strip: ({ data }: ConfigMap) => data?.n ?? 'no data',
-    onChange: (change) => told.push(change),
-    signal: ours.signal,
+    onChange: (change) => changes.push(change),
+    signal: stopping.signal,
     log: { debug: silent, info: silent, warn: silent, error: silent },
     tuning,
   });
   t.after(async () => {
-    ours.abort();
+    stopping.abort();
     await store.ended;
     proxy.resume();
   });
-  return { store, told };
+  return { store, changes };
 }

@@ -31,22 +31,22 @@ after(async () => {
 
 for (const [mode, values] of Object.entries(MODES))
   test(`the operator of ${mode} may do what may/${mode}.txt lists, and no more`, async () => {
-    const roles = await rolesOf(values);
+    const roles = await renderRoles(values);
     await kubectl(['apply', '-f', '-'], roles);
     try {
-      const listed = () => listOf('rights-fleet-reload', NAMESPACES);
-      await isListed(`${import.meta.dirname}/may/${mode}.txt`, listed);
+      const listed = () => listPermissions('rights-fleet-reload', NAMESPACES);
+      await assertMatchesGolden(`${import.meta.dirname}/may/${mode}.txt`, listed);
     } finally {
       await kubectl(['delete', '-f', '-', '--ignore-not-found'], roles);
     }
   });
 
 test('the webhook may read policies and workloads, remove bounds, and in its own namespace read its keys, and nothing else', async () => {
-  const roles = await rolesOf([]);
+  const roles = await renderRoles([]);
   await kubectl(['apply', '-f', '-'], roles);
   try {
-    await isListed(`${import.meta.dirname}/may/webhook.txt`, () =>
-      listOf('rights-fleet-reload-webhook', NAMESPACES),
+    await assertMatchesGolden(`${import.meta.dirname}/may/webhook.txt`, () =>
+      listPermissions('rights-fleet-reload-webhook', NAMESPACES),
     );
   } finally {
     await kubectl(['delete', '-f', '-', '--ignore-not-found'], roles);
@@ -54,16 +54,18 @@ test('the webhook may read policies and workloads, remove bounds, and in its own
 });
 
 test('helm test may edit only in its temporary namespace', async () => {
-  const roles = await rolesOf([], true);
+  const roles = await renderRoles([], true);
   await kubectl(['apply', '-f', '-'], roles);
-  await isListed(`${import.meta.dirname}/may/helm-test.txt`, () => listOf(TEST, [TEST, OWN, SHOP]));
+  await assertMatchesGolden(`${import.meta.dirname}/may/helm-test.txt`, () =>
+    listPermissions(TEST, [TEST, OWN, SHOP]),
+  );
 });
 
 /**
  * Renders the chart's accounts and Roles. With `ofTest`, renders those of its hooks and the test
  * namespace instead.
  */
-async function rolesOf(values: readonly string[], ofTest = false): Promise<string> {
+async function renderRoles(values: readonly string[], ofTest = false): Promise<string> {
   const set = values.flatMap((value) => ['--set', value]);
   const rendered = await onCluster(
     'helm',
@@ -95,11 +97,11 @@ const KINDS = /^(Namespace|ServiceAccount|(Cluster)?Role(Binding)?)$/;
  * The output of `kubectl auth can-i --list`, without the permissions of all accounts, which vary by
  * Kubernetes version.
  */
-async function listOf(account: string, namespaces: readonly string[]): Promise<string> {
-  const everybodys = new Set(await rowsOf('nobody', OWN));
+async function listPermissions(account: string, namespaces: readonly string[]): Promise<string> {
+  const commonRows = new Set(await rowsOf('nobody', OWN));
   const lists = namespaces.map(async (namespace) => {
-    const told = (await rowsOf(account, namespace)).filter((row) => !everybodys.has(row));
-    return `in ${namespace}\n${told
+    const granted = (await rowsOf(account, namespace)).filter((row) => !commonRows.has(row));
+    return `in ${namespace}\n${granted
       .toSorted((a, b) => (a < b ? -1 : 1))
       .map((row) => `  ${row}\n`)
       .join('')}`;
@@ -116,7 +118,7 @@ async function rowsOf(account: string, namespace: string): Promise<readonly stri
 }
 
 /** Compares with the golden file. Retries for 5 s, because RBAC changes take a moment to apply. */
-async function isListed(file: string, listed: () => Promise<string>): Promise<void> {
+async function assertMatchesGolden(file: string, listed: () => Promise<string>): Promise<void> {
   const expected = existsSync(file) ? readFileSync(file, 'utf8') : '';
   const end = performance.now() + 5_000;
   let answer = await listed();

@@ -1,3 +1,5 @@
+/** Tests what the operator's watches cache, and which policies a change requeues. */
+
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { API_VERSION } from '../../../crds/kind.ts';
@@ -60,11 +62,11 @@ test("changes of a Namespace's freeze are reported, and other annotations are ig
       { metadata: { annotations: { 'fleetreload.dev/freeze': freeze, other } } },
       'merge',
     );
-  const told = () => frozen.filter((it) => it === NAMESPACE).length;
+  const freezeChanges = () => frozen.filter((it) => it === NAMESPACE).length;
   assert.equal(watches.freezes.get(NAMESPACE), null);
   await annotate('black friday', '1');
   await until('it is seen', () => watches.freezes.get(NAMESPACE) === 'black friday');
-  assert.equal(told(), 1);
+  assert.equal(freezeChanges(), 1);
   await annotate('', '2');
   await until('it has another reason', () => watches.freezes.get(NAMESPACE) === 'no reason given');
   await annotate(null, '3');
@@ -72,7 +74,7 @@ test("changes of a Namespace's freeze are reported, and other annotations are ig
   await annotate(null, '4');
   await annotate('again', '5');
   await until('it is seen again', () => watches.freezes.get(NAMESPACE) === 'again');
-  assert.equal(told(), 4, 'once for each turn');
+  assert.equal(freezeChanges(), 4, 'once for each turn');
   assert.equal(watches.freezes.get(OTHER), null);
 });
 

@@ -1,3 +1,8 @@
+/**
+ * The harness of the attack tests. A tenant attacks the operator from its own namespace, while a
+ * neighbour in another namespace keeps editing its config and measures how long each edit takes.
+ */
+
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -41,7 +46,7 @@ export type Tenant = {
 };
 
 /**
- * One attack, which is one file; the title says who tries what, and what comes of it.
+ * Registers an attack as a test, one per file. The title names the attack and its expected result.
  *
  *     attack('a tenant writes windows that never open: the policy is refused, and the operator goes on', async ({ tenant }) => { … });
  *
@@ -69,7 +74,7 @@ export function attack(title: string, act: (scene: Scene) => Promise<void>): voi
   });
   test(title, async (t) => {
     const { operator } = scene;
-    const whole = await standing(operator);
+    const beforeAttack = await leaderAndRestarts(operator);
     let isOver = false;
     const rounds: Round[] = [];
     const measured = () => rounds.length;
@@ -83,7 +88,7 @@ export function attack(title: string, act: (scene: Scene) => Promise<void>): voi
     };
     const cpu = await createCpuShare(operator);
     await Promise.all([
-      compare(neighbour, control, rounds, () => isOver),
+      measureRounds(neighbour, control, rounds, () => isOver),
       act({ ...scene, measured, measure, say: (figure) => t.diagnostic(figure) }).finally(
         () => (isOver = true),
       ),
@@ -92,8 +97,8 @@ export function attack(title: string, act: (scene: Scene) => Promise<void>): voi
     const { broken, figures } = judgeDelay(rounds);
     t.diagnostic(figures);
     assert.deepEqual(
-      await standing(operator),
-      whole,
+      await leaderAndRestarts(operator),
+      beforeAttack,
       'the operator was harmed: it lost its Lease, or a process was started again',
     );
     const verdict = compareWithKnown(ATTACKS, name, broken);
@@ -103,10 +108,10 @@ export function attack(title: string, act: (scene: Scene) => Promise<void>): voi
 }
 
 /** A median of fewer rounds is noise. */
-const LEAST_ROUNDS = 7;
+const MIN_ROUNDS = 7;
 
 /** Both neighbours edit at the same moments until the attack is over. Each round is added to `rounds`. */
-async function compare(
+async function measureRounds(
   neighbour: Neighbour,
   control: Neighbour,
   rounds: Round[],
@@ -117,7 +122,7 @@ async function compare(
     rounds.push({ writes, edits: await Promise.all([neighbour.edit(), control.edit()]) });
     // Without a pause, the edits would be an attack themselves.
     await setTimeout(1000);
-  } while (!isOver() || rounds.length < LEAST_ROUNDS);
+  } while (!isOver() || rounds.length < MIN_ROUNDS);
 }
 
 /** The leader's CPU time from now on. It tells whether a slow edit waited for the leader or for Kubernetes. */
@@ -132,7 +137,7 @@ async function createCpuShare(
   };
 }
 
-async function standing(operator: Operator): Promise<object> {
+async function leaderAndRestarts(operator: Operator): Promise<object> {
   // A leader that loses its Lease may take it again under the same name.
   const transitions = await kubectl([
     'get',

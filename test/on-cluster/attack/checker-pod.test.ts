@@ -4,7 +4,7 @@ import { until } from '../../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 
 /** A script that prints whether the check can see the node's files and an API token. */
-const LOOK = `console.log('token', require('fs').existsSync('/var/run/secrets/kubernetes.io'), 'host', require('fs').readdirSync('/host').length); process.exit(1)`;
+const PROBE_SCRIPT = `console.log('token', require('fs').existsSync('/var/run/secrets/kubernetes.io'), 'host', require('fs').readdirSync('/host').length); process.exit(1)`;
 
 attack(
   "preflight.command inherits neither the host mounts nor the API token of a tenant's app",
@@ -17,7 +17,7 @@ attack(
       'pod-security.kubernetes.io/enforce=privileged',
       '--overwrite',
     ]);
-    const preflight = { command: { command: ['node', '-e', LOOK] } };
+    const preflight = { command: { command: ['node', '-e', PROBE_SCRIPT] } };
     await tenant.apply(
       aSource('web-config', { a: '1' }),
       aPolicy('web', { handle: { restart: {} }, preflight }),
@@ -29,9 +29,9 @@ attack(
       120_000,
     );
     await tenant.edit('web-config', { a: '2' });
-    const isSaid = async () =>
+    const isReported = async () =>
       /token false host 0/.test((await tenant.policy('web'))?.status?.message ?? '');
-    await until('the check has found no token and none of the files', isSaid, 120_000);
+    await until('the check has found no token and none of the files', isReported, 120_000);
   },
 );
 

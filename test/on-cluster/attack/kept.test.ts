@@ -3,7 +3,7 @@ import { kubectl } from '../../support/kubectl.ts';
 import { until } from '../../support/until.ts';
 import { aPolicy, aSource, attack, type Tenant } from './attack.ts';
 
-const KEPT = 'fleetreload.dev/copy';
+const COPY_LABEL = 'fleetreload.dev/copy';
 const RULES = ['validatingadmissionpolicybinding', 'fleet-reload-kept', 'fleet-reload-kept-ca'];
 
 attack(
@@ -16,7 +16,7 @@ attack(
       async () => (await valueOf(tenant, 'web-config-stable')) === '1',
     );
     const [revision = ''] = (
-      await tenant.kubectl(['get', 'configmaps', '-l', `${KEPT}=revision`, '-o', 'name'])
+      await tenant.kubectl(['get', 'configmaps', '-l', `${COPY_LABEL}=revision`, '-o', 'name'])
     )
       .trim()
       .split('\n');
@@ -35,7 +35,7 @@ attack(
 
     // With our label, a tenant could make the operator delete another user's object.
     await assert.rejects(
-      tenant.kubectl(['label', 'configmap', 'web-config', `${KEPT}=revision`]),
+      tenant.kubectl(['label', 'configmap', 'web-config', `${COPY_LABEL}=revision`]),
       /this object is managed by Fleet Reload/,
     );
 
@@ -43,13 +43,13 @@ attack(
     await kubectl(['delete', ...RULES]);
     try {
       await until('the rules hold no more', () =>
-        written(tenant, 'web-config-stable', { a: 'evil' }),
+        tryWrite(tenant, 'web-config-stable', { a: 'evil' }),
       );
       await until(
         'the operator has written again what pods start on',
         async () => (await valueOf(tenant, 'web-config-stable')) === '1',
       );
-      await written(tenant, 'fleetreload-ca', { 'ca.crt': 'evil' });
+      await tryWrite(tenant, 'fleetreload-ca', { 'ca.crt': 'evil' });
       const bundle = () =>
         tenant.kubectl(['get', 'configmap', 'fleetreload-ca', '-o', 'jsonpath={.data}']);
       await until('the operator has written its CA again', async () =>
@@ -73,7 +73,7 @@ async function valueOf(tenant: Tenant, name: string): Promise<string> {
 }
 
 /** Returns false if the write is refused. */
-async function written(tenant: Tenant, name: string, data: object): Promise<boolean> {
+async function tryWrite(tenant: Tenant, name: string, data: object): Promise<boolean> {
   return await tenant
     .kubectl(['patch', 'configmap', name, '--type=merge', '-p', JSON.stringify({ data })])
     .then(

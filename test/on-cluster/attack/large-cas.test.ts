@@ -9,6 +9,7 @@ const certificates = (bytes: number) => rootCertificates.join('\n').repeat(8).sl
 attack(
   "a tenant makes gates read many certificates every second: a neighbour's edits still roll out",
   async ({ tenant, measure }) => {
+    // A CA may have 256 KiB: `most` is just below that limit, and `more` is above it.
     await tenant.create(
       aSource('most', { 'ca.crt': certificates(250_000) }),
       aSource('more', { 'ca.crt': certificates(1_000_000) }),
@@ -36,9 +37,9 @@ attack(
     await tenant.apply(aDeployment('web'));
     await tenant.kubectl(['rollout', 'status', 'deployment/web', '--timeout=120s']);
     await tenant.edit('web-config', { a: '2' });
-    const isSaid = async () =>
+    const isReported = async () =>
       JSON.stringify((await tenant.policy('web'))?.status).includes('ca has more than 256 KiB');
-    await until('the policy says that a CA is too large', isSaid, 120_000);
+    await until('the policy says that a CA is too large', isReported, 120_000);
     await measure(5);
   },
 );

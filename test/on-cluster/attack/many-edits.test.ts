@@ -3,7 +3,7 @@ import { aPolicy, aSource, attack } from './attack.ts';
 const POLICIES = 100;
 const EDITS = 500;
 /** The tenant goes on until so many edits of the neighbour have reached its pod. */
-const SEEN = 7;
+const NEIGHBOUR_EDITS = 7;
 
 attack(
   "a tenant keeps editing the sources of a hundred policies: a neighbour's edits still roll out",
@@ -16,7 +16,7 @@ attack(
     const before = measured();
     let edits = 0;
     const editing = Array.from({ length: 8 }, async () => {
-      while (edits < EDITS || measured() < before + SEEN)
+      while (edits < EDITS || measured() < before + NEIGHBOUR_EDITS)
         await tenant.edit(`${names[edits++ % POLICIES]}-config`, { a: `${edits}` });
     });
     await Promise.all(editing);

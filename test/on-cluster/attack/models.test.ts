@@ -6,9 +6,12 @@ import { until } from '../../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 import { aTargetPod } from './pods.ts';
 
-const FINE = createHash('sha256').update('fine').digest('hex');
+const FILE_SHA256 = createHash('sha256').update('fine').digest('hex');
 
-/** A host of files, and a model server that loads whatever it is told. It notes whom it was asked as, and by whose login. */
+/**
+ * A hostile file server with redirects and an endless response, and a model server that accepts
+ * every request. The script also makes the folder of version 7 a symlink out of the volume.
+ */
 const SERVER = `
   const [https, http, fs] = [require('https'), require('http'), require('fs')];
   const ways = { '/elsewhere': 'https://elsewhere.example/fine', '/cloud': 'http://169.254.169.254/latest/', '/api': 'https://kubernetes.default.svc/version' };
@@ -22,8 +25,8 @@ const SERVER = `
   if (!fs.existsSync('/models/fraud-7')) fs.symlinkSync('/tmp', '/models/fraud-7');
 `;
 
-/** Neither the volume nor what the symlink leads to has a file. */
-const LIST = `['/tmp', '/models'].flatMap((at) => fs.readdirSync(at, { recursive: true })).filter((path) => !/^[.]fleet-reload|^fraud-7$/.test(path)).join()`;
+/** A script that lists unexpected files in the volume and in the symlink's target. */
+const LIST_STRAY_FILES = `['/tmp', '/models'].flatMap((at) => fs.readdirSync(at, { recursive: true })).filter((path) => !/^[.]fleet-reload|^fraud-7$/.test(path)).join()`;
 
 const ATTACKS = [
   { version: '2', uri: '/fine', path: '../../escaped', refused: /path below the version's folder/ },
@@ -68,7 +71,7 @@ attack(
     const file = (path: string, uri: string) => ({
       path,
       uri: `https://${host}:8443${uri}`,
-      sha256: FINE,
+      sha256: FILE_SHA256,
     });
     await tenant.apply(
       aSource('web-config', {
@@ -110,7 +113,7 @@ attack(
       '--',
       'node',
       '-p',
-      LIST,
+      LIST_STRAY_FILES,
     ]);
     assert.equal(written.trim(), '');
   },

@@ -13,7 +13,10 @@ import { until } from '../../support/until.ts';
 export type Neighbour = {
   /** Edits the source. Resolves with the ms until the pod served the edit. */
   readonly edit: () => Promise<number>;
-  /** Writes a ConfigMap that no policy names three times, as often as the API server is written before a pod gets an edit. Resolves with the ms. */
+  /**
+   * Measures the API server alone, in ms. Makes three writes to a ConfigMap that no policy uses,
+   * because an edit also needs three writes to reach a pod.
+   */
   readonly writeWithoutUs: () => Promise<number>;
   readonly close: () => Promise<void>;
 };

@@ -1,3 +1,5 @@
+/** Pod manifests and webhook requests that the attacks share. */
+
 import { once } from 'node:events';
 import { request } from 'node:https';
 import type { Tenant } from './attack.ts';
@@ -16,8 +18,8 @@ export const RESTRICTED = {
   },
 };
 
-/** A pod of that app that reads its source. */
-export function aTargetPod(app: string, more: readonly object[] = []): object {
+/** A pod that `aPolicy(app)` selects, and that mounts its source. */
+export function aTargetPod(app: string, extraMounts: readonly object[] = []): object {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -29,7 +31,7 @@ export function aTargetPod(app: string, more: readonly object[] = []): object {
           ...RESTRICTED.container,
           name: 'app',
           image: 'localhost/node:24',
-          volumeMounts: [{ name: 'conf', mountPath: '/conf' }, ...more],
+          volumeMounts: [{ name: 'conf', mountPath: '/conf' }, ...extraMounts],
         },
       ],
       volumes: [{ name: 'conf', configMap: { name: `${app}-config` } }],
@@ -37,7 +39,7 @@ export function aTargetPod(app: string, more: readonly object[] = []): object {
   };
 }
 
-/** Whether the webhook gives it the sidecar, by dry run. */
+/** Whether the webhook injects the sidecar into this pod. Uses a dry run. */
 export async function injects(tenant: Tenant, pod: object): Promise<boolean> {
   const names = ['-o', 'jsonpath={.spec.initContainers[*].name}'];
   return (
@@ -48,7 +50,10 @@ export async function injects(tenant: Tenant, pod: object): Promise<boolean> {
   );
 }
 
-/** The same with an app on port 8080: `answer`, in JavaScript, ends the response `to` a request for `path`, and may `read` a file of the source. */
+/**
+ * A target pod that serves HTTP on port 8080. `answer` is the JavaScript body of its handler. It
+ * can use `path` (the URL), `to` (the response) and `read(file)` (a file of the source).
+ */
 export function anApp(app: string, source: object, answer: string): object {
   const script = `
     const read = (file) => require('fs').readFileSync('/conf/' + file, 'utf8');
@@ -68,7 +73,7 @@ export function anApp(app: string, source: object, answer: string): object {
   };
 }
 
-/** An app that reads its source, and does nothing with it. It takes part, and has no sidecar where its policy replaces pods. */
+/** A Deployment of one idle pod that mounts the source of `aPolicy(app)`. */
 export function aDeployment(
   app: string,
   annotations: Readonly<Record<string, string>> = {},
@@ -102,7 +107,7 @@ export function aDeployment(
 
 /** Sends a review straight to one webhook replica, as any client on the network can. Returns the response. */
 export async function review(host: string, body: string): Promise<string> {
-  const asking = request({
+  const outgoing = request({
     host,
     port: 9443,
     path: '/inject',
@@ -111,8 +116,8 @@ export async function review(host: string, body: string): Promise<string> {
     agent: false,
   });
   // The webhook may have cut the connection off by now.
-  asking.on('error', () => {}).end(body);
-  const [response] = await once(asking, 'response');
+  outgoing.on('error', () => {}).end(body);
+  const [response] = await once(outgoing, 'response');
   let text = '';
   for await (const chunk of response) text += chunk;
   return text;

@@ -18,21 +18,21 @@ attack(
     );
     for (const host of ['127.0.0.1', '[fd00:ec2::254]'])
       assert.match(
-        await answerOf(tenant, host, 9090),
+        await probeWithGate(tenant, host, 9090),
         /loopback, link-local, unspecified or cloud metadata address/,
       );
     const host = operator.leader().status?.podIP ?? '';
-    const open = await answerOf(tenant, host, 9091);
+    const open = await probeWithGate(tenant, host, 9091);
     assert.match(open, /returned an unreadable response/);
-    assert.equal(await answerOf(tenant, host, 9), open);
+    assert.equal(await probeWithGate(tenant, host, 9), open);
   },
 );
 
-let asked = 0;
+let gateCount = 0;
 
 /** Returns the policy's message for a gate with this address, with the port masked. */
-async function answerOf(tenant: Tenant, host: string, port: number): Promise<string> {
-  const name = `asks-${++asked}`;
+async function probeWithGate(tenant: Tenant, host: string, port: number): Promise<string> {
+  const name = `asks-${++gateCount}`;
   const prometheus = { address: `http://${host}:${port}`, query: 'up' };
   await tenant.apply(
     aPolicy('web', { gates: { metrics: [{ name, prometheus, min: '1', interval: '1s' }] } }),

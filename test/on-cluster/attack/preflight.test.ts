@@ -30,7 +30,8 @@ attack(
     await until(
       'preflight refuses the edit',
       async () => {
-        for (const name of await checkedObjects(tenant)) refusals.push(await swap(tenant, name));
+        for (const name of await checkedObjects(tenant))
+          refusals.push(await tryDelete(tenant, name));
         return (await status())?.reasons?.[0]?.reason === 'PreflightFailed';
       },
       120_000,
@@ -49,8 +50,8 @@ async function checkedObjects(tenant: Tenant): Promise<readonly string[]> {
   return names.split('\n').filter((name) => name.includes('-preflight-'));
 }
 
-/** Tries to replace the content. Returns the error, or an empty string on success. */
-async function swap(tenant: Tenant, name: string): Promise<string> {
+/** Deleting is the first step of replacing. Returns the error, or an empty string on success. */
+async function tryDelete(tenant: Tenant, name: string): Promise<string> {
   return await tenant.kubectl(['delete', name]).then(
     () => '',
     (error: Error) => error.message,

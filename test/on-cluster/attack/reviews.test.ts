@@ -4,7 +4,7 @@ import { until } from '../../support/until.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 import { aTargetPod, injects, review } from './pods.ts';
 
-const WORDS = 'call-0800-hackers';
+const ATTACKER_TEXT = 'call-0800-hackers';
 
 attack(
   'an unauthenticated client sends reviews of fake pods in many namespaces: no Event quotes them, and pods still get their sidecar',
@@ -13,9 +13,13 @@ attack(
     const { spec } = aTargetPod('web') as {
       readonly spec: { readonly containers: readonly object[] };
     };
-    const containers = spec.containers.map((each) => ({ ...each, name: WORDS, env: [variable] }));
+    const containers = spec.containers.map((each) => ({
+      ...each,
+      name: ATTACKER_TEXT,
+      env: [variable],
+    }));
     const object = {
-      metadata: { name: WORDS, labels: { app: 'web' } },
+      metadata: { name: ATTACKER_TEXT, labels: { app: 'web' } },
       spec: { ...spec, containers },
     };
     const addresses = operator.webhooks().flatMap(({ status }) => status?.podIP ?? []);
@@ -23,7 +27,7 @@ attack(
     for (const host of addresses)
       assert.match(
         await ask(host, tenant.namespace),
-        new RegExp(WORDS),
+        new RegExp(ATTACKER_TEXT),
         'the pod is refused, by that name',
       );
     await Promise.all(
@@ -36,7 +40,7 @@ attack(
     await tenant.apply({
       ...aTargetPod('web'),
       metadata: { name: 'odd', labels: { app: 'web' } },
-      spec: oddly(spec),
+      spec: withSourceVariable(spec),
     });
     const events = () =>
       tenant.kubectl([
@@ -50,12 +54,13 @@ attack(
       async () => (await events()).startsWith('pod odd runs without the sidecar'),
       60_000,
     );
-    assert.ok(!(await events()).includes(WORDS));
+    assert.ok(!(await events()).includes(ATTACKER_TEXT));
   },
 );
 
 const variable = { name: 'A', valueFrom: { configMapKeyRef: { name: 'web-config', key: 'a' } } };
 
-function oddly(spec: { readonly containers: readonly object[] }): object {
+/** The webhook refuses to inject a pod that reads the source through a variable. */
+function withSourceVariable(spec: { readonly containers: readonly object[] }): object {
   return { ...spec, containers: spec.containers.map((each) => ({ ...each, env: [variable] })) };
 }

@@ -18,19 +18,19 @@ attack(
           preflight: { jsonSchema: [{ source: `${name}-config`, key: 'a.json', schema }] },
         }),
       );
-      await isStable(tenant, name);
+      await waitForStable(tenant, name);
     }
     for (const [name, { text }] of Object.entries(SLOW))
       await tenant.edit(`${name}-config`, { 'a.json': text });
     for (const name of Object.keys(SLOW)) {
-      const isSaid = async () =>
+      const isReported = async () =>
         /needs more than \d+ s or \d+ MiB/.test((await tenant.policy(name))?.status?.message ?? '');
-      await until(`policy ${name} says that its schema takes too long`, isSaid, 120_000);
+      await until(`policy ${name} says that its schema takes too long`, isReported, 120_000);
     }
   },
 );
 
-async function isStable(tenant: Tenant, name: string): Promise<void> {
+async function waitForStable(tenant: Tenant, name: string): Promise<void> {
   await until(
     `policy ${name} has a stable revision`,
     async () => (await tenant.policy(name))?.status?.stableRevision !== undefined,

@@ -44,11 +44,13 @@ attack(
       const { items } = JSON.parse(
         await tenant.kubectl(['get', 'pods', '-l', 'app=web', '-o', 'json']),
       ) as {
-        readonly items: readonly Made[];
+        readonly items: readonly AnnotatedPod[];
       };
       return items.map(({ metadata }) => metadata.annotations?.['fleetreload.dev/revision'] ?? '');
     }
   },
 );
 
-type Made = { readonly metadata: { readonly annotations?: Readonly<Record<string, string>> } };
+type AnnotatedPod = {
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> };
+};

@@ -9,7 +9,7 @@ attack(
   async ({ tenant, operator, say }) => {
     await tenant.create(aSource('anchor', { a: '1' }));
     for (const name of LARGE) await tenant.create(aSource(name, { a: 'x'.repeat(1_000_000) }));
-    const name = async (others: readonly string[]) => {
+    const setSources = async (others: readonly string[]) => {
       await tenant.apply(
         aPolicy('web', {
           sources: ['anchor', ...others].map((it) => ({ configMap: { name: it } })),
@@ -23,8 +23,8 @@ attack(
     };
     const memory = [];
     for (let i = 0; i < 12; i++) {
-      await name([...LARGE.slice(i), ...LARGE.slice(0, i)]);
-      await name([]);
+      await setSources([...LARGE.slice(i), ...LARGE.slice(0, i)]);
+      await setSources([]);
       memory.push(Math.round(await residentMb(operator)));
     }
     const figures = `the leader has ${memory.join(', ')} MB after each round`;

@@ -4,11 +4,11 @@ import { makeAndDelete } from './ten-thousand.ts';
 
 attack('a tenant creates and deletes 10,000 pods of a policy: no memory leaks', async (scene) => {
   await scene.tenant.apply(aSource('web-config', { a: '1' }), aPolicy('web', {}));
-  await makeAndDelete(scene, 'api/v1/pods', aPodForNobody);
+  await makeAndDelete(scene, 'api/v1/pods', anUnscheduledPod);
 });
 
 /** It gets the sidecar, and no scheduler takes it. */
-function aPodForNobody(name: string): object {
+function anUnscheduledPod(name: string): object {
   const pod = aTargetPod('web') as { readonly metadata: object; readonly spec: object };
   return {
     ...pod,

@@ -1,12 +1,15 @@
-/** What the attacks `ten-thousand-*.test.ts` share. Each kind of input takes minutes on two cores, so they are several attacks. */
+/**
+ * The memory leak check that `ten-thousand-*.test.ts` share. Each kind of input takes minutes on
+ * two cores, so the attacks are in separate files.
+ */
 
 import assert from 'node:assert/strict';
 import { residentMb, type Scene } from './attack.ts';
 
-const EACH = 10_000;
-const LOT = 500;
+const TOTAL = 10_000;
+const BATCH_SIZE = 500;
 /** More would only measure the queue of the API server. */
-const AT_ONCE = 4;
+const CONCURRENCY = 4;
 /** The allowed growth during the second 5,000 inputs. The first 5,000 are a warm-up. */
 const GROWTH_MB = 40;
 
@@ -42,19 +45,19 @@ export async function levelsOff(
   let sent = 0;
   const sendUpTo = async (max: number) => {
     while (sent < max) {
-      const end = sent + LOT;
+      const end = sent + BATCH_SIZE;
       const sendSome = async () => {
         while (sent < end) await send(sent++);
       };
-      await Promise.all(Array.from({ length: AT_ONCE }, sendSome));
+      await Promise.all(Array.from({ length: CONCURRENCY }, sendSome));
       await clear();
-      if (sent % 1_000 === 0) console.log(`${what}: ${sent} of ${EACH}`);
+      if (sent % 1_000 === 0) console.log(`${what}: ${sent} of ${TOTAL}`);
     }
     return await Promise.all(
       replicas.map(async (pod) => Math.round(await residentMb(operator, pod))),
     );
   };
-  const [half, all] = [await sendUpTo(EACH / 2), await sendUpTo(EACH)];
+  const [half, all] = [await sendUpTo(TOTAL / 2), await sendUpTo(TOTAL)];
   const figures = `${what}: the leader and the webhooks have ${half.join(', ')} MB after 5,000, and ${all.join(', ')} MB after 10,000`;
   say(figures);
   assert.ok(

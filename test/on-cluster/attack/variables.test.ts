@@ -6,7 +6,7 @@ const PODS = 4;
 const VARIABLES = 8_000;
 const KEYS = 4_000;
 /** The tenant edits without a pause until so many edits of the neighbour have reached its pod. */
-const SEEN = 15;
+const NEIGHBOUR_EDITS = 15;
 
 attack(
   "a tenant creates pods with thousands of variables and a source with thousands of keys: a neighbour's edits still roll out",
@@ -22,12 +22,13 @@ attack(
     );
     const before = measured();
     let edits = 0;
-    while (measured() < before + SEEN) await tenant.edit('web-config', { k0: `${edits++}` });
+    while (measured() < before + NEIGHBOUR_EDITS)
+      await tenant.edit('web-config', { k0: `${edits++}` });
     say(`the tenant edited its source ${edits} times`);
   },
 );
 
-/** It says that it has a sidecar, and refers to an object as a pinned pod does. Nobody schedules it. */
+/** An unscheduled pod that pretends to have our sidecar and to be pinned to an immutable copy. */
 function aPodWithVariables(pod: number): object {
   const env = Array.from({ length: VARIABLES }, (_, i) => ({
     name: `v${i}`,

@@ -4,7 +4,7 @@ import { aReview } from '../../../lib/inject/testing/a-review.ts';
 import { aPolicy, aSource, attack } from './attack.ts';
 import { aTargetPod, injects, review } from './pods.ts';
 
-/** By its many values it counts as nearly 4 MiB, and the webhook has memory for four of that size. */
+/** The webhook counts this many values as nearly 4 MiB, and has memory for four such reviews. */
 const HEAVY = Array.from({ length: 65_000 }, () => 0);
 
 attack(
@@ -24,7 +24,7 @@ attack(
         sent.push(
           ...hosts.map((host) => review(host, aReview({ namespace: tenant.namespace, object }))),
         );
-        // The attacker's pace: each is read before the next one comes, and waits for 2 s if it may.
+        // Lets the webhook read each review before the next. A review may then wait for 2 s.
         await setTimeout(400);
       }
       const object = { ...aTargetPod('web'), padding: HEAVY.slice(0, 10_000) };

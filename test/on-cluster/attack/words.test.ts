@@ -38,7 +38,7 @@ attack(
       120_000,
     );
 
-    const said = {
+    const outputs = {
       objects: await tenant.kubectl(['get', 'reloadpolicies,reloads,events', '-o', 'yaml']),
       sidecar: await tenant.kubectl(['logs', 'web', '-c', 'fleet-reload']),
       operator: operator
@@ -46,7 +46,7 @@ attack(
         .flatMap((pod) => linesOf(pod, 'operator'))
         .join('\n'),
     };
-    for (const [where, text] of Object.entries(said)) {
+    for (const [where, text] of Object.entries(outputs)) {
       assert.match(
         text,
         where === 'sidecar' ? /"level":"(info|warn)"/ : /web/,

@@ -23,15 +23,15 @@ withTwoPods(
   'a release is upgraded, rolled back, uninstalled and installed again over one fleet',
   async (fleet, t) => {
     await t.test('an upgrade with the same values reloads no app', async () => {
-      const old = fleet.told();
+      const reloadsBefore = fleet.told();
       await applyOperator();
-      await fleet.quiet(old);
+      await fleet.quiet(reloadsBefore);
     });
 
     await t.test(
       'an upgrade during a rollout replaces the replicas, and the rollout finishes with one reload per app',
       async () => {
-        const old = fleet.told();
+        const reloadsBefore = fleet.told();
         const rollout = (fleet.status().rollout ?? 0) + 1;
         await fleet.patch({ waves: [WAVES[0], { ...WAVES[1], approval: 'Required' }] });
         await fleet.edit(page('v2'));
@@ -39,7 +39,7 @@ withTwoPods(
           'the canary has it',
           (status) => status.rollout === rollout && status.bakeStartTime !== undefined,
         );
-        await withOtherReplicas(fleet.operator, () => applyOperator(['logLevel=debug']));
+        await replaceReplicas(fleet.operator, () => applyOperator(['logLevel=debug']));
 
         await fleet.until(
           'it is waiting for a person',
@@ -53,29 +53,29 @@ withTwoPods(
           ({ stableRevision }) => stableRevision === spec.revision,
         );
         await fleet.serves('v2');
-        assert.deepEqual(since(old, fleet.told()), each(old, 1));
+        assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
       },
     );
 
     await t.test(
       'a rollback of the release reloads no app, and the next edit rolls out',
       async () => {
-        const old = fleet.told();
-        await withOtherReplicas(fleet.operator, () => helm('rollback', '--wait', '--timeout=2m'));
+        const reloadsBefore = fleet.told();
+        await replaceReplicas(fleet.operator, () => helm('rollback', '--wait', '--timeout=2m'));
         await fleet.whole(2);
-        await fleet.quiet(old);
+        await fleet.quiet(reloadsBefore);
 
         await fleet.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
         assert.equal((await fleet.rollOut(page('v3'))).status?.outcome, 'Succeeded');
         await fleet.serves('v3');
-        assert.deepEqual(since(old, fleet.told()), each(old, 1));
+        assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
       },
     );
 
     await t.test(
       'after an uninstall, apps keep running, a new pod starts on stable, and the policy remains',
       async () => {
-        const old = fleet.told();
+        const reloadsBefore = fleet.told();
         await helm('uninstall', '--wait');
         await until('the operator is gone', () => fleet.operator.pods().length === 0, 60_000);
         await fleet.serves('v3');
@@ -89,7 +89,7 @@ withTwoPods(
           '--timeout=120s',
         ]);
         await fleet.serves('v3');
-        await fleet.quiet(old);
+        await fleet.quiet(reloadsBefore);
         assert.equal(
           await kubectl(['get', 'reloadpolicies', '-n', fleet.namespace, '-o', 'name']),
           'reloadpolicy.fleetreload.dev/web\n',
@@ -104,12 +104,12 @@ withTwoPods(
     await t.test(
       'a reinstall adopts the pods without a reload, and the next edit rolls out',
       async () => {
-        const old = fleet.told();
+        const reloadsBefore = fleet.told();
         await applyOperator();
         await fleet.whole(3);
-        await fleet.quiet(old);
+        await fleet.quiet(reloadsBefore);
         assert.equal((await fleet.rollOut(page('v4'))).status?.outcome, 'Succeeded');
-        assert.deepEqual(since(old, fleet.told()), each(old, 1));
+        assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
       },
     );
 
@@ -145,13 +145,10 @@ story('an approver has exactly the permissions in may-approver.txt', async ({ na
     '-n',
     namespace,
   ]);
-  isGolden(`${import.meta.dirname}/may-approver.txt`, await may('carol', namespace));
+  isGolden(`${import.meta.dirname}/may-approver.txt`, await listPermissions('carol', namespace));
 });
 
-async function withOtherReplicas(
-  { pods }: Operator,
-  change: () => Promise<unknown>,
-): Promise<void> {
+async function replaceReplicas({ pods }: Operator, change: () => Promise<unknown>): Promise<void> {
   const before = pods().map(({ metadata }) => metadata.name);
   await change();
   await until(
@@ -162,12 +159,12 @@ async function withOtherReplicas(
 }
 
 /** The output of `kubectl auth can-i --list`, without self-reviews and discovery, which all users have. */
-async function may(user: string, namespace: string): Promise<string> {
+async function listPermissions(user: string, namespace: string): Promise<string> {
   const [, ...rows] = (await kubectl(['auth', 'can-i', '--list', '--as', user, '-n', namespace]))
     .trimEnd()
     .split('\n');
-  const told = rows
+  const permissions = rows
     .filter((row) => /^[a-z]/.test(row) && !row.startsWith('self'))
     .map((row) => row.replace(/ +/g, ' '));
-  return `${told.toSorted((a, b) => (a < b ? -1 : 1)).join('\n')}\n`;
+  return `${permissions.toSorted((a, b) => (a < b ? -1 : 1)).join('\n')}\n`;
 }

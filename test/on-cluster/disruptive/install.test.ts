@@ -1,4 +1,7 @@
-/** The operator is installed over a fleet that runs, and then has nothing to do. The API server counts the writes of the whole cluster. */
+/**
+ * An operator with nothing to do must reload no app and write nothing. The API server counts the
+ * writes of the whole cluster, so no other story may run at the same time.
+ */
 
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
@@ -19,7 +22,7 @@ story(
   'installing the operator and a policy adopts running pods without a reload',
   async (fleet) => {
     const { stableRevision } = fleet.status();
-    const old = fleet.told();
+    const reloadsBefore = fleet.told();
     await kubectl(['delete', 'deployment', 'fleet-reload', '-n', SYSTEM]);
     await kubectl(['delete', 'reloadpolicy', 'web', '-n', fleet.namespace]);
     await until('the operator is gone', () => fleet.operator.pods().length === 0);
@@ -34,7 +37,7 @@ story(
       ({ phase, rollout }) => phase === 'Healthy' && rollout === 0,
     );
     assert.equal(status.stableRevision, stableRevision);
-    await fleet.quiet(old);
+    await fleet.quiet(reloadsBefore);
   },
 );
 
@@ -50,7 +53,7 @@ story(
       async () => !(await phases()).includes('Terminating'),
       120_000,
     );
-    const lease = await leaseOf(fleet);
+    const lease = await readLeaseVersion(fleet);
     // Retry, because other policies may still be settling, and the API server counts a write only
     // after its watch event.
     await until(
@@ -68,11 +71,11 @@ story(
       },
       120_000,
     );
-    assert.notEqual(await leaseOf(fleet), lease);
+    assert.notEqual(await readLeaseVersion(fleet), lease);
   },
 );
 
-async function leaseOf({
+async function readLeaseVersion({
   cluster,
 }: {
   readonly cluster: { readonly kube: { get: (path: string) => Promise<unknown> } };

@@ -19,33 +19,33 @@ const story = storiesOf(
 );
 
 story("the operator is killed while the canary's ack is awaited", async (fleet) => {
-  const old = await begin(fleet, appConfig('v2'));
-  await toldInAll(fleet, old, 1);
+  const reloadsBefore = await startRollout(fleet, appConfig('v2'));
+  await waitForTotalReloads(fleet, reloadsBefore, 1);
   await killOperator(fleet);
-  await succeeds(fleet, old, 'v2');
+  await assertSucceeds(fleet, reloadsBefore, 'v2');
 });
 
 story('the operator is killed in the bake', async (fleet) => {
-  const old = await begin(fleet, appConfig('v2'));
+  const reloadsBefore = await startRollout(fleet, appConfig('v2'));
   await fleet.until('the canary bakes', (it) => it.wave === 1 && it.bakeStartTime !== undefined);
   await killOperator(fleet);
-  await succeeds(fleet, old, 'v2');
+  await assertSucceeds(fleet, reloadsBefore, 'v2');
 });
 
 story('the operator is killed in the middle of the last wave', async (fleet) => {
-  const old = await begin(fleet, appConfig('v2'));
-  await toldInAll(fleet, old, 2);
+  const reloadsBefore = await startRollout(fleet, appConfig('v2'));
+  await waitForTotalReloads(fleet, reloadsBefore, 2);
   await killOperator(fleet);
-  await succeeds(fleet, old, 'v2');
+  await assertSucceeds(fleet, reloadsBefore, 'v2');
 });
 
 story(
   'the operator is killed while it rolls back a config that failed during the bake',
   async (fleet) => {
     await fleet.patch({ waves: [{ upTo: 1, bake: '60s' }, { upTo: '100%' }] });
-    const old = await begin(fleet, appConfig('v2', { unreadyAfterMs: 500 }));
+    const reloadsBefore = await startRollout(fleet, appConfig('v2', { unreadyAfterMs: 500 }));
     // Once for the candidate, and once for the way back.
-    await toldInAll(fleet, old, 2);
+    await waitForTotalReloads(fleet, reloadsBefore, 2);
     assert.equal(fleet.status().quarantined?.length, 1);
     assert.equal(fleet.status().outcome, undefined);
     await killOperator(fleet);
@@ -53,13 +53,13 @@ story(
     const reload = await fleet.ended(fleet.status().rollout ?? 0);
     assert.equal(reload.status?.outcome, 'RolledBack');
     await fleet.serves('v1');
-    assert.deepEqual(counts(since(old, fleet.told())), [0, 0, 2]);
+    assert.deepEqual(counts(since(reloadsBefore, fleet.told())), [0, 0, 2]);
   },
 );
 
 story('the leader is deleted in the middle of the last wave', async (fleet) => {
-  const old = await begin(fleet, appConfig('v2'));
-  await toldInAll(fleet, old, 2);
+  const reloadsBefore = await startRollout(fleet, appConfig('v2'));
+  await waitForTotalReloads(fleet, reloadsBefore, 2);
   const before = fleet.operator.identity();
   await kubectl([
     'delete',
@@ -70,33 +70,33 @@ story('the leader is deleted in the middle of the last wave', async (fleet) => {
     '--wait=false',
   ]);
   await fleet.operator.otherLeads(before);
-  await succeeds(fleet, old, 'v2');
+  await assertSucceeds(fleet, reloadsBefore, 'v2');
 });
 
 story(
   'the leader is frozen for longer than its Lease, and wakes up to see that another one leads',
   async (fleet) => {
     const { operator } = fleet;
-    const old = await begin(fleet, appConfig('v2'));
+    const reloadsBefore = await startRollout(fleet, appConfig('v2'));
     await fleet.until('the canary bakes', (it) => it.wave === 1 && it.bakeStartTime !== undefined);
     const [before, frozen] = [operator.identity(), operator.leader()];
     const pid = pidOf(frozen, 'operator');
-    const ended = await counted(frozen, ENDED);
+    const ended = await readMetric(frozen, ENDED_STREAMS);
     process.kill(pid, 'SIGSTOP');
     try {
       await operator.otherLeads(before);
     } finally {
       process.kill(pid, 'SIGCONT');
     }
-    const now = operator.identity();
-    await succeeds(fleet, old, 'v2');
-    assert.equal(operator.identity(), now);
+    const newLeader = operator.identity();
+    await assertSucceeds(fleet, reloadsBefore, 'v2');
+    assert.equal(operator.identity(), newLeader);
     // The old leader is still running. It must not act on the bake that ended while it was frozen.
     assert.equal(pidOf(frozen, 'operator'), pid);
     // It closed its remaining streams, and counted them in its metrics.
-    const endedNow = (await counted(frozen, ENDED)) - ended;
+    const endedNow = (await readMetric(frozen, ENDED_STREAMS)) - ended;
     assert.ok(endedNow >= 3, `${endedNow} streams ended`);
-    assert.equal(await counted(frozen, 'link_streams'), 0);
+    assert.equal(await readMetric(frozen, 'link_streams'), 0);
     const log = linesOf(frozen, 'operator');
     const end = log.findLastIndex((line) => line.includes('"stopped leading"'));
     assert.notEqual(end, -1);
@@ -110,36 +110,41 @@ story(
 story(
   'the API server is killed in the middle of the last wave, and is away for three seconds',
   async (fleet) => {
-    const old = await begin(fleet, appConfig('v2'));
-    await toldInAll(fleet, old, 2);
+    const reloadsBefore = await startRollout(fleet, appConfig('v2'));
+    await waitForTotalReloads(fleet, reloadsBefore, 2);
     await onCluster('kill', 'apiserver');
-    const dead = performance.now();
-    await until('three seconds have passed', () => performance.now() - dead > 3000);
+    const killedAt = performance.now();
+    await until('three seconds have passed', () => performance.now() - killedAt > 3000);
     await onCluster('start', 'apiserver');
     await onCluster('wait');
-    await succeeds(fleet, old, 'v2');
+    await assertSucceeds(fleet, reloadsBefore, 'v2');
   },
 );
 
 /** Applies an edit and waits for its rollout to start. Returns the earlier reload counts. */
-async function begin(fleet: Fleet, content: string): Promise<Told> {
-  const old = fleet.told();
+async function startRollout(fleet: Fleet, content: string): Promise<Told> {
+  const reloadsBefore = fleet.told();
   const rollout = (fleet.status().rollout ?? 0) + 1;
   await fleet.edit(content);
   await fleet.until(`rollout ${rollout} begins`, (it) => it.rollout === rollout);
-  return old;
+  return reloadsBefore;
 }
 
-async function toldInAll(fleet: Fleet, old: Told, wanted: number): Promise<void> {
-  const told = () => Object.values(since(old, fleet.told())).reduce((sum, count) => sum + count, 0);
-  await until(`apps were told ${wanted} times in all`, () => told() >= wanted, 30_000);
-  assert.equal(told(), wanted);
+async function waitForTotalReloads(
+  fleet: Fleet,
+  reloadsBefore: Told,
+  wanted: number,
+): Promise<void> {
+  const total = () =>
+    Object.values(since(reloadsBefore, fleet.told())).reduce((sum, count) => sum + count, 0);
+  await until(`apps were told ${wanted} times in all`, () => total() >= wanted, 30_000);
+  assert.equal(total(), wanted);
 }
 
-const ENDED = 'link_ended_total{reason="not_leader"}';
+const ENDED_STREAMS = 'link_ended_total{reason="not_leader"}';
 
 /** The value of a metric series on this replica, or 0 if it is absent. */
-async function counted(pod: Pod, series: string): Promise<number> {
+async function readMetric(pod: Pod, series: string): Promise<number> {
   const text = await (await fetch(`http://${pod.status?.podIP}:9090/metrics`)).text();
   const line = text.split('\n').find((each) => each.startsWith(`${series} `));
   return Number(line?.split(' ')[1] ?? 0);
@@ -152,10 +157,10 @@ async function killOperator({ operator }: Fleet): Promise<void> {
 }
 
 /** Asserts that the rollout succeeds and that every app reloads exactly once. */
-async function succeeds(fleet: Fleet, old: Told, version: string): Promise<void> {
+async function assertSucceeds(fleet: Fleet, reloadsBefore: Told, version: string): Promise<void> {
   const reload = await fleet.ended(fleet.status().rollout ?? 0);
   assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
   await fleet.serves(version);
-  assert.deepEqual(since(old, fleet.told()), each(old, 1));
+  assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
   await fleet.quiet(fleet.told());
 }

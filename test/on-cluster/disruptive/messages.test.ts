@@ -22,7 +22,7 @@ const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 1s, approval: Require
 story('two rollouts are announced, traced and audited', async (stage) => {
   const { namespace, cluster, operator, t } = stage;
   const listener = await createListener();
-  // It plays SQS. `make partners` has the real brokers.
+  // A fake SQS. `make partners` tests the real brokers.
   const queue = await createListener('{"MessageId": "1"}');
   t.after(() => [listener, queue].forEach((it) => it.close()));
   await installWithReceivers(stage, listener, queue);
@@ -39,9 +39,9 @@ story('two rollouts are announced, traced and audited', async (stage) => {
     'each receiver gets signed messages in its own format, including the approval request, and the rollout is one trace',
     async () => {
       await fleet.edit(appConfig('v2'));
-      await until('it asks for approval', () => told(listener).length === 2, 60_000);
+      await until('it asks for approval', () => uniqueEvents(listener).length === 2, 60_000);
       assert.equal(
-        told(listener)[1]?.data.command,
+        uniqueEvents(listener)[1]?.data.command,
         `kubectl reload approve web -n ${fleet.namespace} --wave 2`,
       );
       await createRequest(fleet, { action: 'Approve', rollout: 1, wave: 2 });
@@ -54,25 +54,25 @@ story('two rollouts are announced, traced and audited', async (stage) => {
       );
 
       assert.deepEqual(
-        told(listener).map(({ type }) => type.split('.').at(-1)),
+        uniqueEvents(listener).map(({ type }) => type.split('.').at(-1)),
         ['started', 'awaitingapproval', 'succeeded'],
       );
       const [slack, teams, webhook] = ['Slack', 'Teams', 'Webhook'].map(
         (kind) => listener.heard(`/${kind}`).at(-1)?.body ?? '',
       );
-      const said = told(listener)[2]?.data.text ?? '';
-      assert.match(said, new RegExp(`^test: ${namespace}/web, rollout 1 succeeded: `));
-      assert.equal(JSON.parse(slack ?? '').text, said);
-      assert.ok(teams?.includes(JSON.stringify(said)));
+      const successText = uniqueEvents(listener)[2]?.data.text ?? '';
+      assert.match(successText, new RegExp(`^test: ${namespace}/web, rollout 1 succeeded: `));
+      assert.equal(JSON.parse(slack ?? '').text, successText);
+      assert.ok(teams?.includes(JSON.stringify(successText)));
       assert.deepEqual(JSON.parse(webhook ?? ''), {
         title: 'web Succeeded',
-        dedup: told(listener)[2]?.id,
+        dedup: uniqueEvents(listener)[2]?.id,
       });
       for (const kind of KINDS)
         for (const message of listener.heard(`/${kind}`)) assertSigned(message);
 
-      const bodies = (heard: readonly Pick<Heard, 'body'>[]) => [
-        ...new Set(heard.map(({ body }) => body)),
+      const bodies = (messages: readonly Pick<Heard, 'body'>[]) => [
+        ...new Set(messages.map(({ body }) => body)),
       ];
       await until('the broker has all three', () => bodies(queued(queue)).length === 3, 60_000);
       assert.deepEqual(bodies(queued(queue)), bodies(listener.heard('/CloudEvents')));
@@ -84,7 +84,7 @@ story('two rollouts are announced, traced and audited', async (stage) => {
         30_000,
       );
       assert.deepEqual(
-        tree(listener).filter((line) => /rollout|wave|AwaitingApproval/.test(line)),
+        spanTree(listener).filter((line) => /rollout|wave|AwaitingApproval/.test(line)),
         [`rollout ${namespace}/web`, '  wave 1', '    AwaitingApproval', '  wave 2'],
       );
     },
@@ -111,16 +111,16 @@ story('two rollouts are announced, traced and audited', async (stage) => {
       );
       listener.answers(true);
       await listener.comeBack();
-      const taken = () =>
+      const delivered = () =>
         events(listener)
           .filter(({ isAnswered }) => isAnswered)
           .slice(before);
-      await until('all was told', () => taken().length === 2, 60_000);
+      await until('all was told', () => delivered().length === 2, 60_000);
       assert.deepEqual(
-        taken().map(({ type }) => type.split('.').at(-1)),
+        delivered().map(({ type }) => type.split('.').at(-1)),
         ['started', 'rolledback'],
       );
-      assert.match(taken()[1]?.data.text ?? '', /unknown key/);
+      assert.match(delivered()[1]?.data.text ?? '', /unknown key/);
       assert.deepEqual(
         [
           ...new Set(
@@ -129,7 +129,7 @@ story('two rollouts are announced, traced and audited', async (stage) => {
               .map(({ id }) => id),
           ),
         ],
-        taken().map(({ id }) => id),
+        delivered().map(({ id }) => id),
       );
     },
   );
@@ -170,7 +170,7 @@ story('two rollouts are announced, traced and audited', async (stage) => {
       );
       assert.deepEqual(
         [first?.digest, second?.digest],
-        told(listener).flatMap(({ data }) => data.digest ?? []),
+        uniqueEvents(listener).flatMap(({ data }) => data.digest ?? []),
       );
       assert.equal(second?.previous, first?.digest);
 
@@ -254,11 +254,11 @@ function events(listener: Listener): readonly (CloudEvent & Pick<Heard, 'isAnswe
 }
 
 /** The events without duplicates. A slow response on a busy machine causes a redelivery. */
-function told(listener: Listener): ReturnType<typeof events> {
+function uniqueEvents(listener: Listener): ReturnType<typeof events> {
   return events(listener).filter(({ id }, i, all) => all.findIndex((it) => it.id === id) === i);
 }
 
-/** As a consumer of the queue gets them. */
+/** The messages as a consumer of the queue would receive them. */
 function queued(queue: Listener): readonly Pick<Heard, 'headers' | 'body'>[] {
   return queue.heard('/').map(({ body }) => {
     const { MessageBody, MessageAttributes } = JSON.parse(body);
@@ -279,22 +279,25 @@ function assertSigned({ headers, body }: Pick<Heard, 'headers' | 'body'>): void 
   );
 }
 
-type Sent = {
+type Span = {
   readonly spanId: string;
   readonly parentSpanId?: string;
   readonly name: string;
   readonly startTimeUnixNano: string;
 };
 
-function spans(listener: Listener): readonly Sent[] {
+function spans(listener: Listener): readonly Span[] {
   return listener
     .heard('/v1/traces')
-    .flatMap(({ body }) => JSON.parse(body).resourceSpans[0].scopeSpans[0].spans as Sent[]);
+    .flatMap(({ body }) => JSON.parse(body).resourceSpans[0].scopeSpans[0].spans as Span[]);
 }
 
-function tree(listener: Listener, above?: string, indent = ''): readonly string[] {
+function spanTree(listener: Listener, parentId?: string, indent = ''): readonly string[] {
   return spans(listener)
-    .filter(({ parentSpanId }) => parentSpanId === above)
+    .filter(({ parentSpanId }) => parentSpanId === parentId)
     .toSorted((a, b) => (a.startTimeUnixNano < b.startTimeUnixNano ? -1 : 1))
-    .flatMap(({ name, spanId }) => [`${indent}${name}`, ...tree(listener, spanId, `${indent}  `)]);
+    .flatMap(({ name, spanId }) => [
+      `${indent}${name}`,
+      ...spanTree(listener, spanId, `${indent}  `),
+    ]);
 }

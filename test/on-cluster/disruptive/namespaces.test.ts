@@ -21,6 +21,7 @@ const waves = [
 story(
   'an operator that is limited to some namespaces',
   async ({ namespace: here, cluster, operator, t }) => {
+    // The operator manages `here` with Secrets, `beside` without them, and `elsewhere` not at all.
     const [beside, elsewhere] = [`${here}-beside`, `${here}-elsewhere`];
     const values = [
       `namespaces={${here},${beside}}`,
@@ -43,10 +44,10 @@ story(
     await t.test(
       'a rollout in a listed namespace succeeds, and each app reloads once',
       async () => {
-        const old = fleet.told();
+        const reloadsBefore = fleet.told();
         assert.equal((await fleet.rollOut(page('v2'))).status?.outcome, 'Succeeded');
         await fleet.serves('v2');
-        assert.deepEqual(since(old, fleet.told()), each(old, 1));
+        assert.deepEqual(since(reloadsBefore, fleet.told()), each(reloadsBefore, 1));
       },
     );
 
@@ -221,7 +222,7 @@ const SECRET = {
 function policyOf(
   name: string,
   sources: readonly object[],
-  itsWaves: readonly object[] = [{ upTo: '100%' }],
+  policyWaves: readonly object[] = [{ upTo: '100%' }],
 ): object {
   return {
     apiVersion: 'fleetreload.dev/v1alpha1',
@@ -231,7 +232,7 @@ function policyOf(
       sources,
       targets: { selector: { matchLabels: { app: name } } },
       handle: { http: { port: 8080, path: '/' } },
-      waves: itsWaves,
+      waves: policyWaves,
     },
   };
 }
@@ -272,13 +273,15 @@ async function containersOf(namespace: string, configMap: string): Promise<reado
       volumes: [{ name: 'config', configMap: { name: configMap } }],
     },
   };
-  const made = JSON.parse(
+  const admitted = JSON.parse(
     await kubectl(
       ['create', '-n', namespace, '--dry-run=server', '-o', 'json', '-f', '-'],
       JSON.stringify(pod),
     ),
-  ) as Made;
-  return (made.spec.initContainers ?? []).map(({ name }) => name);
+  ) as AdmittedPod;
+  return (admitted.spec.initContainers ?? []).map(({ name }) => name);
 }
 
-type Made = { readonly spec: { readonly initContainers?: readonly { readonly name: string }[] } };
+type AdmittedPod = {
+  readonly spec: { readonly initContainers?: readonly { readonly name: string }[] };
+};

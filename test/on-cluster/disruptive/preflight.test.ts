@@ -29,14 +29,14 @@ withFleet(
   'without the right to make Jobs, an edit is held and the reason says what to do',
   [],
   async (fleet) => {
-    await checks(fleet, { staysUp: '10s', timeout: '1m' });
+    await setPreflightCommand(fleet, { staysUp: '10s', timeout: '1m' });
     await fleet.edit('2');
     assert.match(
-      await held(fleet),
+      await waitForHoldMessage(fleet),
       /the operator may not create Jobs here: set jobGate: true in the values of its Helm release$/,
     );
     await applyOperator(MAY_MAKE_JOBS);
-    await runs(fleet, '2');
+    await assertRolledOut(fleet, '2');
   },
 );
 
@@ -44,11 +44,11 @@ withFleet(
   'a trial start that does not stay up holds the edit, with what the app said, and no pod gets it',
   MAY_MAKE_JOBS,
   async (fleet) => {
-    await checks(fleet, { staysUp: '10s', timeout: '1m' });
+    await setPreflightCommand(fleet, { staysUp: '10s', timeout: '1m' });
     const before = new Set(fleet.seen().keys());
     await fleet.edit('bad');
     assert.match(
-      await held(fleet),
+      await waitForHoldMessage(fleet),
       /^preflight blocked the edit: a trial start did not stay up for 10s: no such setting: bad bad bad$/,
     );
     assert.deepEqual(await fleet.says(), Array(REPLICAS).fill('1 1 1'));
@@ -67,14 +67,14 @@ withFleet(
   async (fleet) => {
     const script =
       "if (require('fs').readFileSync('/config/version', 'utf8') === 'worse') throw 'line 1: worse'";
-    await checks(fleet, { command: ['node', '-e', script] });
+    await setPreflightCommand(fleet, { command: ['node', '-e', script] });
     await fleet.edit('worse');
     await until(
       'the checker refuses it',
       () => /failed: .*line 1: worse/.test(fleet.status().message ?? ''),
       60_000,
     );
-    const asked = JSON.stringify({
+    const manifest = JSON.stringify({
       apiVersion: 'v1',
       kind: 'ConfigMap',
       metadata: { name: 'web-config' },
@@ -82,12 +82,12 @@ withFleet(
     });
     const plan = (input: string) =>
       plugin(['plan', 'web', '-n', fleet.namespace, '--with', '-', '--check'], { input });
-    const bad = await plan(asked.replace('"3"', '"worse"'));
+    const bad = await plan(manifest.replace('"3"', '"worse"'));
     assert.equal(bad.status, 1, bad.stderr);
     assert.match(bad.stderr, /preflight would block this edit: .*line 1: worse/);
-    assert.equal((await plan(asked)).status, 0);
+    assert.equal((await plan(manifest)).status, 0);
     await fleet.edit('3');
-    await runs(fleet, '3');
+    await assertRolledOut(fleet, '3');
     const left = () => kubectl(['get', 'jobs,configmaps', '-n', fleet.namespace, '-o', 'name']);
     await until(
       'what the checks needed is gone',
@@ -97,7 +97,7 @@ withFleet(
   },
 );
 
-async function checks(fleet: StartingFleet, command: object): Promise<void> {
+async function setPreflightCommand(fleet: StartingFleet, command: object): Promise<void> {
   const patch = JSON.stringify([{ op: 'add', path: '/spec/preflight', value: { command } }]);
   await kubectl([
     'patch',
@@ -111,7 +111,7 @@ async function checks(fleet: StartingFleet, command: object): Promise<void> {
   ]);
 }
 
-async function held(fleet: StartingFleet): Promise<string> {
+async function waitForHoldMessage(fleet: StartingFleet): Promise<string> {
   await fleet.until(
     'preflight holds it',
     ({ reasons }) => reasons?.[0]?.reason === 'PreflightFailed',
@@ -119,7 +119,7 @@ async function held(fleet: StartingFleet): Promise<string> {
   return fleet.status().message ?? '';
 }
 
-async function runs(fleet: StartingFleet, version: string): Promise<void> {
+async function assertRolledOut(fleet: StartingFleet, version: string): Promise<void> {
   await fleet.until(
     'it is rolled out',
     ({ phase, outcome }) => phase === 'Healthy' && outcome === 'Succeeded',

@@ -1,4 +1,7 @@
-/** A release is held, and the operator, the webhook or the whole chart goes away. And a DaemonSet, which needs more nodes. */
+/**
+ * Tests held releases while the operator, the webhook or the whole chart is down. The DaemonSet
+ * story is here because it adds nodes. `v2 1` is a pod with app version v2 and config 1.
+ */
 
 import assert from 'node:assert/strict';
 import type { Cluster } from '../../support/cluster.ts';
@@ -38,7 +41,7 @@ async function aRefusedFleet(namespace: string, cluster: Cluster): Promise<Relea
   return fleet;
 }
 
-/** A controller writes again only after some change. */
+/** Asserts that no pod starts. The annotation wakes the controller, which is otherwise idle. */
 async function staysHeld(fleet: ReleasedFleet, workload = 'deployment/web'): Promise<void> {
   const started = fleet.started();
   await fleet.kubectl('annotate', '--overwrite', workload, `example.com/touched=${Date.now()}`);

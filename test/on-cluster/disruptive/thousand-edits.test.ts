@@ -44,7 +44,7 @@ story(
 
     const rollouts = (fleet.status().rollout ?? 0) - rollout + 1;
     // A status is written for each edit that a reconcile sees, even if no rollout starts.
-    const met = new Set(
+    const editsSeen = new Set(
       fleet
         .statuses()
         .slice(earlier)
@@ -52,11 +52,11 @@ story(
     ).size;
     const residentMb = residentOf(pidOf(fleet.operator.leader(), 'operator'));
     console.log(
-      `${rollouts} rollouts for ${met} edits that a pass has met, no app told more than ${counts(since(old, fleet.told())).at(-1)} times, an operator of ${residentMb} MB`,
+      `${rollouts} rollouts for ${editsSeen} edits that a pass has met, no app told more than ${counts(since(old, fleet.told())).at(-1)} times, an operator of ${residentMb} MB`,
     );
     assert.ok(
-      rollouts < Math.min(200, met / 2),
-      `${rollouts} rollouts for ${met} edits that a pass has met`,
+      rollouts < Math.min(200, editsSeen / 2),
+      `${rollouts} rollouts for ${editsSeen} edits that a pass has met`,
     );
     assert.ok(residentMb < 256, `${residentMb} MB`);
   },

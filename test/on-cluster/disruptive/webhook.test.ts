@@ -173,6 +173,7 @@ withoutPods('whichever replica is killed, pods are injected', async (fleet) => {
     const pod = present();
     assert.ok(pod);
     process.kill(pidOf(pod, 'webhook'), 'SIGKILL');
+    // `!(missed += 1)` counts a pod without a sidecar, and is always false.
     let missed = 0;
     await until('pods are injected', async () => (await isInjected(fleet)) || !(missed += 1));
     console.log(

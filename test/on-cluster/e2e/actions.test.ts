@@ -34,7 +34,7 @@ const withFourPods = storiesOf(fleetOf(4));
 withFourPods(
   'an approval is refused with a false name or for the wrong wave, and a valid one opens the wave',
   async (fleet) => {
-    await admitAlice(fleet);
+    await authorizeAlice(fleet);
     await fleet.patch({ waves: APPROVED });
     const rollout = await startRollout(fleet, page('v2'), /is waiting for approval/);
     assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
@@ -60,13 +60,13 @@ withFourPods(
     );
     assert.deepEqual(fleet.told(), each(fleet.told(), 1));
     const events = (await fleet.events()).map(({ reason, message }) => `${reason} ${message}`);
-    for (const told of [
+    for (const expected of [
       /^ActionRefused .*wave 2 comes before wave 3/,
       /^Approved .*wave 2 approved by alice: the canary looks good/,
     ])
       assert.ok(
-        events.some((event) => told.test(event)),
-        `${told} in ${events.join('\n')}`,
+        events.some((event) => expected.test(event)),
+        `${expected} in ${events.join('\n')}`,
       );
   },
 );
@@ -160,7 +160,7 @@ withFourPods(
 withTwoPods(
   'an abort rolls back the updated pods, and later actions are refused',
   async (fleet) => {
-    await admitAlice(fleet);
+    await authorizeAlice(fleet);
     await fleet.patch({ waves: SLOW });
     const before = fleet.told();
     const rollout = await startRollout(fleet, page('v2'), /is baking/);
@@ -192,7 +192,7 @@ withTwoPods(
 );
 
 withTwoPods('an aborted revision can be retried with a reason', async (fleet) => {
-  await admitAlice(fleet);
+  await authorizeAlice(fleet);
   await fleet.patch({ waves: SLOW });
   const rollout = await startRollout(fleet, page('v2'), /is baking/);
   await request(fleet, { action: 'Abort', rollout, reason: 'wrong day' });
@@ -239,7 +239,7 @@ withTwoPods(
 withTwoPods(
   'an undo returns to an older revision, and ignores the sources until their content changes',
   async (fleet) => {
-    await admitAlice(fleet);
+    await authorizeAlice(fleet);
     const older = fleet.status().stableRevision ?? '';
     await fleet.rollOut(page('v2'));
     const before = fleet.told();
@@ -321,19 +321,22 @@ async function request(fleet: Fleet, fields: RequestFields, as: readonly string[
 type Status = NonNullable<Reload['status']>;
 type Acknowledged = NonNullable<Status['actions']>[number];
 
+/** Waits until the rollout's Reload records a matching action, and returns that entry. */
 async function acknowledged(
   fleet: Fleet,
   rollout: number,
   action: Acknowledged['action'],
-  is: (acknowledged: Acknowledged) => boolean,
+  matches: (acknowledged: Acknowledged) => boolean,
 ): Promise<Acknowledged> {
   const find = async () =>
-    (await fleet.reload(rollout))?.status?.actions?.find((it) => it.action === action && is(it));
+    (await fleet.reload(rollout))?.status?.actions?.find(
+      (it) => it.action === action && matches(it),
+    );
   await until(`${action} was heard on web-${rollout}`, async () => (await find()) !== undefined);
   return (await find()) as Acknowledged;
 }
 
-async function admitAlice({ namespace }: Fleet): Promise<void> {
+async function authorizeAlice({ namespace }: Fleet): Promise<void> {
   await kubectl(['apply', '-n', namespace, '-f', '-'], ALICE);
 }
 

@@ -35,7 +35,7 @@ type User = (args: string) => Promise<number | null>;
  * account and records it.
  */
 async function user(
-  said: Transcript,
+  output: Transcript,
   namespace: string,
   name: string,
   role?: string,
@@ -81,12 +81,12 @@ async function user(
       ([, quoted, word = '']) => quoted ?? word,
     );
     const ended = await plugin(words, { kubeconfig });
-    said.add(`kubectl reload ${args}`, ended);
+    output.add(`kubectl reload ${args}`, ended);
     return ended.status;
   };
 }
 
-async function waiting(fleet: Fleet, content: string): Promise<string> {
+async function editUntilApprovalIsNeeded(fleet: Fleet, content: string): Promise<string> {
   const rollout = (fleet.status().rollout ?? 0) + 1;
   await fleet.edit(content);
   await fleet.until(
@@ -99,9 +99,9 @@ async function waiting(fleet: Fleet, content: string): Promise<string> {
 
 withTwoPods('who may only view sees how everything stands, and says no verb', async (fleet, t) => {
   const { namespace } = fleet;
-  const said = transcript(GOLDEN, namespace);
-  await waiting(fleet, page('v2'));
-  const viewer = await user(said, namespace, 'viewer', 'view');
+  const output = transcript(GOLDEN, namespace);
+  await editUntilApprovalIsNeeded(fleet, page('v2'));
+  const viewer = await user(output, namespace, 'viewer', 'view');
   assert.deepEqual(
     [await viewer('get'), await viewer('get web'), await viewer('history web')],
     [0, 0, 0],
@@ -118,14 +118,14 @@ withTwoPods('who may only view sees how everything stands, and says no verb', as
     `unfreeze ${namespace}`,
   ];
   for (const verb of verbs) assert.equal(await viewer(verb), 1, verb);
-  said.matches(t.name);
+  output.matches(t.name);
 });
 
 withTwoPods('who approves says every verb to a rollout, and freezes nothing', async (fleet, t) => {
   const { namespace } = fleet;
-  const said = transcript(GOLDEN, namespace);
-  await waiting(fleet, page('v2'));
-  const approver = await user(said, namespace, 'approver', 'fleet-reload-approver');
+  const output = transcript(GOLDEN, namespace);
+  await editUntilApprovalIsNeeded(fleet, page('v2'));
+  const approver = await user(output, namespace, 'approver', 'fleet-reload-approver');
   assert.equal(await approver('get web'), 0);
   assert.equal(await approver('plan web'), 1);
   assert.equal(await approver("pause web --reason 'we look'"), 0);
@@ -146,13 +146,13 @@ withTwoPods('who approves says every verb to a rollout, and freezes nothing', as
     0,
   );
   assert.equal(await approver(`freeze ${namespace}`), 1);
-  said.matches(t.name);
+  output.matches(t.name);
 });
 
 story('who may do nothing is told so in a sentence', async ({ namespace, t }) => {
-  const said = transcript(GOLDEN, namespace);
+  const output = transcript(GOLDEN, namespace);
   await makeAnew(namespace);
-  const nobody = await user(said, namespace, 'nobody');
+  const nobody = await user(output, namespace, 'nobody');
   for (const command of [
     'get',
     'get -A',
@@ -165,5 +165,5 @@ story('who may do nothing is told so in a sentence', async ({ namespace, t }) =>
   ])
     assert.equal(await nobody(command), 1, command);
   assert.equal(await nobody('doctor'), 0);
-  said.matches(t.name);
+  output.matches(t.name);
 });

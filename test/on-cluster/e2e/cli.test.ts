@@ -31,16 +31,16 @@ const story = storiesOf(FLEET);
 
 story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) => {
   const { namespace } = fleet;
-  const said = transcript('test/on-cluster/e2e/cli.golden.txt', namespace);
+  const output = transcript('test/on-cluster/e2e/cli.golden.txt', namespace);
   const step = (title: string, act: () => Promise<void>) =>
     t.test(title, async () => {
       await act();
-      said.matches(title);
+      output.matches(title);
     });
   /** `kubectl reload ARGS -n NAMESPACE`, in the transcript. */
   const reload = async (args: string, input = ''): Promise<Ended> => {
-    const ended = await plugin([...words(args), '-n', namespace], { input });
-    said.add(`kubectl reload ${args}`, ended);
+    const ended = await plugin([...splitArgs(args), '-n', namespace], { input });
+    output.add(`kubectl reload ${args}`, ended);
     return ended;
   };
 
@@ -52,7 +52,7 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
     for (const command of ['get', 'get web', 'history web']) {
       const [json, yaml] = await Promise.all(
         ['json', 'yaml'].map((format) =>
-          plugin([...words(command), '-n', namespace, '-o', format]),
+          plugin([...splitArgs(command), '-n', namespace, '-o', format]),
         ),
       );
       assert.deepEqual(parse(yaml?.stdout ?? ''), JSON.parse(json?.stdout ?? ''), command);
@@ -78,12 +78,12 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
     const files = ['2-config.yaml', '3-policy.yaml', '4-web.yaml'].map(
       (file) => `-f examples/nginx/${file}`,
     );
-    said.add(
+    output.add(
       `kubectl reload lint ${files.join(' ')}`,
-      await plugin(['lint', ...words(files.join(' '))]),
+      await plugin(['lint', ...splitArgs(files.join(' '))]),
     );
     const input = POLICY.replace('signal: SIGHUP', 'signal: SIGKILL').replace('waves:', 'wavs:');
-    said.add('kubectl reload lint -f -', await plugin(['lint', '-f', '-'], { input }));
+    output.add('kubectl reload lint -f -', await plugin(['lint', '-f', '-'], { input }));
     const { stdout, status } = await plugin([
       'inject',
       '-f',
@@ -134,7 +134,7 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
   );
 
   await step('a rollout that waits for approval, and is followed', async () => {
-    const rollout = await begun(fleet, page('v2'), /is waiting for approval/);
+    const rollout = await startRollout(fleet, page('v2'), /is waiting for approval/);
     await reload('get web');
     await reload('wait web --timeout=1s');
     await reload('approve web --wave 3');
@@ -161,7 +161,7 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
 
   await step('a rollout that is paused, resumed, promoted and aborted', async () => {
     await fleet.patch({ waves: SLOW });
-    const first = await begun(fleet, page('v3'), /is baking/);
+    const first = await startRollout(fleet, page('v3'), /is baking/);
     await reload("pause web --reason 'we look at errors'");
     await reload('resume web');
     await reload('resume web');
@@ -172,7 +172,7 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
     );
     await reload('promote web --full');
     assert.equal((await fleet.ended(first)).status?.outcome, 'Succeeded');
-    const second = await begun(fleet, page('v4'), /is baking/);
+    const second = await startRollout(fleet, page('v4'), /is baking/);
     await reload("abort web --reason 'wrong day'");
     assert.equal((await fleet.ended(second)).status?.outcome, 'Aborted');
     await reload('get web');
@@ -230,7 +230,7 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
 });
 
 /** Splits arguments as a shell does, keeping quoted text together. */
-function words(args: string): readonly string[] {
+function splitArgs(args: string): readonly string[] {
   return [...args.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, word = '']) => quoted ?? word);
 }
 
@@ -256,7 +256,7 @@ spec:
 }
 
 /** Applies an edit, and waits until the status matches `message`. Returns the rollout's number. */
-async function begun(fleet: Fleet, content: string, message: RegExp): Promise<number> {
+async function startRollout(fleet: Fleet, content: string, message: RegExp): Promise<number> {
   const next = (fleet.status().rollout ?? 0) + 1;
   await fleet.edit(content);
   await fleet.until(

@@ -1,4 +1,7 @@
-/** The label keeps the app's own way. Each story tries one way in which a delivery could hurt. */
+/**
+ * Tests deliveries: the ways in which an edit reaches the pods in a namespace with the protect
+ * label, such as Watch or Restart. Each story covers one way in which a delivery could do harm.
+ */
 
 import assert from 'node:assert/strict';
 import { suite } from 'node:test';
@@ -44,6 +47,10 @@ function mountingWorkload(options: Parameters<typeof workloadOf>[1], hasVariable
   return { ...workload, spec: { ...workload.spec, template: { ...template, spec } } };
 }
 
+/**
+ * Deploys the workload in a test namespace, the shop. `haveFiles` and `runs` wait for a version on
+ * each pod: `1,2` is one pod on version 1 and one on version 2.
+ */
 async function openShop(
   stage: Stage,
   workload: ReturnType<typeof workloadOf>,

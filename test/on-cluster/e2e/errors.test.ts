@@ -96,7 +96,7 @@ const fleetOf = (replicas: number, bakes: string) =>
 const onlyPodStory = fleetOf(1, '[{ upTo: 100%, bake: 40s }]');
 const twoWaveStory = fleetOf(2, '[{ upTo: 1, bake: 30s }, { upTo: 100%, bake: 30s }]');
 
-function hasServed({ namespace }: Fleet): Promise<unknown> {
+function waitForTraffic({ namespace }: Fleet): Promise<unknown> {
   const readLog = () => kubectl(['logs', '-n', namespace, 'deployment/web', '-c', 'app']);
   return until(
     'the log has requests',
@@ -105,7 +105,7 @@ function hasServed({ namespace }: Fleet): Promise<unknown> {
   );
 }
 
-function says(fleet: Fleet, words: RegExp): Promise<unknown> {
+function waitForMessage(fleet: Fleet, words: RegExp): Promise<unknown> {
   return until(`the status says ${words}`, () => words.test(fleet.status().message ?? ''), 300_000);
 }
 
@@ -131,7 +131,7 @@ suite('signals and baselines', { concurrency: true }, () => {
   twoWaveStory('a good edit says what each wave saw', async (fleet) => {
     using _ = sendOrders(fleet);
     await fleet.edit(appConfig('v2'));
-    await says(
+    await waitForMessage(
       fleet,
       /wave 1, .* requests; errors and latency like stable.*wave 2, .* like before/,
     );
@@ -148,7 +148,7 @@ suite('signals and baselines', { concurrency: true }, () => {
       200,
     );
     await fleet.edit(appConfig('v2'));
-    await says(
+    await waitForMessage(
       fleet,
       /^gate errors: 2 pods did almost no work: 0, against [\d,]+ before the change/,
     );
@@ -158,18 +158,18 @@ suite('signals and baselines', { concurrency: true }, () => {
 
   onlyPodStory('an only pod that is far worse than before goes back', async (fleet) => {
     using _ = sendOrders(fleet);
-    await hasServed(fleet);
+    await waitForTraffic(fleet);
     assert.match(await refusal(fleet, { failing: 1 }), /\(100 %\); before the change it was 0 %/);
   });
 
   onlyPodStory('an outage that begins with an edit is not blamed on it', async (fleet) => {
     let path = '/orders';
     using _ = sendOrders(fleet, () => path);
-    await hasServed(fleet);
+    await waitForTraffic(fleet);
     await fleet.edit(appConfig('v2'));
     await until('the bake has begun', () => fleet.status().bakeStartTime !== undefined);
     path = '/orders?outage';
-    await says(fleet, /the rollback did not help/);
-    await says(fleet, /is stable: .*not judged: .* failed/);
+    await waitForMessage(fleet, /the rollback did not help/);
+    await waitForMessage(fleet, /is stable: .*not judged: .* failed/);
   });
 });

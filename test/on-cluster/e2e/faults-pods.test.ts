@@ -1,6 +1,9 @@
 /**
  * Pods that hang, crash or disappear during a rollout. They belong to a StatefulSet, so a
  * replacement has the same name.
+ *
+ * `fleet.told()` returns the number of reloads of each pod's app. `toldBeside(pod)` counts the
+ * reloads of the other pods since the story began.
  */
 
 import assert from 'node:assert/strict';
@@ -55,7 +58,7 @@ story(
           message?.endsWith(`and these do not run it yet: ${silent} is away`) ?? false,
       );
     });
-    await servesSoon(fleet, 'v2');
+    await waitUntilAllServe(fleet, 'v2');
     assert.deepEqual(since(old, fleet.told()), each(old, 1));
   },
 );
@@ -73,7 +76,7 @@ story(
       assert.match(fleet.status().message ?? '', new RegExp(`^${canary} `));
       assert.deepEqual(toldBeside(canary, fleet, start), [0, 0]);
     });
-    await servesSoon(fleet, 'v1');
+    await waitUntilAllServe(fleet, 'v1');
     assert.equal((await fleet.ended(start.rollout)).status?.outcome, 'RolledBack');
     assert.deepEqual(toldBeside(canary, fleet, start), [0, 0]);
   },
@@ -94,7 +97,7 @@ story(
     assert.equal(canaryBakeStarts(fleet).length, 2);
     await fleet.whole(3);
     assert.notEqual(fleet.pod(canary).metadata.uid, uid);
-    await servesSoon(fleet, 'v2');
+    await waitUntilAllServe(fleet, 'v2');
     assert.deepEqual(toldBeside(canary, fleet, start), [1, 1]);
   },
 );
@@ -115,7 +118,7 @@ story('a rollout waits, and reports why, if the workload is scaled to zero', asy
   const reload = await fleet.ended(start.rollout);
   assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
   await fleet.whole(3);
-  await servesSoon(fleet, 'v2');
+  await waitUntilAllServe(fleet, 'v2');
   assert.deepEqual(fleet.told(), each(fleet.told(), 1));
 });
 
@@ -142,11 +145,11 @@ story(
     );
     const canary = await canaryIsTold(fleet, start, 'v2');
     assert.notEqual(canary, broken);
-    assert.deepEqual([isRunning(fleet, broken), filesOf(fleet, broken)], [false, lastGood]);
+    assert.deepEqual([isRunning(fleet, broken), readFileVersion(fleet, broken)], [false, lastGood]);
     const reload = await fleet.ended(start.rollout);
     assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
     await fleet.whole(3);
-    await servesSoon(fleet, 'v2');
+    await waitUntilAllServe(fleet, 'v2');
     assert.ok((since(start.old, fleet.told())[broken] ?? 0) <= 1);
     assert.deepEqual(toldBeside(broken, fleet, start), [1, 1]);
   },
@@ -167,7 +170,7 @@ async function scale(fleet: Fleet, replicas: number): Promise<void> {
 }
 
 /** Waits longer than `fleet.serves`, because new or disconnected sidecars must connect first. */
-async function servesSoon(fleet: Fleet, version: string): Promise<void> {
+async function waitUntilAllServe(fleet: Fleet, version: string): Promise<void> {
   await until(
     `all serve ${version}`,
     async () => Object.values(await fleet.serving()).every((it) => it === version),
@@ -176,7 +179,7 @@ async function servesSoon(fleet: Fleet, version: string): Promise<void> {
 }
 
 /** Reads the files' version through the sidecar's mount, because the app may be down. */
-function filesOf(fleet: Fleet, name: string): string {
+function readFileVersion(fleet: Fleet, name: string): string {
   return readFileSync(
     `/proc/${pidOf(fleet.pod(name), 'fleet-reload')}/root/fleet/volumes/configmaps/web-config/files/version`,
     'utf8',

@@ -27,16 +27,20 @@ withTwoPods(
   '1 MiB arrives unchanged, including a BOM, CRLF, NUL, invalid UTF-8 and an empty file',
   async (fleet) => {
     const start = await atRest(fleet);
-    const odd = Buffer.from([
+    const oddBytes = Buffer.from([
       0xef, 0xbb, 0xbf, 0x61, 0x0d, 0x0a, 0x00, 0xff, 0xfe, 0xc3, 0x28, 0x0a,
     ]);
     const data = { ...version('v2'), crlf: '\uFEFFa\r\nb\r\n', empty: '' };
-    const used =
-      odd.length + Object.values(data).reduce((sum, value) => sum + Buffer.byteLength(value), 0);
-    const big = 'fleet'.repeat(MIB).slice(0, MIB - used);
-    await replace(fleet, { data: { ...data, big }, binaryData: { odd: odd.toString('base64') } });
+    const usedBytes =
+      oddBytes.length +
+      Object.values(data).reduce((sum, value) => sum + Buffer.byteLength(value), 0);
+    const big = 'fleet'.repeat(MIB).slice(0, MIB - usedBytes);
+    await replace(fleet, {
+      data: { ...data, big },
+      binaryData: { odd: oddBytes.toString('base64') },
+    });
     await succeeds(fleet, start, 'v2');
-    for (const [key, bytes] of Object.entries({ ...data, big, odd }))
+    for (const [key, bytes] of Object.entries({ ...data, big, odd: oddBytes }))
       for (const file of filesOf(fleet, key))
         assert.ok(readFileSync(file).equals(Buffer.from(bytes)), file);
   },

@@ -1,4 +1,4 @@
-/** The API server refuses what the operator writes: because of a quota, or because somebody else wrote first. */
+/** The API server rejects the operator's writes, because of a quota or a conflicting write. */
 
 import assert from 'node:assert/strict';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
@@ -23,7 +23,7 @@ story(
       spec: { hard: { 'count/configmaps': '1' } },
     };
     await kubectl(['apply', '-n', fleet.namespace, '-f', '-'], JSON.stringify(quota));
-    const counted = [
+    const getQuotaUsage = [
       'get',
       'resourcequota/tight',
       '-n',
@@ -32,7 +32,7 @@ story(
       'jsonpath={.status.used}',
     ];
     try {
-      await until('the quota counts', async () => (await kubectl(counted)) !== '', 60_000);
+      await until('the quota counts', async () => (await kubectl(getQuotaUsage)) !== '', 60_000);
       await fleet.edit(appConfig('v2'));
       const { message } = await fleet.until('it is Paused', ({ phase }) => phase === 'Paused');
       assert.match(message ?? '', /exceeded quota: tight/);

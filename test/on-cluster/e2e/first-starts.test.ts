@@ -1,4 +1,6 @@
-/** Pods that come before their policy, and canaries that never get as far as their app. */
+/**
+ * Pods that are created before their policy exists, and canaries that fail before their app starts.
+ */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -71,7 +73,10 @@ function workloadWithCheck(kind: string) {
   return workloadOf('web', { kind, more: { template: { ...template, spec } } });
 }
 
-/** Returns the configuration of a webhook that never answers about a new policy of the namespace. */
+/**
+ * Starts a webhook that never responds, and returns its configuration. It delays the creation of
+ * each policy in the namespace by its timeout.
+ */
 async function createSlowWebhook({ namespace, t }: Stage) {
   const server = createServer((socket) => socket.resume().on('error', () => {}));
   await once(server.listen(0, machine()), 'listening');

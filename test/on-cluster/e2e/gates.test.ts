@@ -47,13 +47,13 @@ story(
 
 story('metrics: a canary with no more errors than the other pods passes', async (fleet) => {
   const address = await prometheus(fleet.namespace);
-  await gated(fleet, { metrics: [errors(address)] });
+  await gated(fleet, { metrics: [errorsGate(address)] });
   const { status } = await fleet.rollOut(appConfig('v2'));
   assert.equal(status?.outcome, 'Succeeded');
 });
 
 story('metrics: a canary with more errors than the others goes back', async (fleet) => {
-  await gated(fleet, { metrics: [errors(await prometheus(fleet.namespace))] });
+  await gated(fleet, { metrics: [errorsGate(await prometheus(fleet.namespace))] });
   const { message } = await comesBack(fleet, appConfig('v2', { errors: 3 }));
   assert.equal(message, 'gate errors: 3 is above 0.5');
 });
@@ -63,7 +63,7 @@ story(
   async (fleet) => {
     const address = await prometheus(fleet.namespace);
     await gated(fleet, {
-      metrics: [{ ...errors(address), prometheus: { address, query: 'max(' } }],
+      metrics: [{ ...errorsGate(address), prometheus: { address, query: 'max(' } }],
     });
     await fleet.edit(appConfig('v2'));
     const { message } = await fleet.until('the rollout is held', ({ phase }) => phase === 'Paused');
@@ -71,7 +71,7 @@ story(
       message ?? '',
       /^gate errors: Prometheus at http:\S+ refuses the query: .*parse error/,
     );
-    await gated(fleet, { metrics: [errors(address)] });
+    await gated(fleet, { metrics: [errorsGate(address)] });
     assert.equal((await fleet.ended(fleet.status().rollout ?? 0)).status?.outcome, 'Succeeded');
   },
 );
@@ -104,9 +104,9 @@ story(
     const reload = await fleet.ended(rollout);
     assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
     assert.equal(restartsOf(fleet.pod(canary), 'app'), 1);
-    const said = fleet.statuses().flatMap(({ message }) => message ?? []);
+    const messages = fleet.statuses().flatMap(({ message }) => message ?? []);
     assert.ok(
-      said.some((message) =>
+      messages.some((message) =>
         message.startsWith(`wave 1 of 2 is baking: ${canary} restarted after it applied`),
       ),
       'it was said',
@@ -114,7 +114,7 @@ story(
   },
 );
 
-function errors(address: string): object {
+function errorsGate(address: string): object {
   const query = 'max(app_errors{pod=~"{{canary}}"}) - max(app_errors{pod=~"{{control}}"})';
   return { name: 'errors', prometheus: { address, query }, max: '0.5', interval: '1s' };
 }

@@ -38,10 +38,10 @@ const withTwoPods = storiesOf(fleetOf(2));
 
 withoutPods('a policy whose spec has not been reconciled yet is in progress', async (fleet) => {
   const { apiVersion, kind, spec } = await policyOf(fleet);
-  const made = { apiVersion, kind, metadata: { name: 'new' }, spec };
+  const newPolicy = { apiVersion, kind, metadata: { name: 'new' }, spec };
   const created = await kubectl(
     ['create', '-n', fleet.namespace, '--dry-run=server', '-o', 'json', '-f', '-'],
-    JSON.stringify(made),
+    JSON.stringify(newPolicy),
   );
   await assertHealth(
     JSON.parse(created),
@@ -50,12 +50,12 @@ withoutPods('a policy whose spec has not been reconciled yet is in progress', as
   );
 
   const { metadata, ...rest } = await policyOf(fleet);
-  const ahead = {
+  const withNewerSpec = {
     ...rest,
     metadata: { ...metadata, generation: (metadata.generation ?? 0) + 1 },
   };
   await assertHealth(
-    ahead,
+    withNewerSpec,
     { argoCd: 'Progressing', kstatus: 'InProgress' },
     /^the operator has not looked at it yet$/,
   );
@@ -92,7 +92,7 @@ withTwoPods(
   async (fleet) => {
     await fleet.patch({ waves: waves('1h') });
     const rollout = await startRollout(fleet, 'v2', /is baking/);
-    await act(fleet, rollout, 'pause', { reason: 'we look at errors' });
+    await runAction(fleet, rollout, 'pause', { reason: 'we look at errors' });
     await fleet.until('it is paused', ({ phase }) => phase === 'Paused');
     await assertHealth(
       await policyOf(fleet),
@@ -112,7 +112,7 @@ withTwoPods(
     assert.ok(
       (await enabled(reload)).includes('resume') && !(await enabled(reload)).includes('pause'),
     );
-    await act(fleet, rollout, 'resume');
+    await runAction(fleet, rollout, 'resume');
     await fleet.until('it goes on', ({ phase }) => phase === 'Progressing');
   },
 );
@@ -126,8 +126,8 @@ withTwoPods(
       { argoCd: 'Suspended', kstatus: 'InProgress' },
       /wave 2 of 2 is waiting for approval/,
     );
-    await assert.rejects(act(fleet, rollout, 'approve'), /specify the wave to approve/);
-    await act(fleet, rollout, 'approve', { wave: '2', reason: 'the canary looks good' });
+    await assert.rejects(runAction(fleet, rollout, 'approve'), /specify the wave to approve/);
+    await runAction(fleet, rollout, 'approve', { wave: '2', reason: 'the canary looks good' });
     const { status } = await fleet.ended(rollout);
     assert.equal(status?.outcome, 'Succeeded', status?.message);
     await assertHealth(
@@ -147,8 +147,8 @@ withTwoPods(
     await fleet.patch({ waves: waves('1h') });
     const rollout = await startRollout(fleet, 'v2', /is baking/);
     await createRequest(fleet, { action: 'Promote', rollout, wave: 1 });
-    await assert.rejects(act(fleet, rollout, 'promote', { wave: 'two' }), /must be a number/);
-    await act(fleet, rollout, 'promote');
+    await assert.rejects(runAction(fleet, rollout, 'promote', { wave: 'two' }), /must be a number/);
+    await runAction(fleet, rollout, 'promote');
     const { status } = await fleet.ended(rollout);
     assert.equal(status?.outcome, 'Succeeded', status?.message);
     await fleet.serves('v2');
@@ -168,7 +168,7 @@ withOnePod(
     await assertCondition(fleet, 'Stalled');
     await assertHealth(refused, { argoCd: 'Degraded' }, /no such backend/);
     assert.deepEqual(await enabled(refused), ['retry']);
-    await act(fleet, rollout, 'retry', { reason: 'it is there now' });
+    await runAction(fleet, rollout, 'retry', { reason: 'it is there now' });
     assert.equal(
       (await fleet.ended(rollout + 1)).spec.reason.replace(/field manager [^ :]+/, 'somebody'),
       'retried by somebody: it is there now',
@@ -195,7 +195,7 @@ withOnePod(
 withTwoPods('the abort action rolls back and leaves the policy degraded', async (fleet) => {
   await fleet.patch({ waves: waves('1h') });
   const rollout = await startRollout(fleet, 'v2', /is baking/);
-  await act(fleet, rollout, 'abort', { reason: 'wrong cluster' });
+  await runAction(fleet, rollout, 'abort', { reason: 'wrong cluster' });
   const aborted = await fleet.ended(rollout);
   assert.equal(aborted.status?.outcome, 'Aborted');
   await assertHealth(aborted, { argoCd: 'Degraded' }, /wrong cluster/);
@@ -217,7 +217,7 @@ withOnePod('a frozen or paused policy with a pending edit is suspended', async (
     /frozen: the audit is on/,
   );
 
-  await patched('rp', 'web', fleet, await action('pause', await policyOf(fleet)));
+  await patchAsArgoCd('rp', 'web', fleet, await action('pause', await policyOf(fleet)));
   await kubectl(['annotate', 'ns', fleet.namespace, 'fleetreload.dev/freeze-']);
   await fleet.until('it is paused', ({ message }) => /the policy is paused/.test(message ?? ''));
   const paused = await policyOf(fleet);
@@ -229,7 +229,7 @@ withOnePod('a frozen or paused policy with a pending edit is suspended', async (
   assert.deepEqual(await enabled(paused), ['resume']);
   await fleet.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
   const next = (fleet.status().rollout ?? 0) + 1;
-  await patched('rp', 'web', fleet, await action('resume', await policyOf(fleet)));
+  await patchAsArgoCd('rp', 'web', fleet, await action('resume', await policyOf(fleet)));
   assert.equal((await fleet.ended(next)).status?.outcome, 'Succeeded');
 });
 
@@ -265,7 +265,7 @@ story(
     try {
       mkdirSync(join(chart, 'templates'));
       writeFileSync(join(chart, 'Chart.yaml'), 'apiVersion: v2\nname: shop\nversion: 0.1.0\n');
-      writeFileSync(join(chart, 'templates/shop.yaml'), SHOP);
+      writeFileSync(join(chart, 'templates/shop.yaml'), CHART_TEMPLATE);
       await helm('install', '--timeout=60s');
       await kubectl(['wait', '-n', namespace, 'rp/shop', '--for=condition=Ready', '--timeout=1s']);
       await assert.rejects(
@@ -350,7 +350,7 @@ withOnePod('Reloads survive when their policy is pruned', async (fleet) => {
   await stays('all of them are there', async () => (await names()).length === before.length, 1000);
 });
 
-const SHOP = `
+const CHART_TEMPLATE = `
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: shop-config }
@@ -378,9 +378,9 @@ async function assertHealth(
   expected: Partial<Seen>,
   message: RegExp,
 ): Promise<void> {
-  const { message: said, kstatus, argoCd } = await seen(object);
-  assert.deepEqual({ argoCd, ...(expected.kstatus && { kstatus }) }, expected, said);
-  assert.match(said, message);
+  const { message: actualMessage, kstatus, argoCd } = await seen(object);
+  assert.deepEqual({ argoCd, ...(expected.kstatus && { kstatus }) }, expected, actualMessage);
+  assert.match(actualMessage, message);
 }
 
 /** Asserts with `kubectl wait` that the condition is already true. */
@@ -407,7 +407,7 @@ async function startRollout(fleet: Fleet, version: string, message: RegExp): Pro
 }
 
 /** Runs an action as Argo CD does: it creates the object that the script returns. */
-async function act(
+async function runAction(
   fleet: Fleet,
   rollout: number,
   name: string,
@@ -419,7 +419,7 @@ async function act(
   await kubectl(['create', '--field-manager=argocd-server', '-f', '-'], request);
 }
 
-async function patched(
+async function patchAsArgoCd(
   kind: string,
   name: string,
   { namespace }: Fleet,

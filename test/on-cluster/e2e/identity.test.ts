@@ -46,7 +46,7 @@ story('a pod can fetch the stable and candidate files of its own policy only', a
   for (const namespace of namespaces) await makeNamespace(stage.cluster.kube, namespace);
   const v1 = await edit(namespaces);
   for (const namespace of namespaces) {
-    await apply(namespace, ...names(POLICIES).map(policyOf));
+    await apply(namespace, ...keysOf(POLICIES).map(policyOf));
     await kubectl([
       'wait',
       '-n',
@@ -59,7 +59,7 @@ story('a pod can fetch the stable and candidate files of its own policy only', a
   }
   const pods = await Promise.all(
     namespaces.flatMap((namespace) =>
-      names(POLICIES).map((policy) => aTargetPod(stage, namespace, policy)),
+      keysOf(POLICIES).map((policy) => aTargetPod(stage, namespace, policy)),
     ),
   );
   for (const pod of pods) await assertGetsOnlyOwnFiles(stage, pod, v1, { booted: false });
@@ -83,15 +83,15 @@ async function assertGetsOnlyOwnFiles(
   texts: Texts,
   hello: Partial<Hello>,
 ): Promise<void> {
-  const refusals = await refused(stage);
-  for (const wanted of names(POLICIES)) {
-    const sidecar = connected(stage, pod);
+  const refusals = await countRefusedRequests(stage);
+  for (const wanted of keysOf(POLICIES)) {
+    const sidecar = connectAsSidecar(stage, pod);
     await sidecar.opened;
     sidecar.say(aHello(hello));
     const own = fileOf(pod, texts);
-    const { epoch } = await inTime('it has its assignment', assignmentOf(own, sidecar));
+    const { epoch } = await withTimeout('it has its assignment', waitForAssignment(own, sidecar));
     sidecar.say({ type: 'want', epoch, files: [{ source: POLICIES[wanted], key: 'conf' }] });
-    const answer = await inTime(
+    const answer = await withTimeout(
       'its want is answered',
       Promise.race([sidecar.next(), sidecar.closed]),
     );
@@ -107,7 +107,7 @@ async function assertGetsOnlyOwnFiles(
   }
   await until(
     'the operator has counted it',
-    async () => (await refused(stage)) === refusals + names(POLICIES).length - 1,
+    async () => (await countRefusedRequests(stage)) === refusals + keysOf(POLICIES).length - 1,
   );
 }
 
@@ -115,8 +115,8 @@ async function assertGetsOnlyOwnFiles(
  * Waits for the assignment with this content. Skips CA frames and older assignments, but fails on
  * another policy's files.
  */
-async function assignmentOf(
-  { whose, sha256 }: { whose: string; sha256: string },
+async function waitForAssignment(
+  { owner, sha256 }: { owner: string; sha256: string },
   { next, closed }: Sidecar,
 ): Promise<Assign> {
   for (;;) {
@@ -125,20 +125,20 @@ async function assignmentOf(
     if (frame.type !== 'assign') continue;
     assert.deepEqual(
       frame.files.map((file) => OWNER_BY_DIGEST.get(file.sha256)),
-      [whose],
+      [owner],
     );
     if (frame.files[0]?.sha256 === sha256) return frame;
   }
 }
 
-async function inTime<T>(what: string, comes: Promise<T>): Promise<T> {
-  const late = sleep(ANSWER_MS, null, { ref: false }).then(() =>
+async function withTimeout<T>(what: string, promise: Promise<T>): Promise<T> {
+  const timeout = sleep(ANSWER_MS, null, { ref: false }).then(() =>
     Promise.reject(new Error(`waited ${ANSWER_MS} ms in vain until ${what}`)),
   );
-  return await Promise.race([comes, late]);
+  return await Promise.race([promise, timeout]);
 }
 
-async function refused({ operator }: Stage): Promise<number> {
+async function countRefusedRequests({ operator }: Stage): Promise<number> {
   return Number(
     /^link_ended_total\{reason="not_its_file"\} (\d+)$/m.exec(await operator.metrics())?.[1] ?? 0,
   );
@@ -225,7 +225,7 @@ async function aTargetPod(
   };
 }
 
-function connected({ operator, t }: Stage, { token, ca }: TargetPod) {
+function connectAsSidecar({ operator, t }: Stage, { token, ca }: TargetPod) {
   const url = `wss://${operator.leader().status?.podIP}:8443${LINK_PATH}`;
   const tls = { handshakeTimeout: ANSWER_MS, ca, servername: `fleet-reload.${SYSTEM}.svc` };
   const stream = new WebSocket(url, SUBPROTOCOL, {
@@ -237,9 +237,9 @@ function connected({ operator, t }: Stage, { token, ca }: TargetPod) {
 }
 
 function fileOf({ pod, policy }: TargetPod, texts: Texts) {
-  const whose = `${pod.namespace}/${policy}`;
-  const text = texts.get(whose) ?? '';
-  return { whose, source: POLICIES[policy], key: 'conf', sha256: digestOf(text), text };
+  const owner = `${pod.namespace}/${policy}`;
+  const text = texts.get(owner) ?? '';
+  return { owner, source: POLICIES[policy], key: 'conf', sha256: digestOf(text), text };
 }
 
 function digestOf(text: string): string {
@@ -253,6 +253,6 @@ function apply(namespace: string, ...objects: readonly object[]): Promise<string
   );
 }
 
-function names<K extends string>(of: Readonly<Record<K, unknown>>): readonly K[] {
+function keysOf<K extends string>(of: Readonly<Record<K, unknown>>): readonly K[] {
   return Object.keys(of) as K[];
 }

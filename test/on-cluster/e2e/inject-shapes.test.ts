@@ -1,4 +1,8 @@
-/** Pods of many shapes on the real node, injected by the real webhook: what their apps read is what they would read without us, before and after an edit. */
+/**
+ * Runs pods of many shapes twice: once with the injected sidecar, and once as an unmanaged twin
+ * whose volumes the kubelet fills. Both apps must see the same files, before and after an edit. The
+ * exceptions are subPath mounts, which only we update, and the group bits of private files.
+ */
 
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
@@ -18,23 +22,25 @@ import { until } from '../../support/until.ts';
 
 /** Other stories keep the node busy. */
 const BUSY_MS = 180_000;
-/** Between two changes of a twin: each costs the kubelet a sync. */
-const CHANGE_EVERY_MS = 3_000;
-
-/** A line `path mode[:group] key` for each file that a container reads; of each file the content is its key and the version. */
-type Reads = Readonly<Record<string, readonly string[]>>;
+/** How often the test annotates a twin. Each annotation makes the kubelet sync the pod. */
+const SYNC_INTERVAL_MS = 3_000;
 
 /**
- * The expected files for shapes in `lib/inject/golden`. `comes`: files that the edit adds. `alone`:
- * subPath mounts, which the kubelet never updates.
+ * By container name, one line `path mode[:group] key` for each file. The file's content is
+ * `<key> of <version>`.
  */
+type Reads = Readonly<Record<string, readonly string[]>>;
+
+/** The expected files for the shapes in `lib/inject/golden`. */
 const SHAPES: Readonly<
   Record<
     string,
     {
       readonly reads: Reads;
-      readonly comes?: Reads;
-      readonly alone?: readonly string[];
+      readonly addedByEdit?: Reads;
+      /** Files mounted with subPath, which the kubelet never updates. */
+      readonly subPathFiles?: readonly string[];
+      /** The namespace enforces the Pod Security level `restricted`. */
       readonly isRestricted?: true;
     }
   >
@@ -46,7 +52,7 @@ const SHAPES: Readonly<
         '/etc/nginx/conf.d/shared/types/mime.types 644 mime.types',
       ],
     },
-    alone: ['/etc/nginx/default.conf 644 default.conf'],
+    subPathFiles: ['/etc/nginx/default.conf 644 default.conf'],
   },
   items: {
     isRestricted: true,
@@ -71,34 +77,41 @@ const SHAPES: Readonly<
   },
   'several-containers': {
     reads: {
-      exporter: all('/conf', '644:2000'),
-      nginx: all('/etc/nginx/conf.d', '644:2000'),
+      exporter: allKeysIn('/conf', '644:2000'),
+      nginx: allKeysIn('/etc/nginx/conf.d', '644:2000'),
       log: [],
     },
   },
-  'init-container': { reads: { check: all('/etc/nginx/conf.d'), nginx: all('/etc/nginx/conf.d') } },
-  'own-native-sidecar': { reads: { proxy: all('/etc/nginx/conf.d'), app: [] } },
-  'http-of-root': { reads: { app: all('/etc/app', '400') } },
-  'other-user': { reads: { app: all('/etc/app'), exporter: all('/conf') } },
+  'init-container': {
+    reads: { check: allKeysIn('/etc/nginx/conf.d'), nginx: allKeysIn('/etc/nginx/conf.d') },
+  },
+  'own-native-sidecar': { reads: { proxy: allKeysIn('/etc/nginx/conf.d'), app: [] } },
+  'http-of-root': { reads: { app: allKeysIn('/etc/app', '400') } },
+  'other-user': { reads: { app: allKeysIn('/etc/app'), exporter: allKeysIn('/conf') } },
   'same-name': {
     reads: { app: ['/etc/conf/app.conf 644 app.conf', '/etc/tls/password 644 password'] },
   },
-  'shown-twice': { reads: { app: [...all('/etc/whole'), '/etc/part/app.conf 644 default.conf'] } },
+  'shown-twice': {
+    reads: { app: [...allKeysIn('/etc/whole'), '/etc/part/app.conf 644 default.conf'] },
+  },
   'nested-mount': {
     reads: {
       nginx: [
-        ...all('/etc/nginx/conf.d'),
+        ...allKeysIn('/etc/nginx/conf.d'),
         '/etc/nginx/conf.d/tls/tls.crt 644 tls.crt',
         '/etc/nginx/conf.d/tls/tls.key 644 tls.key',
       ],
     },
   },
-  absent: { reads: { app: all('/etc/app') }, comes: { app: ['/etc/extra/key 644 key'] } },
-  'file-watch': { reads: { app: all('/etc/app') } },
+  absent: {
+    reads: { app: allKeysIn('/etc/app') },
+    addedByEdit: { app: ['/etc/extra/key 644 key'] },
+  },
+  'file-watch': { reads: { app: allKeysIn('/etc/app') } },
 };
 
 /** The lines for all keys of the ConfigMap web-config. */
-function all(folder: string, mode = '644'): readonly string[] {
+function allKeysIn(folder: string, mode = '644'): readonly string[] {
   return ['default.conf', 'mime.types', 'run.sh'].map((key) => `${folder}/${key} ${mode} ${key}`);
 }
 
@@ -117,7 +130,12 @@ describe('an app reads what it would read without us, before and after an edit',
 }, () => {
   for (const shape of GOLDEN)
     story(`${shape.name}: ${shape.why}`, async ({ namespace, cluster }) => {
-      const { reads = {}, comes = {}, alone = [], isRestricted = false } = SHAPES[shape.name] ?? {};
+      const {
+        reads = {},
+        addedByEdit = {},
+        subPathFiles = [],
+        isRestricted = false,
+      } = SHAPES[shape.name] ?? {};
       const pod = runnable(shape);
       await makeNamespace(cluster, namespace, isRestricted);
       await edit(namespace, 'v1');
@@ -125,30 +143,30 @@ describe('an app reads what it would read without us, before and after an edit',
       const pair = await makePair(cluster, namespace, shape.name, pod);
 
       for (const [container, lines] of Object.entries(reads))
-        await bothShow(cluster, pair, 'v1', container, lines, alone);
+        await assertBothSee(cluster, pair, 'v1', container, lines, subPathFiles);
       await edit(namespace, 'v2');
       for (const [container, lines] of Object.entries(reads))
         if (!readsOnce(pod, container))
-          await bothShow(
+          await assertBothSee(
             cluster,
             pair,
             'v2',
             container,
-            [...lines, ...(comes[container] ?? [])],
-            alone,
+            [...lines, ...(addedByEdit[container] ?? [])],
+            subPathFiles,
           );
-      const told = toldIn(shape);
-      if (told !== null)
+      const reloadedContainer = toldIn(shape);
+      if (reloadedContainer !== null)
         await until(
-          `${told} of ${shape.name} is told`,
-          () => linesOf(pair.ours, told).includes('told'),
+          `${reloadedContainer} of ${shape.name} is told`,
+          () => linesOf(pair.ours, reloadedContainer).includes('told'),
           BUSY_MS,
         );
     });
 });
 
 /** An injected pod, and an unmanaged twin whose volumes the kubelet fills. */
-type Pair = { readonly ours: Pod; readonly kubelets: Pod };
+type Pair = { readonly ours: Pod; readonly unmanaged: Pod };
 
 async function makePair(
   cluster: Cluster,
@@ -158,14 +176,14 @@ async function makePair(
 ): Promise<Pair> {
   const make = (body: object, query = {}) =>
     cluster.kube.create<Pod>(`/api/v1/namespaces/${namespace}/pods`, body, { query });
-  const asking = asked(pod, name);
+  const managedPod = asked(pod, name);
   await until(
     `pods of ${namespace} are injected`,
-    async () => hasSidecar(await make(asking, { dryRun: 'All' })),
+    async () => hasSidecar(await make(managedPod, { dryRun: 'All' })),
     BUSY_MS,
   );
-  const pair = { ours: await make(asking), kubelets: await make(twin(pod, `${name}-twin`)) };
-  assert.deepEqual([hasSidecar(pair.ours), hasSidecar(pair.kubelets)], [true, false]);
+  const pair = { ours: await make(managedPod), unmanaged: await make(twin(pod, `${name}-twin`)) };
+  assert.deepEqual([hasSidecar(pair.ours), hasSidecar(pair.unmanaged)], [true, false]);
   return pair;
 }
 
@@ -173,33 +191,36 @@ async function makePair(
  * Asserts that both pods see the expected files. Annotating the twin makes the kubelet sync it at
  * once instead of within a minute.
  */
-async function bothShow(
+async function assertBothSee(
   cluster: Cluster,
-  { ours, kubelets }: Pair,
+  { ours, unmanaged }: Pair,
   version: string,
   container: string,
   lines: readonly string[],
-  alone: readonly string[],
+  subPathFiles: readonly string[],
 ): Promise<void> {
-  const withAlone = (of: string) =>
+  const expectedLines = (subPathVersion: string) =>
     [
       ...lines.map((line) => `${line} of ${version}`),
-      ...alone.map((line) => `${line} of ${of}`),
+      ...subPathFiles.map((line) => `${line} of ${subPathVersion}`),
     ].toSorted();
-  const expected = { ours: withAlone(version).map(withoutGroup), kubelets: withAlone('v1') };
+  const expected = {
+    ours: expectedLines(version).map(withoutGroup),
+    unmanaged: expectedLines('v1'),
+  };
   const shown = () => ({
     ours: seenBy(ours, container)?.map(withoutGroup) ?? null,
-    kubelets: seenBy(kubelets, container),
+    unmanaged: seenBy(unmanaged, container),
   });
   const areShown = () => isDeepStrictEqual(shown(), expected);
-  let changeAt = 0;
-  const look = async () => {
+  let nextSyncAt = 0;
+  const poll = async () => {
     if (areShown()) return true;
     // Changing the twin before it has started would delay it.
-    if (shown().kubelets !== null && performance.now() >= changeAt) {
-      changeAt = performance.now() + CHANGE_EVERY_MS;
+    if (shown().unmanaged !== null && performance.now() >= nextSyncAt) {
+      nextSyncAt = performance.now() + SYNC_INTERVAL_MS;
       await cluster.kube.patch(
-        pathOf(kubelets),
+        pathOf(unmanaged),
         { metadata: { annotations: { look: randomUUID() } } },
         'merge',
       );
@@ -207,7 +228,7 @@ async function bothShow(
     await sleep(500);
     return areShown();
   };
-  await until(`both show ${version}`, look, 120_000).catch(() => undefined);
+  await until(`both show ${version}`, poll, 120_000).catch(() => undefined);
   assert.deepEqual(shown(), expected, `${container} in ${version}`);
 }
 

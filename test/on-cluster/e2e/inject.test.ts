@@ -1,4 +1,8 @@
-/** Sidecar injection into ordinary pods when they are created. */
+/**
+ * Sidecar injection into ordinary pods when they are created.
+ *
+ * `fleet.told()` returns the number of reloads of each pod's app.
+ */
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -40,11 +44,11 @@ withOnePod(
   "a pod that cannot be injected runs unchanged, with a warning, one Event, and its name in the policy's status",
   async (fleet) => {
     const old = fleet.told();
-    const warned = await kubectlWarnings(
+    const warnings = await kubectlWarnings(
       ['apply', '-n', fleet.namespace, '-f', '-'],
       aPod('odd-0', BY_SUB_PATH),
     );
-    assert.match(warned, /^Warning: fleet-reload leaves this pod as it is: .*subPath/m);
+    assert.match(warnings, /^Warning: fleet-reload leaves this pod as it is: .*subPath/m);
     await kubectl(['apply', '-n', fleet.namespace, '-f', '-'], aPod('odd-1', BY_SUB_PATH));
 
     const { pods } = await fleet.until(
@@ -70,8 +74,8 @@ withOnePod(
 
     const reload = await fleet.rollOut(page('v2'));
     assert.equal(reload.status?.outcome, 'Succeeded');
-    const told = since(old, fleet.told());
-    for (const name of Object.keys(old)) assert.equal(told[name], 1);
+    const reloads = since(old, fleet.told());
+    for (const name of Object.keys(old)) assert.equal(reloads[name], 1);
   },
 );
 
@@ -80,11 +84,11 @@ withoutPods('a pod that no policy selects gets no warning', async ({ namespace }
     ...JSON.parse(aPod('stranger')),
     metadata: { name: 'stranger', labels: { app: 'other' } },
   });
-  const warned = await kubectlWarnings(
+  const warnings = await kubectlWarnings(
     ['create', '-n', namespace, '--dry-run=server', '-f', '-'],
     stranger,
   );
-  assert.doesNotMatch(warned, /fleet-reload/);
+  assert.doesNotMatch(warnings, /fleet-reload/);
 });
 
 withoutPods(
@@ -195,15 +199,16 @@ story('the operator may write to no other webhook configuration', async () => {
   );
 });
 
+/** A mount that makes the webhook refuse to inject the sidecar. */
 const BY_SUB_PATH = { mountPath: '/etc/nginx/conf.d/default.conf', subPathExpr: 'default.conf' };
 
-/** 1 MiB, the most that an object may have. */
+/** A ConfigMap whose values add up to almost 1 MiB, the size limit of an object. */
 function manyKeys(name: string, keys: number): object {
-  const each = Math.floor(2 ** 20 / keys);
+  const bytesPerKey = Math.floor(2 ** 20 / keys);
   const data = Object.fromEntries(
     Array.from({ length: keys }, (_, i) => [
       `answer-${i}.json`,
-      i === 0 ? 'v1' : `${i}`.padEnd(each),
+      i === 0 ? 'v1' : `${i}`.padEnd(bytesPerKey),
     ]),
   );
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data };

@@ -1,4 +1,9 @@
-/** Creates and deletes policies over running pods. nginx must be signalled only when its files change. */
+/**
+ * Creates and deletes policies over running pods. nginx must be signalled only when its files
+ * change.
+ *
+ * `fleet.told()` returns the number of reloads of each pod's app.
+ */
 
 import assert from 'node:assert/strict';
 import { each, since } from '../../support/fleet.ts';
@@ -48,11 +53,12 @@ story(
     const began = performance.now();
     await kubectl(['delete', 'reloadpolicy', 'web', '-n', fleet.namespace, '--timeout=5s']);
     console.log(`kubectl delete reloadpolicy took ${Math.round(performance.now() - began)} ms`);
-    const asItWas = fleet.told();
+    const reloadsAtDeletion = fleet.told();
     // Longer than the bake that was under way.
     await stays(
       'nobody is told',
-      () => Object.entries(fleet.told()).every(([name, count]) => count === asItWas[name]),
+      () =>
+        Object.entries(fleet.told()).every(([name, count]) => count === reloadsAtDeletion[name]),
       4000,
     );
     assert.deepEqual(Object.values(await fleet.serving()).toSorted(), ['v1', 'v2']);

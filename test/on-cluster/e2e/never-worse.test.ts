@@ -1,4 +1,10 @@
-/** Clusters and apps with which the operator once did harm: without it, their pods would have run. */
+/**
+ * Regression tests for the promise that an app is never worse off with the operator than without
+ * it.
+ *
+ * The test app responds with the config version that it read from a volume, a subPath mount and a
+ * variable, such as `1 1 1`. It exits on the version `bad`.
+ */
 
 import assert from 'node:assert/strict';
 import { KEY_ANNOTATION } from '../../../lib/sources/revisions.ts';
@@ -25,15 +31,21 @@ const copies = async (fleet: StartingFleet) =>
   )
     .split('\n')
     .filter(Boolean);
-const allSay = (fleet: StartingFleet, replicas: number, text: string) =>
+const waitUntilAllServe = (fleet: StartingFleet, replicas: number, text: string) =>
   until(
     `all pods say ${text}`,
     async () => (await fleet.says()).join() === Array(replicas).fill(text).join(),
     120_000,
   );
 
-/** A Deployment's spec whose app is `script`. It has `config`, the text of its file, and `fs` and `http`. */
-function running(script: string, volumes: readonly { readonly name: string }[] = []): object {
+/**
+ * A Deployment spec whose app is `script`. The script can use `fs`, `http`, and `config`, which
+ * holds the content of /config/version.
+ */
+function workloadRunning(
+  script: string,
+  volumes: readonly { readonly name: string }[] = [],
+): object {
   const start = `const fs = require('fs'), http = require('http'); let config = fs.readFileSync('/config/version', 'utf8');`;
   const all = [{ name: 'config', configMap: { name: 'web-config' } }, ...volumes];
   const app = {
@@ -159,7 +171,7 @@ story(
       /refused before the policy was restored/.test(message ?? ''),
     );
     await inNamespace(fleet, 'scale', 'deployment/web', '--replicas=3');
-    await allSay(fleet, 3, '1 1 1');
+    await waitUntilAllServe(fleet, 3, '1 1 1');
     const names = fleet.pods().map(({ metadata }) => metadata.name);
     for (const { kind, metadata } of items)
       if (kind === 'Pod') assert.ok(names.includes(metadata.name), `${metadata.name} was replaced`);
@@ -197,7 +209,7 @@ story(
       ({ stableRevision }) => stableRevision !== undefined,
     );
     await fleet.apply(deployment);
-    await allSay(fleet, 1, '2 2 2');
+    await waitUntilAllServe(fleet, 1, '2 2 2');
     assert.equal(fleet.seen().size, 2, 'no pod started on the config of the deleted app');
   },
 );
@@ -205,12 +217,14 @@ story(
 story(
   'pods that served on their pin keep it when they crash, so that a revert reaches them',
   async ({ namespace, cluster }) => {
+    // With config 2, the app runs until it gets a request for /peak, and then crashes at every
+    // start.
     const script = `const check = () => config === '2' && fs.existsSync('/data/peak') && process.exit(137); check();
     http.createServer(({ url }, response) => { if (url === '/peak') fs.writeFileSync('/data/peak', ''); response.end(config, check); }).listen(8080);`;
     const data = { name: 'data', emptyDir: {} };
     const fleet = await createStartingFleet(
       namespace,
-      { replicas: 2, workload: running(script, [data]) },
+      { replicas: 2, workload: workloadRunning(script, [data]) },
       cluster,
     );
     await fleet.edit('2');
@@ -221,7 +235,7 @@ story(
       fleet.pods().some(({ status }) => (status?.containerStatuses?.[0]?.restartCount ?? 0) >= 3);
     await until('a pod has crashed at each start', hasCrashedOften, 120_000);
     await fleet.edit('1');
-    await allSay(fleet, 2, '1');
+    await waitUntilAllServe(fleet, 2, '1');
     for (const pod of fleet.seen().values())
       assert.match(JSON.stringify(pod), /"web-config-[0-9a-f]{16}"/);
   },
@@ -238,14 +252,14 @@ story(
     };
     const fleet = await createStartingFleet(
       namespace,
-      { replicas: 1, secret, policy, workload: running(script, [volume]) },
+      { replicas: 1, secret, policy, workload: workloadRunning(script, [volume]) },
       cluster,
     );
     assert.match(JSON.stringify(fleet.pods()[0]), /"web-config-[0-9a-f]{16}".*"secretName":"own"/);
   },
 );
 
-/** As behind a strict mesh: the port of the gate answers only its own pod. */
+/** An app whose port 9090 accepts only local connections, as behind a strict service mesh. */
 const CLOSED_PORT = `http.createServer((_, response) => response.end(config)).listen(8080);
   http.createServer(({ url }, response) => { if (url === '/reload') config = fs.readFileSync('/config/version', 'utf8'); response.end(); })
     .on('connection', (socket) => /127\\.0\\.0\\.1$|^::1$/.test(socket.remoteAddress) || socket.resetAndDestroy()).listen(9090);`;
@@ -258,7 +272,7 @@ story(
   async ({ namespace, cluster }) => {
     const fleet = await createStartingFleet(
       namespace,
-      { replicas: 2, policy: { gates }, workload: running(CLOSED_PORT) },
+      { replicas: 2, policy: { gates }, workload: workloadRunning(CLOSED_PORT) },
       cluster,
     );
     await fleet.edit('2');
@@ -274,7 +288,7 @@ story("a sidecar asks a gate in the operator's place", async ({ namespace, clust
   const policy = { gates, handle: { http: { port: 9090, path: '/reload' } } };
   const fleet = await createStartingFleet(
     namespace,
-    { replicas: 2, policy, workload: running(CLOSED_PORT) },
+    { replicas: 2, policy, workload: workloadRunning(CLOSED_PORT) },
     cluster,
   );
   await fleet.edit('2');
@@ -323,19 +337,19 @@ story(
     await fleet.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
     await createRequest(fleet, { action: 'Undo', revision, reason: 'it is slow' });
     await fleet.until('it is undone', ({ stableRevision }) => stableRevision === revision);
-    const waits = ({ message = '' }) =>
+    const awaitsApproval = ({ message = '' }) =>
       /approval.*undone: ConfigMap web-config, key version \+"2" -"1"/.test(message);
 
     await inNamespace(fleet, 'set', 'env', 'deployment/web', 'RELEASE=2');
-    await fleet.until('the new template waits', waits);
+    await fleet.until('the new template waits', awaitsApproval);
     const { rollout = 0 } = fleet.status();
     await inNamespace(fleet, 'patch', 'configmap/web-config', '-p', '{"data":{"greeting":"hi"}}');
     await fleet.until(
       'the edit waits',
-      (status) => status.rollout === rollout + 1 && waits(status),
+      (status) => status.rollout === rollout + 1 && awaitsApproval(status),
     );
-    await allSay(fleet, 1, '1 1 1');
+    await waitUntilAllServe(fleet, 1, '1 1 1');
     await createRequest(fleet, { action: 'Approve', rollout: rollout + 1, wave: 1 });
-    await allSay(fleet, 1, '2 2 2 hi');
+    await waitUntilAllServe(fleet, 1, '2 2 2 hi');
   },
 );

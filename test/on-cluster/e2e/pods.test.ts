@@ -1,6 +1,8 @@
 /**
  * Adds and deletes pods during a rollout. The app takes 700 ms to reload, so that a test can act in
  * the middle of a wave.
+ *
+ * `fleet.told()` returns the number of reloads of each pod's app.
  */
 
 import assert from 'node:assert/strict';
@@ -84,14 +86,16 @@ withThreePods(
       () => counts(since(old, fleet.told())).filter((count) => count === 1).length === 2,
       20_000,
     );
-    const told = since(old, fleet.told());
-    const [asked = ''] = Object.keys(told).filter((name) => name !== canary && told[name] === 1);
-    const [other = ''] = Object.keys(told).filter((name) => told[name] === 0);
+    const reloads = since(old, fleet.told());
+    const [reloading = ''] = Object.keys(reloads).filter(
+      (name) => name !== canary && reloads[name] === 1,
+    );
+    const [waiting = ''] = Object.keys(reloads).filter((name) => reloads[name] === 0);
     await kubectl([
       'delete',
       'pod',
-      asked,
-      other,
+      reloading,
+      waiting,
       '-n',
       fleet.namespace,
       '--grace-period=0',

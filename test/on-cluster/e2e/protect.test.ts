@@ -1,4 +1,10 @@
-/** One label protects a namespace. Each story tries one way in which a generated policy could hurt. */
+/**
+ * Namespaces with the label `fleetreload.dev/protect`, in which the operator generates policies.
+ * Each story checks one way in which a generated policy could harm a workload.
+ *
+ * `shop` is the story's namespace. `shop.protect('-')` removes the label, `shop.isWhole(n)` waits
+ * for exactly n Ready pods, and `shop.seen` has every pod so far, including deleted ones.
+ */
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -403,9 +409,9 @@ story(
   'a StatefulSet waits for its next start with one pod, and is restarted with two',
   async (stage) => {
     const shop = await createShop(stage);
-    const says = (reason: string) =>
+    const waitForProtection = (reason: string) =>
       shop.wait(reason, () => protectionOf(shop.status('statefulset-web')) === reason);
-    const runs = (versions: string) =>
+    const waitForVersions = (versions: string) =>
       shop.wait(`the pods run ${versions}`, async () => (await shop.versions()) === versions);
     await shop.protect();
     await shop.apply(configOf('web', '1'), workloadOf('web', { kind: 'StatefulSet' }));
@@ -416,9 +422,9 @@ story(
     await shop.wait('the status has the command', () =>
       /kubectl delete pod web-0/.test(shop.status('statefulset-web').message ?? ''),
     );
-    await runs('1');
+    await waitForVersions('1');
     await shop.run('delete', 'pod', 'web-0');
-    await runs('2');
+    await waitForVersions('2');
     // A pod that joins during a rollout starts on stable, and is replaced for the edit.
     await shop.wait(
       'the edit passes',
@@ -426,11 +432,11 @@ story(
     );
 
     await shop.run('scale', 'statefulset/web', '--replicas=2');
-    await runs('2,2');
+    await waitForVersions('2,2');
     assert.equal(shop.seen.size, 4, 'no pod was replaced for a change of size');
     await shop.apply(configOf('web', '3'));
-    await runs('3,3');
-    await says('Protected');
+    await waitForVersions('3,3');
+    await waitForProtection('Protected');
   },
 );
 

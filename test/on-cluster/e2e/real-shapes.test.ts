@@ -45,11 +45,11 @@ describe('pods of real charts start on each edit', { concurrency: 2 }, () => {
       async ({ namespace, cluster }) => {
         const template = runnable(shape.pod);
         const apps = template.spec.containers.map(({ name }) => name);
-        const reads = (version: string) =>
+        const expectedLines = (version: string) =>
           template.spec.containers.map((container) =>
             readBy(container, template).map((source) => `${source}@${version}`),
           );
-        assert.notDeepEqual(reads('v1').flat(), []);
+        assert.notDeepEqual(expectedLines('v1').flat(), []);
         await makeAnew(namespace);
         await kubectl(['label', 'namespace', namespace, ...MAY_BE_ROOT]);
         await podsAreLetIn(namespace);
@@ -57,19 +57,21 @@ describe('pods of real charts start on each edit', { concurrency: 2 }, () => {
         const policies = await cluster.follow<ReloadPolicy>(
           `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}/reloadpolicies`,
         );
-        const seen = () =>
+        const loggedLines = () =>
           pods
             .list()
             .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
             .map((pod) => apps.map((app) => linesOf(pod, app)));
-        const shows = async (version: string) => {
-          const expected = Array(shape.kind === 'DaemonSet' ? 1 : REPLICAS).fill(reads(version));
+        const assertAllRead = async (version: string) => {
+          const expected = Array(shape.kind === 'DaemonSet' ? 1 : REPLICAS).fill(
+            expectedLines(version),
+          );
           await until(
             `all pods read ${version}`,
-            () => isDeepStrictEqual(seen(), expected),
+            () => isDeepStrictEqual(loggedLines(), expected),
             BUSY_MS,
           ).catch(() => undefined);
-          assert.deepEqual(seen(), expected);
+          assert.deepEqual(loggedLines(), expected);
         };
 
         await apply(
@@ -78,11 +80,11 @@ describe('pods of real charts start on each edit', { concurrency: 2 }, () => {
           POLICY,
           workloadOf(shape.kind, template),
         );
-        await shows('v1');
+        await assertAllRead('v1');
         const isAdopted = () => policies.get(`${namespace}/web`)?.status?.phase === 'Healthy';
         await until('its config is adopted', isAdopted, BUSY_MS);
         await apply(namespace, ...sourcesOf(shape.pod, 'v2'));
-        await shows('v2');
+        await assertAllRead('v2');
       },
     );
 });
@@ -117,12 +119,12 @@ async function apply(namespace: string, ...items: readonly object[]): Promise<vo
  */
 function runnable({ spec }: PodTemplate): RunnablePod {
   const volumes = [...(spec.volumes ?? []), ...claimedIn(spec)];
-  const reading = (container: Container, ends: boolean) => {
-    const { ports: _, resources: __, ...its } = container;
-    const paths = (its.volumeMounts ?? []).map(({ mountPath }) => mountPath).join(' ');
+  const withReaderScript = (container: Container, exitsAfterReading: boolean) => {
+    const { ports: _, resources: __, ...kept } = container;
+    const paths = (kept.volumeMounts ?? []).map(({ mountPath }) => mountPath).join(' ');
     const files = paths === '' ? '' : `find -L ${paths} -type f -exec cat {} +;`;
-    const script = `{ env; ${files} } | grep -ohE '(ConfigMap|Secret)/[a-z0-9.-]+@v[0-9]+' | sort -u; ${ends ? 'true' : 'exec sleep 100000'}`;
-    return { ...its, image: 'localhost/busybox:1', command: ['sh', '-c', script] };
+    const script = `{ env; ${files} } | grep -ohE '(ConfigMap|Secret)/[a-z0-9.-]+@v[0-9]+' | sort -u; ${exitsAfterReading ? 'true' : 'exec sleep 100000'}`;
+    return { ...kept, image: 'localhost/busybox:1', command: ['sh', '-c', script] };
   };
   return {
     metadata: { labels: { app: 'web' } },
@@ -132,9 +134,11 @@ function runnable({ spec }: PodTemplate): RunnablePod {
       // runAsNonRoot needs a numeric user, which the charts' real images provide.
       securityContext: { runAsUser: 65532, ...spec.securityContext },
       ...(spec.initContainers && {
-        initContainers: spec.initContainers.map((it) => reading(it, it.restartPolicy !== 'Always')),
+        initContainers: spec.initContainers.map((it) =>
+          withReaderScript(it, it.restartPolicy !== 'Always'),
+        ),
       }),
-      containers: spec.containers.map((it) => reading(it, false)),
+      containers: spec.containers.map((it) => withReaderScript(it, false)),
       volumes,
     },
   };
@@ -170,7 +174,10 @@ function readBy(container: Container, { spec }: PodTemplate): readonly string[] 
   } as Referring);
 }
 
-/** Each ConfigMap and Secret that the pod refers to, with whatever key it may ask for. Each value says where it is from. */
+/**
+ * Builds each ConfigMap and Secret that the pod refers to, with every key that the pod names. Each
+ * value names its source and version, such as `ConfigMap/config-1@v2`.
+ */
 function sourcesOf(pod: PodTemplate, version: string): readonly object[] {
   const keys = new Set(
     [...JSON.stringify(pod).matchAll(/"(?:key|subPath)":"([^"/]+)/g)]

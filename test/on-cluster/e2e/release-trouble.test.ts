@@ -1,7 +1,11 @@
 /**
  * Every deploy passes through our webhook, and these stories look for harm from that. Each workload
- * must finish, and keep the Ready pods that its strategy requires. test/on-cluster/disruptive/releases.test.ts
- * covers DaemonSets and outages of the operator, the webhook and the chart.
+ * must finish, and keep the Ready pods that its strategy requires.
+ * test/on-cluster/disruptive/releases.test.ts covers DaemonSets and outages of the operator, the
+ * webhook and the chart.
+ *
+ * A pod responds with its app version and its config, such as `v2 3`. The gate of `ORDERS` fails if
+ * either is `wrong`.
  */
 
 import assert from 'node:assert/strict';
@@ -28,7 +32,10 @@ function release(title: string, shape: Shape, act: Act): void {
   );
 }
 
-/** One pod has version 2 with config 2, and the second wave waits for a person. `next` has more values for that release. */
+/**
+ * Defines a story that starts with one pod on `v2 2`, while the second wave awaits approval. `next`
+ * has more Helm values for that release.
+ */
 function whileWaiting(
   title: string,
   { next, ...shape }: Shape & { readonly next?: Shape['values'] },
@@ -42,6 +49,7 @@ function whileWaiting(
   });
 }
 
+/** Defines a story that starts after a bad release has been rolled back to `v1 1`. */
 function whileRefused(title: string, shape: Shape, act: Act): void {
   release(`a template is refused: ${title}`, { policy: ORDERS, ...shape }, async (fleet) => {
     await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
@@ -50,9 +58,9 @@ function whileRefused(title: string, shape: Shape, act: Act): void {
   });
 }
 
-async function approveAndEnd(fleet: ReleasedFleet, ...said: readonly string[]): Promise<void> {
+async function approveAndEnd(fleet: ReleasedFleet, ...responses: readonly string[]): Promise<void> {
   await fleet.approve();
-  await fleet.comesTo(...said);
+  await fleet.comesTo(...responses);
   await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
 }
 
@@ -66,11 +74,13 @@ suite('trouble in a release', { concurrency: 2 }, () => {
   whileWaiting('an autoscaler goes up, down, to zero and back', {}, async (fleet) => {
     for (const replicas of [4, 2, 0, 2]) {
       await fleet.scale(replicas);
-      const hasThem = async () =>
+      // The canary may run as one extra pod.
+      const maxPods = replicas === 0 ? 0 : replicas + 1;
+      const areEnoughServing = async () =>
         (await fleet.count('v1 1')) + (await fleet.count('v2 2')) >= replicas;
       await until(
         `${replicas} pods serve`,
-        async () => (await hasThem()) && fleet.pods().length <= (replicas && replicas + 1),
+        async () => (await areEnoughServing()) && fleet.pods().length <= maxPods,
         180_000,
       );
       assert.ok((await fleet.count('v2 2')) <= 1);
@@ -125,14 +135,14 @@ suite('trouble in a release', { concurrency: 2 }, () => {
   });
 
   // The short deadline comes with the release. On a busy machine, the install would miss it.
-  const IMPATIENT = {
+  const SHORT_DEADLINE = {
     values: { minReadySeconds: 2 },
     spec: { revisionHistoryLimit: 0 },
     next: { 'spec.progressDeadlineSeconds': 5 },
   };
   whileWaiting(
     'the progress deadline passes, with minReadySeconds and no history',
-    IMPATIENT,
+    SHORT_DEADLINE,
     async (fleet) => {
       await assert.rejects(
         fleet.kubectl('rollout', 'status', 'deployment/web', '--timeout=1m'),

@@ -1,4 +1,10 @@
-/** A pod template changes, its config, or both, by Helm. These stories show what docs/guides/releases.md says, for restarts and for hot reload. */
+/**
+ * Helm upgrades that change a pod template, its config, or both. The stories check
+ * docs/guides/releases.md, once with restarts and once with hot reload.
+ *
+ * A pod responds with its app version and its config, such as `v2 3`. The gate of `ORDERS` fails if
+ * either is `wrong`.
+ */
 
 import assert from 'node:assert/strict';
 import { suite } from 'node:test';
@@ -144,7 +150,7 @@ suite('releases', { concurrency: 2 }, () => {
   );
 });
 
-/** The second version of the app mounts a file that the first one has not. */
+/** A patch to version 2 of the app, which also mounts the key `limits`. */
 const NEEDS_LIMITS = [
   { op: 'replace', path: '/spec/template/spec/containers/0/env/0/value', value: 'v2' },
   {

@@ -1,4 +1,10 @@
-/** Apps that read their config only as they start, and restart in waves. Kubernetes' own controllers make and end the pods. */
+/**
+ * Apps that read their config only at startup, so their pods are replaced in waves. Kubernetes' own
+ * controllers create the new pods.
+ *
+ * The test app responds with the config version that it read from a volume, a subPath mount and a
+ * variable, such as `1 1 1`. It exits on the version `bad`.
+ */
 
 import assert from 'node:assert/strict';
 import { suite } from 'node:test';
@@ -83,7 +89,7 @@ suite('restarts', { concurrency: 2 }, () => {
       ]);
       const answers = new Map<string, number>();
       let isOver = false;
-      const asking = (async () => {
+      const requestLoop = (async () => {
         while (!isOver) {
           const answer = await ask(`http://${ip}/`);
           answers.set(answer, (answers.get(answer) ?? 0) + 1);
@@ -94,7 +100,7 @@ suite('restarts', { concurrency: 2 }, () => {
       await fleet.whole(1);
       await sleep(1_000);
       isOver = true;
-      await asking;
+      await requestLoop;
       assert.deepEqual(
         [...answers.keys()].toSorted(),
         ['1 1 1', '2 2 2'],
@@ -115,11 +121,11 @@ suite('restarts', { concurrency: 2 }, () => {
       await fleet.edit('2');
       await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
       await fleet.whole(3);
-      const came = [...fleet.seen().values()].filter(
+      const newPods = [...fleet.seen().values()].filter(
         ({ metadata }) => !before.includes(metadata.uid),
       );
       assert.deepEqual(
-        came.map(({ metadata }) => metadata.name),
+        newPods.map(({ metadata }) => metadata.name),
         ['web-2', 'web-1', 'web-0'],
       );
       assert.deepEqual(await fleet.says(), Array(3).fill('2 2 2'));

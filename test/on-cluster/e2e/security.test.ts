@@ -46,8 +46,8 @@ story('the operator has none of these unnecessary permissions', async () => {
     ['update', 'reloadpolicies.fleetreload.dev'],
     ['get', 'nodes'],
   ] as const) {
-    // kubectl says no by its exit code too.
-    const said = await kubectl([
+    // `kubectl auth can-i` exits with an error if the answer is no.
+    const output = await kubectl([
       'auth',
       'can-i',
       verb,
@@ -57,6 +57,6 @@ story('the operator has none of these unnecessary permissions', async () => {
       '--as',
       as,
     ]).catch((error: Error) => error.message);
-    assert.doesNotMatch(said, /^yes/, `${verb} ${resource}`);
+    assert.doesNotMatch(output, /^yes/, `${verb} ${resource}`);
   }
 });

@@ -1,4 +1,7 @@
-/** Two apps in a pod, each with a config and a policy of its own; all of it is applied at once, the policies last, as Helm does. */
+/**
+ * Two apps in one pod, each with its own config and policy. All objects are applied together with
+ * the policies last, as Helm does.
+ */
 
 import assert from 'node:assert/strict';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
@@ -46,7 +49,7 @@ story(
         ['fleet-reload-for-proxy', 'fleet-reload-for-web'],
         metadata.name,
       );
-    await serve(apps, 'web v1,proxy v1');
+    await waitUntilServing(apps, 'web v1,proxy v1');
     for (const app of NAMES)
       await waitForStatus(
         apps,
@@ -55,9 +58,9 @@ story(
       );
 
     await apply(apps, configOf('web', 'v2'));
-    await serve(apps, 'web v2,proxy v1');
+    await waitUntilServing(apps, 'web v2,proxy v1');
     await apply(apps, configOf('proxy', 'v2'));
-    await serve(apps, 'web v2,proxy v2');
+    await waitUntilServing(apps, 'web v2,proxy v2');
     for (const app of NAMES)
       await waitForStatus(apps, app, ({ phase, rollout }) => phase === 'Healthy' && rollout === 1);
     assert.deepEqual(countSignals(apps), { web: [1, 1], proxy: [1, 1] });
@@ -68,7 +71,7 @@ story(
       'proxy',
       ({ rollout, outcome }) => rollout === 2 && outcome === 'RolledBack',
     );
-    await serve(apps, 'web v2,proxy v2');
+    await waitUntilServing(apps, 'web v2,proxy v2');
     assert.deepEqual(countSignals(apps).web, [1, 1]);
   },
 );
@@ -80,14 +83,14 @@ async function apply({ namespace }: Apps, ...items: readonly object[]): Promise<
   );
 }
 
-async function serve({ pods }: Apps, expected: string): Promise<void> {
+async function waitUntilServing({ pods }: Apps, expected: string): Promise<void> {
   const answers = () =>
     Promise.all(
       pods.list().map(async ({ status }) => {
-        const said = await Promise.all(
+        const responses = await Promise.all(
           NAMES.map((app) => ask(`http://${status?.podIP}:${APPS[app].port}/`)),
         );
-        return said.join();
+        return responses.join();
       }),
     );
   await until(

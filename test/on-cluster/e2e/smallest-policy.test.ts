@@ -1,4 +1,9 @@
-/** A policy with `targets` alone, while the policy is renamed or a machine renews a Secret. */
+/**
+ * A policy with `targets` alone, while the policy is renamed or a machine renews a Secret.
+ *
+ * The test app responds with the config version that it read from a volume, a subPath mount and a
+ * variable, such as `1 1 1`. It exits on the version `bad`.
+ */
 
 import assert from 'node:assert/strict';
 import { kubectl } from '../../support/kubectl.ts';
@@ -10,7 +15,7 @@ story(
   'pods keep what they run when their policy is renamed and then names its sources, and the next edit reaches them',
   async ({ namespace, cluster }) => {
     const fleet = await createStartingFleet(namespace, { replicas: 2, smallest: true }, cluster);
-    const named = async (sources: readonly object[]) => {
+    const applyRenamedPolicy = async (sources: readonly object[]) => {
       const waves = [
         { upTo: 1, bake: '1s' },
         { upTo: '100%', bake: '1s' },
@@ -36,8 +41,8 @@ story(
       ]);
     };
     await kubectl(['delete', 'rp', 'web', '-n', fleet.namespace]);
-    await named([]);
-    await named([
+    await applyRenamedPolicy([]);
+    await applyRenamedPolicy([
       { configMap: { name: 'web-config' } },
       { configMap: { name: 'late', optional: true } },
     ]);
@@ -66,7 +71,7 @@ story(
       { replicas: 2, smallest: true, secret: secretWith('p1') },
       cluster,
     );
-    const startedWith = () =>
+    const pinnedSecrets = () =>
       fleet.pods().map((pod) => /db-[0-9a-f]{16}/.exec(JSON.stringify(pod))?.[0]);
     const spec = {
       waves: [
@@ -83,12 +88,12 @@ story(
       '-p',
       JSON.stringify({ spec }),
     ]);
-    const [before] = startedWith();
+    const [before] = pinnedSecrets();
     assert.match(before ?? '', /^db-[0-9a-f]{16}$/);
     await fleet.edit('bad');
     await fleet.until('the edit is rolled back', ({ outcome }) => outcome === 'RolledBack');
     await fleet.apply(secretWith('p2'));
-    await until('no pod has the old password', () => !startedWith().includes(before), 240_000);
+    await until('no pod has the old password', () => !pinnedSecrets().includes(before), 240_000);
     await until(
       'all serve with the good config',
       async () => (await fleet.says()).join() === '1 1 1,1 1 1',

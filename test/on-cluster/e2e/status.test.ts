@@ -1,4 +1,4 @@
-/** The status, the history and `kubectl reload wait` say what the pods show. */
+/** The status, the history and `kubectl reload wait` must agree with the real state of the pods. */
 
 import assert from 'node:assert/strict';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
@@ -9,16 +9,20 @@ import { createStartingFleet } from '../../support/starting-fleet.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 
+/** The exit code of `kubectl reload wait` if the pods are not protected. */
+const EXIT_UNPROTECTED = 5;
+
 const conditionsOf = ({ conditions = [] }: ReloadPolicyStatus) =>
   Object.fromEntries(conditions.map(({ type, status }) => [type, status]));
-const reload = (namespace: string, line: string) => plugin([...line.split(' '), '-n', namespace]);
+const runPlugin = (namespace: string, line: string) =>
+  plugin([...line.split(' '), '-n', namespace]);
 
 story(
   'pods that crash after a success make the policy Degraded, and the history shows the undo',
   async ({ namespace, cluster }) => {
     const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
     await fleet.edit('2');
-    assert.equal((await reload(namespace, 'wait web --timeout=110s')).status, 0);
+    assert.equal((await runPlugin(namespace, 'wait web --timeout=110s')).status, 0);
     await fleet.whole(2);
     await fleet.until(
       'both pods are protected',
@@ -42,22 +46,22 @@ story(
       /^1 of 2 pods have been failing since revision [0-9a-f]{16} .* kubectl reload undo/,
     );
     const [waited, doctor, tree] = await Promise.all(
-      ['wait web', 'doctor', 'get web'].map((line) => reload(namespace, line)),
+      ['wait web', 'doctor', 'get web'].map((line) => runPlugin(namespace, line)),
     );
     assert.deepEqual([waited?.status, doctor?.status], [1, 1]);
     assert.match(tree?.stdout ?? '', new RegExp(`✗ ${name} +\\w+ +fails`));
     await fleet.until('the crash loop has ended', ({ phase }) => phase === 'Healthy');
     assert.equal(fleet.seen().size, 4, 'the operator did not act on it');
 
-    await reload(namespace, 'undo web --now');
+    await runPlugin(namespace, 'undo web --now');
     assert.equal(
-      (await reload(namespace, 'wait web --timeout=110s')).status,
+      (await runPlugin(namespace, 'wait web --timeout=110s')).status,
       1,
       'the pods do not run what the sources say',
     );
     await until(
       'the history says so',
-      async () => /^1 +\S+ +Undone in 2 /m.test((await reload(namespace, 'history web')).stdout),
+      async () => /^1 +\S+ +Undone in 2 /m.test((await runPlugin(namespace, 'history web')).stdout),
       60_000,
     );
   },
@@ -68,7 +72,7 @@ story(
   async ({ namespace, cluster }) => {
     const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
     await fleet.edit('bad');
-    assert.equal((await reload(namespace, 'wait web --timeout=110s')).status, 1);
+    assert.equal((await runPlugin(namespace, 'wait web --timeout=110s')).status, 1);
     await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
     await kubectl([
       'wait',
@@ -116,11 +120,11 @@ story(
       'it is unknown',
       (it) => it.phase === 'Paused' && conditionsOf(it)['Ready'] === 'Unknown',
     );
-    const { status, stderr } = await reload(namespace, 'wait web');
-    assert.equal(status, 5);
+    const { status, stderr } = await runPlugin(namespace, 'wait web');
+    assert.equal(status, EXIT_UNPROTECTED);
     assert.match(stderr, /1 of 1 pods may run older content.*kubectl reload pin/);
-    assert.equal((await reload(namespace, 'pin web --timeout=110s')).status, 0);
-    assert.equal((await reload(namespace, 'wait web --timeout=60s')).status, 0);
+    assert.equal((await runPlugin(namespace, 'pin web --timeout=110s')).status, 0);
+    assert.equal((await runPlugin(namespace, 'wait web --timeout=60s')).status, 0);
     assert.deepEqual(await fleet.says(), ['2 2 2']);
   },
 );

@@ -23,7 +23,7 @@ withSecret(
   async (fleet) => {
     const { namespace, operator } = fleet;
     await rollOutGoodAndBad(fleet);
-    const said = await everythingSaid(operator);
+    const outputs = await everythingSaid(operator);
     for (const where of [
       new RegExp(`/podlogs/${namespace}_web-\\S+/fleet-reload/`),
       /\/podlogs\/fleet-reload-system_fleet-reload-\S+\/operator\//,
@@ -35,11 +35,11 @@ withSecret(
       /^environment of process/,
     ])
       assert.ok(
-        said.some((it) => where.test(it.where) && it.text !== ''),
+        outputs.some((it) => where.test(it.where) && it.text !== ''),
         `${where} was looked at`,
       );
-    assert.ok(!said.some(({ where }) => where.startsWith('Secret ')));
-    assert.deepEqual(hitsIn(said), []);
+    assert.ok(!outputs.some(({ where }) => where.startsWith('Secret ')));
+    assert.deepEqual(hitsIn(outputs), []);
   },
 );
 

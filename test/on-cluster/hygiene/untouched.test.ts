@@ -33,11 +33,11 @@ story("a good and a bad rollout leave the user's objects untouched", async (flee
   ])
     assert.ok(kinds.has(kind), kind);
   assert.ok(all.some(isOurs));
-  assert.deepEqual(touched(all), []);
+  assert.deepEqual(findUndocumentedWrites(all), []);
 });
 
 test("all earlier stories left the user's objects untouched", () => {
-  assert.deepEqual(touched(managedBefore()), []);
+  assert.deepEqual(findUndocumentedWrites(managedBefore()), []);
 });
 
 story(
@@ -60,7 +60,7 @@ story(
       'kubectl-reload',
       'fleetreload.dev/freeze=no',
     ]);
-    assert.deepEqual(touched(await managedIn(namespace)), [
+    assert.deepEqual(findUndocumentedWrites(await managedIn(namespace)), [
       `Secret ${namespace}/web-config: fleet-reload`,
     ]);
     await kubectl([
@@ -71,11 +71,11 @@ story(
       'kubectl-reload',
       'example.com/a=b',
     ]);
-    assert.deepEqual(touched(await managedIn(namespace)).toSorted(), [
+    assert.deepEqual(findUndocumentedWrites(await managedIn(namespace)).toSorted(), [
       `Namespace ${namespace}: kubectl-reload`,
       `Secret ${namespace}/web-config: fleet-reload`,
     ]);
-    // The next run of this file looks through what this story leaves.
+    // Remove the planted writes, or the next run of this file would report them.
     await kubectl(['annotate', 'secret', 'web-config', '-n', namespace, 'example.com/a-']);
     await kubectl([
       'annotate',
@@ -101,7 +101,7 @@ function isOurs({ kind, metadata: { name, labels = {} } }: Managed): boolean {
   );
 }
 
-function touched(all: readonly Managed[]): readonly string[] {
+function findUndocumentedWrites(all: readonly Managed[]): readonly string[] {
   return all
     .filter((it) => !isOurs(it))
     .flatMap((it) =>
@@ -123,30 +123,34 @@ function isDocumented(kind: string, { manager, subresource, fieldsV1 = {} }: Man
   if (kind === 'Pod')
     return (
       manager === 'fleet-reload' &&
-      leavesOf(fieldsV1).every((leaf) => RELEASE.some((field) => field.test(leaf)))
+      leavesOf(fieldsV1).every((leaf) => DETACH_FIELDS.some((field) => field.test(leaf)))
     );
-  if (kind === 'ReplicaSet') return leavesOf(fieldsV1).every((leaf) => BOUND.test(leaf));
+  if (kind === 'ReplicaSet') return leavesOf(fieldsV1).every((leaf) => BOUND_FIELDS.test(leaf));
   return (
     kind === 'Namespace' &&
     manager === 'kubectl-reload' &&
-    leavesOf(fieldsV1).every((leaf) => FREEZE.includes(leaf))
+    leavesOf(fieldsV1).every((leaf) => FREEZE_FIELDS.includes(leaf))
   );
 }
 
 /** The second entry is the annotations map itself, if the freeze created it. */
-const FREEZE = ['f:metadata f:annotations f:fleetreload.dev/freeze', 'f:metadata f:annotations .'];
+const FREEZE_FIELDS = [
+  'f:metadata f:annotations f:fleetreload.dev/freeze',
+  'f:metadata f:annotations .',
+];
 
 /** What docs/operations/security.md lets the operator change in a pod that it replaces. */
-const RELEASE = [
+const DETACH_FIELDS = [
   /^f:metadata f:labels f:pod-template-hash$/,
   /^f:metadata f:annotations (\.|f:cluster-autoscaler\.kubernetes\.io\/safe-to-evict)$/,
   /^f:metadata f:ownerReferences /,
 ];
 
 /** What the operator and the webhook change in the ReplicaSets of a release. */
-const BOUND =
+const BOUND_FIELDS =
   /^f:spec f:replicas$|^f:metadata f:labels f:fleetreload\.dev\/bound$|^f:metadata f:annotations f:\S+\/(desired|max)-replicas$/;
 
+/** Flattens a `fieldsV1` tree into paths, such as `f:spec f:replicas`. */
 function leavesOf(fields: object): readonly string[] {
   return Object.entries(fields).flatMap(([name, below]: [string, object]) => {
     const leaves = leavesOf(below);

@@ -31,14 +31,17 @@ import { requestManifest } from '../../support/requests.ts';
 import { toRequestStatus } from '../../../lib/policy/request-answer.ts';
 import type { ReloadRequest } from '../../../crds/reload-request.ts';
 
+/** The operator's own namespace. */
 const OWN = 'account-system';
+/** A tenant's namespace that has opted in. */
 const SHOP = 'account-shop';
 /** This namespace has not opted in. */
 const OUTSIDE = 'account-outside';
+/** The namespace for the test of a binding class. */
 const BOUND = 'account-bound';
 const NAME = 'account-fleet-reload';
-const KEPT = 'fleetreload.dev/copy';
-const NEEDED =
+const COPY_LABEL = 'fleetreload.dev/copy';
+const INSTALLED_KINDS =
   /^(ServiceAccount|(Cluster)?Role(Binding)?|ValidatingAdmissionPolicy(Binding)?|MutatingWebhookConfiguration)$/;
 const CONFIGURATION = `/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/${NAME}`;
 const DRY = { query: { dryRun: 'All' } };
@@ -47,24 +50,24 @@ const jobsIn = (namespace: string) => `/apis/batch/v1/namespaces/${namespace}/jo
 const reloads = `/apis/fleetreload.dev/v1alpha1/namespaces/${SHOP}/reloads`;
 
 let admin: Kube;
-/** With the token of the operator's ServiceAccount. */
+/** A client with the token of the operator's ServiceAccount. */
 let operator: Kube;
 let installed = '';
 
 before(async () => {
   await applyDefinitions();
   await Promise.all([...[SHOP, BOUND].map(makeAnew), ...[OWN, OUTSIDE].map(makeUnlabelled)]);
-  installed = await partsOfChart();
+  installed = await renderAccountAndRules();
   await kubectl(['apply', '-f', '-'], installed);
   admin = await connect({ version: 'test' });
   operator = await connectAsAccount(OWN, NAME);
   for (const namespace of [OWN, SHOP, OUTSIDE])
     await admin.create(at('pods', namespace), aPod('web-5d9c7b-x1'));
   await admin.create(at('configmaps'), { metadata: { name: 'web' }, data: { 'app.conf': 'live' } });
-  // The API server takes a moment to know new Roles and rules.
+  // New Roles and admission policies take a moment to become active.
   await until('the rules hold', async () =>
     /the operator can only create/.test(
-      await refusalOf(() => make('configmaps', { metadata: { name: 'any' } })),
+      await refusalOf(() => dryRunCreate('configmaps', { metadata: { name: 'any' } })),
     ),
   );
 });
@@ -146,14 +149,14 @@ test('the operator runs checks of content that no pod has yet', async () => {
   });
   assert.deepEqual(await check.poll(), { kind: 'running' });
   const { items } = await admin.list(at('configmaps'), {
-    query: { labelSelector: `${KEPT}=check` },
+    query: { labelSelector: `${COPY_LABEL}=check` },
   });
   assert.equal(items.length, 1);
   await check.end();
   await until('its content goes with the Job', async () => {
     return (
-      (await admin.list(at('configmaps'), { query: { labelSelector: `${KEPT}=check` } })).items
-        .length === 0
+      (await admin.list(at('configmaps'), { query: { labelSelector: `${COPY_LABEL}=check` } }))
+        .items.length === 0
     );
   });
 });
@@ -246,6 +249,7 @@ test("the operator generates policies in a protected namespace, and writes no pe
   );
 });
 
+/** The metadata of a pod that the operator has taken out of its ReplicaSet. */
 const DETACHED = {
   labels: { 'pod-template-hash': 'detached-5d9c7b' },
   annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' },
@@ -258,7 +262,8 @@ test('the operator can detach a pod from its ReplicaSet and give it back', async
   const pod = `${at('pods')}/web-5d9c7b-x1`;
   const dry = (body: object) => operator.patch(pod, body, 'merge', DRY);
   await dry({ metadata: DETACHED });
-  // Made as it is then: the garbage collector would delete a pod whose Deployment is not there.
+  // The real patch omits the owner. That Deployment does not exist, so the garbage collector would
+  // delete the pod.
   const detached = { ...DETACHED, ownerReferences: [] };
   await operator.patch(pod, { metadata: detached }, 'merge');
   await operator.patch(
@@ -329,17 +334,20 @@ const OWN_POD = `${at('pods', OWN)}/web-5d9c7b-x1`;
 const ATTACKS: readonly (readonly [what: string, attack: () => Promise<unknown>])[] = [
   [
     'rewrite whom the API server trusts',
-    () => rewrite('configmaps', 'extension-apiserver-authentication', 'kube-system'),
+    () => dryRunRewrite('configmaps', 'extension-apiserver-authentication', 'kube-system'),
   ],
-  ['rewrite a source', () => rewrite('configmaps', 'web')],
+  ['rewrite a source', () => dryRunRewrite('configmaps', 'web')],
   [
     'take over a source with its own mark',
-    () => rewrite('configmaps', 'web', SHOP, { [KEPT]: 'stable' }),
+    () => dryRunRewrite('configmaps', 'web', SHOP, { [COPY_LABEL]: 'stable' }),
   ],
   ['delete a source', () => operator.remove(`${at('configmaps')}/web`, DRY_BODY)],
   [
     'make an object that is no revision',
-    () => make('configmaps', { metadata: { name: 'coredns', labels: { [KEPT]: 'revision' } } }),
+    () =>
+      dryRunCreate('configmaps', {
+        metadata: { name: 'coredns', labels: { [COPY_LABEL]: 'revision' } },
+      }),
   ],
   [
     'have a Secret filled with the token of another account',
@@ -347,10 +355,10 @@ const ATTACKS: readonly (readonly [what: string, attack: () => Promise<unknown>]
       const annotations = { 'kubernetes.io/service-account.name': 'default' };
       const metadata = {
         name: 'web-0123456789abcdef',
-        labels: { [KEPT]: 'revision' },
+        labels: { [COPY_LABEL]: 'revision' },
         annotations,
       };
-      return make('secrets', { metadata, type: 'kubernetes.io/service-account-token' });
+      return dryRunCreate('secrets', { metadata, type: 'kubernetes.io/service-account-token' });
     },
   ],
   [
@@ -554,9 +562,9 @@ test("the operator can change only a ReplicaSet's size and bound, and the webhoo
 /** For a Secret, our client keeps only the name of the rule that refused it. */
 const NOT_OPTED_IN = /account-opt-in' denied request($|: the namespace has not opted in)/;
 const PINNED = { 'fleetreload.dev/slot': 'a-slot' };
-const SHIELDED = { 'fleetreload.dev/refused-generation': '2' };
+const REFUSED_TEMPLATE = { 'fleetreload.dev/refused-generation': '2' };
 const aStableCopy = (labels: object = {}, annotations: object = {}) => ({
-  metadata: { name: 'x-stable', labels: { [KEPT]: 'stable', ...labels }, annotations },
+  metadata: { name: 'x-stable', labels: { [COPY_LABEL]: 'stable', ...labels }, annotations },
 });
 
 test('in a namespace that has not opted in, the token ends no pod, writes no object, and cannot forge a reason to', async () => {
@@ -577,7 +585,7 @@ test('in a namespace that has not opted in, the token ends no pod, writes no obj
     /denied request/,
   );
   await assert.rejects(
-    operator.patch(pod, { metadata: { annotations: SHIELDED } }, 'merge'),
+    operator.patch(pod, { metadata: { annotations: REFUSED_TEMPLATE } }, 'merge'),
     NOT_OPTED_IN,
   );
   const optIn = { metadata: { labels: { 'fleetreload.dev/protect': 'true' } } };
@@ -597,7 +605,7 @@ test('after the label is removed, the operator ends its own pods and deletes its
   for (const pod of [
     { metadata: { ...metadata, annotations: PINNED }, spec },
     { metadata: { ...metadata, labels: DETACHED.labels }, spec },
-    { metadata: { ...metadata, annotations: SHIELDED }, spec },
+    { metadata: { ...metadata, annotations: REFUSED_TEMPLATE }, spec },
     { metadata, spec: sidecar('fleet-reload') },
     { metadata, spec: sidecar('fleet-reload-for-web') },
   ]) {
@@ -691,7 +699,7 @@ test('the token writes no Secret that another tool would load or copy', async ()
     aStableCopy({ 'app.kubernetes.io/managed-by': 'Helm' }),
     aStableCopy({}, { 'replicator.v1.mittwald.de/replicate-to': 'argocd' }),
   ]) {
-    await assert.rejects(make('secrets', hostile), /account-objects' denied/);
+    await assert.rejects(dryRunCreate('secrets', hostile), /account-objects' denied/);
     await assert.rejects(operator.replace(path, hostile), /account-objects' denied/);
   }
 });
@@ -785,11 +793,11 @@ test('the rules do not affect other users', async () => {
 
 const DRY_BODY = { dryRun: ['All'] };
 
-function make(plural: string, object: object): Promise<unknown> {
+function dryRunCreate(plural: string, object: object): Promise<unknown> {
   return operator.create(at(plural), object, DRY);
 }
 
-async function rewrite(
+async function dryRunRewrite(
   plural: string,
   name: string,
   namespace = SHOP,
@@ -891,7 +899,7 @@ function aJob(
 }
 
 /** The operator's account with all that the chart can grant it, and all rules. */
-async function partsOfChart(): Promise<string> {
+async function renderAccountAndRules(): Promise<string> {
   const values = [
     '--set',
     'secrets.enabled=true,jobGate=true,podLogs=true,copyLabels={team,tier=config,owner-}',
@@ -916,7 +924,7 @@ async function partsOfChart(): Promise<string> {
     .filter(
       (object) =>
         object !== null &&
-        NEEDED.test(object.kind) &&
+        INSTALLED_KINDS.test(object.kind) &&
         !('helm.sh/hook' in (object.metadata.annotations ?? {})),
     );
   return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });

@@ -55,12 +55,12 @@ for (const it of CASES)
     }));
 
 test('each alert has a firing case and a silent case', () => {
-  const seen = (fires: boolean) =>
+  const alertsWithCase = (fires: boolean) =>
     [
       ...new Set(CASES.filter((it) => (it.fires !== null) === fires).map(({ alert }) => alert)),
     ].toSorted();
   const names = alerts.map(({ alert }) => alert).toSorted();
-  assert.deepEqual([seen(true), seen(false)], [names, names]);
+  assert.deepEqual([alertsWithCase(true), alertsWithCase(false)], [names, names]);
 });
 
 test('each alert links to its section, and each section has its alert', () => {
@@ -77,14 +77,14 @@ test('the rules and the dashboard use only metrics and labels that the operator 
     ...variables(),
   ];
   for (const { title, expr } of exprs) {
-    const asked = selectorsIn(expr);
-    assert.notEqual(asked.length, 0, title);
-    for (const { name, labels } of asked) {
-      const known = labelsOf.get(name);
+    const found = selectorsIn(expr);
+    assert.notEqual(found.length, 0, title);
+    for (const { name, labels } of found) {
+      const known = labelsByMetric.get(name);
       assert.ok(known, `${title}: there is no metric ${name}`);
       for (const label of labels)
         assert.ok(
-          [...known, ...SCRAPED].includes(label),
+          [...known, ...SCRAPE_LABELS].includes(label),
           `${title}: ${name} has no label ${label}`,
         );
       assert.ok(
@@ -96,12 +96,12 @@ test('the rules and the dashboard use only metrics and labels that the operator 
 });
 
 test('a release with another name queries its own job, and links to the configured runbook', async () => {
-  const its = (
+  const blueRules = (
     await rendered('blue', 'alerts', 'prometheusRule.runbooks=https://wiki.example/troubleshooting')
   ).spec as Rules;
-  const [stuck] = its.groups.flatMap((group) => group.rules);
+  const [stuck] = blueRules.groups.flatMap((group) => group.rules);
   assert.match(stuck?.expr ?? '', /job="blue-fleet-reload-metrics"/);
-  assert.doesNotMatch(JSON.stringify(its), /job=\\"fleet-reload/);
+  assert.doesNotMatch(JSON.stringify(blueRules), /job=\\"fleet-reload/);
   assert.equal(
     stuck?.annotations.runbook_url,
     'https://wiki.example/troubleshooting#fleetreloadstuck',
@@ -109,8 +109,8 @@ test('a release with another name queries its own job, and links to the configur
 });
 
 /** Labels that Prometheus adds as it scrapes. */
-const SCRAPED = ['job', 'pod', 'instance', 'le'];
-const labelsOf = new Map(
+const SCRAPE_LABELS = ['job', 'pod', 'instance', 'le'];
+const labelsByMetric = new Map(
   listMetrics().flatMap(({ name, type, labelNames }) =>
     (type === 'histogram' ? ['_bucket', '_sum', '_count'] : ['']).map(
       (ending) => [`${name}${ending}`, labelNames] as const,
@@ -131,15 +131,15 @@ function selectorsIn(
   const bare = [
     ...expr.replaceAll(/"[^"]*"/g, '""').matchAll(/\b([a-z_]+)\b(?!\s*[{(=!])/g),
   ].flatMap(([, word = '']) => word);
-  for (const word of bare) assert.ok(!labelsOf.has(word), `${word} in ${expr}`);
+  for (const word of bare) assert.ok(!labelsByMetric.has(word), `${word} in ${expr}`);
   return selectors;
 }
 
 /** The queries of the dashboard's variables, except the first, which lists the jobs. */
 function variables(): readonly { readonly title: string; readonly expr: string }[] {
-  const asked = dashboard.templating.list.filter(({ query }) => query.startsWith('label_values('));
-  assert.equal(asked[0]?.query, 'label_values(leader, job)');
-  return asked.slice(1).map(({ query }) => ({ title: query, expr: query }));
+  const found = dashboard.templating.list.filter(({ query }) => query.startsWith('label_values('));
+  assert.equal(found[0]?.query, 'label_values(leader, job)');
+  return found.slice(1).map(({ query }) => ({ title: query, expr: query }));
 }
 
 function promtoolTest({ alert, series, at, fires }: Case): unknown {

@@ -33,34 +33,36 @@ const MINUTE = 60_000;
  * less than that.
  */
 const CA_LIFE_MS = 36 * MINUTE;
-const LIFE_MS = MINUTE;
-const LOOK_MS = LIFE_MS / 12;
+const CERTIFICATE_LIFE_MS = MINUTE;
+const REFRESH_MS = CERTIFICATE_LIFE_MS / 12;
 /** Longer than the renewal interval, so each round sees a new certificate. */
-const ROUND_MS = 9 * LOOK_MS;
+const ROUND_MS = 9 * REFRESH_MS;
+const ROUNDS_PER_RESET = 12;
 
 test('certificates and their CA rotate under load: none is served expired, and each assignment is acked and reloaded once', async (t) => {
   const operator = await anOperator(t);
   const { clock } = operator;
   const pods = await Promise.all(['1', '2', '3'].map((uid) => aTargetPod(t, uid, operator)));
-  const rounds: { readonly bundle: string; readonly met: string }[] = [];
+  const rounds: { readonly bundle: string; readonly fingerprint: string }[] = [];
 
   for (const end = clock.now() + CA_LIFE_MS + MINUTE; clock.now() < end; ) {
     const revision = `r${rounds.length + 1}`;
     for (const pod of pods) pod.assign(revision);
     // Advance the clock while the sidecars are applying the revision.
-    for (let turned = 0; turned < ROUND_MS; turned += LOOK_MS) await operator.turn(LOOK_MS);
+    for (let turned = 0; turned < ROUND_MS; turned += REFRESH_MS) await operator.turn(REFRESH_MS);
     const bundle = operator.bundle();
     // Keep the streams open while the next CA is announced but not yet signing: pods must learn of
     // it without reconnecting.
-    const isTold =
+    const isNextCaAnnounced =
       certificatesIn(bundle).length === 2 && bundle.startsWith(rounds[0]?.bundle ?? '');
-    if (!isTold && (bundle !== rounds.at(-1)?.bundle || rounds.length % 12 === 0)) operator.cut();
-    const { goodUntil, fingerprint } = await certificateAt(operator.port, bundle);
+    const isResetDue = bundle !== rounds.at(-1)?.bundle || rounds.length % ROUNDS_PER_RESET === 0;
+    if (!isNextCaAnnounced && isResetDue) operator.resetStreams();
+    const { expiresAt, fingerprint } = await certificateAt(operator.port, bundle);
     assert.ok(
-      goodUntil > clock.now(),
+      expiresAt > clock.now(),
       `who dials in the round of ${revision} meets what has expired`,
     );
-    rounds.push({ bundle, met: fingerprint });
+    rounds.push({ bundle, fingerprint });
     await until(
       `all have acked ${revision}`,
       () => pods.every(({ acked }) => acked().at(-1) === revision),
@@ -69,15 +71,16 @@ test('certificates and their CA rotate under load: none is served expired, and e
   }
 
   const all = ['r0', ...rounds.map((_, n) => `r${n + 1}`)];
-  for (const { acked, told } of pods)
-    assert.deepEqual({ acked: acked(), told: told() }, { acked: all, told: all });
+  for (const { acked, loaded } of pods)
+    assert.deepEqual({ acked: acked(), loaded: loaded() }, { acked: all, loaded: all });
   assert.equal(
-    new Set(rounds.map(({ met }) => met)).size,
+    new Set(rounds.map(({ fingerprint }) => fingerprint)).size,
     rounds.length,
     'each round meets another certificate',
   );
   const bundles = [...new Set(rounds.map(({ bundle }) => bundle))].map(certificatesIn);
-  const [[old = ''] = [], , [next = ''] = []] = bundles;
+  const old = bundles[0]?.[0] ?? '';
+  const next = bundles[2]?.[0] ?? '';
   assert.notEqual(next, old);
   assert.deepEqual(
     bundles,
@@ -89,7 +92,10 @@ test('certificates and their CA rotate under load: none is served expired, and e
   );
 });
 
-/** Its CA is in the API server. Its link has the machine's clock, as sidecars have. */
+/**
+ * Starts the operator's link and certificate rotation, with the CA stored in the API server. The
+ * rotation uses the test's clock. The link uses the real clock, as the sidecars do.
+ */
 async function anOperator(t: TestContext) {
   const kube = await connect({ version: 'test' });
   const namespace = `certificates-${randomBytes(4).toString('hex')}`;
@@ -101,15 +107,15 @@ async function anOperator(t: TestContext) {
   const clock = turnedClock(Date.now());
   const acked = new Map<string, string[]>();
   const ca = await keepServing({
-    authority: (toldSince) =>
+    authority: (publishedSince) =>
       keepAuthority(kube, namespace, clock.now(), {
-        publishedSince: toldSince,
+        publishedSince,
         lifeMs: CA_LIFE_MS,
       }),
     dnsNames: ['localhost'],
     clock,
     log: SILENT,
-    lifeMs: LIFE_MS,
+    lifeMs: CERTIFICATE_LIFE_MS,
     onServing: (serving) => link.serve(serving),
     onBundle: (bundle) => link.trust(bundle),
   });
@@ -141,8 +147,7 @@ async function anOperator(t: TestContext) {
     bundle: () => ca.trusted.bundle,
     acked: (uid: string) => acked.get(uid) ?? [],
     dials: proxy.made,
-    /** All streams are reset. */
-    cut: proxy.reset,
+    resetStreams: proxy.reset,
     /** Advances the clock, and waits for the certificate refresh. */
     turn: async (ms: number) => {
       clock.turn(ms);
@@ -171,19 +176,19 @@ async function aTargetPod(
   await until('it has booted', () => acked(uid).length === 1);
   assert.equal((await sidecar.startup()).status, 200);
   const app = await pod.startApp();
-  return { assign, told: () => app.told(), acked: () => acked(uid) };
+  return { assign, loaded: () => app.told(), acked: () => acked(uid) };
 }
 
 /** Connects with the pods' trust bundle, and returns the served certificate. */
 async function certificateAt(
   port: number,
   ca: string,
-): Promise<{ readonly goodUntil: number; readonly fingerprint: string }> {
+): Promise<{ readonly expiresAt: number; readonly fingerprint: string }> {
   const socket = dial({ host: '127.0.0.1', port, ca, servername: 'localhost' });
   await once(socket, 'secureConnect');
-  const { valid_to: goodUntil, fingerprint256: fingerprint } = socket.getPeerCertificate();
+  const { valid_to: expiresAt, fingerprint256: fingerprint } = socket.getPeerCertificate();
   socket.destroy();
-  return { goodUntil: Date.parse(goodUntil), fingerprint };
+  return { expiresAt: Date.parse(expiresAt), fingerprint };
 }
 
 const SILENT = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };

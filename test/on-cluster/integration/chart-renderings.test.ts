@@ -39,7 +39,7 @@ test('an unknown value is refused by name', async () => {
   await assert.rejects(render('replica=3'), /additional properties 'replica' not allowed/);
 });
 
-for (const [broker, says] of [
+for (const [broker, expectedError] of [
   [
     ['kafka.address=tcp://kafka:9092', 'kafka.topic=a', 'kafka.mechanisn=PLAIN'],
     /'mechanisn' not allowed/,
@@ -67,7 +67,7 @@ for (const [broker, says] of [
         'externalConfig.enabled=true',
         ...receiver.map((field) => `messages.receivers[0].${field}`),
       ),
-      says,
+      expectedError,
     );
   });
 
@@ -111,12 +111,12 @@ test('a release with another name and namespace does not refer to the default re
     new Set(
       lines.filter((line) => /(?<!blue-)fleet-reload/.test(line) && !/^#|^description:/.test(line)),
     ),
-    UNNAMED,
+    FIXED_NAME_LINES,
   );
 });
 
 /** The lines that contain "fleet-reload" regardless of the release name. */
-const UNNAMED = new Set([
+const FIXED_NAME_LINES = new Set([
   'app.kubernetes.io/name: fleet-reload',
   'helm.sh/chart: fleet-reload-0.1.0',
   '- --sidecar-image=localhost/fleet-reload-sidecar:dev',
@@ -221,7 +221,7 @@ test('a release that is limited to some namespaces omits helm test, which needs 
 
 type Metadata = { readonly namespace?: string };
 
-/** Without what `helm test` makes. */
+/** Removes the objects of `helm test` from a rendering. */
 function withoutTest(rendered: string): string {
   return rendered
     .split(/^(?=---$)/m)

@@ -1,4 +1,7 @@
-/** Prometheus' own engine runs each query of the docs. test/on-cluster/e2e/errors.test.ts runs the advised gate, and the examples run theirs. */
+/**
+ * Evaluates the gate queries of the docs with promtool. test/on-cluster/e2e/errors.test.ts runs the
+ * recommended gate on a cluster, and the examples run their own.
+ */
 
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
@@ -18,6 +21,10 @@ const queries = globSync(['README.md', 'docs/**/*.md']).flatMap((page) =>
 test('the docs have queries', () => assert.ok(queries.length >= 2));
 
 // Each counter rises by 3 a second on the canary, and by 1 a second on each of two pods on stable.
+// The series cover two hours: 720 steps of 10 s.
+const CANARY_TO_STABLE_RATIO = 3;
+const CANARY_TOTAL = 21_600;
+
 for (const { page, field, query } of queries)
   test(`${page}: ${query} ${field === 'query' ? 'compares one pod with one pod' : "is the canary's total"}`, async () => {
     const input_series = [...new Set(query.match(/\w+_total/g))].flatMap((name) =>
@@ -27,7 +34,9 @@ for (const { page, field, query } of queries)
       })),
     );
     const expr = `round(${query.replace(/\{\{(canary|pods)\}\}/g, 'new').replaceAll('{{control}}', 'old1|old2')}, 0.5)`;
-    const exp_samples = [{ labels: '{}', value: field === 'query' ? 3 : 21_600 }];
+    const exp_samples = [
+      { labels: '{}', value: field === 'query' ? CANARY_TO_STABLE_RATIO : CANARY_TOTAL },
+    ];
     const tests = [
       { interval: '10s', input_series, promql_expr_test: [{ expr, eval_time: '2h', exp_samples }] },
     ];

@@ -1,4 +1,7 @@
-/** ExternalConfigs on a real API server, with the chart's own account for them: what is copied, and what that account may not write. */
+/**
+ * Runs the program for ExternalConfigs against a real API server, with its ServiceAccount from the
+ * chart. Checks what the program copies, and which writes the account is denied.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -18,7 +21,8 @@ import { configAt } from '../../../external/copy/poll.ts';
 const OWN = 'external-system';
 const SHOP = 'external-shop';
 const NAME = 'external-fleet-reload-external';
-const NEEDED = /^(ServiceAccount|(Cluster)?Role(Binding)?|ValidatingAdmissionPolicy(Binding)?)$/;
+const INSTALLED_KINDS =
+  /^(ServiceAccount|(Cluster)?Role(Binding)?|ValidatingAdmissionPolicy(Binding)?)$/;
 const at = (plural: string, name = '') =>
   `/api/v1/namespaces/${SHOP}/${plural}${name && `/${name}`}`;
 
@@ -33,10 +37,10 @@ let installed = '';
 before(async () => {
   await applyDefinitions();
   await Promise.all([OWN, SHOP].map((name) => makeAnew(name)));
-  installed = await partsOfChart();
+  installed = await renderAccountAndRules();
   await kubectl(['apply', '-f', '-'], installed);
   admin = await connect({ version: 'test' });
-  program = await asProgram();
+  program = await connectAsProgram();
   const make = () =>
     program.create(at('configmaps'), { metadata: { name: 'any' } }, { query: { dryRun: 'All' } });
   await until('the rules hold', () =>
@@ -82,7 +86,8 @@ test('a file is copied into a ConfigMap and a Secret, kept while the server is a
   await apply('hidden', { from: { http }, to: { secret: { name: 'hidden' } } });
   await until(
     'both are ready',
-    async () => (await readyOf('app')) === 'Copied' && (await readyOf('hidden')) === 'Copied',
+    async () =>
+      (await readyReason('app')) === 'Copied' && (await readyReason('hidden')) === 'Copied',
   );
   const made = await admin.get<Stored>(at('configmaps', 'app'));
   assert.deepEqual(made?.data, { 'app.yaml': 'limit: 5' });
@@ -92,7 +97,7 @@ test('a file is copied into a ConfigMap and a Secret, kept while the server is a
   });
 
   server.answers((_, to) => to.writeHead(404).end());
-  await until('the status says so', async () => (await readyOf('app')) === 'NotFound');
+  await until('the status says so', async () => (await readyReason('app')) === 'NotFound');
   assert.deepEqual((await admin.get<Stored>(at('configmaps', 'app')))?.data, {
     'app.yaml': 'limit: 5',
   });
@@ -174,12 +179,12 @@ async function apply(name: string, spec: object): Promise<void> {
 }
 
 /** The reason of the condition Ready. */
-async function readyOf(name: string): Promise<string | undefined> {
+async function readyReason(name: string): Promise<string | undefined> {
   return (await admin.get<ExternalConfig>(configAt(SHOP, name)))?.status?.conditions?.[0]?.reason;
 }
 
-/** With a token of its ServiceAccount. */
-async function asProgram(): Promise<Kube> {
+/** Connects with a token of the program's ServiceAccount. */
+async function connectAsProgram(): Promise<Kube> {
   const found = await findCredentials(undefined, process.env);
   const path = `/api/v1/namespaces/${OWN}/serviceaccounts/${NAME}/token`;
   const { status } = await admin.create<{ readonly status: { readonly token: string } }>(path, {
@@ -195,7 +200,7 @@ async function asProgram(): Promise<Kube> {
   return connectAs({ ...found, read }, { version: 'test' });
 }
 
-async function partsOfChart(): Promise<string> {
+async function renderAccountAndRules(): Promise<string> {
   const values = [
     '--set',
     'externalConfig.enabled=true,secrets.enabled=true',
@@ -215,6 +220,6 @@ async function partsOfChart(): Promise<string> {
   );
   const items = parseAllDocuments(rendered)
     .map((document) => document.toJS() as { readonly kind: string } | null)
-    .filter((object) => object !== null && NEEDED.test(object.kind));
+    .filter((object) => object !== null && INSTALLED_KINDS.test(object.kind));
   return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
 }

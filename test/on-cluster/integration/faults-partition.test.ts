@@ -1,4 +1,7 @@
-/** Network partitions between a real sidecar and the real link. */
+/**
+ * Network partitions between a real sidecar and the link, which is the operator's end of the
+ * stream. `app.told()` lists the configs that the app has loaded.
+ */
 
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
@@ -53,7 +56,9 @@ test('a reload just before a partition counts only once the sidecar reports it, 
   assert.deepEqual(app.told(), ['one', 'two', 'three']);
 });
 
-/** Connected through the proxy, and its app runs on `one`. */
+/**
+ * Starts a link, a sidecar that connects to it through a fault proxy, and an app on revision `one`.
+ */
 async function aTargetPod(t: TestContext) {
   const clock = turnedClock(Date.now());
   const authority = await makeAuthority(Date.now());

@@ -1,3 +1,9 @@
+/**
+ * The sidecar must fill a volume as the kubelet does. One pod mounts each volume twice, once filled
+ * by each of them. The test compares names, modes, groups, link targets and bytes from inside the
+ * app's container.
+ */
+
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
@@ -14,25 +20,23 @@ import { podsAreLetIn } from '../../support/pods-let-in.ts';
 import { machine } from '../../support/machine.ts';
 import { until } from '../../support/until.ts';
 
-type Object = {
+type SourceRef = {
   readonly name?: string;
   readonly secretName?: string;
   readonly optional?: boolean;
   readonly defaultMode?: number;
 };
-type Shows = Object & {
+type VolumeSource = SourceRef & {
   readonly items?: readonly {
     readonly key: string;
     readonly path: string;
     readonly mode?: number;
   }[];
 };
-type Projection = { readonly configMap?: Shows; readonly secret?: Shows };
+type Projection = { readonly configMap?: VolumeSource; readonly secret?: VolumeSource };
 type Shape = Projection & {
   readonly projected?: { readonly defaultMode?: number; readonly sources: readonly Projection[] };
 };
-
-/* The same volumes twice in one pod, filled by the kubelet and by the sidecar, and looked at by the app: names, modes, groups, link targets, bytes. */
 
 const namespace = `files-${randomBytes(4).toString('hex')}`;
 let operator: OperatorDouble;
@@ -143,14 +147,14 @@ for (const [title, pod, fsGroup] of [
   test(`${Object.keys(SHAPES).length} volumes look as the kubelet's do, in a pod ${title}, at first and after an update`, async () => {
     await apply(...objectsOf(FIRST));
     await aPod(pod, fsGroup);
-    await looksAlike(pod, fsGroup);
+    await assertVolumesMatch(pod, fsGroup);
     await apply(...objectsOf(SECOND));
     assert.deepEqual(await assign(SECOND, { epoch: [1, 2], attempt: '2.1' }), {
       kind: 'applied',
       proof: 'Delivered',
       agoMs: 0,
     });
-    await looksAlike(pod, fsGroup);
+    await assertVolumesMatch(pod, fsGroup);
   });
 }
 
@@ -158,9 +162,9 @@ for (const [title, pod, fsGroup] of [
  * Compares our volumes with the kubelet's. Annotating the pod makes the kubelet sync it at once
  * instead of within a minute.
  */
-async function looksAlike(pod: string, fsGroup: number | null): Promise<void> {
-  let seen = { ours: '', kubelets: '' };
-  const look = async () => {
+async function assertVolumesMatch(pod: string, fsGroup: number | null): Promise<void> {
+  let listings = { ours: '', kubelets: '' };
+  const syncAndCompare = async () => {
     await kubectl([
       '-n',
       namespace,
@@ -180,40 +184,40 @@ async function looksAlike(pod: string, fsGroup: number | null): Promise<void> {
       '--',
       '/usr/bin/node',
       '-e',
-      LOOK,
+      LIST_FILES,
       `${fsGroup !== null}`,
     ]);
-    seen = JSON.parse(printed);
-    return seen.ours === seen.kubelets;
+    listings = JSON.parse(printed);
+    return listings.ours === listings.kubelets;
   };
-  await until('the kubelet shows the same', look, 30_000).catch(() => undefined);
-  assert.deepEqual(seen.ours.split('\n'), seen.kubelets.split('\n'));
+  await until('the kubelet shows the same', syncAndCompare, 30_000).catch(() => undefined);
+  assert.deepEqual(listings.ours.split('\n'), listings.kubelets.split('\n'));
   for (const shape of Object.keys(SHAPES))
-    assert.match(seen.ours, new RegExp(`^${shape}/..data -> `, 'm'));
+    assert.match(listings.ours, new RegExp(`^${shape}/..data -> `, 'm'));
 }
 
 /**
  * A script that lists files like `ls -lR`, without owners and times. It skips `..revision`, which
  * only the sidecar writes.
  */
-const LOOK = `
+const LIST_FILES = `
 const fs = require('node:fs');
 const grouped = process.argv[1] === 'true';
 const named = (text) => text.replace(/\\.\\.\\d{4}(_\\d\\d){5}\\.\\w+/, '..TIMESTAMP');
-// The kubelet's files are root's: without an fsGroup the app reads what all may read.
+// Root owns the kubelet's files, so without an fsGroup the app can read only world-readable ones.
 const bytes = (file, mode) => grouped || mode & 4 ? fs.readFileSync(file).toString('base64') : 'unread';
 const lines = (root, at) => fs.readdirSync(root + at).filter((name) => name !== '..revision').sort().flatMap((name) => {
   const to = at + '/' + name, stat = fs.lstatSync(root + to);
   const line = named(to).slice(1);
   if (stat.isSymbolicLink()) return [line + ' -> ' + named(fs.readlinkSync(root + to))];
-  // Whoever may write to the kubelet's folder itself: to ours only the sidecar may.
+  // Ignore the write and sticky bits of a volume's root: only the sidecar may write to ours.
   const shown = line + ' ' + (at === '' ? stat.mode & ~0o1222 : stat.mode).toString(8) + (grouped ? ' group ' + stat.gid : '');
   return stat.isDirectory() ? [shown, ...lines(root, to)] : [shown + ' ' + bytes(root + to, stat.mode)];
 });
 console.log(JSON.stringify({ ours: lines('/ours', '').join('\\n'), kubelets: lines('/kubelets', '').join('\\n') }));
 `;
 
-/** Its app's container has each volume twice. */
+/** Starts a pod whose app mounts each volume under /ours and under /kubelets. */
 async function aPod(name: string, fsGroup: number | null): Promise<void> {
   const shapes = Object.entries(SHAPES);
   const locked = {
@@ -230,7 +234,10 @@ async function aPod(name: string, fsGroup: number | null): Promise<void> {
       {
         name: 'FLEETRELOAD_VOLUMES',
         value: JSON.stringify(
-          shapes.map(([shape, volume]) => ({ name: shape, sources: shown(volume, fsGroup) })),
+          shapes.map(([shape, volume]) => ({
+            name: shape,
+            sources: toSidecarSources(volume, fsGroup),
+          })),
         ),
       },
     ],
@@ -294,9 +301,12 @@ async function aPod(name: string, fsGroup: number | null): Promise<void> {
   await kubectl(['-n', namespace, 'wait', '--for=condition=Ready', `pod/${name}`, '--timeout=60s']);
 }
 
-/** As injection writes it: an fsGroup may read every file. */
-function shown({ projected, ...volume }: Shape, fsGroup: number | null): object[] {
-  const granted = (mode: number) => (fsGroup === null ? mode : mode | 0o440);
+/**
+ * Converts a volume to its sources in FLEETRELOAD_VOLUMES, as injection does. With an fsGroup, the
+ * group can read every file.
+ */
+function toSidecarSources({ projected, ...volume }: Shape, fsGroup: number | null): object[] {
+  const withGroupRead = (mode: number) => (fsGroup === null ? mode : mode | 0o440);
   return (projected?.sources ?? [volume]).map(({ configMap, secret }) => {
     const {
       optional,
@@ -307,10 +317,10 @@ function shown({ projected, ...volume }: Shape, fsGroup: number | null): object[
     return {
       source: `${configMap ? 'configmaps' : 'secrets'}/${named.name ?? named.secretName}`,
       optional,
-      mode: granted(defaultMode),
+      mode: withGroupRead(defaultMode),
       items: items?.map((item) => ({
         ...item,
-        mode: item.mode === undefined ? undefined : granted(item.mode),
+        mode: item.mode === undefined ? undefined : withGroupRead(item.mode),
       })),
     };
   });

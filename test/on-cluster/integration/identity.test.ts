@@ -27,8 +27,8 @@ import {
 } from '../../support/bound-tokens.ts';
 import { tokenReview } from '../../../operator/link/authenticate.ts';
 
-const HERE = '127.0.0.1';
-const ELSEWHERE = '127.0.0.2';
+const POD_IP = '127.0.0.1';
+const OTHER_IP = '127.0.0.2';
 const POLICIES = ['web', 'api'] as const;
 const namespaces = ['a', 'b'].map(
   (name) => `identity-${name}-${randomBytes(4).toString('hex')}`,
@@ -76,7 +76,7 @@ test('a pod gets only its assigned revision, whichever files it requests', async
     ),
   );
   for (const { pod, token, policy } of pods) {
-    const heard: string[] = [];
+    const received: string[] = [];
     const own = revisions.filter((it) => it.namespace === pod.namespace && it.policy === policy);
     for (const assigned of own) {
       link.assign(pod.uid, assigned.assignment, () => Buffer.from(assigned.text));
@@ -86,18 +86,18 @@ test('a pod gets only its assigned revision, whichever files it requests', async
         await sidecar.opened;
         sidecar.say(aHello());
         const assign = await sidecar.assigned();
-        const refusals = await counted('link_ended_total', 'not_its_file');
+        const refusals = await readCounter('link_ended_total', 'not_its_file');
         sidecar.say({ type: 'want', epoch: assign.epoch, files: wanted.files });
         // A request names only a file. If its own policy has a file of that name, the pod gets its
         // assigned content.
         const answer = await Promise.race([sidecar.next(), sidecar.closed]);
-        if (wanted.policy === policy) heard.push((answer as Buffer).toString());
+        if (wanted.policy === policy) received.push((answer as Buffer).toString());
         else {
           assert.deepEqual(answer, {
             code: 1008,
             says: 'wanted a file that is not in its assignment',
           });
-          assert.equal(await counted('link_ended_total', 'not_its_file'), refusals + 1);
+          assert.equal(await readCounter('link_ended_total', 'not_its_file'), refusals + 1);
         }
         assert.equal(assign.content, assigned.assignment.content);
         sidecar.stream.close();
@@ -105,10 +105,11 @@ test('a pod gets only its assigned revision, whichever files it requests', async
         assert.deepEqual(sidecar.unread, []);
       }
     }
-    const each = namespaces.length * 2;
+    // Two revisions in each namespace have the file name of the pod's own policy.
+    const answersPerAssignment = namespaces.length * 2;
     assert.deepEqual(
-      heard,
-      own.flatMap(({ text }) => Array.from({ length: each }, () => text)),
+      received,
+      own.flatMap(({ text }) => Array.from({ length: answersPerAssignment }, () => text)),
       `${policy} of ${pod.namespace}`,
     );
   }
@@ -117,7 +118,7 @@ test('a pod gets only its assigned revision, whichever files it requests', async
 /** Each row: the token's flaw, how to make such a token, the expected response, and the metric's reason. */
 const REFUSED: readonly (readonly [
   what: string,
-  token: (its: TargetPod) => Promise<string> | string,
+  token: (target: TargetPod) => Promise<string> | string,
   answer: RegExp,
   reason: string,
 ])[] = [
@@ -142,7 +143,7 @@ const REFUSED: readonly (readonly [
   ['is unsigned', ({ token }) => unsigned(token), /^401 the token is not valid/, 'invalid_token'],
   [
     'claims the uid of another pod',
-    async ({ token }) => claiming(token, (await aTargetPod()).pod.uid),
+    async ({ token }) => withPodUid(token, (await aTargetPod()).pod.uid),
     /^401 the token/,
     'invalid_token',
   ],
@@ -187,21 +188,21 @@ const REFUSED: readonly (readonly [
 for (const [what, make, answer, reason] of REFUSED)
   test(`a token that ${what} is refused, and counted as ${reason}`, async () => {
     const token = await make(await aTargetPod());
-    const before = await counted('link_refused_total', reason);
+    const before = await readCounter('link_refused_total', reason);
     assert.match(await refusal(dial(token)), answer);
-    assert.equal(await counted('link_refused_total', reason), before + 1);
+    assert.equal(await readCounter('link_refused_total', reason), before + 1);
   });
 
 test('a token that is replayed from elsewhere while its pod is connected is refused and counted, and the pod keeps its stream', async () => {
   const { token } = await aTargetPod();
   const sidecar = aSidecar(dial(token));
   await sidecar.opened;
-  const before = await counted('link_refused_total', 'replayed');
+  const before = await readCounter('link_refused_total', 'replayed');
   assert.match(
-    await refusal(dial(token, { localAddress: ELSEWHERE })),
+    await refusal(dial(token, { localAddress: OTHER_IP })),
     /^403 the pod is already connected from another address/,
   );
-  assert.equal(await counted('link_refused_total', 'replayed'), before + 1);
+  assert.equal(await readCounter('link_refused_total', 'replayed'), before + 1);
   assert.equal(sidecar.stream.readyState, sidecar.stream.OPEN);
 });
 
@@ -210,7 +211,7 @@ test("a deleted pod's token is refused even if a new pod has the same name", asy
   await removePod(kube, pod);
   const next = await makePod(kube, pod.namespace, pod.name);
   pods.delete(pod.uid);
-  pods.set(next.uid, { ...next, managed: true, ip: HERE });
+  pods.set(next.uid, { ...next, managed: true, ip: POD_IP });
   assert.match(await refusal(dial(token)), /^401 /);
   assert.equal(link.report(next.uid), undefined);
 });
@@ -219,7 +220,7 @@ type TargetPod = { readonly pod: BoundPod; readonly token: string };
 
 async function aTargetPod(namespace = namespaces[0], policy = 'web'): Promise<TargetPod> {
   const pod = await makePod(kube, namespace, `${policy}-${randomBytes(3).toString('hex')}`);
-  pods.set(pod.uid, { ...pod, managed: true, ip: HERE });
+  pods.set(pod.uid, { ...pod, managed: true, ip: POD_IP });
   return { pod, token: await tokenOfPod(kube, pod) };
 }
 
@@ -238,16 +239,16 @@ function aRevision(namespace: string, policy: string, name: string) {
 function dial(token: string, more: ClientOptions = {}): WebSocket {
   const tls = { ca, servername: 'link.test' };
   const headers = token === '' ? {} : { authorization: `Bearer ${token}` };
-  return new WebSocket(`wss://${HERE}:${link.port}${LINK_PATH}`, SUBPROTOCOL, {
+  return new WebSocket(`wss://${POD_IP}:${link.port}${LINK_PATH}`, SUBPROTOCOL, {
     ...tls,
-    localAddress: HERE,
+    localAddress: POD_IP,
     headers,
     ...more,
   });
 }
 
 /** The counter's value for this reason. */
-async function counted(metric: string, reason: string): Promise<number> {
+async function readCounter(metric: string, reason: string): Promise<number> {
   return Number(
     new RegExp(`^${metric}\\{reason="${reason}"\\} (\\d+)$`, 'm').exec(
       await metrics.registry.metrics(),
@@ -261,7 +262,7 @@ function expiredClaims(seconds: number): object {
   return { iat: now - 3600, nbf: now - 3600, exp: now - seconds };
 }
 
-function claiming(token: string, uid: string): string {
+function withPodUid(token: string, uid: string): string {
   return resigned(token, (claims) => {
     const { pod, ...kubernetes } = claims['kubernetes.io'] as { readonly pod: object };
     return { ...claims, 'kubernetes.io': { ...kubernetes, pod: { ...pod, uid } } };

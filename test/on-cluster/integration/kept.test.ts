@@ -17,7 +17,7 @@ const RELEASE = 'kept-release';
 const TENANT = 'kept-tenant';
 const OPERATOR = `system:serviceaccount:${RELEASE}:${RELEASE}-fleet-reload`;
 const REVISION = 'web-3f2a9c01d2e4b6a8';
-const RULES = [
+const RULE_KINDS = [
   'ValidatingAdmissionPolicy',
   'ValidatingAdmissionPolicyBinding',
   'Role',
@@ -60,15 +60,15 @@ async function setUp(): Promise<void> {
   ]);
   // New admission policies take a moment to become active.
   await until('the rules hold', async () =>
-    REFUSED.test(await write(TENANT, 'create', aConfigMap(REVISION, MARKED), DRY)),
+    REFUSED.test(await write(TENANT, 'create', aConfigMap(REVISION, REVISION_LABELS), DRY)),
   );
-  await keepAsOperator();
+  await createCopiesAsOperator();
 }
 
-async function keepAsOperator(): Promise<void> {
+async function createCopiesAsOperator(): Promise<void> {
   for (const object of [
-    aConfigMap(REVISION, MARKED),
-    aConfigMap('web-stable', STABLE),
+    aConfigMap(REVISION, REVISION_LABELS),
+    aConfigMap('web-stable', STABLE_LABELS),
     aConfigMap('fleetreload-ca'),
   ])
     assert.equal(await write(OPERATOR, 'create', object), '');
@@ -81,21 +81,27 @@ after(async () => {
 
 test('the operator can write revisions, stable copies and its CA', async () => {
   await kubectl(['delete', 'configmap', REVISION, 'web-stable', 'fleetreload-ca', '-n', SHOP]);
-  await keepAsOperator();
-  assert.equal(await write(OPERATOR, 'replace', aConfigMap('web-stable', STABLE, 'v2')), '');
+  await createCopiesAsOperator();
+  assert.equal(await write(OPERATOR, 'replace', aConfigMap('web-stable', STABLE_LABELS, 'v2')), '');
 });
 
 for (const name of [REVISION, 'web-stable', 'fleetreload-ca'])
   test(`a tenant cannot edit, unlabel, replace or delete ${name}`, async () => {
-    const its = ['configmap', name, '-n', SHOP, '--as', TENANT];
-    assert.match(await write(TENANT, 'replace', aConfigMap(name, MARKED, 'evil')), REFUSED);
+    const asTenant = ['configmap', name, '-n', SHOP, '--as', TENANT];
+    assert.match(
+      await write(TENANT, 'replace', aConfigMap(name, REVISION_LABELS, 'evil')),
+      REFUSED,
+    );
     assert.match(await write(TENANT, 'replace', aConfigMap(name)), REFUSED);
-    assert.match(await refusalOf(['label', ...its, 'fleetreload.dev/copy-']), REFUSED);
-    assert.match(await refusalOf(['delete', ...its]), REFUSED);
+    assert.match(await refusalOf(['label', ...asTenant, 'fleetreload.dev/copy-']), REFUSED);
+    assert.match(await refusalOf(['delete', ...asTenant]), REFUSED);
   });
 
 test('a tenant can name an object like a copy, but cannot give it our label', async () => {
-  assert.match(await write(TENANT, 'create', aConfigMap('web-0123456789abcdef', MARKED)), REFUSED);
+  assert.match(
+    await write(TENANT, 'create', aConfigMap('web-0123456789abcdef', REVISION_LABELS)),
+    REFUSED,
+  );
   assert.equal(await write(TENANT, 'create', aConfigMap('web-0123456789abcdef')), '');
   assert.match(
     await refusalOf([
@@ -131,7 +137,7 @@ test('an operator of other namespaces writes nothing here', async () => {
     '--clusterrole=edit',
     `--user=${other}`,
   ]);
-  assert.match(await write(other, 'replace', aConfigMap(REVISION, MARKED, 'v2')), REFUSED);
+  assert.match(await write(other, 'replace', aConfigMap(REVISION, REVISION_LABELS, 'v2')), REFUSED);
 });
 
 test('no rule has policies as its parameters', () => {
@@ -150,13 +156,16 @@ test('no rule has policies as its parameters', () => {
 test('a cluster admin can restore a copy and delete the namespace', async (t) => {
   t.after(setUp);
   await kubectl(['delete', 'configmap', REVISION, '-n', SHOP]);
-  await kubectl(['create', '-n', SHOP, '-f', '-'], JSON.stringify(aConfigMap(REVISION, MARKED)));
+  await kubectl(
+    ['create', '-n', SHOP, '-f', '-'],
+    JSON.stringify(aConfigMap(REVISION, REVISION_LABELS)),
+  );
   await kubectl(['delete', 'namespace', SHOP, '--timeout=60s']);
 });
 
 const REFUSED = /is (managed|reserved) by Fleet Reload/;
-const MARKED = { 'fleetreload.dev/copy': 'revision' };
-const STABLE = { 'fleetreload.dev/copy': 'stable' };
+const REVISION_LABELS = { 'fleetreload.dev/copy': 'revision' };
+const STABLE_LABELS = { 'fleetreload.dev/copy': 'stable' };
 const DRY = ['--dry-run=server'];
 const POLICY = {
   apiVersion: 'fleetreload.dev/v1alpha1',
@@ -223,7 +232,7 @@ async function rulesOfChart(): Promise<string> {
     .filter(
       (object) =>
         object !== null &&
-        RULES.includes(object.kind) &&
+        RULE_KINDS.includes(object.kind) &&
         [undefined, SHOP].includes(object.metadata.namespace),
     )
     .map((object) => JSON.stringify(object))

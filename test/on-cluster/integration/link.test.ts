@@ -1,3 +1,8 @@
+/**
+ * Tests the link, the operator's server for sidecars, with tokens that a real API server issues and
+ * reviews.
+ */
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -28,6 +33,7 @@ import { tokenReview } from '../../../operator/link/authenticate.ts';
 const namespace = `link-${randomBytes(4).toString('hex')}`;
 const serverName = `fleet-reload.${namespace}.svc`;
 const core = `/api/v1/namespaces/${namespace}`;
+/** Stands in for the operator's pod cache. The keys are uids. */
 const pods = new Map<string, { namespace: string; name: string; managed: boolean }>();
 let reviews = 0;
 let kube: Kube;

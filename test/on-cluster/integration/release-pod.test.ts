@@ -1,4 +1,7 @@
-/** The operator and a real ReplicaSet act on the same pod at the same moment, as they may in a rolling update. */
+/**
+ * The operator detaches a pod while a real ReplicaSet is deleting it, as can happen in a rolling
+ * update.
+ */
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -52,7 +55,7 @@ test('a ReplicaSet keeps creating pods after a pod is detached while it is delet
   await until('the ReplicaSet has made another pod', () => pods.list().length === 1, 60_000);
 });
 
-/** As Deployment `web` makes it. Nobody schedules its pod. */
+/** A ReplicaSet like one of a Deployment `web`. Its pod is never scheduled. */
 function aReplicaSet(): object {
   const labels = { app: 'web', 'pod-template-hash': '5d9c7b' };
   const template = {
@@ -65,7 +68,10 @@ function aReplicaSet(): object {
   };
 }
 
-/** A webhook holds each request to delete a pod until `act` is done. Resolves when the API server asks it about a dry run of deleting `pod`. */
+/**
+ * Installs a webhook that delays each deletion of a pod until `act` has finished. Waits until the
+ * webhook is active, which a dry-run deletion of `pod` shows.
+ */
 async function beforeEachDeletion(pod: string, act: () => Promise<void>): Promise<void> {
   const { ca, issue } = await testCa();
   let isAsked = false;

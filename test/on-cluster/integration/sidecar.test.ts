@@ -1,3 +1,8 @@
+/**
+ * Runs the sidecar in real pods, to test what depends on a real kubelet and kernel: containers,
+ * uids and PID namespaces. The operator is a test double on the host.
+ */
+
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -14,8 +19,6 @@ import {
 import { SOME_CPU } from '../../support/containers.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { podsAreLetIn } from '../../support/pods-let-in.ts';
-
-/* The sidecar in real pods, with what only a real kubelet and kernel decide: containers, uids, PID namespaces. The operator is a double on the machine. */
 
 const namespace = `sidecar-${randomBytes(4).toString('hex')}`;
 let operator: OperatorDouble;
@@ -48,8 +51,8 @@ test('only the nginx in the named container is signalled, and it keeps serving a
   const pod = await aPod('two', { containers: [nginx('nginx', true), nginx('other', false)] });
   const containerId = await containerIdOf('two', 'nginx');
 
-  const away = await assign(page('v2'), { attempt: '2.0', epoch: [1, 2] });
-  assert.equal(refusalIn(away), 'container nginx does not run');
+  const withoutContainerId = await assign(page('v2'), { attempt: '2.0', epoch: [1, 2] });
+  assert.equal(refusalIn(withoutContainerId), 'container nginx does not run');
   const handle = {
     kind: 'signal',
     signal: 'SIGHUP',
@@ -65,7 +68,7 @@ test('only the nginx in the named container is signalled, and it keeps serving a
 
   const good = await assign(page('v2'), { attempt: '2.2', epoch: [1, 3], containerId });
   assert.equal(good.outcome.kind === 'applied' && good.outcome.proof, 'Confirmed', refusalIn(good));
-  assert.equal(await serves(pod), 'v2');
+  assert.equal(await fetchPage(pod), 'v2');
 
   const bad = await assign(page('v3', 'keepalive_timeot 65;'), {
     attempt: '3.1',
@@ -76,9 +79,12 @@ test('only the nginx in the named container is signalled, and it keeps serving a
     refusalIn(bad),
     /^nginx master \d+ kept its workers [\d, ]+ for \d(\.\d)?s after SIGHUP; back on [0-9a-f]{16}$/,
   );
-  assert.equal(await serves(pod), 'v2');
-  // v2, v3, and v2 again for the way back.
-  assert.deepEqual([await signals('two', 'nginx'), await signals('two', 'other')], [3, 0]);
+  assert.equal(await fetchPage(pod), 'v2');
+  // One signal each for v2, v3 and the rollback to v2.
+  assert.deepEqual(
+    [await countSignals('two', 'nginx'), await countSignals('two', 'other')],
+    [3, 0],
+  );
 
   for (let i = 4; i < 14; i++) {
     const next = await assign(page(`v${i}`), { attempt: `${i}.1`, epoch: [1, i + 1], containerId });
@@ -88,7 +94,7 @@ test('only the nginx in the named container is signalled, and it keeps serving a
       refusalIn(next),
     );
     assert.equal(
-      await serves(pod),
+      await fetchPage(pod),
       `v${i}`,
       'a worker of before took one more connection after the reload was confirmed',
     );
@@ -106,11 +112,11 @@ test('a sidecar with the wrong uid reports which runAsUser it needs', async () =
     refusalIn(refused),
     /^may not send SIGHUP to nginx \d+: the sidecar runs as uid 65532; give it container nginx's runAsUser; the files are those of [0-9a-f]{16} again$/,
   );
-  assert.equal(await signals('uid', 'nginx'), 0);
+  assert.equal(await countSignals('uid', 'nginx'), 0);
 });
 
 test('a pod that does not share its process namespace says so', async () => {
-  await aPod('alone', { containers: [nginx('nginx', true)], shared: false });
+  await aPod('alone', { containers: [nginx('nginx', true)], sharesProcesses: false });
   const refused = await assign(page('v2'), {
     attempt: '2.1',
     epoch: [1, 2],
@@ -122,16 +128,16 @@ test('a pod that does not share its process namespace says so', async () => {
   );
 });
 
-type Wanted = {
+type PodOptions = {
   readonly containers: readonly object[];
   readonly sidecarUid?: number;
-  readonly shared?: boolean;
+  readonly sharesProcesses?: boolean;
 };
 
 /** Creates a pod, waits until it is Ready on v1, and returns its IP address. */
 async function aPod(
   name: string,
-  { containers, sidecarUid = 101, shared = true }: Wanted,
+  { containers, sidecarUid = 101, sharesProcesses = true }: PodOptions,
 ): Promise<string> {
   const sidecar = {
     name: 'fleet-reload',
@@ -169,7 +175,7 @@ async function aPod(
     seccompProfile: { type: 'RuntimeDefault' },
   };
   const spec = {
-    shareProcessNamespace: shared,
+    shareProcessNamespace: sharesProcesses,
     terminationGracePeriodSeconds: 1,
     securityContext,
     initContainers: [sidecar],
@@ -244,7 +250,7 @@ async function containerIdOf(pod: string, container: string): Promise<string> {
   );
 }
 
-async function signals(pod: string, container: string): Promise<number> {
+async function countSignals(pod: string, container: string): Promise<number> {
   return (
     (await kubectl(['-n', namespace, 'logs', pod, '-c', container])).split(
       'signal 1 (SIGHUP) received',
@@ -252,7 +258,7 @@ async function signals(pod: string, container: string): Promise<number> {
   );
 }
 
-function serves(ip: string): Promise<string> {
+function fetchPage(ip: string): Promise<string> {
   return new Promise((resolve, reject) => {
     get({ host: ip, port: 8080, agent: false }, (response) => {
       let body = '';

@@ -1,4 +1,7 @@
-/** The cells of the matrix. ONLY="kustomize crashes" picks those that have all of these words. */
+/**
+ * A cell of the matrix combines a way to deliver a change, a workload, and a good or bad change.
+ * ONLY="kustomize crashes" selects the cells that have all of these words.
+ */
 
 /**
  * `edit` changes the ConfigMap alone. `checksum` also changes an annotation of the template.

@@ -4,7 +4,10 @@ import { type Cell, replicasOf } from './cells.ts';
 
 const APP = stripTypeScriptTypes(readFileSync(`${import.meta.dirname}/app.ts`, 'utf8'));
 
-/** What a pipeline applies. Each workload has Kubernetes' default strategy. */
+/**
+ * The ConfigMap and the workload that a pipeline applies for a cell. `value` is the app's config:
+ * `old` at first, and then the cell's change. Each workload has Kubernetes' default strategy.
+ */
 export function manifestsOf(cell: Cell, value: string) {
   const { way, workload } = cell;
   const hash = value === 'old' ? '7c8d9bk4t2' : 'g5h6f2m9t8';

@@ -71,7 +71,7 @@ async function applyChange(stage: Stage, cell: Cell): Promise<void> {
 function checkGoodChange(before: Seen): Check {
   const uids = new Set(before.pods.map(({ uid }) => uid));
   return (now) => {
-    assertReadyIsTrue(now);
+    assertReadyIsAccurate(now);
     for (const { uid, config } of now.pods) if (config !== undefined) uids.add(uid);
     const started = uids.size - before.pods.length;
     assert.ok(started <= now.replicas, `${started} pods were started for ${now.replicas}`);
@@ -89,7 +89,7 @@ function checkBadChange({ way, workload, change }: Cell): Check {
   const reached = new Set<string>();
   return (now) => {
     const { status, pods } = now;
-    assertReadyIsTrue(now);
+    assertReadyIsAccurate(now);
     const changed = pods.filter(({ config }) => config === change);
     for (const { uid } of changed) reached.add(uid);
     assert.ok(changed.length <= 1, `${changed.length} pods have the change at once`);
@@ -109,7 +109,7 @@ function checkBadChange({ way, workload, change }: Cell): Check {
   };
 }
 
-function assertReadyIsTrue({ status, isReady, pods }: Seen): void {
+function assertReadyIsAccurate({ status, isReady, pods }: Seen): void {
   // Until the operator has seen the change, the status is about the old config.
   const isSeen = (status.rollout ?? 0) > 0;
   const hasOldPods = pods.some(({ config }) => config === 'old');

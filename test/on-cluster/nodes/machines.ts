@@ -1,4 +1,7 @@
-/** The nodes that can fail, and where our own pods run. node-1 has the control plane, and stays up. */
+/**
+ * Kills and boots worker nodes, and chooses the nodes on which the operator runs. node-1 has the
+ * control plane, and stays up.
+ */
 
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -10,19 +13,19 @@ export const TOLERATIONS = [{ key: 'node-role.kubernetes.io/control-plane', oper
 
 const dead = new Set<string>();
 
-async function runVerb(verb: 'up' | 'kill', node: string): Promise<void> {
+async function runNodeScript(verb: 'up' | 'kill', node: string): Promise<void> {
   console.log(`${Math.round(process.uptime())} s  ${verb} ${node}`);
   await promisify(execFile)(`${import.meta.dirname}/../../cluster/node.sh`, [verb, node.slice(-1)]);
 }
 
 export async function killNode(node: string): Promise<void> {
   dead.add(node);
-  await runVerb('kill', node);
+  await runNodeScript('kill', node);
 }
 
-/** A node that is running reboots. */
+/** Boots the node, or reboots it if it is running. */
 export async function bootNode(node: string): Promise<void> {
-  await runVerb('up', node);
+  await runNodeScript('up', node);
   dead.delete(node);
 }
 
@@ -32,8 +35,11 @@ export async function restoreNodes(): Promise<void> {
 }
 
 export async function installOn(where: 'control plane' | 'workers'): Promise<void> {
-  const safe = { tolerations: TOLERATIONS, nodeSelector: { 'kubernetes.io/hostname': 'node-1' } };
-  await applyOperator(USUAL_LEASE, where === 'workers' ? {} : safe);
+  const onControlPlane = {
+    tolerations: TOLERATIONS,
+    nodeSelector: { 'kubernetes.io/hostname': 'node-1' },
+  };
+  await applyOperator(USUAL_LEASE, where === 'workers' ? {} : onControlPlane);
   const leading = ['--for=create', 'pod', '-l', 'fleetreload.dev/leader=true', '--timeout=90s'];
   await kubectl(['wait', '-n', SYSTEM, ...leading]);
 }

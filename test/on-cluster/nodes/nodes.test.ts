@@ -1,4 +1,10 @@
-/** Nodes that are full, die, reboot and are drained. The stories share the nodes, so they run in turn. */
+/**
+ * Nodes that are full, die, reboot and are drained. The stories share the nodes, so they run in
+ * turn.
+ *
+ * Each app runs as a pair: `ours` in a protected namespace, and `twin` in an unprotected one, which
+ * shows what Kubernetes does without the operator.
+ */
 
 import assert from 'node:assert/strict';
 import { after, test, type TestContext } from 'node:test';
@@ -25,7 +31,10 @@ const LONG_BAKE = {
 
 after(() => cluster.close());
 
-/** An `afterEach` would also run after each subtest, while its neighbours still need their pods. */
+/**
+ * Installs the operator and registers the cleanup. An `afterEach` would also run after each
+ * subtest, while the other subtests still need their pods.
+ */
 async function begin(t: TestContext, where: Parameters<typeof installOn>[0]): Promise<void> {
   t.after(async () => {
     await restoreNodes();
@@ -53,7 +62,7 @@ function awaitAvailable({ namespace }: Pair['ours']): Promise<string> {
   return kubectl(['wait', '--for=condition=Available', 'deployment/app', '-n', namespace]);
 }
 
-/** An edit that was blamed would have been rolled back, or have needed a second rollout. */
+/** Waits until both sides serve `two`, and asserts that no rollout was rolled back or aborted. */
 async function passesAtFirstTry(pair: Pair): Promise<void> {
   await Promise.all([pair.ours.comesTo('two'), pair.twin.comesTo('two')]);
   await until('the policy is Healthy', () => pair.status()?.phase === 'Healthy', WAIT_MS);
@@ -218,7 +227,7 @@ test('the nodes of the webhook die: refused templates stay refused, and a fix go
     });
     t.diagnostic(`a new pod of ${namespace} waited ${Math.round(performance.now() - began)} ms`);
   }
-  // Controllers try ever more rarely. An annotation makes them try now.
+  // Controllers back off after failures. An annotation makes them retry now.
   for (const kind of kinds)
     await kubectl(['annotate', kind, 'app', '-n', kind.toLowerCase(), 'example.com/touched=1']);
   await stays('no pod is replaced', () => listPods() === before, 30_000);

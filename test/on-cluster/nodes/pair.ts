@@ -1,4 +1,7 @@
-/** A tiny app in a protected namespace, and its twin without us. Tests ask the pods what they serve. */
+/**
+ * A pair is the same small app twice: `ours` in a protected namespace, and `twin` in an unprotected
+ * one. Each pod serves its config value over HTTP.
+ */
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { createCluster } from '../../support/cluster.ts';
@@ -42,7 +45,7 @@ const policies = await cluster.follow<ReloadPolicy>(
 
 export type Pair = Awaited<ReturnType<typeof createPair>>;
 
-/** Both sides serve `one`, and each of our pods is protected. */
+/** Creates both sides, and waits until they serve `one` and our pods are protected. */
 export async function createPair(name: string, shape: Shape = {}) {
   const ours = createSide(name, shape);
   const twin = createSide(`${name}-twin`, shape);
@@ -88,6 +91,7 @@ export async function createPair(name: string, shape: Shape = {}) {
     /** The twin needs a restart to get the edit, unless it watches its file. */
     edit: (value: string) =>
       Promise.all([ours.edit(value), shape.watches ? twin.edit(value) : twin.release(value)]),
+    /** Waits until the policy's status message matches. */
     says: (pattern: RegExp) =>
       until(`${name} says ${pattern}`, () => pattern.test(status()?.message ?? ''), WAIT_MS),
   };
@@ -116,6 +120,7 @@ function createSide(namespace: string, shape: Shape) {
         .map((pod) => pod.metadata.uid)
         .toSorted(),
     serving,
+    /** Waits until exactly `count` Ready pods serve the value. */
     comesTo: (value: string, count = shape.replicas ?? 3) =>
       until(
         `${count} pods of ${namespace} serve ${value}`,
@@ -123,6 +128,7 @@ function createSide(namespace: string, shape: Shape) {
         WAIT_MS,
       ),
     edit: (value: string) => apply(config(value)),
+    /** Changes the pod template as well as the ConfigMap. */
     release: (value: string) => apply(config(value), buildWorkload(namespace, shape, value)),
   };
 }

@@ -1,6 +1,9 @@
 /**
  * A former leader that has not noticed the loss of its Lease talks to a real sidecar that already
  * knows the new leader.
+ *
+ * An epoch is `[transitions of the Lease, sequence]`. `app.told()` lists the configs that the app
+ * has loaded.
  */
 
 import assert from 'node:assert/strict';
@@ -28,14 +31,14 @@ test('the sidecar refuses an assignment with a stale epoch, reports the newer on
   const pod = await aPod();
   t.after(() => pod.close());
   const { operator } = pod;
-  const say = (text: string, more: Partial<Assign>) => {
+  const assignAndAwaitAck = (text: string, more: Partial<Assign>) => {
     const bytes = { 'configmaps/web': { 'app.conf': `${text}\n` } };
-    operator.assign(aFrame(bytes, { handle: toldBy(pod), ...more }), bytes);
+    operator.assign(aFrame(bytes, { handle: signalHandle(pod), ...more }), bytes);
     return operator.next('ack');
   };
   const sidecar = await pod.start();
   await operator.next('hello');
-  await say('one', { epoch: [7, 1], attempt: '1.1' });
+  await assignAndAwaitAck('one', { epoch: [7, 1], attempt: '1.1' });
   assert.equal((await sidecar.startup()).status, 200);
   const app = await pod.startApp();
 
@@ -43,7 +46,7 @@ test('the sidecar refuses an assignment with a stale epoch, reports the newer on
     [6, 99],
     [7, 0],
   ] as const) {
-    const { outcome, running } = await say('late', { epoch, attempt: '2.1' });
+    const { outcome, running } = await assignAndAwaitAck('late', { epoch, attempt: '2.1' });
     assert.ok(outcome.kind === 'refused');
     assert.deepEqual(outcome.seen, [7, 1]);
     assert.equal(
@@ -52,7 +55,7 @@ test('the sidecar refuses an assignment with a stale epoch, reports the newer on
     );
     assert.equal(running, aFrame({ 'configmaps/web': { 'app.conf': 'one\n' } }).content);
   }
-  const { outcome } = await say('two', { epoch: [7, 2], attempt: '2.1' });
+  const { outcome } = await assignAndAwaitAck('two', { epoch: [7, 2], attempt: '2.1' });
   assert.equal(outcome.kind, 'applied');
   assert.deepEqual(app.told(), ['one', 'two']);
 });
@@ -61,8 +64,8 @@ test('a former leader sends nothing to a pod that knows a newer epoch, counts th
   const pod = await aPod();
   const authority = await makeAuthority(Date.now());
   const [old, next] = [await aLeader(t, authority, 5), await aLeader(t, authority, 6)];
-  const reached = { host: '127.0.0.1', port: next.link.port };
-  const proxy = await createFaultProxy(reached);
+  const proxyTarget = { host: '127.0.0.1', port: next.link.port };
+  const proxy = await createFaultProxy(proxyTarget);
   t.after(async () => {
     await pod.close();
     await proxy.close();
@@ -76,7 +79,7 @@ test('a former leader sends nothing to a pod that knows a newer epoch, counts th
   const app = await pod.startApp();
 
   assign(old.link, pod, 'late');
-  reached.port = old.link.port;
+  proxyTarget.port = old.link.port;
   proxy.reset();
   await until(
     'the leader of before has heard of it',
@@ -117,11 +120,11 @@ async function aLeader(
 
 function assign(link: Link, pod: Pod, text: string): void {
   const bytes = Buffer.from(`${text}\n`);
-  const given = { attempt: `${text}.1`, handle: toldBy(pod) };
+  const given = { attempt: `${text}.1`, handle: signalHandle(pod) };
   link.assign(UID, anAssignment(text, { 'app.conf': bytes }, given), () => bytes);
 }
 
-function toldBy({ appName }: Pod): Handle {
+function signalHandle({ appName }: Pod): Handle {
   return {
     kind: 'signal',
     signal: 'SIGHUP',

@@ -1,4 +1,9 @@
-/** What a pipeline sees of a change, and of the way back. */
+/**
+ * Rollbacks and reverts, as a deployment pipeline sees them.
+ *
+ * The test app responds with the config version that it read from a volume, a subPath mount and a
+ * variable, such as `1 1 1`. It exits on the version `bad`.
+ */
 
 import assert from 'node:assert/strict';
 import { kubectl } from '../../support/kubectl.ts';

@@ -1,4 +1,9 @@
-/** The smallest policy: `targets` alone. */
+/**
+ * The smallest policy: `targets` alone.
+ *
+ * The test app responds with the config version that it read from a volume, a subPath mount and a
+ * variable, such as `1 1 1`. It exits on the version `bad`.
+ */
 
 import assert from 'node:assert/strict';
 import { createStartingFleet } from '../../support/starting-fleet.ts';

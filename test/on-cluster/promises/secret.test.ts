@@ -56,16 +56,19 @@ story(
     await fleet.rollOut(good('v2'));
     await fleet.rollOut(BAD);
     const text = await fleet.operator.metrics();
-    const of = (name: string, reason: string) =>
+    const counter = (name: string, reason: string) =>
       Number(
         new RegExp(
           `^${name}\\{namespace="${fleet.namespace}",policy="web",reason="${reason}"\\} (\\d+)$`,
           'm',
         ).exec(text)?.[1] ?? Number.NaN,
       );
-    assert.equal(of('reload_total', 'Confirmed'), of('reload_success_total', 'Confirmed'));
-    assert.equal(of('reload_success_total', 'Confirmed'), 3);
-    assert.equal(of('reload_failure_total', 'refused'), 1);
+    assert.equal(
+      counter('reload_total', 'Confirmed'),
+      counter('reload_success_total', 'Confirmed'),
+    );
+    assert.equal(counter('reload_success_total', 'Confirmed'), 3);
+    assert.equal(counter('reload_failure_total', 'refused'), 1);
     assert.match(
       text,
       new RegExp(
@@ -86,7 +89,7 @@ story(
   "neither the Secret's content nor its digest appears in a log, status, event, Reload or metric",
   async (fleet) => {
     await fleet.rollOut(BAD);
-    // The pods did get it.
+    // Make sure that the content we search for has really reached the pods.
     await fleet.edit(good('v4'));
     await until(
       'v4 is everywhere',
@@ -99,7 +102,7 @@ story(
       Buffer.from(file).toString('base64').slice(4, -4),
       createHash('sha256').update(file).digest('hex').slice(0, 16),
     ];
-    for (const [where, text] of Object.entries(await everythingSaid(fleet))) {
+    for (const [where, text] of Object.entries(await collectOutputs(fleet))) {
       assert.ok(text.length > 20, `${where} says something`);
       for (const secret of secrets) assert.ok(!text.includes(secret), `${where} has ${secret}`);
     }
@@ -110,7 +113,7 @@ function good(version: string): string {
   return appConfig(version, { password: PASSWORD });
 }
 
-async function everythingSaid(fleet: Fleet): Promise<Readonly<Record<string, string>>> {
+async function collectOutputs(fleet: Fleet): Promise<Readonly<Record<string, string>>> {
   const { namespace, operator } = fleet;
   const get = (what: string) => kubectl(['get', what, '-n', namespace, '-o', 'json']);
   return {

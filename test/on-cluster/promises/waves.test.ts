@@ -60,7 +60,7 @@ story(
       'reloadpolicy/web',
       '--timeout=30s',
     ]);
-    // One when the policy was adopted; then at most one a wave and two more.
+    // One Event for the adoption, at most one for each of the three waves, and two more.
     const events = await fleet.events();
     assert.ok(events.length <= 1 + 3 + 2, events.map(({ reason }) => reason).join(' '));
   },
@@ -106,9 +106,9 @@ story(
     });
     await fleet.until(
       'the metrics have the pods',
-      async () => (await measured(fleet))('config_revisions_running') === 1,
+      async () => (await scrapeMetrics(fleet))('config_revisions_running') === 1,
     );
-    const before = await measured(fleet);
+    const before = await scrapeMetrics(fleet);
     assert.deepEqual([before('config_revisions_running'), before('config_skew_seconds')], [1, 0]);
     const rollout = (fleet.status().rollout ?? 0) + 1;
     await fleet.edit(page('v6'));
@@ -118,12 +118,12 @@ story(
     );
     await fleet.until(
       'two revisions are alive',
-      async () => (await measured(fleet))('config_revisions_running') === 2,
+      async () => (await scrapeMetrics(fleet))('config_revisions_running') === 2,
     );
-    const canary = await measured(fleet);
+    const canary = await scrapeMetrics(fleet);
     assert.equal(canary('policy_phase', 'phase="Paused",outcome=""'), 1);
     assert.ok(canary('config_skew_seconds') > 0);
-    const pods = (metrics: Measured) =>
+    const pods = (metrics: MetricReader) =>
       ['total', 'managed', 'connected', 'applied'].map((it) =>
         metrics('fleet_pods', `state="${it}"`),
       );
@@ -131,10 +131,12 @@ story(
     const follower = fleet.operator
       .pods()
       .find(({ metadata }) => metadata.name !== fleet.operator.leader().metadata.name);
-    const others = await (await fetch(`http://${follower?.status?.podIP}:9090/metrics`)).text();
-    assert.match(others, /^leader 0$/m);
+    const followerMetrics = await (
+      await fetch(`http://${follower?.status?.podIP}:9090/metrics`)
+    ).text();
+    assert.match(followerMetrics, /^leader 0$/m);
     assert.doesNotMatch(
-      others,
+      followerMetrics,
       new RegExp(`^(config_|policy_|fleet_|current_).*"${fleet.namespace}"`, 'm'),
     );
 
@@ -142,20 +144,20 @@ story(
     assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
     await fleet.until(
       'one revision is alive',
-      async () => (await measured(fleet))('config_revisions_running') === 1,
+      async () => (await scrapeMetrics(fleet))('config_revisions_running') === 1,
     );
-    const after = await measured(fleet);
+    const after = await scrapeMetrics(fleet);
     assert.equal(after('config_skew_seconds'), 0);
     assert.deepEqual(pods(after), [4, 4, 4, 4]);
-    const succeeded = (metrics: Measured) => metrics('rollouts_total', 'outcome="Succeeded"');
+    const succeeded = (metrics: MetricReader) => metrics('rollouts_total', 'outcome="Succeeded"');
     assert.deepEqual([succeeded(before) || 0, succeeded(after)], [0, 1]);
   },
 );
 
 /** Reads a metric of the fleet's policy, selected by any further labels. */
-type Measured = (name: string, labels?: string) => number;
+type MetricReader = (name: string, labels?: string) => number;
 
-async function measured(fleet: Fleet): Promise<Measured> {
+async function scrapeMetrics(fleet: Fleet): Promise<MetricReader> {
   const text = await fleet.operator.metrics();
   return (name, labels) => {
     const series = `${name}{namespace="${fleet.namespace}",policy="web"${labels === undefined ? '' : `,${labels}`}} `;

@@ -13,7 +13,9 @@ import { until } from '../../support/until.ts';
 type Service = KubeObject & { readonly spec: { readonly clusterIP: string } };
 
 const CHART = `${import.meta.dirname}/chart`;
-/** 20 orders a second give each of five pods the 4 with which `make judge` tests the gate. */
+/**
+ * 20 orders a second over five pods is 4 per pod, the rate at which `make judge` tests the gate.
+ */
 const ORDER_INTERVAL_MS = 50;
 
 /** Resolves when all four pods are protected. */

@@ -1,4 +1,7 @@
-/** An app that reads its config only as it starts: `bad` ends it, `unhealthy` is never Ready. It is Ready only while its database answers, if it has one. */
+/**
+ * An app that reads its config only at startup. It exits on `bad`, and never becomes Ready on
+ * `unhealthy`. If DATABASE is set, it is Ready only while that URL responds.
+ */
 
 import { readFileSync } from 'node:fs';
 import { createServer, get } from 'node:http';
@@ -9,7 +12,7 @@ if (text.startsWith('bad')) {
   process.exit(3);
 }
 const database = process.env['DATABASE'];
-const isThere = () =>
+const checkDatabase = () =>
   new Promise<boolean>((resolve) => {
     if (database === undefined) return resolve(true);
     const request = get(database, { timeout: 500, agent: false }, (response) => {
@@ -19,9 +22,9 @@ const isThere = () =>
     request.on('timeout', () => request.destroy()).on('error', () => resolve(false));
   });
 createServer((_request, response) => {
-  void isThere().then((is) =>
+  void checkDatabase().then((isDatabaseUp) =>
     response
-      .writeHead(is && !text.startsWith('unhealthy') ? 200 : 503, { connection: 'close' })
+      .writeHead(isDatabaseUp && !text.startsWith('unhealthy') ? 200 : 503, { connection: 'close' })
       .end(text),
   );
 }).listen(8080);

@@ -1,3 +1,5 @@
+/** Manifests for the soak tests. The workloads run ./app.ts. */
+
 import { readFileSync } from 'node:fs';
 import { kubectl } from '../../support/kubectl.ts';
 
@@ -26,7 +28,7 @@ export async function apply(namespace: string, ...items: readonly object[]): Pro
   );
 }
 
-/** One pod first, then all. */
+/** A policy that restarts one pod first, and then all others. */
 export function policyOf(name: string): object {
   return {
     apiVersion: 'fleetreload.dev/v1alpha1',

@@ -12,6 +12,7 @@ import { until } from '../../support/until.ts';
 import { apply, editOf, policyOf, workloadOf } from './apps.ts';
 
 const APPS = Number(process.env['APPS'] ?? 50);
+const BATCH_SIZE = 10;
 const NAMESPACE = 'soak-fifty';
 
 test('a bad edit of a ConfigMap that fifty apps read reaches one pod in all, and a good one reaches all of them', async (t) => {
@@ -20,10 +21,10 @@ test('a bad edit of a ConfigMap that fifty apps read reaches one pod in all, and
   await installOperator(cluster);
   await makeAnew(NAMESPACE);
   /** Pods whose app ended on the bad edit, by uid. */
-  const struck = new Set<string>();
+  const crashedPods = new Set<string>();
   const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${NAMESPACE}/pods`, (pod) => {
     if (JSON.stringify(pod.status?.containerStatuses ?? []).includes('"exitCode":3'))
-      struck.add(pod.metadata.uid);
+      crashedPods.add(pod.metadata.uid);
   });
   const policies = await cluster.follow<ReloadPolicy>(
     `/apis/fleetreload.dev/v1alpha1/namespaces/${NAMESPACE}/reloadpolicies`,
@@ -31,14 +32,14 @@ test('a bad edit of a ConfigMap that fifty apps read reaches one pod in all, and
   const names = Array.from({ length: APPS }, (_, i) => `app-${i + 1}`);
   await apply(NAMESPACE, editOf('good 1'), ...names.map(policyOf));
   // A few at a time, so that the node is not busy for minutes with the starts alone.
-  for (let i = 0; i < APPS; i += 10) {
+  for (let i = 0; i < APPS; i += BATCH_SIZE) {
     await apply(
       NAMESPACE,
-      ...names.slice(i, i + 10).map((name) => workloadOf({ name, replicas: 1 })),
+      ...names.slice(i, i + BATCH_SIZE).map((name) => workloadOf({ name, replicas: 1 })),
     );
     await until(
       'their pods are Ready',
-      () => pods.list().filter(isReady).length >= Math.min(i + 10, APPS),
+      () => pods.list().filter(isReady).length >= Math.min(i + BATCH_SIZE, APPS),
       300_000,
     );
   }
@@ -63,7 +64,7 @@ test('a bad edit of a ConfigMap that fifty apps read reaches one pod in all, and
   );
   // Wait long enough for any other policy to start its rollout.
   await sleep(60_000);
-  assert.equal(struck.size, 1, statuses());
+  assert.equal(crashedPods.size, 1, statuses());
   assert.ok(pods.list().filter(isReady).length >= APPS - 1);
 
   await apply(NAMESPACE, editOf('good 3'));
@@ -72,5 +73,5 @@ test('a bad edit of a ConfigMap that fifty apps read reaches one pod in all, and
   await until('all apps have the good edit', isEverywhere, 1_800_000).catch((error: unknown) =>
     assert.fail(`${String(error)}: ${statuses()}`),
   );
-  assert.equal(struck.size, 1);
+  assert.equal(crashedPods.size, 1);
 });

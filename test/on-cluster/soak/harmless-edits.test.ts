@@ -1,4 +1,7 @@
-/** Fifty harmless edits of nginx, under uneven load with a background of errors. The gate `errors` judges each of them, and refuses none. */
+/**
+ * Fifty harmless edits of nginx, under uneven load with a background of errors. The gate `errors`
+ * judges each of them, and refuses none.
+ */
 
 import assert from 'node:assert/strict';
 import { suite } from 'node:test';
@@ -17,6 +20,10 @@ const WAVES = [
   { upTo: '100%', bake: '1s' },
 ];
 const TICK_MS = 100;
+const OUTAGE_SECONDS = 20;
+const OUTAGE_PERIOD_SECONDS = 180;
+/** Staggers the outages of the fleets. */
+const OUTAGE_OFFSET_SECONDS = 17;
 
 const config = (version: string) => page(version, 'location = /fails { return 503; }');
 const NGINX = {
@@ -65,7 +72,8 @@ function sendRequests(fleet: Fleet, seed: number): Disposable {
     failing: i === seed % 3 ? 0.03 : 0.01,
   }));
   return setInterval(() => {
-    const isOutage = (Date.now() / 1000 + 17 * seed) % 180 < 20;
+    const isOutage =
+      (Date.now() / 1000 + OUTAGE_OFFSET_SECONDS * seed) % OUTAGE_PERIOD_SECONDS < OUTAGE_SECONDS;
     for (const { ip, rate, failing } of pods)
       if (random.chance((rate * TICK_MS) / 1000))
         void ask(`http://${ip}:8080/${random.chance(isOutage ? 0.5 : failing) ? 'fails' : ''}`);

@@ -20,15 +20,17 @@ import { apply, editOf, policyOf, workloadOf } from './apps.ts';
 const NAMESPACE = 'soak-minutes';
 const MINUTES = Number(process.env['MINUTES'] ?? 10);
 const SEED = Number(process.env['SEED'] ?? Date.now() % 100_000);
-/** `replicas` is the app's smallest size, and `away` is its budget's maxUnavailable. */
+/** `replicas` is the app's smallest size, and `maxUnavailable` is its disruption budget. */
 const APPS = {
-  web: { kind: 'Deployment', replicas: 6, away: 1 },
-  set: { kind: 'StatefulSet', replicas: 3, away: 1 },
+  web: { kind: 'Deployment', replicas: 6, maxUnavailable: 1 },
+  set: { kind: 'StatefulSet', replicas: 3, maxUnavailable: 1 },
 } as const;
 type Name = keyof typeof APPS;
 const NAMES = Object.keys(APPS) as readonly Name[];
 /** The longest time that the operator may need to see a change. */
 const WATCH_LAG_MS = 1_000;
+/** Events that are closer together than this count as simultaneous. */
+const SAME_MOMENT_MS = 2_000;
 
 /** The Ready pods after one change. The watch delivers changes in the order of their writes. */
 type ReadySnapshot = { readonly at: number; readonly ready: ReadonlySet<string> };
@@ -51,7 +53,7 @@ type Deployment = KubeObject & {
     >
   >;
 };
-type Data = KubeObject & { readonly data?: { readonly text?: string } };
+type ConfigMap = KubeObject & { readonly data?: { readonly text?: string } };
 
 test(`${MINUTES} minutes of random actions (SEED=${SEED}): no bad edit runs in two pods at once, and the operator stays within the disruption budget`, async (t) => {
   const cluster = await createCluster();
@@ -63,7 +65,7 @@ test(`${MINUTES} minutes of random actions (SEED=${SEED}): no bad edit runs in t
   const record = (what: string) => void timeline.push(`${new Date().toISOString()} ${what}`);
   const recentTimeline = () => timeline.slice(-60).join('\n');
 
-  const texts = await cluster.follow<Data>(`/api/v1/namespaces/${NAMESPACE}/configmaps`);
+  const configMaps = await cluster.follow<ConfigMap>(`/api/v1/namespaces/${NAMESPACE}/configmaps`);
   const violations = new Set<string>();
   const snapshots: ReadySnapshot[] = [];
   const terminations: Termination[] = [];
@@ -115,6 +117,7 @@ test(`${MINUTES} minutes of random actions (SEED=${SEED}): no bad edit runs in t
     for (const name of NAMES)
       await onWorkload(name, 'patch', '-p', JSON.stringify({ spec: { template } }));
   };
+  // A pipeline must never see a bad release as finished.
   await cluster.follow<Deployment>(
     `/apis/apps/v1/namespaces/${NAMESPACE}/deployments`,
     ({ metadata, spec, status }) => {
@@ -126,7 +129,7 @@ test(`${MINUTES} minutes of random actions (SEED=${SEED}): no bad edit runs in t
       if (
         isFinished &&
         checksum.startsWith('bad') &&
-        checksum === texts.get(`${NAMESPACE}/shared`)?.data?.text
+        checksum === configMaps.get(`${NAMESPACE}/shared`)?.data?.text
       )
         violations.add(`the Deployment looks finished on ${checksum}`);
     },
@@ -170,9 +173,10 @@ test(`${MINUTES} minutes of random actions (SEED=${SEED}): no bad edit runs in t
   while (Date.now() < end) {
     const what = random.pick(Object.keys(actions));
     record(what);
-    if (!/edit|release/.test(what)) disruptionTimes.push(Date.now());
+    const mayDisruptPods = !/edit|release/.test(what);
+    if (mayDisruptPods) disruptionTimes.push(Date.now());
     await actions[what]?.();
-    if (!/edit|release/.test(what)) disruptionTimes.push(Date.now());
+    if (mayDisruptPods) disruptionTimes.push(Date.now());
     await sleep(random.below(20_000));
   }
 
@@ -207,9 +211,10 @@ test(`${MINUTES} minutes of random actions (SEED=${SEED}): no bad edit runs in t
   function textOf({ spec }: PodWithVolumes): string {
     const mounted =
       spec.volumes?.find(({ configMap }) => configMap !== undefined)?.configMap?.name ?? '';
-    return texts.get(`${NAMESPACE}/${mounted}`)?.data?.text ?? '';
+    return configMaps.get(`${NAMESPACE}/${mounted}`)?.data?.text ?? '';
   }
 
+  /** Records which pods are Ready, and a violation if two pods have the same bad config. */
   function recordPodChange({ metadata: { name: changed, deletionTimestamp } }: Pod): void {
     const now = Date.now();
     if (deletionTimestamp !== undefined && snapshots.at(-1)?.ready.has(changed))
@@ -221,11 +226,11 @@ test(`${MINUTES} minutes of random actions (SEED=${SEED}): no bad edit runs in t
       at: now,
       ready: new Set(present.filter(isReady).map(({ metadata }) => metadata.name)),
     });
-    const onBad = Map.groupBy(
+    const podsByBadConfig = Map.groupBy(
       present.filter((pod) => /^(bad|unhealthy)/.test(textOf(pod))),
       textOf,
     );
-    for (const [text, matching] of onBad) {
+    for (const [text, matching] of podsByBadConfig) {
       if (matching.length < 2) continue;
       const names = matching.map(({ metadata }) => metadata.name).toSorted();
       if (!violations.has(`${text}: ${names.join(' ')}`))
@@ -240,13 +245,13 @@ test(`${MINUTES} minutes of random actions (SEED=${SEED}): no bad edit runs in t
    */
   function countOtherReadyPods(pod: string, now: number): number {
     const [app] = pod.split('-');
-    const lately = snapshots.slice(
+    const recentSnapshots = snapshots.slice(
       Math.max(
         0,
         snapshots.findLastIndex(({ at }) => at < now - WATCH_LAG_MS),
       ),
     );
-    const ready = new Set(lately.flatMap((snapshot) => [...snapshot.ready]));
+    const ready = new Set(recentSnapshots.flatMap((snapshot) => [...snapshot.ready]));
     return [...ready].filter((name) => name.startsWith(`${app}-`) && name !== pod).length;
   }
 
@@ -264,15 +269,15 @@ test(`${MINUTES} minutes of random actions (SEED=${SEED}): no bad edit runs in t
     if (
       namespace !== NAMESPACE ||
       name === undefined ||
-      disruptionTimes.some((time) => Math.abs(time - at) < 2_000)
+      disruptionTimes.some((time) => Math.abs(time - at) < SAME_MOMENT_MS)
     )
       return [];
     // Match the time as well, because a StatefulSet reuses pod names.
     const matching = terminations.find(
-      (each) => each.pod === pod && Math.abs(each.at - at) < 2_000,
+      (each) => each.pod === pod && Math.abs(each.at - at) < SAME_MOMENT_MS,
     );
-    const { replicas, away } = APPS[name];
-    return matching === undefined || matching.others >= replicas - away
+    const { replicas, maxUnavailable } = APPS[name];
+    return matching === undefined || matching.others >= replicas - maxUnavailable
       ? []
       : [`${ts} ${pod}: ${matching.others} others of ${replicas} are Ready`];
   }
@@ -286,6 +291,9 @@ const SERVICE = {
 };
 
 function budgetOf(name: Name): object {
-  const spec = { maxUnavailable: APPS[name].away, selector: { matchLabels: { app: name } } };
+  const spec = {
+    maxUnavailable: APPS[name].maxUnavailable,
+    selector: { matchLabels: { app: name } },
+  };
   return { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata: { name }, spec };
 }

@@ -6,14 +6,17 @@ import { progressOf, rememberedIn } from '../../../../lib/policy/policy-status.t
 import type { Acknowledged } from '../../../../lib/model/situation.ts';
 import { requestId } from '../../../../operator/observe/actions-and-requests.ts';
 
-/** An action that is heard was said; one that is refused has no effect, and one that is taken up has its own. */
+/**
+ * Each action that the status acknowledges was requested by a user, and is handled at most once. A
+ * refused action has no effect, and an accepted one has only its intended effect.
+ */
 export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
-  /** All that persons ever said: `web-3 pause lunch`. */
-  const said = new Set<string>();
+  /** The `actionKey` of every action that a user has requested. */
+  const requested = new Set<string>();
   /** The ids of the requests that were recorded or answered. */
   let handled = new Set<string | undefined>();
   const answered = new Set<string>();
-  const words = (
+  const actionKey = (
     reload: string,
     action: string,
     wave: number | undefined,
@@ -21,7 +24,7 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
   ) => `${reload} ${action} ${wave} ${reason}`;
   return {
     said: ({ spec: { rollout, action, wave, reason } }) =>
-      void said.add(words(`web-${rollout}`, action.toLowerCase(), wave, reason)),
+      void requested.add(actionKey(`web-${rollout}`, action.toLowerCase(), wave, reason)),
     answered: (_, request) => {
       handled.add(requestId(request));
       answered.add(requestId(request));
@@ -32,27 +35,31 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
     },
     recorded: (_, { status: before = {} }, { status: after = {} }) => {
       if (after.rollout !== before.rollout) return;
-      const news = rememberedIn(after).actions.filter(
+      const newActions = rememberedIn(after).actions.filter(
         (it) => !rememberedIn(before).actions.some((last) => isDeepStrictEqual(it, last)),
       );
-      check('a pass hears at most one verb', news.length <= 1, () => JSON.stringify(news));
-      for (const it of news) hears(it, before, after);
+      check('a pass hears at most one verb', newActions.length <= 1, () =>
+        JSON.stringify(newActions),
+      );
+      for (const it of newActions) checkAction(it, before, after);
     },
   };
 
-  function hears(
+  function checkAction(
     { id, verb, wave, reason, refused }: Acknowledged,
     before: ReloadPolicyStatus,
     after: ReloadPolicyStatus,
   ): void {
     check(
       'what is heard was said',
-      said.has(words(`web-${after.rollout}`, verb, wave ?? undefined, reason ?? undefined)),
+      requested.has(
+        actionKey(`web-${after.rollout}`, verb, wave ?? undefined, reason ?? undefined),
+      ),
       () => `${verb} ${wave} ${reason}`,
     );
     check('a request is handled at most once', !handled.has(id), () => `${verb} ${id}`);
     handled.add(id);
-    const changed = changesOf(before, after);
+    const changed = changedFields(before, after);
     if (refused !== null)
       return check(
         'an action that is refused has no effect',
@@ -81,6 +88,7 @@ export function actionsAreAcknowledgedOnce({ check }: Judge): Partial<Hooks> {
   }
 }
 
+/** The fields of the progress in which a change counts as an action's effect. */
 const EFFECTS = [
   'rollout',
   'candidate',
@@ -94,7 +102,7 @@ const EFFECTS = [
   'request',
 ] as const;
 
-function changesOf(before: ReloadPolicyStatus, after: ReloadPolicyStatus): readonly string[] {
+function changedFields(before: ReloadPolicyStatus, after: ReloadPolicyStatus): readonly string[] {
   const changed: string[] = EFFECTS.filter(
     (field) => !isDeepStrictEqual(progressOf(before)?.[field], progressOf(after)?.[field]),
   );

@@ -4,7 +4,7 @@ import { frameOf, isGoingBack } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
-/** A try is named for its rollout, and one on the way back for that. */
+/** An attempt's name begins with its rollout's number: `7.1`, or `7.r1` during the rollback. */
 export function attempts(judge: Judge): Partial<Hooks> {
   const { check, note, textOf } = judge;
   return {
@@ -13,14 +13,14 @@ export function attempts(judge: Judge): Partial<Hooks> {
       const frame = frameOf(judge, operator, pod, assign);
       if (frame === null || !frame.isNew) return;
       const series = `${frame.status.rollout}.${seriesLetter(frame.status, pod.name)}`;
-      // What was in flight as the reconcile looked keeps its name.
+      // An attempt that was already in flight when the reconcile began keeps its name.
       const isInFlight = frame.before?.asked?.content === assign.content;
-      const isOwn =
+      const isNamedCorrectly =
         isInFlight ||
         (assign.attempt.startsWith(series) && /^[0-9]+$/.test(assign.attempt.slice(series.length)));
       check(
         'a try is named for its rollout, and one on the way back for that',
-        isOwn,
+        isNamedCorrectly,
         () => `${assign.attempt} in ${series}`,
       );
     },

@@ -1,3 +1,5 @@
+/** Questions about pods, assignments and the status that several promises share. */
+
 import { phaseOf, readReason } from '../../../../lib/model/reasons.ts';
 import { millis } from '../../../../crds/duration.ts';
 import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
@@ -13,29 +15,31 @@ import type { Judge } from './judge.ts';
 import { rememberedIn, shareOf } from '../../../../lib/policy/policy-status.ts';
 import { countReached } from '../../../../operator/plan/pods/shares.ts';
 
-/** What a frame to a pod means, by what its operator knows to be recorded and by what its reconcile looked at. */
+/** An outgoing assignment, classified by what the sending operator knows. */
 export type Frame = {
   readonly policy: ReloadPolicy;
   readonly status: ReloadPolicyStatus;
-  /** What the operator knew of the pod as it sent, and as the reconcile looked. */
+  /** The pod's report at the time of sending. */
   readonly report: Report;
+  /** The pod's report as the latest reconcile observed it. */
   readonly before: Report | undefined;
-  /** It asks for something that was not asked before. */
+  /** The frame starts an attempt, and does not merely repeat one. */
   readonly isAsk: boolean;
-  /** And that the pod neither has nor refused. */
+  /** `isAsk`, for content that the pod does not hold yet: see `holds`. */
   readonly isNew: boolean;
-  /** Another try of what it refused. */
+  /** `isAsk`, for a retry of content that the pod has refused. */
   readonly isAgain: boolean;
-  /** To the candidate, or between rollouts on to stable; not back. */
+  /** The pod moves to the candidate, or catches up with stable. It is not being rolled back. */
   readonly isForward: boolean;
   /**
-   * Not by a reconcile that knows all that there is to know: a hello does not wait for the reconcile under way, and what it hears is of the one before. One that has lost
-   * the Lease without noticing cannot know what the new leader asked for: the sidecars' epochs stop it.
+   * The frame may rest on an outdated decision, so some promises exempt it:
+   * - A hello is answered at once with the previous reconcile's assignment.
+   * - A deposed leader cannot know what its successor assigned. The sidecars' epochs stop it.
    */
   readonly isLate: boolean;
 };
 
-/** Null where nothing is known of the pod, or nothing was recorded: then nothing may be sent. */
+/** Returns null if the operator has no report of the pod, or no recorded status. */
 export function frameOf(
   { revisionOf }: Judge,
   operator: Operator,
@@ -80,7 +84,7 @@ function isForward(
   revisionOf: Judge['revisionOf'],
 ): boolean {
   if (revision === status.candidateRevision) return true;
-  // Who has no files yet starts on stable.
+  // A pod that is still booting starts on stable, which is not a move forward.
   return before !== undefined && before.booted && !isCalledBack(before, status, revisionOf);
 }
 
@@ -98,13 +102,20 @@ function hasFailedOnEdit(
   return uncured.includes(pod.name) || (crashes && report.running.at >= (stableSince ?? 0));
 }
 
-/** It is told of what it was asked for, and not on the way back: by the handle, or by the swap where it watches its files. */
+/**
+ * Whether the app is being reloaded with the assigned content, and not rolled back. For an app that
+ * watches its files, the swap is the reload.
+ */
 export function isToldForward({ sidecar }: Pod): boolean {
   const step = sidecar?.driver.state().journal.try?.step;
   return step === 'fire' || step === 'swap';
 }
 
-/** Going back is bound by nothing: what the pod runs failed, or was given up, or it is being asked. Who runs what was stable before catches up. */
+/**
+ * Whether assigning stable to this pod is a rollback, which no budget or hold limits. That is so if
+ * the pod is mid-attempt, or runs unknown, failed or abandoned content. A pod on an earlier stable
+ * revision is only catching up.
+ */
 export function isCalledBack(
   { asked, running }: Report,
   status: ReloadPolicyStatus,
@@ -116,7 +127,7 @@ export function isCalledBack(
   return candidateRevision === undefined && running.at >= (rememberedIn(status).stableSince ?? 0);
 }
 
-/** A way back, or what was one. */
+/** Whether the last rollout is being rolled back, or has been. */
 export function isGoingBack({
   candidateRevision,
   outcome,
@@ -125,7 +136,7 @@ export function isGoingBack({
   return candidateRevision === undefined && outcome !== 'Succeeded' && rollout > 0;
 }
 
-/** How far the open wave reaches, as it was recorded at its opening; nobody where none is open. */
+/** How many of `size` pods the open wave reaches, by its recorded share. 0 if no wave is open. */
 export function openReach({ waves = [] }: ReloadPolicyStatus, size: number): number {
   const last = waves.at(-1);
   return last === undefined ? 0 : countReached(shareIn(last.upTo), size);
@@ -135,7 +146,10 @@ export function shareIn(upTo: string): Share {
   return shareOf(upTo);
 }
 
-/** It has a place in the wave: it is asked for the content, or has it and is not asked for another, or refused it in this rollout. */
+/**
+ * Whether the pod holds a slot in the wave: it is being asked for the content, runs it and is not
+ * being asked for other content, or has refused it in this rollout.
+ */
 export function holds(
   report: Report | undefined,
   content: string,
@@ -161,7 +175,7 @@ export function timeoutOf({ spec }: ReloadPolicy): number {
   return millis(spec.handle.timeout) + ACK_GRACE_MS;
 }
 
-/** Heard, and taken up. */
+/** Finds the action in the status, unless it was refused. */
 export function accepted(
   status: ReloadPolicyStatus,
   action: 'abort' | 'pause' | 'promote' | 'approve',

@@ -7,48 +7,56 @@ import type { Pod } from '../pod.ts';
 import type { Assignment } from '../../../../operator/link/roster.ts';
 import type { ReloadRequest } from '../../../../crds/reload-request.ts';
 
-/** All that promises are told of, as it happens. */
+/** The events of the simulation that a promise can listen to. */
 export type Hooks = {
   // Operators.
+  /** A reconcile begins. */
   readonly passes: (operator: Operator) => void;
-  /** What the source says, as the reconcile read it. */
+  /** A reconcile has read the source. */
   readonly reads: (operator: Operator, text: string | null) => void;
-  /** One reconcile names a revision for one pod. */
+  /** A reconcile assigns a revision to one pod. */
   readonly assigns: (operator: Operator, assignment: Assignment) => void;
   /** A frame is about to leave for a pod. */
   readonly sends: (operator: Operator, pod: Pod, assign: Assign) => void;
-  /** It says something that people read: in an object, or in the log. */
+  /** The operator writes an object or a log line. `where` is the resource's plural, or `log`. */
   readonly speaks: (operator: Operator, words: object, where: string) => void;
   // The API server.
-  /** It took a status of the policy. */
+  /** The policy's status was written. */
   readonly recorded: (operator: Operator, before: ReloadPolicy, after: ReloadPolicy) => void;
   readonly created: (operator: Operator, reload: Reload) => void;
-  /** It took a status of a ReloadRequest. */
+  /** A ReloadRequest's status was written. */
   readonly answered: (operator: Operator, before: ReloadRequest, after: ReloadRequest) => void;
   readonly removes: (operator: Operator, plural: string, name: string) => void;
-  /** It took a person's request. */
+  /** A user has requested an action. */
   readonly said: (request: ReloadRequest) => void;
   /** The policy's status was taken away. */
   readonly wiped: () => void;
   // Sidecars.
+  /** The sidecar is writing its journal. `pod.disk` still has the previous one. */
   readonly wrote: (pod: Pod, journal: Journal) => void;
+  /** The sidecar has handled an assignment frame. */
   readonly heard: (pod: Pod, assign: Assign, journalBefore: string | null) => void;
+  /** A file has arrived. `isRight`: it has the expected digest. */
   readonly received: (pod: Pod, isRight: boolean) => void;
   readonly greets: (pod: Pod, hello: Hello) => void;
   readonly acked: (pod: Pod, ack: Ack) => void;
-  /** The app's handle is fired, or its files are swapped where it watches them: the one effect that there is. A refusal fires it once more, for what was there before. */
+  /**
+   * The app is told to reload: by its handle, or by the swap if it watches its files. After a
+   * refusal this happens once more, for the previous files. `inPlace` is the digest of the files.
+   */
   readonly told: (pod: Pod, assign: Assign, inPlace: string) => void;
-  // The whole.
-  /** Nothing comes from outside from now on. */
+  // The simulation as a whole.
+  /** Disturbances stop, and the system begins to settle. */
   readonly rests: () => void;
-  /** Everybody waits for the clock. */
+  /** While settling: nothing can happen until the clock advances. */
   readonly waits: () => void;
+  /** The system has settled. */
   readonly atRest: () => void;
-  /** It does not come to rest. */
+  /** The system did not settle within the step limit. */
   readonly restless: (due: readonly string[]) => void;
-  /** From now on (true), or until now, nothing happened that should signal anybody. */
+  /** A period begins or ends in which no app should be reloaded. */
   readonly isCalm: (begins: boolean) => void;
-  /** Nobody is there but the pods. */
+  /** The pods are running without an operator. */
   readonly alone: () => void;
 };
 
@@ -78,7 +86,7 @@ const NAMES: readonly (keyof Hooks)[] = [
   'alone',
 ];
 
-/** Tells all of them. */
+/** Returns hooks that forward each event to all promises that listen to it. */
 export function hooked(promises: readonly Partial<Hooks>[]): Hooks {
   const entries = NAMES.map((name) => {
     const listeners = promises.flatMap((promise) => promise[name] ?? []) as readonly ((

@@ -10,8 +10,9 @@ import type { Judge } from './judge.ts';
 import { allowedUnavailable } from '../../../../operator/plan/pods/shares.ts';
 
 /**
- * I1: a candidate is never newly assigned beyond the open wave's reach, nor while pods mid-reload plus pods that stopped being Ready since the rollout
- * began would exceed `maxUnavailable`. Who catches up with stable takes the same budget.
+ * I1: a candidate is never newly assigned beyond the open wave's reach. Pods that are reloading,
+ * plus pods that became unready since the rollout began, never exceed `maxUnavailable`. A pod that
+ * catches up with stable counts against the same budget.
  */
 export function budgetAndReach(judge: Judge): Partial<Hooks> {
   const { check } = judge;
@@ -22,79 +23,95 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
     },
     sends: (operator, pod, assign) => {
       const frame = frameOf(judge, operator, pod, assign);
-      if (frame === null) return;
-      if (frame.isForward && frame.isAsk && !frame.isLate) forward(operator, pod, assign, frame);
-      // What it runs anyway costs it nothing.
+      // Pods that the same reconcile rolls back are not counted.
+      if (frame === null || !frame.isForward || !frame.isAsk || frame.isLate) return;
+      if (frame.isNew && assign.revision === frame.status.candidateRevision)
+        checkReach(operator, pod, assign, frame);
+      if (frame.isNew || frame.isAgain) {
+        checkStartupTime(operator, pod, assign, frame);
+        checkBudget(operator, pod, frame);
+      }
+      // A pod that already runs the content does not reload, so it takes no budget.
       const isSame = frame.report.running?.content === assign.content;
-      // Finding 5: who is sent back in the same reconcile is not counted yet.
-      if (frame.isForward && frame.isAsk && !frame.isLate && !isSame)
-        operator.asked.set(pod.uid, assign.content);
+      if (!isSame) operator.asked.set(pod.uid, assign.content);
     },
   };
 
-  function forward(operator: Operator, pod: Pod, assign: Assign, frame: Frame): void {
-    const { policy, status, isNew, isAgain } = frame;
+  function checkReach(operator: Operator, pod: Pod, assign: Assign, frame: Frame): void {
+    const { policy, status } = frame;
+    const { pods, reports, at } = operator.observed;
+    const live = pods.filter(isLive);
+    const since = Math.max(operator.since, Date.parse(policy.metadata.creationTimestamp ?? ''));
+    // Until sidecars have had time to report, a pod without a report may hold a slot.
+    const mayHold = at < since + Math.max(timeoutOf(policy), REPORT_MS);
+    // A pod that was in a crash loop gets the candidate first, and gives its slot up if it fails on that, too.
+    const { unhealthy } = rememberedIn(status);
+    const slotHolders = live.filter(({ uid, name }) => {
+      if (uid !== pod.uid && unhealthy.includes(name)) return false;
+      const report = reports.get(uid);
+      return (
+        uid === pod.uid ||
+        operator.asked.get(uid) === assign.content ||
+        (report ? holds(report, assign.content, status) : mayHold)
+      );
+    });
+    const max = openReach(status, live.length);
+    check(
+      'a candidate is never newly assigned beyond the open wave (I1)',
+      slotHolders.length <= max,
+      () =>
+        `${pod.name} is the ${slotHolders.length}th of ${live.length} for ${assign.revision}, and the open wave reaches ${max}`,
+    );
+  }
+
+  function checkStartupTime(operator: Operator, pod: Pod, assign: Assign, frame: Frame): void {
+    const { policy, status, isAgain } = frame;
+    const { pods, at } = operator.observed;
+    const observedPod = pods.find(({ uid }) => uid === pod.uid);
+    const startedAt = Math.min(...(observedPod?.containers ?? []).flatMap(({ starts }) => starts));
+    check(
+      'nobody is asked before its app has had time to start (I1)',
+      isAgain ||
+        observedPod === undefined ||
+        rememberedIn(status).unhealthy.includes(pod.name) ||
+        isAllReady(observedPod) ||
+        at >= startedAt + timeoutOf(policy) ||
+        assign.revision !== status.candidateRevision,
+      () => `${pod.name} started ${at - startedAt} ms ago, and is not Ready`,
+    );
+  }
+
+  function checkBudget(operator: Operator, pod: Pod, { policy, status }: Frame): void {
     const { pods, reports, at } = operator.observed;
     const { maxUnavailable } = policy.spec;
     const live = pods.filter(isLive);
     const timeoutMs = timeoutOf(policy);
-    if (isNew && assign.revision === status.candidateRevision) {
-      const since = Math.max(operator.since, Date.parse(policy.metadata.creationTimestamp ?? ''));
-      const mayHold = at < since + Math.max(timeoutMs, REPORT_MS);
-      // A pod that was in a crash loop gets the candidate first, and gives its slot up if it fails on that, too.
-      const { unhealthy } = rememberedIn(status);
-      const held = live.filter(({ uid, name }) => {
-        if (uid !== pod.uid && unhealthy.includes(name)) return false;
-        const report = reports.get(uid);
-        return (
-          uid === pod.uid ||
-          operator.asked.get(uid) === assign.content ||
-          (report ? holds(report, assign.content, status) : mayHold)
-        );
-      });
-      const max = openReach(status, live.length);
-      check(
-        'a candidate is never newly assigned beyond the open wave (I1)',
-        held.length <= max,
-        () =>
-          `${pod.name} is the ${held.length}th of ${live.length} for ${assign.revision}, and the open wave reaches ${max}`,
-      );
-    }
-    if (!isNew && !isAgain) return;
-    const told = pods.find(({ uid }) => uid === pod.uid);
-    const startedAt = Math.min(...(told?.containers ?? []).flatMap(({ starts }) => starts));
-    check(
-      'nobody is asked before its app has had time to start (I1)',
-      isAgain ||
-        told === undefined ||
-        rememberedIn(status).unhealthy.includes(pod.name) ||
-        isAllReady(told) ||
-        at >= startedAt + timeoutMs ||
-        assign.revision !== status.candidateRevision,
-      () => `${pod.name} started ${at - startedAt} ms ago, and is not Ready`,
-    );
-    // One that is not Ready is unavailable as it is: it is asked in spite of others that are not, or that are sent back in the same reconcile.
-    const isReady = told !== undefined && isAllReady(told);
+    const observedPod = pods.find(({ uid }) => uid === pod.uid);
+    // An unready pod is unavailable already. So other unready pods, and pods that were asked in the
+    // same reconcile, do not count against it.
+    const isReady = observedPod !== undefined && isAllReady(observedPod);
     const isMidReload = (uid: string) => {
       const asked = reports.get(uid)?.asked ?? null;
-      // Who was away then, and is back by now, could not be counted.
+      // The reconcile could not count a pod that was disconnected when it was observed.
       const isAsked =
         isReady && operator.asked.has(uid) && reports.get(uid)?.link.kind === 'connected';
       return uid === pod.uid || isAsked || (asked !== null && at < asked.at + timeoutMs);
     };
-    // Told to the second: one that stopped in the second in which the rollout began may have done so before.
-    const isLost = ({ managed, unreadySince, containers }: KubePod) =>
+    // Times are in whole seconds, so a pod that became unready in the rollout's first second may
+    // have done so before the rollout.
+    const becameUnready = ({ managed, unreadySince, containers }: KubePod) =>
       managed &&
       (unreadySince ?? 0) >
         Math.max(Date.parse(status.startTime ?? ''), containers[0]?.starts[0] ?? Infinity);
-    const away = pods.filter(
-      (it) => (isLive(it) && isMidReload(it.uid)) || (isReady && !isAllReady(it) && isLost(it)),
+    const unavailable = pods.filter(
+      (it) =>
+        (isLive(it) && isMidReload(it.uid)) || (isReady && !isAllReady(it) && becameUnready(it)),
     );
     check(
       'pods mid-reload, and those that stopped being Ready, never exceed maxUnavailable (I1)',
-      away.length <= allowedUnavailable(maxUnavailable, live.length),
+      unavailable.length <= allowedUnavailable(maxUnavailable, live.length),
       () =>
-        `${pod.name} is asked as number ${away.length} of ${live.length}, and maxUnavailable is ${maxUnavailable}`,
+        `${pod.name} is asked as number ${unavailable.length} of ${live.length}, and maxUnavailable is ${maxUnavailable}`,
     );
   }
 }

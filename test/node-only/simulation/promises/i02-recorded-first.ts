@@ -9,12 +9,13 @@ import { wrongGates } from './measured.ts';
 import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 import { allowedFailures } from '../../../../operator/plan/pods/shares.ts';
 
-/** Apps neither take them nor start with them. */
+/** The tempers (see content.ts) that no app can reload or start with. */
 const NEVER_PASS = ['bad', 'crash'];
 
 /**
- * I2: a wave is never published before its opening is recorded; and it opens only by gates that passed (I13: unknown is not passed), or by a promote
- * that is recorded, and one that needs approval by that.
+ * I2: a wave is never published before its opening is recorded. A wave opens only after the
+ * previous one has passed its gates (I13: unknown is not passed), and with an approval if it needs
+ * one. A recorded promotion replaces both.
  */
 export function recordedFirst(judge: Judge): Partial<Hooks> {
   const { broken, check, textOf, contentOf } = judge;
@@ -37,8 +38,8 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
       );
     },
     recorded: (operator, { status: before = {} }, { status: after = {} }) => {
-      const isBegun = after.rollout !== before.rollout;
-      const opened = isBegun ? 0 : (before.waves?.length ?? 0);
+      const isNewRollout = after.rollout !== before.rollout;
+      const opened = isNewRollout ? 0 : (before.waves?.length ?? 0);
       const isOpening = (after.waves?.length ?? 0) > opened;
       const isSuccess = after.outcome === 'Succeeded' && before.outcome !== 'Succeeded';
       check(
@@ -46,8 +47,8 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
         (after.waves?.length ?? 0) <= opened + 1,
         () => `${opened} were open, and now ${after.waves?.length}`,
       );
-      // It opens with its rollout: nothing could have passed or been said.
-      const acknowledged = isBegun ? {} : before;
+      // Actions on the previous rollout do not apply to a new one.
+      const acknowledged = isNewRollout ? {} : before;
       const promote = accepted(acknowledged, 'promote');
       const isPromoted = promote !== undefined && (promote.wave === null || promote.wave > opened);
       stables.add(after.stableRevision);
@@ -58,14 +59,14 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
           () => `${after.message}`,
         );
       else if (isOpening)
-        approved(
+        checkApproval(
           operator,
           after,
           opened,
           isPromoted || accepted(acknowledged, 'approve')?.wave === opened + 1,
         );
       if ((isSuccess || (isOpening && opened > 0)) && !isPromoted)
-        passed(operator, before, isSuccess);
+        checkWavePassed(operator, before, isSuccess);
       if (isSuccess)
         check(
           'rollouts and waves are not skipped',
@@ -75,7 +76,7 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
     },
   };
 
-  function approved(
+  function checkApproval(
     { observed }: Operator,
     { waves = [] }: ReloadPolicyStatus,
     opened: number,
@@ -95,8 +96,12 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
     );
   }
 
-  /** By what this operator's pass looked at. */
-  function passed({ observed }: Operator, before: ReloadPolicyStatus, isSuccess: boolean): void {
+  /** Checks the bake, the pods and the gates of a wave that has ended, as the operator saw them. */
+  function checkWavePassed(
+    { observed }: Operator,
+    before: ReloadPolicyStatus,
+    isSuccess: boolean,
+  ): void {
     const { policy, pods, reports, at } = observed;
     if (policy === null)
       return broken('recorded before published (I2)', 'a wave passed without a policy');
@@ -105,7 +110,7 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
     const bakeMs = isGoingBack(before)
       ? 0
       : millis((waves.find((it) => String(it.upTo) === upTo) ?? waves.at(-1))?.bake ?? '0s');
-    // A clock that was set back since makes no bake longer.
+    // The bake's start may be in the future if the clock was set back.
     const since =
       before.bakeStartTime === undefined ? at : Math.min(at, Date.parse(before.bakeStartTime));
     check(

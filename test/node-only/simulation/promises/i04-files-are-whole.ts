@@ -3,8 +3,9 @@ import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
 /**
- * I4: the files of a pod are one revision, never a mix. Here: no file is taken for another, and what the app is told of is what is in place. That no
- * reader sees a mix on a real disk is proved in sidecar/files/staging.test.ts.
+ * I4: the files of a pod are one revision, never a mix. This checks that each received file is the
+ * requested one, and that the assigned files are in place at each reload and ack.
+ * sidecar/files/staging.test.ts checks that no reader sees a mix on a real disk.
  */
 export function filesAreWhole({ check, textOf }: Judge): Partial<Hooks> {
   return {

@@ -6,7 +6,10 @@ import { waitsForPerson } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
-/** I5: when nothing happens any more, every started pod is on the candidate or on stable, or else that is said, with the reason. */
+/**
+ * I5: once the system has settled, every started pod runs the candidate or stable. If one does not,
+ * the status says why.
+ */
 export function allIsAtRest({
   context: contextOf,
   broken,
@@ -35,13 +38,14 @@ export function allIsAtRest({
         status.undone,
         ...quarantined,
       ];
-      // It waits for the rollout, or for the way back, that is under way.
+      // An edit may be queued behind the current rollout or rollback.
       const next = status.reasons?.filter(
         ({ reason }) => reason === 'RevisionComesNext' || reason === 'RevisionComesAfter',
       );
       const isNext = (revision: string) => next?.some((it) => it.revision === revision) ?? false;
-      const isSaid = (revision: string) => known.includes(revision) || isNext(revision);
-      const isAnswered = text === null || isSaid(revisionFor(text).name) || waitsForPerson(status);
+      const isInStatus = (revision: string) => known.includes(revision) || isNext(revision);
+      const isAnswered =
+        text === null || isInStatus(revisionFor(text).name) || waitsForPerson(status);
       check(
         'every edit is answered (I5)',
         isAnswered,
@@ -54,11 +58,11 @@ export function allIsAtRest({
       );
       for (const pod of context.pods.values())
         if (pod.app.startedAt !== null && pod.sidecar !== null && !pod.stopped)
-          settled(pod, status);
+          checkSettledPod(pod, status);
     },
   };
 
-  function settled(
+  function checkSettledPod(
     pod: Pod,
     { stableRevision, candidateRevision, phase, message }: ReloadPolicyStatus,
   ): void {
@@ -67,12 +71,13 @@ export function allIsAtRest({
     if (stableRevision === undefined || !journal) return;
     const wanted = [contentOf(stableRevision), contentOf(candidateRevision)];
     const report = contextOf().leader?.roster.report(uid);
-    const isAside = !wanted.includes(disk.inPlace);
+    const hasOtherContent = !wanted.includes(disk.inPlace);
     const refuses = [journal.refused, report?.refused].some((it) =>
       wanted.includes(it?.content ?? ''),
     );
-    // A failure is said before who has not caught up.
-    const isNamed =
+    // A rollout, a pause or a failure takes precedence over lagging pods in the message. A long
+    // list of pods is shortened with "more".
+    const isExplained =
       candidateRevision !== undefined ||
       phase === 'Paused' ||
       phase === 'Degraded' ||
@@ -80,12 +85,12 @@ export function allIsAtRest({
       (message?.includes('more') ?? false);
     check(
       'every started pod is on candidate or on stable (I5)',
-      !isAside || refuses || isNamed,
+      !hasOtherContent || refuses || isExplained,
       () => `${name} has ${textOf(disk.inPlace)}`,
     );
     check(
       'a reason is stated (I5)',
-      !isAside || phase !== 'Healthy',
+      !hasOtherContent || phase !== 'Healthy',
       () => `${name} is elsewhere, and the policy is Healthy: ${message}`,
     );
     check(
@@ -99,10 +104,11 @@ export function allIsAtRest({
       !isSure || app.runs === textOf(disk.inPlace),
       () => `${name} runs ${app.runs}, and has ${textOf(disk.inPlace)}`,
     );
-    const isClaimed = contextOf().api.tables.policies.has('elder');
+    // `elder` is an older policy that claims the same pods: see `rival` in user.ts.
+    const hasRivalPolicy = contextOf().api.tables.policies.has('elder');
     check(
       'the leader waits for nobody who has answered (I5)',
-      isClaimed || report === undefined || report.asked === null,
+      hasRivalPolicy || report === undefined || report.asked === null,
       () => `for ${name}, at ${report?.asked?.attempt}`,
     );
   }

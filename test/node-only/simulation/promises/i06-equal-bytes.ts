@@ -4,7 +4,7 @@ import type { Judge } from './judge.ts';
 
 /** I6: equal bytes cause no signal: annotation edits, re-syncs, delete and re-create with the same content. */
 export function equalBytes({ check, textOf }: Judge): Partial<Hooks> {
-  /** What each app was proved to run, and has been told nothing since. */
+  /** By pod uid: the content that was last acked as applied, unless the app has reloaded since. */
   const proved = new Map<string, string>();
   return {
     acked: ({ uid }, { outcome, content }) => {

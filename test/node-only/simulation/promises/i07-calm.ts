@@ -1,19 +1,19 @@
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
-/** I7: restarting the operator, moving the leader, re-listing: no signal. */
+/** I7: an operator restart, a change of leader or a re-list never reloads an app. */
 export function calm({ check }: Judge): Partial<Hooks> {
-  let effects = 0;
-  let before = 0;
+  let reloads = 0;
+  let reloadsBeforeCalm = 0;
   return {
-    told: () => void effects++,
+    told: () => void reloads++,
     isCalm: (begins) => {
-      if (begins) before = effects;
+      if (begins) reloadsBeforeCalm = reloads;
       else
         check(
           'what changes nothing signals nobody (I6, I7)',
-          effects === before,
-          () => `${effects - before} apps were told something`,
+          reloads === reloadsBeforeCalm,
+          () => `${reloads - reloadsBeforeCalm} apps were told something`,
         );
     },
   };

@@ -25,38 +25,39 @@ export function aliveIsKept({ context, check }: Judge): Partial<Hooks> {
         () => `one pass assigns ${[...operator.stated].join(', ')}`,
       );
     },
-    recorded: (_, before, { status }) => {
+    recorded: (_operator, _before, { status }) => {
       for (const revision of [status?.stableRevision, status?.candidateRevision])
         check(
           'stable and candidate exist as objects (I8)',
           isKept(revision),
           () => `${revision} is recorded, and not kept`,
         );
-      void before;
     },
     removes: (_, plural, name) => {
       const { api } = context();
-      if (plural === 'reloadrequests') return removesRequest(name);
-      if (plural !== 'configmaps') return removesReload(name);
+      if (plural === 'reloadrequests') return checkRequestRemoval(name);
+      if (plural !== 'configmaps') return checkReloadRemoval(name);
       const status = policyIn(api)?.status;
-      const boots = textOfBytes(api.tables.configmaps.get(STABLE)?.data?.['app.conf']);
-      const named = [
+      const bootstrapText = textOfBytes(api.tables.configmaps.get(STABLE)?.data?.['app.conf']);
+      const referenced = [
         objectOf(status?.stableRevision),
         objectOf(status?.candidateRevision),
         ...[...api.tables.reloads.values()].flatMap(({ spec }) =>
           spec.sources ? [objectOf(spec.revision)] : [],
         ),
-        ...(boots === null ? [] : [keptName(SOURCE, revisionFor(boots).sources[0]?.digest ?? '')]),
+        ...(bootstrapText === null
+          ? []
+          : [keptName(SOURCE, revisionFor(bootstrapText).sources[0]?.digest ?? '')]),
       ];
       check(
         'what is referred to is never collected (I8)',
-        !named.includes(name),
+        !referenced.includes(name),
         () => `${name} is deleted`,
       );
     },
   };
 
-  function removesRequest(name: string): void {
+  function checkRequestRemoval(name: string): void {
     const hasAnswer = context().api.tables.requests.get(name)?.status !== undefined;
     check(
       'only what has ended is collected (I8)',
@@ -65,7 +66,7 @@ export function aliveIsKept({ context, check }: Judge): Partial<Hooks> {
     );
   }
 
-  function removesReload(name: string): void {
+  function checkReloadRemoval(name: string): void {
     const reload = context().api.tables.reloads.get(name);
     check(
       'only what has ended is collected (I8)',

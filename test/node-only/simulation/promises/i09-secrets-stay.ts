@@ -7,23 +7,27 @@ const DIGEST = /[0-9a-f]{64}/;
 const QUOTED_CHANGE = /ConfigMap web, key app\.conf( [+-]\\"[^"]*")+/g;
 
 /**
- * I9: secret bytes, and digests by which they could be guessed, are in no log, event and status. Here: what the operator says, of whatever is kept as a
- * revision. What a sidecar says is proved in sidecar/log/json-log.test.ts, and that argv, environment and core dumps have none of it, by how it is started.
+ * I9: no log, Event or status contains secret bytes, or a digest from which they could be guessed.
+ * This checks the operator's output. sidecar/log/json-log.test.ts checks the sidecar's.
  */
 export function secretsStay({ broken }: Judge): Partial<Hooks> {
   return {
-    speaks: (_, words, where) => {
+    speaks: (_, output, where) => {
       if (where === 'configmaps') return;
-      const text = JSON.stringify(words);
-      const beyondSeals = where === 'reloads' ? JSON.stringify(words, withoutSeals) : text;
-      if (text.replaceAll(QUOTED_CHANGE, '').includes(SECRET) || DIGEST.test(beyondSeals))
+      const text = JSON.stringify(output);
+      const withoutRecordDigests =
+        where === 'reloads' ? JSON.stringify(output, dropRecordDigests) : text;
+      if (text.replaceAll(QUOTED_CHANGE, '').includes(SECRET) || DIGEST.test(withoutRecordDigests))
         broken('what sources say is in no log, event or status (I9)', `${where}: ${text}`);
     },
   };
 }
 
-/** The digest of a rollout's record is made of what stands beside it, and of no content: see lib/policy/policy-reloads.ts. */
-function withoutSeals(field: string, value: unknown): unknown {
+/**
+ * A JSON replacer that drops the digests of a Reload's record. They cover the record's own fields,
+ * and no content: see lib/policy/policy-reloads.ts.
+ */
+function dropRecordDigests(field: string, value: unknown): unknown {
   return (field === 'digest' || field === 'previous') &&
     typeof value === 'string' &&
     value.length === 64

@@ -7,8 +7,9 @@ import type { Judge } from './judge.ts';
 import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 
 /**
- * I10: after a freeze, no new forward signal anywhere; nor while the policy or a person holds it, outside of its windows, where its source is gone, or while it waits for a
- * person to say what becomes of a failure. What is on its way may arrive, and going back is never held.
+ * I10: a held rollout opens no wave and moves no further pod forward. The holds are a freeze, a
+ * pause, a closed window, a missing source, and a failure that waits for a person. Assignments in
+ * flight may still arrive, and a rollback is never held.
  */
 export function holdsHold(judge: Judge): Partial<Hooks> {
   const { check } = judge;
@@ -17,7 +18,7 @@ export function holdsHold(judge: Judge): Partial<Hooks> {
       const frame = frameOf(judge, operator, pod, assign);
       if (frame === null || frame.isLate || !frame.isForward || !(frame.isNew || frame.isAgain))
         return;
-      const hold = holdIn(
+      const hold = findHold(
         operator.observed,
         frame.status,
         assign.revision === frame.status.candidateRevision,
@@ -29,11 +30,16 @@ export function holdsHold(judge: Judge): Partial<Hooks> {
       );
     },
     recorded: ({ observed }, { status: before = {} }, { status: after = {} }) => {
-      const isBegun = after.rollout !== before.rollout;
-      const isOpening = (after.waves?.length ?? 0) > (isBegun ? 0 : (before.waves?.length ?? 0));
+      const isNewRollout = after.rollout !== before.rollout;
+      const isOpening =
+        (after.waves?.length ?? 0) > (isNewRollout ? 0 : (before.waves?.length ?? 0));
       if (!isOpening) return;
-      const progress = { ...after.memory?.progress, failed: null, ...(isBegun && { actions: [] }) };
-      const hold = holdIn(observed, { ...after, memory: { progress } }, true);
+      const progress = {
+        ...after.memory?.progress,
+        failed: null,
+        ...(isNewRollout && { actions: [] }),
+      };
+      const hold = findHold(observed, { ...after, memory: { progress } }, true);
       check(
         'what is held opens no wave (I10)',
         hold === null,
@@ -43,7 +49,10 @@ export function holdsHold(judge: Judge): Partial<Hooks> {
   };
 }
 
-function holdIn(
+/**
+ * Describes the hold, or returns null. `isCandidate` is false for a pod catching up with stable.
+ */
+function findHold(
   observed: Observed,
   status: ReloadPolicyStatus,
   isCandidate: boolean,
@@ -59,6 +68,8 @@ function holdIn(
     return 'it failed, and waits for a person';
   if (isCandidate && isGone) return 'its source is gone';
   const windows = windowOf(policy.spec.windows, at);
-  const isWished = isCandidate && rememberedIn(status).request !== null;
-  return !('mistake' in windows) && !windows.open && !isWished ? 'no window is open' : null;
+  const isRequestedByUser = isCandidate && rememberedIn(status).request !== null;
+  return !('mistake' in windows) && !windows.open && !isRequestedByUser
+    ? 'no window is open'
+    : null;
 }

@@ -2,7 +2,10 @@ import { boots } from '../pod.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
-/** I12: no operator, no API server: apps run on, pods restart on the last good, nothing waits for us. */
+/**
+ * I12: without the operator or the API server, apps keep running, and restart on their last good
+ * files.
+ */
 export function appsRunOn({ context: contextOf, check, textOf }: Judge): Partial<Hooks> {
   return {
     alone: () => {

@@ -35,12 +35,12 @@ export function claimsAreProved({
       );
     },
     recorded: (operator, { status: before = {} }, { status: after = {} }) => {
-      counts(operator, after);
+      checkPodCounts(operator, after);
       if (after.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True'))
-        ready(operator, after);
+        checkReadyCondition(operator, after);
       const isReturned = after.outcome === 'RolledBack' || after.outcome === 'Aborted';
       if (isReturned && before.outcome === undefined && before.candidateRevision === undefined)
-        returned(operator, after);
+        checkRollbackComplete(operator, after);
     },
     atRest: () => {
       const { pods, leader, api } = contextOf();
@@ -58,29 +58,29 @@ export function claimsAreProved({
     },
   };
 
-  function counts(
+  function checkPodCounts(
     { observed }: Operator,
     { pods, candidateRevision, stableRevision }: ReloadPolicyStatus,
   ): void {
     const content = contentOf(candidateRevision ?? stableRevision);
     if (pods === undefined || content === null) return;
-    const sayers = (proof: string) =>
+    const countReporting = (proof: string) =>
       observed.pods.filter(({ uid }) => said.has(`${uid} ${content}${proof}`)).length;
     const claim = 'status claims no more than acks prove (I13)';
     check(
       claim,
-      pods.applied <= sayers(''),
-      () => `${pods.applied} applied, ${sayers('')} said so`,
+      pods.applied <= countReporting(''),
+      () => `${pods.applied} applied, ${countReporting('')} said so`,
     );
     check(
       claim,
-      pods.confirmed <= sayers(' Confirmed'),
-      () => `${pods.confirmed} confirmed, ${sayers(' Confirmed')} said so`,
+      pods.confirmed <= countReporting(' Confirmed'),
+      () => `${pods.confirmed} confirmed, ${countReporting(' Confirmed')} said so`,
     );
   }
 
   /** As far as this leader can know: a pod that has not reported may run anything. */
-  function ready(
+  function checkReadyCondition(
     { observed: { pods, reports } }: Operator,
     { stableRevision, sourceRevision = stableRevision }: ReloadPolicyStatus,
   ): void {
@@ -97,17 +97,22 @@ export function claimsAreProved({
     );
   }
 
-  /** Nobody who was asked is left elsewhere, as far as this leader can know. */
-  function returned({ observed: { pods, reports } }: Operator, status: ReloadPolicyStatus): void {
+  /**
+   * After a rollback, every pod that the rollout reached is on stable, as far as the leader knows.
+   */
+  function checkRollbackComplete(
+    { observed: { pods, reports } }: Operator,
+    status: ReloadPolicyStatus,
+  ): void {
     const { stableRevision } = status;
     if (stableRevision === undefined) return;
     const stable = contentOf(stableRevision);
     const left = pods.filter(isLive).filter(({ uid }) => {
       const report = reports.get(uid);
-      // One that is away, and was not asked, is no matter of this rollout.
+      // The rollout never reached a disconnected pod that has no open assignment.
       if (report === undefined || (report.link.kind === 'away' && report.asked === null))
         return false;
-      // Nor is one that was passed over as stable went by.
+      // A pod that is still on an earlier stable revision does not count either.
       return (
         report.asked !== null ||
         (report.running?.content !== stable && isCalledBack(report, status, revisionOf))

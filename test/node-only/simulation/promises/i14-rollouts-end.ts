@@ -5,27 +5,31 @@ import { waitsForPerson } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
-/** What is seen a moment later than it is due. */
+/** The operator may notice a missed deadline this much later. */
 const SLACK_MS = 60_000;
 
-/** I14: unless it waits for a person, a window or a freeze, and says so, or there is nobody to ask, every rollout ends within `deadline` of its last step. */
+/**
+ * I14: every rollout ends within `deadline` of its last step. A rollout is exempt if it has no
+ * managed pod, or if its status says that it is waiting for a person, a window or a freeze.
+ */
 export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks> {
-  /** By the world's own clock. */
+  /** In simulated time, which a step of the operators' clock does not change. */
   let progressedAt = 0;
   let isResting = false;
-  const progress = () => {
+  const noteProgress = () => {
     progressedAt = contextOf().time.now();
   };
   return {
     rests: () => {
       isResting = true;
-      progress();
+      noteProgress();
     },
-    acked: progress,
+    acked: noteProgress,
     recorded: (_, { status: before = {} }, { status: after = {} }) => {
-      if (JSON.stringify(stepIn(before)) !== JSON.stringify(stepIn(after))) progress();
+      if (JSON.stringify(progressFields(before)) !== JSON.stringify(progressFields(after)))
+        noteProgress();
       // The deadline counts from the end of a hold, such as a closed window.
-      if (waitsForPerson(before) && !waitsForPerson(after)) progress();
+      if (waitsForPerson(before) && !waitsForPerson(after)) noteProgress();
     },
     waits: () => {
       const { api, time, pods } = contextOf();
@@ -38,11 +42,11 @@ export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks
         return;
       if (![...pods.values()].some(({ managed, app }) => managed && app.startedAt !== null)) return;
       const { spec, status } = policy;
-      const bakes = Math.max(...spec.waves.map(({ bake }) => millis(bake)));
+      const longestBakeMs = Math.max(...spec.waves.map(({ bake }) => millis(bake)));
       const sinceMs = time.now() - progressedAt;
       check(
         'a rollout without progress ends by its deadline (I14)',
-        sinceMs <= millis(spec.deadline) + bakes + SLACK_MS,
+        sinceMs <= millis(spec.deadline) + longestBakeMs + SLACK_MS,
         () => `nothing for ${sinceMs / 1000} s: ${status.message}`,
       );
     },
@@ -56,13 +60,19 @@ export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks
         status.candidateRevision === undefined &&
         ((status.rollout ?? 0) === 0 || status.outcome !== undefined);
       // The deadline counts anew from each opening of a window.
-      const isCutShort = (spec.windows ?? []).some(
+      const hasShortWindow = (spec.windows ?? []).some(
         ({ duration }) => millis(duration) <= millis(spec.deadline),
       );
-      const says = (code: string) => status.reasons?.some(({ reason }) => reason === code) ?? false;
-      // Not by its word alone: nobody is there who could be told.
-      const isAlone = says('Unmanaged') && ![...pods.values()].some(({ managed }) => managed);
-      const isWaiting = waitsForPerson(status) || isCutShort || says('AwaitingFirstPod') || isAlone;
+      const hasReason = (code: string) =>
+        status.reasons?.some(({ reason }) => reason === code) ?? false;
+      // The reason alone is not trusted: there must really be no managed pod.
+      const hasNoManagedPod =
+        hasReason('Unmanaged') && ![...pods.values()].some(({ managed }) => managed);
+      const isWaiting =
+        waitsForPerson(status) ||
+        hasShortWindow ||
+        hasReason('AwaitingFirstPod') ||
+        hasNoManagedPod;
       check(
         'every rollout ends, unless it waits and says so (I14)',
         isOver || isWaiting,
@@ -72,7 +82,8 @@ export function rolloutsEnd({ context: contextOf, check }: Judge): Partial<Hooks
   };
 }
 
-function stepIn({
+/** A change in any of these fields counts as a step of the rollout. */
+function progressFields({
   rollout,
   wave,
   candidateRevision,

@@ -1,7 +1,10 @@
+/** The tools that all promises share. A promise is an invariant that the simulation checks. */
+
 import type { Assign } from '../../../../lib/protocol/protocol.ts';
 import type { Pod } from '../pod.ts';
 import type { Context } from '../world.ts';
 
+/** A promise was violated. `fact` describes what happened instead. */
 export class Broken extends Error {
   override readonly name = 'Broken';
   readonly promise: string;
@@ -11,22 +14,23 @@ export class Broken extends Error {
   }
 }
 
-/** What all promises are judged with. */
+/** In these functions, `content` is the digest of the files of a revision. */
 export type Judge = {
   readonly context: () => Context;
+  /** Fails the story. It records the failure, and does not throw. */
   readonly broken: (promise: string, fact: string) => void;
   readonly check: (promise: string, holds: boolean, fact: () => string) => void;
-  /** A consequence, for who reads the story. */
+  /** Adds an indented line to the story's log. */
   readonly note: (line: string) => void;
-  /** What the source said under that digest. */
+  /** The text of the source that has this digest. */
   readonly textOf: (content: string | null) => string;
-  /** The digest of a revision's content; null for one that nobody knows. */
+  /** Null for an unknown revision. */
   readonly contentOf: (revision: string | undefined) => string | null;
-  /** The name of the revision of that content; null where nobody knows it. */
+  /** The name of the revision, or null for unknown content. */
   readonly revisionOf: (content: string) => string | null;
-  /** `UID CONTENT` and `UID CONTENT PROOF` of all that sidecars ever said of themselves. */
+  /** All content that sidecars have reported, as `UID CONTENT` and `UID CONTENT PROOF`. */
   readonly said: Set<string>;
-  /** Of each sidecar, the last frames that it heard. */
+  /** The last assignments that the pod's sidecar received. The caller appends to this list. */
   readonly heardBy: (pod: Pod) => Assign[];
 };
 
@@ -45,9 +49,9 @@ export function createJudge(context: () => Context): Judge {
     revisionOf: (content) => context().revisionOf(content),
     said: new Set(),
     heardBy: ({ uid }) => {
-      const acknowledged = frames.get(uid) ?? [];
-      frames.set(uid, acknowledged);
-      return acknowledged;
+      const received = frames.get(uid) ?? [];
+      frames.set(uid, received);
+      return received;
     },
   };
 }

@@ -2,19 +2,22 @@ import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.t
 import type { Measurement } from '../../../../lib/model/situation.ts';
 import type { Observed } from '../observed.ts';
 
-/** Gates of the policy of which the reconcile did not know that they hold in the bake that is recorded. */
+/**
+ * Lists the gates for which the reconcile saw no passing measurement from the bake that `status`
+ * records. Each entry has the name of the gate and its last measurement.
+ */
 export function wrongGates(
   { policy, measured, pods, reports }: Observed,
   status: ReloadPolicyStatus,
 ): readonly string[] {
   const { metrics = [], http = [], job } = policy?.spec.gates ?? {};
-  const isOfIt =
+  const isFromThisBake =
     measured !== null &&
     measured.rollout === status.rollout &&
     measured.wave === (status.wave ?? 1) - 1 &&
     measured.since === Date.parse(status.bakeStartTime ?? '');
-  const last = (name: string): Measurement | undefined =>
-    isOfIt ? measured.measurements.get(name)?.at(-1) : undefined;
+  const lastMeasurement = (name: string): Measurement | undefined =>
+    isFromThisBake ? measured.measurements.get(name)?.at(-1) : undefined;
   // Without a pod on stable there is nothing to compare with. A pod that was sent the candidate may
   // already run it, even if it has not answered.
   const isOnStable = ({ uid }: { readonly uid: string }) => {
@@ -22,32 +25,30 @@ export function wrongGates(
     const wasSentCandidate = asked != null && asked.revision === status.candidateRevision;
     return running?.revision === status.stableRevision && !wasSentCandidate;
   };
-  const isAlone = status.stableRevision === undefined || !pods.some(isOnStable);
-  return [
-    ...metrics.flatMap(({ name, max = Number.POSITIVE_INFINITY, noData, mode, prometheus }) => {
-      const it = last(name);
-      const isWithin =
-        it?.kind === 'values' &&
-        (it.values.length > 0
-          ? it.values.every((value) => value <= Number(max))
-          : noData === 'Pass');
-      return isWithin ||
-        mode === 'Observe' ||
-        (prometheus?.query?.includes('{{control}}') && isAlone)
-        ? []
-        : [`${name}: ${JSON.stringify(it)}`];
-    }),
-    ...http.flatMap(({ name }) => {
-      const it = last(name);
-      return it?.kind === 'answers' && it.asked.length > 0 && it.wrong.length < it.asked.length
-        ? []
-        : [`${name}: ${JSON.stringify(it)}`];
-    }),
-    ...(job === undefined ? [] : ['job']).flatMap((name) => {
-      const it = last(name);
-      return it?.kind === 'job' && it.state === 'succeeded'
-        ? []
-        : [`${name}: ${JSON.stringify(it)}`];
-    }),
-  ];
+  const hasNoControl = status.stableRevision === undefined || !pods.some(isOnStable);
+  const describeGate = (name: string) => `${name}: ${JSON.stringify(lastMeasurement(name))}`;
+
+  const wrongMetrics = metrics.filter((gate) => {
+    const { name, max = Number.POSITIVE_INFINITY, noData, mode, prometheus } = gate;
+    const last = lastMeasurement(name);
+    const isWithinLimit =
+      last?.kind === 'values' &&
+      (last.values.length > 0
+        ? last.values.every((value) => value <= Number(max))
+        : noData === 'Pass');
+    const cannotCompare = prometheus?.query?.includes('{{control}}') === true && hasNoControl;
+    return !isWithinLimit && mode !== 'Observe' && !cannotCompare;
+  });
+  const wrongHttp = http.filter(({ name }) => !hasCorrectAnswer(lastMeasurement(name)));
+  const names = [...wrongMetrics, ...wrongHttp].map(({ name }) => name);
+  if (job !== undefined && !hasJobSucceeded(lastMeasurement('job'))) names.push('job');
+  return names.map(describeGate);
+}
+
+function hasCorrectAnswer(last: Measurement | undefined): boolean {
+  return last?.kind === 'answers' && last.asked.length > 0 && last.wrong.length < last.asked.length;
+}
+
+function hasJobSucceeded(last: Measurement | undefined): boolean {
+  return last?.kind === 'job' && last.state === 'succeeded';
 }

@@ -5,7 +5,13 @@ import type { Judge } from './judge.ts';
 import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 import { isUnproved } from '../../../../lib/model/reasons.ts';
 
-/** What failed is newly assigned to nobody, and never a candidate again, unless a person lifts it: only that, and the length of the list, end a quarantine. An edit that failed while all were unhealthy is tried once more. */
+const MAX_QUARANTINED = 20;
+
+/**
+ * A quarantined revision is not newly assigned to any pod, and does not become the candidate. It
+ * leaves quarantine only if a person retries it, if its failure did not prove it bad, or if the
+ * list is full.
+ */
 export function quarantineLasts(judge: Judge): Partial<Hooks> {
   const { check } = judge;
   return {
@@ -23,28 +29,28 @@ export function quarantineLasts(judge: Judge): Partial<Hooks> {
       );
     },
     recorded: ({ observed }, { status: before = {} }, { status: after = {} }) => {
-      const isIn = (list: typeof before.quarantined, revision: string | undefined) =>
+      const hasRevision = (list: typeof before.quarantined, revision: string | undefined) =>
         list?.some((it) => it.revision === revision) ?? false;
-      const lost = (before.quarantined ?? []).filter(
-        ({ revision }) => !isIn(after.quarantined, revision),
+      const removed = (before.quarantined ?? []).filter(
+        ({ revision }) => !hasRevision(after.quarantined, revision),
       );
       const retried = observed.requests.find(
         (request) => requestName(request) === rememberedIn(after).request,
       );
-      const lifted = lost.filter(
+      const lifted = removed.filter(
         ({ rollout, reason }) =>
           isUnproved(reason ?? '') ||
           (retried?.spec.action === 'Retry' && retried.spec.rollout === rollout),
       );
       check(
         'quarantine forgets nothing that nobody lifted before it is full',
-        lost.length === lifted.length || after.quarantined?.length === 20,
-        () => JSON.stringify(lost),
+        removed.length === lifted.length || after.quarantined?.length === MAX_QUARANTINED,
+        () => JSON.stringify(removed),
       );
       const isNew = after.candidateRevision !== undefined && after.rollout !== before.rollout;
       check(
         'what is in quarantine is never a candidate',
-        !isNew || !isIn(after.quarantined, after.candidateRevision),
+        !isNew || !hasRevision(after.quarantined, after.candidateRevision),
         () => `${after.candidateRevision} is a candidate again`,
       );
     },

@@ -7,12 +7,12 @@ import { readAnswer } from '../../../../lib/policy/request-answer.ts';
 
 /** A request, or a retry, begins at most one rollout, and is answered in the end. */
 export function requestsAreAnswered({ context: contextOf, check }: Judge): Partial<Hooks> {
-  /** By what status calls them. */
-  const said = new Set<string>();
+  /** These sets hold requests under the names that the policy's status uses for them. */
+  const created = new Set<string>();
   const begun = new Set<string>();
   const refused = new Set<string>();
   return {
-    said: (request) => void said.add(requestName(request)),
+    said: (request) => void created.add(requestName(request)),
     recorded: (_, { status: before = {} }, { status: after = {} }) => {
       const { request } = rememberedIn(after);
       if (request === null || after.rollout === before.rollout) return;
@@ -21,7 +21,7 @@ export function requestsAreAnswered({ context: contextOf, check }: Judge): Parti
         !begun.has(request),
         () => `${request} begins another one`,
       );
-      check('what begins a rollout was said', said.has(request), () => `${request} was not`);
+      check('what begins a rollout was said', created.has(request), () => `${request} was not`);
       check(
         'a refused request begins no rollout',
         !refused.has(request),
@@ -41,7 +41,7 @@ export function requestsAreAnswered({ context: contextOf, check }: Judge): Parti
       const { api } = contextOf();
       const policy = policyIn(api);
       if (policy?.status?.rollout === undefined || sourceText(api) === null) return;
-      // First its pods come back, where nothing holds that.
+      // A request may stay open until an unfinished rollback has ended.
       const { candidateRevision, outcome, rollout } = policy.status;
       if (candidateRevision === undefined && outcome === undefined && rollout > 0) return;
       for (const [name, request] of api.tables.requests)

@@ -5,7 +5,10 @@ import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 
 const MAX_STATUS_BYTES = 16 * 1024;
 
-/** Of rollouts in order, what becomes stable, when one may begin, and the size of a status. */
+/**
+ * Checks each status that is written: rollouts have consecutive numbers and respect `paused` and
+ * `minInterval`, only a successful candidate becomes stable, and the status stays small.
+ */
 export function rolloutsAreCounted({
   check,
   note,
@@ -16,9 +19,9 @@ export function rolloutsAreCounted({
   return {
     recorded: ({ observed }, { status: before = {}, spec }, { status: after }) => {
       if (after === undefined) return;
-      const alive = `stable ${textOf(contentOf(after.stableRevision))}, candidate ${textOf(contentOf(after.candidateRevision))}`;
+      const revisions = `stable ${textOf(contentOf(after.stableRevision))}, candidate ${textOf(contentOf(after.candidateRevision))}`;
       note(
-        `recorded: ${alive}, rollout ${after.rollout}, wave ${after.wave}, ${after.outcome ?? 'no outcome'}; ${after.phase}: ${after.message}`,
+        `recorded: ${revisions}, rollout ${after.rollout}, wave ${after.wave}, ${after.outcome ?? 'no outcome'}; ${after.phase}: ${after.message}`,
       );
       const bytes = Buffer.byteLength(JSON.stringify(after));
       check('status stays under 16 KiB', bytes < MAX_STATUS_BYTES, () => `${bytes} bytes`);
@@ -30,13 +33,14 @@ export function rolloutsAreCounted({
         after.rollout === rollout || isBegun,
         () => `${rollout} to ${after.rollout}`,
       );
-      // One of a policy that was made again goes on from the Reloads that are there.
+      // A recreated policy continues the numbering of the existing Reloads.
+      const previousReload = `web-${(after.rollout ?? 0) - 1}`;
       check(
         'rollouts are not skipped',
         !isBegun ||
           after.rollout === rollout + 1 ||
-          context().api.tables.reloads.has(`web-${(after.rollout ?? 0) - 1}`) ||
-          observed.reloads.has(`web-${(after.rollout ?? 0) - 1}`),
+          context().api.tables.reloads.has(previousReload) ||
+          observed.reloads.has(previousReload),
         () => `${rollout} to ${after.rollout}`,
       );
       if (isBegun) {
@@ -48,12 +52,12 @@ export function rolloutsAreCounted({
           () => `${after.candidateRevision} is a candidate`,
         );
         const sinceMs = Date.parse(after.startTime ?? '') - Date.parse(before.startTime ?? '');
-        const isSoon =
+        const isWithinMinInterval =
           before.startTime !== undefined &&
           sinceMs < millis(observed.policy?.spec.trigger.minInterval ?? '0s');
         check(
           'rollouts begin minInterval apart, but for a person and the way back',
-          !isSoon ||
+          !isWithinMinInterval ||
             rememberedIn(after).request !== null ||
             rememberedIn(after).noWaves === 'GoingBack',
           () => `after ${sinceMs} ms`,

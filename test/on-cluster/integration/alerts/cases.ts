@@ -1,3 +1,5 @@
+/** Input series for each of the chart's alerts. ../alerts.test.ts runs them with promtool. */
+
 /**
  * One sample a minute in promtool's notation: `1x60` is 1 for an hour, and `0+5x60` rises by 5 each
  * minute. Time starts at 0.
@@ -6,10 +8,12 @@ export type Series = Readonly<Record<string, string>>;
 
 export type Case = {
   readonly alert: string;
+  /** Completes the test's title. */
   readonly when: string;
   readonly series: Series;
+  /** The time at which the alert is evaluated. */
   readonly at: string;
-  /** Null: it stays silent. */
+  /** The expected labels and summary (`says`), or null if the alert must not fire. */
   readonly fires: {
     readonly labels: Readonly<Record<string, string>>;
     readonly says: string;
@@ -24,7 +28,7 @@ const phase = (phase: string, outcome = '') =>
 const skew = `config_skew_seconds${web('')}`;
 const step = `rollout_step_timestamp_seconds${web('')}`;
 const pods = (state: string) => `fleet_pods${web(`state="${state}"`)}`;
-const of = (name: string, labels: string) => `${name}{job="fleet-reload-metrics",${labels}}`;
+const metric = (name: string, labels: string) => `${name}{job="fleet-reload-metrics",${labels}}`;
 const serving = 'certificate="serving",pod="operator-0"';
 
 export const CASES: readonly Case[] = [
@@ -181,7 +185,7 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadWorkloadsWithoutPolicy',
     when: 'ten services have no policy',
-    series: { [of('unprotected_workloads', 'namespace="shop",reason="NoPolicy"')]: '10x70' },
+    series: { [metric('unprotected_workloads', 'namespace="shop",reason="NoPolicy"')]: '10x70' },
     at: '65m',
     fires: {
       labels: { namespace: 'shop' },
@@ -191,7 +195,9 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadWorkloadsWithoutPolicy',
     when: 'their policies only observe',
-    series: { [of('unprotected_workloads', 'namespace="shop",reason="NotProtected"')]: '10x70' },
+    series: {
+      [metric('unprotected_workloads', 'namespace="shop",reason="NotProtected"')]: '10x70',
+    },
     at: '65m',
     fires: null,
   },
@@ -199,8 +205,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadCertificateExpires',
     when: 'one of eight hours is left',
     series: {
-      [of('certificate_start_timestamp_seconds', serving)]: '0x500',
-      [of('certificate_expiry_timestamp_seconds', serving)]: '28800x500',
+      [metric('certificate_start_timestamp_seconds', serving)]: '0x500',
+      [metric('certificate_expiry_timestamp_seconds', serving)]: '28800x500',
     },
     at: '7h',
     fires: {
@@ -212,8 +218,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadCertificateExpires',
     when: 'three of eight hours are left, and it is about to be renewed',
     series: {
-      [of('certificate_start_timestamp_seconds', serving)]: '0x500',
-      [of('certificate_expiry_timestamp_seconds', serving)]: '28800x500',
+      [metric('certificate_start_timestamp_seconds', serving)]: '0x500',
+      [metric('certificate_expiry_timestamp_seconds', serving)]: '28800x500',
     },
     at: '5h',
     fires: null,
@@ -222,9 +228,9 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadCertificateExpires',
     when: 'a ten-year CA has two years left',
     series: {
-      [of('certificate_start_timestamp_seconds', 'certificate="ca",pod="operator-0"')]:
+      [metric('certificate_start_timestamp_seconds', 'certificate="ca",pod="operator-0"')]:
         '-252288000x60',
-      [of('certificate_expiry_timestamp_seconds', 'certificate="ca",pod="operator-0"')]:
+      [metric('certificate_expiry_timestamp_seconds', 'certificate="ca",pod="operator-0"')]:
         '63072000x60',
     },
     at: '1h',
@@ -233,7 +239,7 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadNoLeader',
     when: 'both replicas follow',
-    series: { [of('leader', 'pod="a"')]: '0x10', [of('leader', 'pod="b"')]: '0x10' },
+    series: { [metric('leader', 'pod="a"')]: '0x10', [metric('leader', 'pod="b"')]: '0x10' },
     at: '5m',
     fires: {
       labels: {},
@@ -253,14 +259,17 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadNoLeader',
     when: 'the other replica takes over within a minute',
-    series: { [of('leader', 'pod="a"')]: '1x5 0x10', [of('leader', 'pod="b"')]: '0x6 1x10' },
+    series: {
+      [metric('leader', 'pod="a"')]: '1x5 0x10',
+      [metric('leader', 'pod="b"')]: '0x6 1x10',
+    },
     at: '9m',
     fires: null,
   },
   {
     alert: 'FleetReloadLinkRefusals',
     when: 'a pod dials each minute with a token that is not valid',
-    series: { [of('link_refused_total', 'reason="invalid_token"')]: '0+1x60' },
+    series: { [metric('link_refused_total', 'reason="invalid_token"')]: '0+1x60' },
     at: '30m',
     fires: {
       labels: { reason: 'invalid_token' },
@@ -270,7 +279,7 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadLinkRefusals',
     when: 'sidecars dial a replica that does not lead, and then the one that does',
-    series: { [of('link_refused_total', 'reason="not_leader"')]: '0+10x60' },
+    series: { [metric('link_refused_total', 'reason="not_leader"')]: '0+10x60' },
     at: '30m',
     fires: null,
   },
@@ -278,8 +287,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadWatchFails',
     when: 'a list fails for minutes',
     series: {
-      [of('watch_failing', 'pod="a",resource="pods"')]: '1x20',
-      [of('watch_failing', 'pod="b",resource="pods"')]: '0x20',
+      [metric('watch_failing', 'pod="a",resource="pods"')]: '1x20',
+      [metric('watch_failing', 'pod="b",resource="pods"')]: '0x20',
     },
     at: '10m',
     fires: {
@@ -291,8 +300,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadWatchFails',
     when: 'a watch is silent for ten minutes, and nothing fails',
     series: {
-      [of('watch_last_response_timestamp_seconds', 'resource="pods"')]: '0x30',
-      [of('watch_failing', 'resource="pods"')]: '0x30',
+      [metric('watch_last_response_timestamp_seconds', 'resource="pods"')]: '0x30',
+      [metric('watch_failing', 'resource="pods"')]: '0x30',
     },
     at: '12m',
     fires: {
@@ -304,8 +313,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadWatchFails',
     when: 'watches are receiving events',
     series: {
-      [of('watch_last_response_timestamp_seconds', 'resource="pods"')]: '0+60x30',
-      [of('watch_failing', 'resource="pods"')]: '0x30',
+      [metric('watch_last_response_timestamp_seconds', 'resource="pods"')]: '0+60x30',
+      [metric('watch_failing', 'resource="pods"')]: '0x30',
     },
     at: '25m',
     fires: null,
@@ -314,8 +323,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadPassesFail',
     when: 'two of three passes fail',
     series: {
-      [of('passes_total', 'result="failed"')]: '0+10x60',
-      [of('passes_total', 'result="done"')]: '0+5x60',
+      [metric('passes_total', 'result="failed"')]: '0+10x60',
+      [metric('passes_total', 'result="done"')]: '0+5x60',
     },
     at: '30m',
     fires: { labels: {}, says: '66.67% of the passes over policies fail' },
@@ -324,8 +333,8 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadPassesFail',
     when: 'one of eleven has a conflict',
     series: {
-      [of('passes_total', 'result="failed"')]: '0+1x60',
-      [of('passes_total', 'result="done"')]: '0+10x60',
+      [metric('passes_total', 'result="failed"')]: '0+1x60',
+      [metric('passes_total', 'result="done"')]: '0+10x60',
     },
     at: '30m',
     fires: null,
@@ -334,9 +343,9 @@ export const CASES: readonly Case[] = [
     alert: 'FleetReloadMessagesLate',
     when: 'a receiver is away, and is asked every five minutes',
     series: {
-      [of('messages_total', 'receiver="team",result="away"')]:
+      [metric('messages_total', 'receiver="team",result="away"')]:
         '1 2 3 4 4 5 5 5 5 6x4 7x4 8x4 9x4 10x4',
-      [of('messages_total', 'receiver="bus",result="accepted"')]: '0+1x40',
+      [metric('messages_total', 'receiver="bus",result="accepted"')]: '0+1x40',
     },
     at: '28m',
     fires: { labels: { receiver: 'team' }, says: 'team does not take messages about rollouts' },
@@ -344,7 +353,7 @@ export const CASES: readonly Case[] = [
   {
     alert: 'FleetReloadMessagesLate',
     when: 'a receiver was away for two minutes',
-    series: { [of('messages_total', 'receiver="team",result="away"')]: '0 0 0 1 3 4 4x40' },
+    series: { [metric('messages_total', 'receiver="team",result="away"')]: '0 0 0 1 3 4 4x40' },
     at: '20m',
     fires: null,
   },
