@@ -79,7 +79,9 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
   const { git, ours } = moment;
   const hadGap = facts.hadGap || verb === 'unlabel' || mustKeepItsPods(git);
   const disturbs = DISTURBING.includes(verb) || git.replicas !== ours.replicas;
-  const isBareEdit = verb === 'apply' && changes.every(({ kind }) => kind === 'edit');
+  // An `apply` without changes may follow a release before our view of the pods shows it.
+  const hasEdit = changes.length > 0 || facts.podsToKeep.length > 0;
+  const isBareEdit = verb === 'apply' && hasEdit && changes.every(({ kind }) => kind === 'edit');
   const isAtRest = facts.wasFull && facts.followsGit && ours.isRolledOut;
   const mustKeepPods = mustKeepItsPods(git) && isBareEdit && isAtRest;
   const uids = ours.pods.map(({ uid }) => uid);
