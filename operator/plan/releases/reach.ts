@@ -11,7 +11,7 @@ import { departsWithCandidate } from '../pods/pod-revision.ts';
 import { countReached } from '../pods/shares.ts';
 import { unreportedPods } from '../pods/sidecar-reports.ts';
 import { servingDetached } from '../pods/state.ts';
-import { isActive } from '../rollout.ts';
+import { isActive, isInProvedLastWave } from '../rollout.ts';
 import type { Release, Snapshot } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 import { isUnbounded } from './find-releases.ts';
@@ -41,7 +41,7 @@ export function countUnreleased(snapshot: Snapshot): number {
 export function allowedInRelease(snapshot: Snapshot, release: Release): number {
   const { rollout } = snapshot;
   const reach = reachOfRelease(snapshot, release);
-  if (isUnbounded(release, rollout)) return reach;
+  if (isUnbounded(release, rollout) || hasLeftOldTemplate(snapshot, release)) return reach;
   const released = releasedPods(snapshot, release);
   // Pods that have not reported to a new leader may have the candidate.
   if (currentHold(snapshot) !== null || unreportedPods(snapshot).length > 0)
@@ -52,6 +52,15 @@ export function allowedInRelease(snapshot: Snapshot, release: Release): number {
   const hasWavePassed = !isForgiven && rollout.waves.some(({ passedAt }) => passedAt !== null);
   const isProved = hasWavePassed || released.some(wasEverReady);
   return isProved ? reach : Math.min(1, reach);
+}
+
+/**
+ * The last wave has emptied a Deployment's old ReplicaSet, so a hold has no pod left to keep there.
+ * It would only make a drain or a scale-up start old code, maybe after a migration.
+ */
+function hasLeftOldTemplate({ rollout }: Snapshot, { driver, from }: Release): boolean {
+  if (!isActive(rollout) || rollout.failed !== null) return false;
+  return driver.keepsOldTemplate && from.size === 0 && isInProvedLastWave(rollout);
 }
 
 /**

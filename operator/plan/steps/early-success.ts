@@ -7,10 +7,11 @@
  * | ------------------------- | ------------------------------------------------ | -------------- |
  * | `isNearlyDone`            | the last wave has replaced them                  | have passed    |
  * | `isCompleteAndOvertaken`  | the same, and the next template is there already | may be waiting |
+ * | `hasCompletedDeployments` | their ReplicaSet is empty, and an edit has come  | may be waiting |
  * | `hasOutlivedOldTemplate`  | Kubernetes has deleted their ReplicaSet          | may be waiting |
  * | `isRolledOutByKubernetes` | the controller did not wait for waves            | have passed    |
  *
- * A gate may be waiting only if it has passed an earlier wave, and only in the two cases where
+ * A gate may be waiting only if it has passed an earlier wave, and only in the cases where
  * superseding would start old code or give new code the old config. A failing gate always counts.
  */
 
@@ -50,7 +51,17 @@ export function isCompleteAndOvertaken(view: ActiveView): boolean {
   const servesCandidate = (pod: TargetPod) =>
     pod.ready && templates.includes(pod.template ?? '') && isPinnedTo(pod, candidate);
 
-  return situation.pods.every(servesCandidate) && passesOrHasPassedGates(view);
+  // Before the bake, the last wave may still lack pods.
+  const hasAllPods = rollout.kind === 'Baking' || countMissing(view) === 0;
+  return hasAllPods && situation.pods.every(servesCandidate) && passesOrHasPassedGates(view);
+}
+
+/** The same situation, but step 3 is an edit of the sources. The rollout must have a release. */
+export function hasCompletedDeployments(view: ActiveView): boolean {
+  const open = view.releases.filter(({ stage }) => stage === 'open');
+  const isComplete = ({ isSameSpec, from }: Release) => !isSameSpec && from.size === 0;
+  if (!isInProvedLastWave(view.rollout) || !open.every(isComplete)) return false;
+  return isOnAllPods(view) && isWaveHealthy(view) && passesOrHasPassedGates(view);
 }
 
 /**
@@ -101,8 +112,11 @@ function passesGates(view: ActiveView): boolean {
 
 /** Gates that have passed an earlier wave need not have measured the last one yet. */
 function passesOrHasPassedGates(view: ActiveView): boolean {
-  if (isInProvedLastWave(view.rollout)) return isBakingWithVerdicts(view, ['pass', 'wait']);
-  return passesGates(view);
+  const { rollout } = view;
+  if (!isInProvedLastWave(rollout)) return passesGates(view);
+  // The next change may come between the last pod's start and the beginning of the bake.
+  if (rollout.kind === 'Rolling') return rollout.failed === null;
+  return isBakingWithVerdicts(view, ['pass', 'wait']);
 }
 
 function isBakingWithVerdicts(view: ActiveView, accepted: readonly GateVerdict['kind'][]): boolean {

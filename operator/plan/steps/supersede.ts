@@ -18,7 +18,12 @@ import { startedPods } from '../pods/state.ts';
 import type { State } from '../rollout.ts';
 import type { ActiveView } from '../snapshot.ts';
 import { createView } from '../view.ts';
-import { hasOutlivedOldTemplate, isNearlyDone, isRolledOutByKubernetes } from './early-success.ts';
+import {
+  hasCompletedDeployments,
+  hasOutlivedOldTemplate,
+  isNearlyDone,
+  isRolledOutByKubernetes,
+} from './early-success.ts';
 import { adoptCandidate } from './first-stable.ts';
 import { holdBeforeStart } from './holds.ts';
 import { addTemplates, followTemplateInUndo } from './late-templates.ts';
@@ -89,6 +94,8 @@ function succeedBefore(view: ActiveView, next: Revision): State | null {
     return startRollout(passed, passed.state, describeStart(passed, next));
   }
   const isRelease = view.releases.some(({ stage }) => stage === 'open');
-  const isDone = isRelease ? isNearlyDone(view) : hasOutlivedOldTemplate(view);
+  const isDone = isRelease
+    ? isNearlyDone(view) || hasCompletedDeployments(view)
+    : hasOutlivedOldTemplate(view);
   return isDone ? succeed(view) : null;
 }

@@ -236,9 +236,9 @@ export function playActionsAndGates(
     const isMeasured = measuredWave === before.wave;
     // At zero replicas no pod needs protection, and no gate can be measured.
     const needsGate = after.noWaves === null && !isPromoted && fleet.workload.wanted > 0;
-    // The next template ends the last bake, if an earlier wave has passed and no gate has failed.
+    // The next change ends the last bake, if an earlier wave has passed and no gate has failed.
     const isCutShort =
-      isEndedByTemplate(fleet, before, after) &&
+      (isEndedByTemplate(fleet, before, after) || isReleaseEndedByEdit(fleet, before, after)) &&
       before.waves.some(({ passedAt }) => passedAt !== null) &&
       (!isMeasured || isLastResultPass);
     const endsWave = isForward && opened > 0 && needsGate && !isCutShort;
@@ -329,10 +329,20 @@ function isEndedByTemplate(fleet: Fleet, before: Progress, after: Progress): boo
     ({ template, rollout }) => template === name && rollout === before.rollout,
   );
   const hasNextTemplate = !isInRollout && since > (before.startedAt ?? 0);
+  return hasNextTemplate && hasSucceededOnAllReplicas(fleet, before, after);
+}
+
+/** Superseding a complete release would start its old pod spec again. */
+function isReleaseEndedByEdit(fleet: Fleet, before: Progress, after: Progress): boolean {
+  const hasNewSpec = before.candidateSpecs !== before.stableSpecs;
+  const hasNextEdit = fleet.contents.get(before.candidate ?? '')?.text !== fleet.text;
+  return hasNewSpec && hasNextEdit && hasSucceededOnAllReplicas(fleet, before, after);
+}
+
+function hasSucceededOnAllReplicas(fleet: Fleet, before: Progress, after: Progress): boolean {
   const onCandidate = fleet.serving.filter((pod) => fleet.revisionOf(pod) === before.candidate);
   const isOnAllReplicas = onCandidate.length >= fleet.workload.wanted;
-  const wasBakingWell = before.bakeStartedAt !== null && before.failed === null;
-  return after.outcome === 'Succeeded' && hasNextTemplate && isOnAllReplicas && wasBakingWell;
+  return after.outcome === 'Succeeded' && isOnAllReplicas && before.failed === null;
 }
 
 function isOnAllPods(situation: Situation, progress: Progress): boolean {

@@ -8,12 +8,15 @@ import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { checkBrokenStable, isStableBroken } from './broken-stable.ts';
 import { type AssertPromise, promisesOf } from './fleet-report.ts';
+import { checkOldCode } from './old-code.ts';
 import { seeded } from './random.ts';
 import { checkAvailability, checkReach } from './release-promises.ts';
 import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
 
 /**
  * These seeds reach rare states.
+ * - 1025, 1064: a drain during a hold in the last bake started old code.
+ * - 1132: the next template came just before the last bake, and old code started.
  * - 100000: a wave adds no pod, under a gate that compares.
  * - 100005: a StatefulSet gets a new pod spec in the second wave of an edit.
  * - 100017: a StatefulSet grows during a release.
@@ -39,10 +42,10 @@ import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
  * - 785001572: a scale-up comes just after a ReplicaSet was lowered.
  */
 const REGRESSIONS = [
-  100000, 100005, 100017, 100041, 100179, 9120091, 596283057, 720000120, 1065864666, 283858786,
-  385418050, 596282612, 720000977, 730000030, 730000055, 730000584, 730000847, 730001280, 730001336,
-  751000354, 751001542, 753000584, 753001028, 773001972, 782000514, 782000922, 782001238, 785000001,
-  785000904, 785001572,
+  1025, 1064, 1132, 100000, 100005, 100017, 100041, 100179, 9120091, 596283057, 720000120,
+  1065864666, 283858786, 385418050, 596282612, 720000977, 730000030, 730000055, 730000584,
+  730000847, 730001280, 730001336, 751000354, 751001542, 753000584, 753001028, 773001972, 782000514,
+  782000922, 782001238, 785000001, 785000904, 785001572,
 ];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'releases', variant, seeds });
@@ -114,7 +117,9 @@ async function playStory(seed: number, reached: Reached | null): Promise<void> {
   const { below: randomBelow } = seeded(seed);
   const fleet = await createFleet(seed, randomBelow);
   const promise = promisesOf(fleet);
-  const checks = [checkReach, checkAvailability, checkBrokenStable].map((it) => it(fleet, promise));
+  const checks = [checkReach, checkAvailability, checkBrokenStable, checkOldCode].map((it) =>
+    it(fleet, promise),
+  );
   fleet.check = () => {
     for (const check of checks) check();
   };
