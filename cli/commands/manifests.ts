@@ -3,6 +3,7 @@
 import { Option } from 'commander';
 import { DELIVERY_ANNOTATION } from '../../lib/kube/pod-marks.ts';
 import { HARMS } from '../../lib/model/delivery.ts';
+import { isObject } from '../../lib/text/json.ts';
 import { collectValues, fileOption, parseObjects, readFiles } from '../manifests/files.ts';
 import { injectInto } from '../manifests/inject.ts';
 import { lintFiles } from '../manifests/lint.ts';
@@ -86,8 +87,11 @@ export const init = filesOrClusterCommand<InitOptions>(
     if (migrate === hasWorkload) return misused('give either a workload or --migrate');
     if (filename === undefined) return null;
     if (!migrate) return misused('--filename needs --migrate');
+    // `helm template` prints documents that have only a comment.
     return migrateObjects(
-      parseObjects(readFiles(filename)).map(({ value }) => value as AnnotatedObject),
+      parseObjects(readFiles(filename))
+        .filter(({ value }) => isObject(value) && isObject(value['metadata']))
+        .map(({ value }) => value as AnnotatedObject),
     );
   },
   async ({ cluster, args: [typed] }) => {
