@@ -45,7 +45,16 @@ export function findToolSetups(
   workload: AnnotatedObject,
   objects: readonly AnnotatedObject[],
 ): readonly ToolSetup[] {
-  return [readReloader, readWave, readSpring].flatMap((read) => read(workload, objects) ?? []);
+  const neighbors = objects.filter((object) => mayShareNamespace(workload, object));
+  return [readReloader, readWave, readSpring].flatMap((read) => read(workload, neighbors) ?? []);
+}
+
+/** A manifest without a namespace can be applied to any namespace. */
+function mayShareNamespace(
+  { metadata: a }: AnnotatedObject,
+  { metadata: b }: AnnotatedObject,
+): boolean {
+  return !a.namespace || !b.namespace || a.namespace === b.namespace;
 }
 
 /** Prints policies that replace the other tools, as YAML. stderr lists settings without an equivalent. The exit code is 1 if no tool is found. */
