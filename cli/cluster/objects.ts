@@ -29,7 +29,7 @@ import {
   readClass,
   splitOwnSpec,
 } from '../../lib/policy/read-policy.ts';
-import { nullIf } from '../../lib/kube/errors.ts';
+import { isKube, nullIf } from '../../lib/kube/errors.ts';
 import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import { findWorkload, formatWorkload, parseWorkload, requireAtMostOne } from './workloads.ts';
 import { gatesIn } from '../../crds/gates/gates.ts';
@@ -70,9 +70,12 @@ export async function listPoliciesIn(
 
 /** `name` is the name of a policy or of its workload. Throws a message for the user if the policy does not exist. */
 export async function getPolicy(cluster: Cluster, name: string): Promise<ReloadPolicy> {
-  const policy = await resolvePolicy(cluster, name);
+  const policy = await resolvePolicy(cluster, name).catch((error: unknown) => {
+    if (!isKube(error, 'Forbidden') || name.includes('/')) throw error;
+    // A user may have the right to get policies, but not to list them.
+    return findPolicy(cluster, name);
+  });
   if (policy !== null) return policy;
-  // A user may have the right to get policies, but not to list them.
   const names = (await listPolicies(cluster).catch(() => [])).flatMap(listAcceptedNames);
   throw new Error(
     `there is no ReloadPolicy ${name.includes('/') ? 'for ' : ''}${name} in the namespace ${cluster.namespace}${suggestName(name, names)}`,
