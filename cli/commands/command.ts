@@ -139,7 +139,7 @@ async function runOnContexts<O>(
   try {
     return await run({ args, options, clusters, screen: createScreen(), print: end });
   } catch (error) {
-    return refused(describeError(error));
+    return toFailure(error);
   } finally {
     await Promise.all(
       opened.map(async ([, cluster]) => cluster instanceof Problem || (await cluster.kube.close())),
@@ -158,9 +158,7 @@ export async function runInEach<O>(
   const exitCodes = await Promise.all(
     clusters.map(async ({ context, open }) => {
       const runHere = async () => await run({ ...call, cluster: open() });
-      const { exitCode, stdout, stderr } = await runHere().catch((error: unknown) =>
-        refused(describeError(error)),
-      );
+      const { exitCode, stdout, stderr } = await runHere().catch(toFailure);
       print({
         exitCode,
         stdout: stdout && `${context}: ${stdout}`,
@@ -206,10 +204,14 @@ async function runOnCluster<O>(
   try {
     return await run({ ...input, cluster, screen: createScreen() });
   } catch (error) {
-    return error instanceof Misuse ? misused(error.message) : refused(describeError(error));
+    return toFailure(error);
   } finally {
     await cluster.kube.close();
   }
+}
+
+function toFailure(error: unknown): Outcome {
+  return error instanceof Misuse ? misused(error.message) : refused(describeError(error));
 }
 
 function defineCommand<O extends object>(
