@@ -275,7 +275,9 @@ export async function runChecker(
       const state = await check.poll();
       return state.kind === 'running' ? null : state;
     }, MAX_WAIT_MS);
-    return verdict?.kind === 'failed' ? verdict.message : null;
+    if (verdict === null)
+      throw new Error(`the check has no result after ${MAX_WAIT_MS / 60_000} minutes`);
+    return verdict.kind === 'failed' ? verdict.message : null;
   } catch (error) {
     const refusal = error instanceof KubeError && !isJobForbidden(error) ? refusalIn(error) : null;
     if (refusal === null) throw error;
