@@ -30,9 +30,14 @@ const ROLLING: ReloadPolicyStatus = {
 /** Policies web and api share an edited ConfigMap. `status` is the status of api. */
 function askForTurn(
   status: ReloadPolicyStatus,
-  { now = 0, turns = createExpiring<string>(10, () => now), policyName = 'web' } = {},
+  {
+    now = 0,
+    turns = createExpiring<string>(10, () => now),
+    policyName = 'web',
+    namespace = 'shop',
+  } = {},
 ) {
-  const policies = [aPolicy('web', AT_REST), aPolicy('api', status)];
+  const policies = [aPolicy('web', AT_REST, namespace), aPolicy('api', status, namespace)];
   const asking = policies.find(({ metadata }) => metadata.name === policyName);
   const context = {
     policies: { list: () => policies.map((policy) => ({ kind: 'policy', policy })) },
@@ -47,9 +52,9 @@ function askForTurn(
   );
 }
 
-function aPolicy(name: string, status: ReloadPolicyStatus) {
+function aPolicy(name: string, status: ReloadPolicyStatus, namespace: string) {
   const spec = { sources: [{ configMap: { name: 'shared' } }], targets: {}, handle: {} };
-  return { metadata: { name, namespace: 'shop', uid: name }, spec, status };
+  return { metadata: { name, namespace, uid: `${namespace}/${name}` }, spec, status };
 }
 
 type Case = [what: string, status: ReloadPolicyStatus, expected: ReturnType<typeof askForTurn>];
@@ -136,4 +141,11 @@ test('one of two concurrent reconciles gets the turn, and loses it if its rollou
   assert.equal(askForTurn(AT_REST, { turns }), null, 'it keeps its turn');
   now = 5_000;
   assert.equal(askForTurn(AT_REST, { turns, policyName: 'api', now }), null);
+});
+
+test('the same edit in another namespace does not erase a claim', () => {
+  const turns = createExpiring<string>(10, () => 0);
+  assert.equal(askForTurn(AT_REST, { turns }), null);
+  assert.equal(askForTurn(AT_REST, { turns, namespace: 'blog' }), null);
+  assert.equal(askForTurn(AT_REST, { turns, policyName: 'api' })?.kind, 'claimed');
 });

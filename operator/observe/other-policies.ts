@@ -113,7 +113,7 @@ export function waitForTurn(
 
   const reloads = context.reloads.list(namespace);
   const { turns } = context.cache;
-  const keys = edited.map(({ kind, name, digest }) => `${kind}/${name}/${digest}`);
+  const keys = edited.map(({ kind, name, digest }) => `${namespace}/${kind}/${name}/${digest}`);
   const claimants = keys.flatMap((key) => turns.get(key) ?? []);
   const describe = (other: ReloadPolicy): readonly OtherPolicy[] => {
     let kept: ReadonlyMap<string, readonly SourceRef[]> | undefined;
