@@ -9,6 +9,7 @@ import {
   readFileSync,
   rmSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -286,4 +287,16 @@ test("a version's files are downloaded before it is loaded, and it is refused wi
     without.kind === 'failed' ? without.message : '',
     /fetch fraud-2: model\.json has files, and the policy has no handle\.model\.fetch$/,
   );
+});
+
+test('an abandoned partial download is deleted, and a recent one stays', async (t) => {
+  const host = await aHost(t, {});
+  const store = join(host.models, '.fleet-reload');
+  const abandoned = `${sha256(WEIGHTS)}.part`;
+  const recent = `${sha256(CONFIG)}.part`;
+  mkdirSync(store);
+  for (const name of [abandoned, recent]) writeFileSync(join(store, name), 'half');
+  utimesSync(join(store, abandoned), 0, 0);
+  deleteUnusedModels('fraud', [], host);
+  assert.deepEqual(readdirSync(store), [recent]);
 });

@@ -74,6 +74,8 @@ const PAUSE_MS = 500;
 const SILENCE_MS = 30_000;
 /** A download fails after this many tries in a row that received no bytes. */
 const MAX_FAILURES = 3;
+/** A newer partial download stays: a retry may resume it, or another pod may be writing it. */
+const ABANDONED_AFTER_MS = 60 * 60_000;
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDWR } = fs.constants;
 
@@ -104,7 +106,7 @@ export async function fetchModel(
   return maxBytes - bytesLeft;
 }
 
-/** Deletes the downloaded versions that are not in `keep`. Folders that the sidecar did not create stay. */
+/** Deletes the downloaded versions that are not in `keep`, and abandoned downloads. Folders that the sidecar did not create stay. */
 export function deleteUnusedModels(
   name: string,
   keep: readonly string[],
@@ -122,6 +124,10 @@ export function deleteUnusedModels(
   // A file that no version uses has only one link left.
   for (const sha256 of names.filter((each) => /^[0-9a-f]{64}$/.test(each)))
     if (fs.lstatSync(pathIn(store, sha256)).nlink === 1) remove(store, sha256);
+  for (const part of names.filter((each) => each.endsWith('.part'))) {
+    const stats = fs.lstatSync(pathIn(store, part), { throwIfNoEntry: false });
+    if (stats?.isFile() && Date.now() - stats.mtimeMs > ABANDONED_AFTER_MS) remove(store, part);
+  }
 }
 
 /** Creates a hard link at `path` to the stored file with this sha256. */
