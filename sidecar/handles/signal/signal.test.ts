@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import fs from 'node:fs';
 import { describe, test } from 'node:test';
 import type { AppProcesses } from '../../state/journal.ts';
 import { addProcess, aProc, type MadeUp, removeProcess } from '../../testing/proc.ts';
@@ -247,4 +248,20 @@ describe('a signal', () => {
     });
     assert.throws(() => send('EINVAL'));
   });
+});
+
+test('a worker that starts to shut down during the search is recorded once', (t) => {
+  const worker: MadeUp = { pid: 9, comm: 'nginx', parent: 7 };
+  const proc = aProc(t, [{ pid: 7, comm: 'nginx' }, worker]);
+  const { readFileSync } = fs;
+  t.mock.method(fs, 'readFileSync', (path: string) => {
+    const text = readFileSync(path, 'utf8');
+    if (path.endsWith('/9/cmdline'))
+      addProcess(proc, { ...worker, cmdline: 'nginx: worker process is shutting down' });
+    return text;
+  });
+
+  const found = findTarget(hup('nginx', null), null, { proc, self: SELF });
+
+  assert.partialDeepStrictEqual(found, { before: { workers: [{ pid: 9 }] } });
 });

@@ -91,7 +91,7 @@ function withWorkers(
     .map(({ pid, startTime }) => ({ pid, startTime }));
   // A worker that is shutting down after an earlier reload counts as draining.
   const draining = allWorkers.filter(({ pid }) => isQuitting(readTitle(proc, pid)));
-  const workers = allWorkers.filter(({ pid }) => !isQuitting(readTitle(proc, pid)));
+  const workers = allWorkers.filter((worker) => !draining.includes(worker));
   return { pid: master.pid, startTime: master.startTime, name, workers, draining, sameName };
 }
 
