@@ -1,4 +1,4 @@
-/** Decides which pods a policy or a PodDisruptionBudget selects. */
+/** Decides which pods a policy or a PodDisruptionBudget selects, and which nodes a DaemonSet selects. */
 
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Labels } from './client.ts';
@@ -44,4 +44,37 @@ export function conditionsIn({ matchLabels = {}, matchExpressions = [] }: Select
     Object.keys(matchLabels).length +
     matchExpressions.reduce((sum, { values = [] }) => sum + 1 + values.length, 0)
   );
+}
+
+type Requirement = NonNullable<Selector['matchExpressions']>[number];
+type NodeRequirement = Omit<Requirement, 'operator'> & {
+  readonly operator: Requirement['operator'] | 'Gt' | 'Lt';
+};
+
+/** A pod's `nodeSelector`, together with one term of its node affinity. */
+export type NodeSelector = {
+  readonly matchLabels?: Selector['matchLabels'];
+  readonly matchExpressions?: readonly NodeRequirement[] | undefined;
+  readonly matchFields?: readonly NodeRequirement[];
+};
+
+export function matchesNode(
+  { matchLabels, matchExpressions = [], matchFields = [] }: NodeSelector,
+  name: string,
+  labels: Labels,
+): boolean {
+  return (
+    matches({ matchLabels }, labels) &&
+    matchExpressions.every((it) => meetsRequirement(it, labels)) &&
+    matchFields.every((it) => meetsRequirement(it, { 'metadata.name': name }))
+  );
+}
+
+function meetsRequirement(
+  { key, operator, values = [] }: NodeRequirement,
+  labels: Labels,
+): boolean {
+  if (operator === 'Gt') return Number(labels[key]) > Number(values[0]);
+  if (operator === 'Lt') return Number(labels[key]) < Number(values[0]);
+  return matches({ matchExpressions: [{ key, operator, values }] }, labels);
 }

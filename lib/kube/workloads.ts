@@ -19,7 +19,7 @@ import {
   RUN_TWICE_ANNOTATION,
 } from './pod-marks.ts';
 import { type PodTemplate, hasWritableClaim } from './pod-spec.ts';
-import type { Selector } from './selector.ts';
+import type { NodeSelector, Selector } from './selector.ts';
 import { type KubeObject, findTrueCondition, type Metadata, type Labels } from './client.ts';
 import { type WorkloadId, workloadId } from './workload-id.ts';
 import { digestTemplate } from './template-digests.ts';
@@ -44,8 +44,8 @@ export type Workload = Pick<
   /** Its update strategy is `OnDelete`: a person decides when a pod restarts. */
   readonly isOnDelete?: true;
   readonly hasWritableClaim?: true;
-  /** Of a DaemonSet: its pods belong on a node whose labels match one of these. */
-  readonly nodes?: readonly Selector[];
+  /** Of a DaemonSet: its pods belong on a node that matches one of these. */
+  readonly nodes?: readonly NodeSelector[];
   /** Of a DaemonSet: how many nodes have a pod, although they do not count in `wanted`. */
   readonly misscheduled?: number;
   /** Of a DaemonSet: it may adopt any pod without a controller that has these labels. */
@@ -213,7 +213,7 @@ type Placement = {
   readonly affinity?: {
     readonly nodeAffinity?: {
       readonly requiredDuringSchedulingIgnoredDuringExecution?: {
-        readonly nodeSelectorTerms: readonly Selector[];
+        readonly nodeSelectorTerms: readonly NodeSelector[];
       };
     };
   };
@@ -222,10 +222,14 @@ type Placement = {
 function nodeSelectors({
   nodeSelector: matchLabels,
   affinity,
-}: Placement = {}): readonly Selector[] {
+}: Placement = {}): readonly NodeSelector[] {
   const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
     ?.nodeSelectorTerms ?? [{}];
-  return terms.map(({ matchExpressions }) => ({ matchLabels, matchExpressions }));
+  return terms.map(({ matchExpressions, matchFields }) => ({
+    matchLabels,
+    matchExpressions,
+    ...(matchFields && { matchFields }),
+  }));
 }
 
 /** This prefix is cut from a message. The pod's name is of no use, because the pod was never created. */

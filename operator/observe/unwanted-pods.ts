@@ -1,6 +1,6 @@
 /** Finds the pods that a StatefulSet or DaemonSet wants to delete. The planner says whether it may. */
 
-import { matches } from '../../lib/kube/selector.ts';
+import { matchesNode } from '../../lib/kube/selector.ts';
 import type { ObserveContext } from './observe-context.ts';
 import type { UnwantedPod } from '../../lib/model/situation.ts';
 import { newestTemplates, type Workloads } from './observe-workloads.ts';
@@ -30,7 +30,7 @@ export function findUnwantedPods(
       // but keeps its pod there. So the node's labels must have stopped matching, too.
       const labels = labelsOf(node ?? '');
       const isMisplaced = selectors?.every(
-        (selector) => labels === undefined || !matches(selector, labels),
+        (selector) => labels === undefined || !matchesNode(selector, node ?? '', labels),
       );
       const index = ordinalOf(name) - firstOrdinal;
       const isScaledDown = owner.kind === 'StatefulSet' && (index < 0 || index >= wanted);
