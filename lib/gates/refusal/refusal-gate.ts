@@ -34,8 +34,10 @@ export function refusalGate(
   { kube, podOf }: Pick<GateContext, 'kube' | 'podOf'>,
   now: () => number = Date.now,
 ): Gate {
-  /** By pod uid: the time up to which its log has no refusal. */
+  /** By pod uid: the time at which the next read of its log starts. */
   const readUntil = new Map<string, number>();
+  /** A pod whose log was truncated in this bake. The skipped lines may contain a refusal. */
+  let truncatedPod: string | null = null;
 
   return {
     name: NAME,
@@ -63,8 +65,12 @@ export function refusalGate(
           const message = `${name} refused the config: its log says "${phrase}". See kubectl logs -n ${namespace} ${name} -c ${spec.container}`;
           return { kind: 'answers', asked: [uid], wrong: [{ pod: name, message }] };
         }
+        if (Buffer.byteLength(log) >= MAX_LOG_BYTES) truncatedPod = name;
+        // The position advances after a truncated log too. Otherwise each read would return the same bytes.
         readUntil.set(uid, startedAt);
       }
+      if (truncatedPod !== null)
+        return notJudged(`the log of ${truncatedPod} grew too fast to be read completely`);
       return { kind: 'answers', asked: measure.canary, wrong: [] };
     },
   };
