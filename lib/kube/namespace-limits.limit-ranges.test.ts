@@ -25,6 +25,12 @@ for (const [item, expected, why] of [
     { cpu: { max: 2000 }, memory: { max: 953 } },
     'a maximum is rounded down',
   ],
+  [
+    { min: { cpu: '1500u' }, max: { memory: '1Pi' } },
+    { cpu: { min: 2 }, memory: { max: 2 ** 30 } },
+    'small and large suffixes count',
+  ],
+  [{ min: { cpu: '50e-3' } }, { cpu: { min: 50 } }, 'an exponent may have a sign'],
   [{ maxLimitRequestRatio: { cpu: '2500m' } }, { cpu: { ratio: 2 } }, 'a ratio is rounded down'],
   [{ min: { 'ephemeral-storage': '1Gi' } }, {}, 'the sidecar asks for no storage'],
 ] as const)
