@@ -179,7 +179,7 @@ function writeArtifact(
 ): string {
   const sha256 = hash('sha256', bytes);
   const subject = {
-    name: digest === undefined ? name : name.replace(/-[^-]*$/, ''),
+    name: digest === undefined ? name : name.replace(`-${version}.oci.tar`, ''),
     sha256: digest?.replace('sha256:', '') ?? sha256,
   };
   writeFileSync(join(OUT, name), bytes);

@@ -67,3 +67,10 @@ test('a chart that is released for a registry names both images there, and has t
   ]);
   assert.ok(files.has('fleet-reload/LICENSE'));
 });
+
+test('the notes are not those of a version that only starts with the same text', () => {
+  assert.equal(
+    notesOf('## 0.2.10\n## 0.2.1-rc.1\n## 0.2.1: fixes\n', '0.2.1'),
+    '## 0.2.1: fixes\n',
+  );
+});

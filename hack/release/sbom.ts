@@ -89,7 +89,9 @@ export function fetchedComponent(
 
 /** Returns the section of CHANGELOG.md for one version. Throws if the section is missing, because a release needs notes. */
 export function notesOf(changelog: string, version: string): string {
-  const section = changelog.split(/^(?=## )/m).find((part) => part.startsWith(`## ${version}`));
+  const section = changelog
+    .split(/^(?=## )/m)
+    .find((part) => /^## ([^\s:]+)/.exec(part)?.[1] === version);
   if (section === undefined) throw new Error(`CHANGELOG.md has no heading \`## ${version}\``);
   return section.trimEnd().concat('\n');
 }
