@@ -11,6 +11,7 @@ import { until } from '../../test/support/until.ts';
 import { type BenchCluster, type Findings, median } from './findings.ts';
 
 const ROUNDS = Number(process.env.ROUNDS ?? 5);
+const MAX_REPEATS = 10;
 const PODS = 8;
 /** The leader is killed when this number of pods has the edit. */
 const PODS_BEFORE_KILL = 3;
@@ -74,9 +75,12 @@ async function runRounds(
   runRound: (version: string) => Promise<Round | null>,
 ): Promise<readonly Round[]> {
   const rounds: Round[] = [];
+  let repeats = 0;
   for (let version = 2; rounds.length < ROUNDS; version++) {
     const round = await runRound(`${version}`);
     if (round !== null) rounds.push(round);
+    else repeats += 1;
+    if (repeats > MAX_REPEATS) throw new Error(`the edit was rolled back in ${repeats} rounds`);
   }
   return rounds;
 }
