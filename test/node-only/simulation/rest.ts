@@ -65,6 +65,22 @@ export async function rest(context: Context): Promise<void> {
   context.promises.restless(due(context));
 }
 
+/** Kills the leader and all containers of a fleet at rest. Checks I12 once the pods have settled. */
+export async function restartWithoutOperator(context: Context): Promise<void> {
+  const kills = [...context.pods.keys()].flatMap((pod) => [`kill ${pod} now`, `exit ${pod}`]);
+  for (const line of ['crash leader', ...kills]) await happen(context, line);
+  const lastStep = context.steps + MAX_STEPS;
+  while (context.failure === null) {
+    if (context.steps > lastStep) return context.promises.restless(due(context));
+    const lines = due(context);
+    for (const line of lines) await happen(context, line);
+    if (lines.length > 0) continue;
+    const next = nextDue(context);
+    if (next === null) return context.promises.alone();
+    await happen(context, `tick ${next - context.time.now()}`);
+  }
+}
+
 /** The policy's deadline, or null unless a rollout is Progressing. */
 function activeDeadlineMs({ api }: Context): number | null {
   const policy = policyIn(api);

@@ -7,6 +7,7 @@
 import { beginning, luckOf, nextLine } from './chance.ts';
 import { happen } from './happenings.ts';
 import { seeded } from './random.ts';
+import { restartWithoutOperator } from './rest.ts';
 import { createContext, type Context } from './world.ts';
 
 export type Story = {
@@ -84,6 +85,7 @@ async function playEpilogue(context: Context): Promise<Omit<Story, 'lines'>> {
     [...HARMLESS_LINES, ...pods].flatMap((line) => [line, 'rest']),
   );
   context.promises.isCalm(false);
+  if (context.failure === null) await restartWithoutOperator(context);
   return storyOf(context, false);
 }
 

@@ -76,13 +76,13 @@ export function allIsAtRest({
       wanted.includes(it?.content ?? ''),
     );
     // A rollout, a pause or a failure takes precedence over lagging pods in the message. A long
-    // list of pods is shortened with "more".
+    // list of pods is shortened with "; and 2 more".
     const isExplained =
       candidateRevision !== undefined ||
       phase === 'Paused' ||
       phase === 'Degraded' ||
       (message?.includes(name) ?? false) ||
-      (message?.includes('more') ?? false);
+      /; and \d+ more\b/.test(message ?? '');
     check(
       'every started pod is on candidate or on stable (I5)',
       !hasOtherContent || refuses || isExplained,
