@@ -20,9 +20,10 @@ test('every link of every page leads to a file, and to a heading in it', () => {
   assert.deepEqual(pages().flatMap(brokenIn), []);
 });
 
-test('every page of docs/ is in the table of contents, and no other', () => {
+test('the table of contents lists every page directly inside a section of docs/', () => {
   const contents = linksOf('docs/README.md').map((link) => join('docs', link.split('#')[0] ?? ''));
   const own = pages().filter((page) => /^docs\/[^/]+\/[^/]+\.md$/.test(page));
+  assert.ok(own.length > 0);
   assert.deepEqual(
     own.filter((page) => !contents.includes(page)),
     [],

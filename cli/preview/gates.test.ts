@@ -12,7 +12,7 @@ import { previewGates } from './gates.ts';
 const PODS = `/api/v1/namespaces/shop/pods`;
 const pod = (name: string, managed = true) =>
   ({ uid: `uid-${name}`, name, managed, ip: '10.0.0.1' }) as Pod;
-const health = { name: 'health', port: 8080, path: '/healthz?full', matches: '^ok$' };
+const health = { name: 'health', port: 8080, path: '/healthz?full', expect: { matches: '^ok$' } };
 const errors = (address: string, more: object = {}) => ({
   name: 'errors',
   prometheus: { address, query: 'e', ...more },
@@ -53,6 +53,15 @@ for (const [gates, answers, expected, why] of [
     { [`${PODS}/a:8080/proxy/healthz?full`]: 'ok\n', [`${PODS}/b:8080/proxy/healthz?full`]: 'ok' },
     'is passing now on 2 pods',
     'each pod is asked through the API server',
+  ],
+  [
+    { http: [health] },
+    {
+      [`${PODS}/a:8080/proxy/healthz?full`]: 'ok',
+      [`${PODS}/b:8080/proxy/healthz?full`]: 'warming',
+    },
+    'is failing now: b:8080/healthz?full answered "warming", which does not match',
+    'one pod returns an unexpected body',
   ],
   [
     { http: [{ ...health, scheme: 'HTTPS' }] },
@@ -135,7 +144,7 @@ for (const [gates, answers, expected, why] of [
     );
   });
 
-test('where no pod has an address yet, nobody is asked', async () => {
+test('no request is sent if no pod has an IP address yet', async () => {
   const policy = aPolicy(healthy, 'web', {
     gates: { http: [health], errors: { mode: 'Disabled' } },
   });
@@ -144,7 +153,7 @@ test('where no pod has an address yet, nobody is asked', async () => {
   ]);
 });
 
-test('pods without a sidecar are asked where the policy replaces pods', async () => {
+test('pods without a sidecar are checked if the policy replaces pods', async () => {
   const policy = aPolicy(healthy, 'web', { handle: { restart: {} }, gates: { http: [health] } });
   const previews = await previewGates(
     api({ [`${PODS}/a:8080/proxy/healthz?full`]: 'ok' }),

@@ -6,6 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { int } from '../presets/zookeeper.ts';
 import {
   ANSWERS,
@@ -128,6 +129,9 @@ const unexpectedReplies: readonly (readonly [string, Buffer])[] = [
 for (const request of Object.keys(ANSWERS))
   for (const [title, answer] of unexpectedReplies)
     test(`an unexpected reply ends only its own listener: ${title} after ${request}`, async (t) => {
+      const listening = Promise.withResolvers<void>();
+      const otherListener = heardOf(t, {}, () => listening.resolve());
+      await Promise.race([listening.promise, otherListener]);
       const { message } = await heardOf(t, {
         [request]: Buffer.concat([
           ANSWERS[request] ?? Buffer.alloc(0),
@@ -136,4 +140,5 @@ for (const request of Object.keys(ANSWERS))
         ]),
       });
       assert.notEqual(message, 'the end');
+      assert.equal(await Promise.race([otherListener, setImmediate('listening')]), 'listening');
     });

@@ -136,7 +136,7 @@ test('all nodes below a prefix become keys, and a watch reports changes', async 
   assert.deepEqual(shop.writes, ['create app']);
 });
 
-test('a login is sent, and one that is refused changes nothing', async (t) => {
+test('credentials are sent, and a rejected login is reported', async (t) => {
   const server = await aZooKeeper(t, { '/app.yaml': { data: 'limit: 5', mzxid: 1 } });
   for (const [password, expected] of [
     ['s3cret', 'copied'],
@@ -163,11 +163,11 @@ test('a login is sent, and one that is refused changes nothing', async (t) => {
 
 const troubles: readonly (readonly [title: string, answer: Buffer | null, reason: string])[] = [
   ['another kind of server', Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n'), 'Unreadable'],
-  ['one that hangs up', null, 'Unreachable'],
-  ['one that answers what is cut off', framed(int(0), int(SESSION_TIMEOUT_MS)), 'Unreachable'],
+  ['a server that hangs up', null, 'Unreachable'],
+  ['a server that truncates its response', framed(int(0), int(SESSION_TIMEOUT_MS)), 'Unreachable'],
 ];
 for (const [title, answer, reason] of troubles)
-  test(`the last content stays with ${title}`, async (t) => {
+  test(`a poll of ${title} fails as ${reason}`, async (t) => {
     const server = createServer(
       (socket) => void (answer === null ? socket.destroy() : socket.end(answer)),
     ).listen(0, '127.0.0.1');
@@ -178,7 +178,7 @@ for (const [title, answer, reason] of troubles)
     assert.equal(result.kind === 'refused' && result.reason, reason);
   });
 
-test('a loopback address is not asked', async (t) => {
+test('a loopback address is not contacted', async (t) => {
   const server = await aZooKeeper(t, {});
   const shop = aShop();
   const result = await aLooker(

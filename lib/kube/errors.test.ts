@@ -115,10 +115,13 @@ test('the server message about a malformed Secret is dropped, because it may quo
       `POST /api/v1/namespaces/shop/secrets?fieldManager=x: ${code} Invalid: data.password`,
     );
   }
-  assert.ok(
-    refusalOf('POST /api/v1/configmaps', 422, status(422, 'Invalid', quotingSecret)) instanceof
-      KubeError,
+  const configMapError = refusalOf(
+    'POST /api/v1/configmaps',
+    422,
+    status(422, 'Invalid', quotingSecret),
   );
+  assert.ok(configMapError instanceof KubeError);
+  assert.match(configMapError.message, /cannot unmarshal "hunter2"/);
   assert.match(
     refusalOf('PUT /api/v1/secrets/a', 403, status(403, 'Forbidden', { message: 'exceeded quota' }))
       .message,

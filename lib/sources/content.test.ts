@@ -43,6 +43,10 @@ test('a digest is keyed, so its content cannot be found by guessing', () => {
   const other = Buffer.alloc(32, 8);
   const files = [file('password', 'hunter2')];
   assert.notEqual(digestOf(files, key), digestOf(files, other));
+});
+
+test('a digest does not depend on the order of the files', () => {
+  const files = [file('a', '1'), file('b', '2')];
   assert.equal(digestOf(files, key), digestOf(files.toReversed(), key));
 });
 

@@ -128,7 +128,7 @@ test('a refusal is reported with the message from the app', () => {
   assert.equal(logged.at(-1)?.message, 'pod refused');
 });
 
-test('neither digests nor tokens are logged', () => {
+test('the roster does not log digests', () => {
   const { roster, connect, logged } = aRoster();
   const stream = connect('1', {
     running: { content: r2.content, revision: 'r2', proof: 'Confirmed', agoMs: 0 },

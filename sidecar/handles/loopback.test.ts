@@ -106,7 +106,11 @@ test('an aborted request ends at once', async (t) => {
   const controller = new AbortController();
   const result = askApp(post(port), { ...CONTEXT, timeoutMs: 60_000, signal: controller.signal });
   controller.abort();
-  assert.equal((await result).kind, 'failed');
+  assert.deepEqual(await result, {
+    kind: 'failed',
+    message: `POST 127.0.0.1:${port}/-/reload was left`,
+    appReached: false,
+  });
 });
 
 const verify = (port: number, more: Partial<Extract<Verify, { kind: 'http' }>> = {}) =>

@@ -8,7 +8,12 @@ import { until } from '../../test/support/until.ts';
 import { buildHello } from './operator-frames.ts';
 import { EMPTY_JOURNAL } from '../state/journal.ts';
 import type { FromOperator } from '../../lib/protocol/protocol.ts';
-import { type StreamOptions, createStream } from './operator-stream.ts';
+import {
+  type StreamOptions,
+  createStream,
+  notLeaderDelayMs,
+  reconnectDelayMs,
+} from './operator-stream.ts';
 import { testCa, type TestCa } from '../testing/certificate.ts';
 import { anAssignment, operatorDouble } from '../testing/operator-double.ts';
 
@@ -106,22 +111,25 @@ test("the operator's reason for rejecting a connection is logged", async (t) => 
 test('a not_leader response is retried quickly, regardless of its body', async (t) => {
   const ca = await testCa();
   const server = https.createServer(await ca.issue(['127.0.0.1']));
-  const dials: number[] = [];
+  let dials = 0;
   server.on('upgrade', (_, socket) => {
-    dials.push(performance.now());
+    dials++;
     socket.end('HTTP/1.1 503 not_leader\r\nContent-Length: 7\r\n\r\ngo away');
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   t.after(() => server.close());
+  const timers = t.mock.method(globalThis, 'setTimeout');
   aSession(t, `127.0.0.1:${(server.address() as AddressInfo).port}`, () => [ca.ca], {
     random: () => 1,
   });
-  await until('it is dialled three times', () => dials.length === 3);
-  assert.ok(
-    (dials[2] ?? 0) - (dials[0] ?? 0) < 6_000,
-    'after a stream that ended, the third dial would come 6 s later',
-  );
+  await until('it is dialled three times', () => dials >= 3);
+  const [quickMs, backoffMs] = [notLeaderDelayMs(1), reconnectDelayMs(0, 1)];
+  const delays = timers.mock.calls
+    .map((call) => call.arguments[1])
+    .filter((ms) => ms === quickMs || ms === backoffMs);
+  assert.ok(quickMs < backoffMs);
+  assert.deepEqual(delays.slice(0, 2), [quickMs, quickMs]);
 });
 
 test('the sidecar reconnects if the operator goes silent', async (t) => {

@@ -92,9 +92,11 @@ export async function aPod(
       };
       running.push({ stop });
       await until(
-        `the sidecar has started or ended: ${text}`,
+        'the sidecar has started or ended',
         () => hasExited() || log().some(({ msg }) => msg === 'started'),
-      );
+      ).catch((cause: unknown) => {
+        throw new Error(`the sidecar did not start. Its output: ${text}`, { cause });
+      });
       return {
         process: child,
         log,

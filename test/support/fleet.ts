@@ -46,7 +46,7 @@ export type Fleet = {
   readonly pod: (name: string) => Pod;
   /** The number of reloads in the log of each pod's app. */
   readonly told: () => Told;
-  /** Asserts for one second that no app has reloaded since `before`. */
+  /** Asserts for one second that there are pods, and that no app has reloaded since `before`. */
   readonly quiet: (before: Told) => Promise<void>;
   /** The version that each pod's app serves at this moment. */
   readonly serving: () => Promise<Serving>;
@@ -177,7 +177,10 @@ export async function createFleet(
     quiet: (before) =>
       stays(
         'nobody is told to reload',
-        () => counts(since(before, fleet.told())).every((count) => count === 0),
+        () => {
+          const reloads = counts(since(before, fleet.told()));
+          return reloads.length > 0 && reloads.every((count) => count === 0);
+        },
         1000,
       ),
     serving: async () =>
@@ -192,7 +195,10 @@ export async function createFleet(
     serves: (version) =>
       until(
         `every pod serves ${version}`,
-        async () => Object.values(await fleet.serving()).every((it) => it === version),
+        async () => {
+          const versions = Object.values(await fleet.serving());
+          return versions.length > 0 && versions.every((it) => it === version);
+        },
         5_000,
       ),
     applyPolicy: async () => void (await apply(kind.manifests.policy)),

@@ -18,6 +18,21 @@ export function kubectl(args: readonly string[], input = ''): Promise<string> {
   return run(process.env.KUBECTL ?? 'kubectl', args, input);
 }
 
+/** Runs `kubectl auth can-i ARGS`. Throws if kubectl answers neither yes nor no. */
+export function canI(args: readonly string[]): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    // The exit code is 1 both for "no" and for a failure, so only stdout tells them apart.
+    execFile(
+      process.env.KUBECTL ?? 'kubectl',
+      ['auth', 'can-i', ...args],
+      (error, stdout, stderr) => {
+        if (/^(yes|no)\b/.test(stdout)) resolve(stdout.startsWith('yes'));
+        else reject(new Error(`auth can-i ${args.join(' ')}: ${stderr.trim()}`, { cause: error }));
+      },
+    );
+  });
+}
+
 /** The verbs of test/cluster/cluster, such as `kill apiserver`, on the cluster that CLUSTER names. */
 export function onCluster(...verb: readonly string[]): Promise<string> {
   if (verb[0] === 'kill' || verb[0] === 'freeze') assertOwnCluster(verb.join(' '));

@@ -31,8 +31,6 @@ export type StartingFleet = {
 export type Shape = {
   readonly kind?: 'Deployment' | 'StatefulSet';
   readonly replicas: number;
-  /** Becomes the policy's `spec.waves` as it is, without being parsed. */
-  readonly waves?: string;
   /** Extra fields for the policy's spec. */
   readonly policy?: object;
   /** Extra fields for the workload's spec. */
@@ -149,7 +147,7 @@ export function ask(url: string): Promise<string> {
   });
 }
 
-function policyOf({ waves, policy, smallest = false }: Shape): object {
+function policyOf({ policy, smallest = false }: Shape): object {
   const targets = { selector: { matchLabels: { app: 'web' } } };
   return {
     apiVersion: 'fleetreload.dev/v1alpha1',
@@ -161,7 +159,7 @@ function policyOf({ waves, policy, smallest = false }: Shape): object {
           sources: [{ configMap: { name: 'web-config' } }],
           targets,
           handle: { restart: { timeout: '30s' } },
-          waves: waves ?? [
+          waves: [
             { upTo: 1, bake: '2s' },
             { upTo: '100%', bake: '1s' },
           ],

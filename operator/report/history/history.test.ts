@@ -314,6 +314,8 @@ test('a finished record that a crash left open gets its own outcome, not Superse
 test('a new leader does not duplicate an uncached record, and closing does not recreate a deleted one', async () => {
   const unseen = aShop([aReload('web-3')], () => false);
   await unseen.pass(policy, rolling, { progress: rolling });
+  assert.deepEqual(unseen.writes, ['create web-3'], 'the create is tried once, and gets a 409');
+  assert.deepEqual([...unseen.reloads.values()], [aReload('web-3')]);
   const deleted = aShop([aReload('web-3')]);
   await deleted.pass(policy, rolling, { progress: done }, () => deleted.reloads.clear());
   assert.deepEqual([...deleted.reloads.keys()], []);

@@ -36,7 +36,10 @@ attack(
       },
       120_000,
     );
-    assert.ok(refusals.length > 0);
+    assert.ok(
+      refusals.some((refusal) => refusal.includes('this object is managed by Fleet Reload')),
+      'admission refused no deletion',
+    );
     for (const refusal of refusals)
       assert.match(refusal, /this object is managed by Fleet Reload|not found/);
     assert.equal((await status())?.stableRevision, stable);

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { pidOf, restartsOf } from '../../support/containers.ts';
 import { each, makeAnew, createFleet, since } from '../../support/fleet.ts';
-import { kubectl } from '../../support/kubectl.ts';
+import { canI, kubectl } from '../../support/kubectl.ts';
 import { nginxFleet, page } from '../../support/nginx-fleet.ts';
 import { applyOperator, SYSTEM } from '../../support/operator.ts';
 import { story } from '../../support/story.ts';
@@ -65,11 +65,9 @@ story(
           'no CA, no kept revision, no stable',
         );
         const mayThere = (verb: string, resource: string) =>
-          kubectl(['auth', 'can-i', verb, resource, '-n', elsewhere, '--as', ACCOUNT]).catch(
-            (error: Error) => error.message,
-          );
+          canI([verb, resource, '-n', elsewhere, '--as', ACCOUNT]);
         for (const [verb, resource] of RIGHTS_OF_DATA)
-          assert.doesNotMatch(await mayThere(verb, resource), /^yes/, `${verb} ${resource}`);
+          assert.equal(await mayThere(verb, resource), false, `${verb} ${resource}`);
       },
     );
 

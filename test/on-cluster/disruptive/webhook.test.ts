@@ -51,15 +51,19 @@ withTwoPods(
 );
 
 withTwoPods('the webhook is killed again and again: a rollout ends all the same', async (fleet) => {
+  let kills = 0;
   const kill = () => {
     for (const pod of fleet.operator.webhooks()) {
       try {
         process.kill(pidOf(pod, 'webhook'), 'SIGKILL');
+        kills++;
       } catch {
         // The container has not restarted yet.
       }
     }
   };
+  kill();
+  assert.ok(kills > 0, 'no webhook process was killed');
   const killing = setInterval(kill, 500);
   try {
     assert.equal((await fleet.rollOut(page('v2'))).status?.outcome, 'Succeeded');

@@ -110,7 +110,7 @@ suite('restarts', { concurrency: 2 }, () => {
   );
 
   withFleet(
-    'a StatefulSet never has more than one pod away, and goes from the highest down',
+    'the pods of a StatefulSet are each replaced once, from the highest ordinal down',
     {
       kind: 'StatefulSet',
       replicas: 3,

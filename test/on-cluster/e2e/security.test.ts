@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { pidOf } from '../../support/containers.ts';
-import { kubectl } from '../../support/kubectl.ts';
+import { canI } from '../../support/kubectl.ts';
 import { SYSTEM } from '../../support/operator.ts';
 import { letsNoRootIn } from '../../support/pod-security.ts';
 import { story } from '../../support/story.ts';
@@ -38,25 +38,15 @@ story("PodSecurity restricted is enforced on the operator's namespace", () => le
 
 story('the operator has none of these unnecessary permissions', async () => {
   const as = `system:serviceaccount:${SYSTEM}:fleet-reload`;
-  for (const [verb, resource] of [
+  for (const permission of [
     ['create', 'pods'],
     ['update', 'pods'],
-    ['create', 'pods/exec'],
+    ['create', 'pods', '--subresource=exec'],
     ['update', 'deployments.apps'],
     ['update', 'reloadpolicies.fleetreload.dev'],
     ['get', 'nodes'],
   ] as const) {
-    // `kubectl auth can-i` exits with an error if the answer is no.
-    const output = await kubectl([
-      'auth',
-      'can-i',
-      verb,
-      resource,
-      '-n',
-      'default',
-      '--as',
-      as,
-    ]).catch((error: Error) => error.message);
-    assert.doesNotMatch(output, /^yes/, `${verb} ${resource}`);
+    const isAllowed = await canI([...permission, '-n', 'default', '--as', as]);
+    assert.equal(isAllowed, false, permission.join(' '));
   }
 });

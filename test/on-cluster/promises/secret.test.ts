@@ -11,9 +11,11 @@ import { storiesOf } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 
 const PASSWORD = CANARY;
+/** The part of the password that the app quotes when it refuses the config. */
+const QUOTED_PREFIX = PASSWORD.slice(0, 12);
 const BAD = appConfig('v3', {
   password: PASSWORD,
-  refuse: `cannot log in with ${PASSWORD.slice(0, 12)}…`,
+  refuse: `cannot log in with ${QUOTED_PREFIX}…`,
 });
 
 const story = storiesOf(
@@ -99,6 +101,7 @@ story(
     const file = good('v4');
     const secrets = [
       PASSWORD,
+      QUOTED_PREFIX,
       Buffer.from(file).toString('base64').slice(4, -4),
       createHash('sha256').update(file).digest('hex').slice(0, 16),
     ];

@@ -169,8 +169,16 @@ test(`${MINUTES} minutes of random actions (SEED=${SEED}): no bad edit runs in t
       await kubectl(['scale', 'deployment/database', '-n', NAMESPACE, '--replicas=1']);
     },
   };
+  // The logs are read before each action, because the kubelet deletes the logs of old containers.
+  const replacementLines = new Set<string>();
+  const collectReplacements = () => {
+    for (const line of operator.pods().flatMap((pod) => linesOf(pod, 'operator')))
+      if (line.includes('"pod is being replaced"') && line.includes(`"${NAMESPACE}"`))
+        replacementLines.add(line);
+  };
   const end = Date.now() + MINUTES * 60_000;
   while (Date.now() < end) {
+    collectReplacements();
     const what = random.pick(Object.keys(actions));
     record(what);
     const mayDisruptPods = !/edit|release/.test(what);
@@ -190,14 +198,9 @@ test(`${MINUTES} minutes of random actions (SEED=${SEED}): no bad edit runs in t
   );
   for (const name of NAMES) await onWorkload(name, 'rollout', 'status', '--timeout=2m');
   assert.deepEqual([...violations], [], recentTimeline());
-  assert.deepEqual(
-    operator
-      .pods()
-      .flatMap((pod) => linesOf(pod, 'operator'))
-      .flatMap(findBudgetViolations),
-    [],
-    recentTimeline(),
-  );
+  collectReplacements();
+  assert.ok(replacementLines.size > 0, 'the operator logged no pod replacement to check');
+  assert.deepEqual([...replacementLines].flatMap(findBudgetViolations), [], recentTimeline());
 
   function isApp({ metadata }: Pod): boolean {
     return NAMES.includes(metadata.labels?.['app'] as Name);
@@ -260,7 +263,6 @@ test(`${MINUTES} minutes of random actions (SEED=${SEED}): no bad edit runs in t
    * replacements within 2 s of the test's own disruptions, whose cause is ambiguous.
    */
   function findBudgetViolations(line: string): readonly string[] {
-    if (!line.includes('"pod is being replaced"')) return [];
     const { ts, namespace, pod } = JSON.parse(line) as Readonly<
       Record<'ts' | 'namespace' | 'pod', string>
     >;
