@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listVulnerabilities } from './audit.ts';
 
-test('a known fault is named with what is known of it', () => {
+test('a vulnerability is listed with its versions, severity and advisories', () => {
   const via = [{ title: 'DoS by many headers', url: 'https://example.com/1' }, 'other'];
   const answer = { vulnerabilities: { ws: { severity: 'high', range: '<8.17.1', via } } };
   assert.deepEqual(listVulnerabilities(JSON.stringify(answer)), [
@@ -11,7 +11,7 @@ test('a known fault is named with what is known of it', () => {
   assert.deepEqual(listVulnerabilities('{"vulnerabilities":{}}'), []);
 });
 
-test('a registry that does not answer, or refuses, tells of no fault and of no health', () => {
+test('the result is null if the registry returns no audit report', () => {
   assert.equal(listVulnerabilities(''), null);
   assert.equal(listVulnerabilities('{"message":"405 Method Not Allowed","statusCode":405}'), null);
   assert.equal(listVulnerabilities('<html>'), null);

@@ -38,11 +38,11 @@ if (import.meta.main) {
   const { stdout } = spawnSync('npm', ['audit', ...options], { encoding: 'utf8', timeout: 30_000 });
   const faults = listVulnerabilities(stdout ?? '');
   if (faults === null)
-    console.log('The registry does not tell of known faults here, so nothing is known of them.');
-  else if (faults.length === 0) console.log('No known fault in what our programs ship with.');
+    console.log('The registry returned no audit report, so vulnerabilities were not checked.');
+  else if (faults.length === 0) console.log('No known vulnerabilities in production dependencies.');
   else {
     console.error(
-      `Known faults in what our programs ship with:\n${faults.map((fault) => `- ${fault}`).join('\n')}\n\`npm audit fix\` takes versions without them.`,
+      `Known vulnerabilities in production dependencies:\n${faults.map((fault) => `- ${fault}`).join('\n')}\nRun \`npm audit fix\` to install fixed versions.`,
     );
     process.exitCode = 1;
   }
