@@ -14,7 +14,7 @@ function nodeTooOld(version: string): string | null {
   return status === 0 ? null : stderr.trimEnd();
 }
 
-test('a Node that is too old is told so in a sentence', () => {
+test('an outdated Node version is reported in one sentence', () => {
   assert.equal(
     nodeTooOld('20.20.2'),
     'kubectl reload needs Node 22.19 or newer, and the node on the PATH is 20.20.2',
@@ -23,7 +23,7 @@ test('a Node that is too old is told so in a sentence', () => {
   assert.deepEqual([nodeTooOld('22.19.0'), nodeTooOld('24.0.0')], [null, null]);
 });
 
-test('the oldest one is that of package.json', () => {
+test('the minimum Node version matches package.json', () => {
   const { engines } = JSON.parse(readFileSync('package.json', 'utf8')) as {
     engines: { node: string };
   };

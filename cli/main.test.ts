@@ -15,7 +15,7 @@ function reload(args: readonly string[], input = '') {
   return { status, stdout, stderr };
 }
 
-test('inject reads a file or stdin, and writes the image and the operator that it is told', () => {
+test('inject reads a file or stdin, and writes the given image and operator address', () => {
   const { status, stdout, stderr } = reload([
     'inject',
     '-f',
@@ -31,7 +31,7 @@ test('inject reads a file or stdin, and writes the image and the operator that i
   assert.equal(reload(['inject', '-f', '-'], stdout).stdout, stdout);
 });
 
-test('a policy may stand in a file of its own, and there may be several files', () => {
+test('inject accepts several files, and a policy in a separate file', () => {
   const { status, stdout } = reload(
     ['inject', '-f', '-', '-f', GOLDEN, '--policy', 'examples/nginx/3-policy.yaml'],
     'a: 1\n',
@@ -76,20 +76,20 @@ for (const [title, args, input, status, says] of [
   ],
   ['no command', [], '', 2, /^Usage: kubectl reload COMMAND/],
 ] as const) {
-  test(`${title} ends with ${status}, and nothing is written`, () => {
+  test(`${title} exits with ${status} and writes nothing`, () => {
     const ended = reload(args, input);
     assert.deepEqual({ status: ended.status, stdout: ended.stdout }, { status, stdout: '' });
     assert.match(ended.stderr, says);
   });
 }
 
-test('help is no mistake', () => {
+test('asking for help is not an error', () => {
   const { status, stdout } = reload(['inject', '--help']);
   assert.equal(status, 0);
   assert.match(stdout, /--policy <file> +a file with a ReloadPolicy/);
 });
 
-test('what cannot be written is said to be lost', () => {
+test('a failure to write the output is reported', () => {
   const full = openSync('/dev/full', 'w');
   const { status, stderr } = spawnSync(process.execPath, ['cli/main.ts', 'inject', '-f', GOLDEN], {
     ...SPAWN,

@@ -180,7 +180,7 @@ for (const [title, spec] of Object.entries(SPECS)) {
     for (const [line, status, expected] of CASES)
       assert.match(await runCommand(line, spec, status), expected, line);
   });
-  test(`and before an operator has seen it: ${title}`, async () => {
+  test(`every command works before an operator has seen the policy: ${title}`, async () => {
     for (const [line, , , expected] of CASES)
       assert.match(await runCommand(line, spec), expected, line);
   });

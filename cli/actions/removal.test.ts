@@ -150,7 +150,7 @@ test('without --yes it changes nothing, and says what it would do', async () => 
   );
 });
 
-test('the webhook goes first and the definitions last; what is not ours stays', async () => {
+test('uninstall removes the webhook first and the CRDs last, and keeps unrelated objects', async () => {
   const { objects, writes, exitCode, stderr } = await uninstall('--yes');
   assert.deepEqual([exitCode, stderr.length], [0, 1]);
   assert.match(writes[0] ?? '', /mutatingwebhookconfigurations/);
@@ -170,14 +170,14 @@ test('the webhook goes first and the definitions last; what is not ours stays', 
   );
 });
 
-test('what was copied from elsewhere does not go with its ExternalConfig', async () => {
+test('uninstall keeps the config that an ExternalConfig copied', async () => {
   const { patches } = await uninstall('--yes');
   assert.deepEqual(patches.get(`${configMaps}/limits`), {
     metadata: { ownerReferences: [{ uid: 'other' }] },
   });
 });
 
-test('pods keep what they start their containers with, and are detached no more', async () => {
+test('uninstall keeps the config copies that pods use, and reattaches detached pods', async () => {
   const { patches } = await uninstall('--yes');
   const owner = { apiVersion: 'v1', kind: 'Pod', name: 'web-1', uid: 'a' };
   assert.deepEqual(patches.get(`${configMaps}/web-0123456789abcdef`), {

@@ -72,7 +72,7 @@ test('an action is requested in our own name, and succeeds once it is accepted',
   ]);
 });
 
-test('who is not told who they are says it without a name', async () => {
+test('a request has no user name if the user cannot be identified', async () => {
   const { writes, cluster } = aCluster(anAnswer(), null);
   assert.equal(
     (await requestAction(cluster, aPolicy(rolling), 'Approve', APPROVAL, 'may')).exitCode,
@@ -81,7 +81,7 @@ test('who is not told who they are says it without a name', async () => {
   assert.deepEqual(JSON.stringify(writes).includes('"by"'), false);
 });
 
-test('what the operator refuses is refused, with its words', async () => {
+test("a refused request fails with the operator's message", async () => {
   const { cluster } = aCluster(anAnswer({ refused: 'wave 2 comes before wave 3' }));
   const { exitCode, stderr } = await requestAction(
     cluster,
@@ -94,7 +94,7 @@ test('what the operator refuses is refused, with its words', async () => {
   assert.match(stderr[0] ?? '', /^cannot approve web-7: wave 2 comes before wave 3/);
 });
 
-test('what nobody takes up is said to be so, and is no success', async () => {
+test('a request that no operator handles is reported as unsuccessful', async () => {
   const { cluster } = aCluster({});
   const { exitCode, stderr } = await requestAction(
     cluster,
@@ -123,7 +123,7 @@ for (const [status, expected, why] of [
   ],
   [{ rollout: 0 }, 'web has had no rollout yet', 'there was none'],
 ] as const)
-  test(`nothing is written where nobody would hear it: ${why}`, async () => {
+  test(`no request is written if it would not be handled: ${why}`, async () => {
     const { writes, cluster } = aCluster({});
     assert.deepEqual(await requestAction(cluster, aPolicy(status), 'Abort', {}, 'is'), {
       exitCode: 1,
@@ -162,5 +162,5 @@ for (const [reloads, revision, why] of [
     'of two that brought it, the last one counts',
   ],
 ] as const)
-  test(`before stable there was ${revision}: ${why}`, () =>
+  test(`the revision before stable is ${revision}: ${why}`, () =>
     assert.equal(previousStable(policy, reloads), revision));

@@ -58,7 +58,7 @@ for (const [title, args, status, expected] of [
     /^error: option '-o, --output <format>' argument 'table' is invalid\. Allowed/,
   ],
 ] as const)
-  test(`${title} is said in a sentence, and ends with ${status}`, () => {
+  test(`${title} is reported in one sentence, with exit code ${status}`, () => {
     const result = spawnSync(process.execPath, ['cli/main.ts', ...args], {
       env: { ...process.env, KUBECONFIG },
       encoding: 'utf8',
@@ -85,18 +85,18 @@ function aReader(...answers: readonly (string | null | Error)[]): () => Promise<
   };
 }
 
-test('an outage is no answer yet: it is asked again', async () => {
+test('polling continues after an outage', async () => {
   assert.equal(await poll(aReader(null, outage, outage, 'there'), 60_000, 1), 'there');
 });
 
-test('an outage that lasts is told when the time is over', async () => {
+test('a lasting outage is reported at the timeout', async () => {
   await assert.rejects(poll(aReader(outage), 200, 1), outage);
 });
 
-test('where it is still not so in time, the answer is null, whatever outage there was before', async () => {
+test('polling returns null if the condition is still false at the timeout, even after an outage', async () => {
   assert.equal(await poll(aReader(outage, null), 200, 1), null);
 });
 
-test('a refusal ends it at once', async () => {
+test('a refused request stops polling immediately', async () => {
   await assert.rejects(poll(aReader(refusal, 'there'), 60_000, 1), refusal);
 });

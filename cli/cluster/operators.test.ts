@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { type Deployment, parseOperator } from './operators.ts';
 
-test('of what the chart installs one is the operator, and everything is found that a doctor asks for', () => {
+test("the operator is found among the chart's objects, with all the details that doctor needs", () => {
   const documents = parseAllDocuments(
     readFileSync('test/on-cluster/integration/charts/default.yaml', 'utf8'),
   ).map((it) => it.toJS() as object);
@@ -24,7 +24,7 @@ test('of what the chart installs one is the operator, and everything is found th
   assert.match(`${operator?.image} ${operator?.sidecarImage}`, /operator\S* \S*sidecar/);
 });
 
-test('what it does not say is as the operator takes it', () => {
+test("options that are not set have the operator's defaults", () => {
   const operator = parseOperator({
     metadata: { name: 'by-hand', namespace: 'system' },
     spec: { template: { spec: { containers: [{ name: 'operator' }] } } },
@@ -45,7 +45,7 @@ test('what it does not say is as the operator takes it', () => {
   });
 });
 
-test('where it looks is said by its options', () => {
+test("the operator's scope is read from its options", () => {
   const args = ['--namespaces=shop,blog', '--secrets-in=shop', '--lease=my-lease'];
   const spec = {
     template: { spec: { containers: [{ name: 'proxy' }, { name: 'operator', args }] } },

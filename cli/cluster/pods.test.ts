@@ -36,7 +36,7 @@ function aPod(name: string, configMap: string, annotations: Readonly<Record<stri
   };
 }
 
-test('of pods that restart in waves, each is shown with the revision that it is pinned to', async () => {
+test('each pod that restarts in waves is shown with its pinned revision', async () => {
   const slot = { 'fleetreload.dev/slot': 'a' };
   const pods = [
     aPod('web-1', `web-${NEW}`, slot),
@@ -108,7 +108,7 @@ const ROLLED_BACK = [
   { event: 'Applied', revision: 'r1', attempt: '7.r1', proof: 'Confirmed' },
 ];
 
-test('a pod that refused and went back runs stable, and what it refused is still known', () => {
+test('a pod that refused a revision and rolled back shows both stable and the refusal', () => {
   const report = parseSidecarLog(log(ASSIGNED, REFUSED, ...ROLLED_BACK));
   assert.deepEqual(report.running, { revision: 'r1', proof: 'Confirmed' });
   assert.deepEqual(report.refused, {
@@ -124,24 +124,24 @@ test('a refusal is read from the log of an older sidecar', () => {
   assert.equal(parseSidecarLog(log({ ...fields, because: message })).refused?.message, message);
 });
 
-test('one that was asked and has not answered is on it', () => {
+test('an assignment is unacknowledged until the pod answers', () => {
   assert.equal(parseSidecarLog(log(...ROLLED_BACK, ASSIGNED)).isAcknowledged, false);
 });
 
-test('what is stated again to a pod that answered is no new question', () => {
+test('a repeated assignment stays acknowledged', () => {
   const report = parseSidecarLog(
     log(ASSIGNED, REFUSED, { ...ASSIGNED, ts: '2026-11-02T11:00:00.000Z' }),
   );
   assert.deepEqual([report.isAcknowledged, report.assignment?.at], [true, Date.parse(ASSIGNED.ts)]);
 });
 
-test('a trouble is over when it is connected again', () => {
+test('a connection error is cleared when the sidecar reconnects', () => {
   const trouble = { event: 'Disconnected', msg: 'not connected to the operator: ECONNREFUSED' };
   assert.equal(parseSidecarLog(log(trouble)).trouble, trouble.msg);
   assert.equal(parseSidecarLog(log(trouble, { event: 'Connected' })).trouble, null);
 });
 
-test('half a line, what is no JSON and an event of another kind say nothing', () => {
+test('partial lines, invalid JSON and unrelated events are ignored', () => {
   assert.equal(parseSidecarLog(log({ ...ASSIGNED, event: 'Forgotten' })).assignment, null);
   assert.equal(
     parseSidecarLog(`led","revision":"r9"}\nSegmentation fault\n42\n${log(...ROLLED_BACK)}`).running

@@ -79,7 +79,7 @@ for (const [status, versions, kind, why] of [
 
 const applied = { ...counts, applied: 3, confirmed: 0 };
 
-test('apps that were told and proved nothing are counted, unless a gate asks them', () => {
+test('apps with unconfirmed reloads are counted, unless a gate checks them', () => {
   const ready = {
     ...healthy,
     observedGeneration: 1,
@@ -103,7 +103,7 @@ test('apps that were told and proved nothing are counted, unless a gate asks the
   );
 });
 
-test('a fleet that an undo holds back does not run what the sources say', () => {
+test('pods that an undo holds back are not up to date with the sources', () => {
   const status = {
     conditions: [condition('Ready')],
     reasons: [{ reason: 'HeldByUndo', revision: 'r2', text: 'undone by alice' }],
@@ -116,7 +116,7 @@ const cluster: Cluster = {
   kube: { get: async () => ({ metadata: { resourceVersion: '7' } }) } as unknown as Kube,
 };
 
-test('of a policy that names no sources, those are looked at that the operator has found: else an edit that nobody has seen yet would pass for done', async () => {
+test('a policy without sources uses the discovered ones, so an unobserved edit does not count as done', async () => {
   const observedSources = [{ kind: 'ConfigMap', name: 'web-config', resourceVersion: '6' }];
   const policy = { spec: { sources: [] }, status: { observedSources } } as unknown as ReloadPolicy;
   assert.deepEqual(

@@ -37,21 +37,21 @@ Gates, in each bake:
   readiness: every updated pod is Ready, and none of its containers restarts; now 10 of 10 are Ready
 `;
 
-test('a plan has what changes, whom each wave reaches, how long it takes, and its gates', () => {
+test('a plan shows the changes, the pods in each wave, the duration and the gates', () => {
   assert.equal(renderPlan(FACTS), `${FACTS.sourceDiff}${WAVES}`);
 });
 
-test('where nothing changes there is no plan', () => {
+test('there is no plan if nothing changes', () => {
   assert.match(renderPlan({ ...FACTS, sourceDiff: '' }), /^web: nothing would be rolled out/);
 });
 
-test('of a policy that is not there yet everything is shown but what changes', () => {
+test('the plan for a new policy shows everything except the changes', () => {
   const text =
     'web is not in the cluster yet: pods that already have these files are adopted, and the others are updated as follows:\n';
   assert.equal(renderPlan({ ...FACTS, specDiff: null }), `${text}${WAVES}`);
 });
 
-test('of a policy that is edited it is shown how the next edit of its sources would go', () => {
+test('the plan for an edited policy shows how the next source edit would roll out', () => {
   const edited = 'ReloadPolicy web, spec: changed, 5 bytes\n';
   const nothing =
     'web: nothing would be rolled out: the sources match the stable revision\nThe next edit would roll out as follows:\n';
@@ -61,7 +61,7 @@ test('of a policy that is edited it is shown how the next edit of its sources wo
   );
 });
 
-test('what may not be read is no change, and no sameness', () => {
+test('the plan reports that it cannot tell whether a forbidden source has changed', () => {
   const forbidden = new Map([['Secret web-tls', 'secrets "web-tls" is forbidden']]);
   assert.equal(
     renderPlan({ ...FACTS, sourceDiff: '', forbiddenSources: forbidden }),
@@ -143,7 +143,7 @@ for (const [overrides, expected, why] of [
     'a gate that is measured now, in a line',
   ],
 ] as const)
-  test(`what stands in the way, or will be asked, is said: ${why}`, () => {
+  test(`the plan lists obstacles and checks: ${why}`, () => {
     const lines = renderPlan({ ...FACTS, ...overrides }).split('\n');
     assert.ok(lines.includes(expected), lines.join('\n'));
   });

@@ -16,7 +16,7 @@ const policies = [
   { ...aPolicy({}, 'new'), status: undefined },
 ];
 
-test('policies stand in a line each: a wave only while one rolls, and a - for what is not known yet', () => {
+test('each policy has one row, with a wave only during a rollout and a - for unknown values', () => {
   assert.equal(
     renderPolicies(policies, { everywhere: false, wide: false, now: NOW }),
     `
@@ -28,7 +28,7 @@ new        -             -        -                  -                  -      -
   );
 });
 
-test('of all namespaces, and wide, they say where they are and why', () => {
+test('wide output for all namespaces adds the namespace and the reason', () => {
   assert.equal(
     renderPolicies(policies.slice(1, 2), { everywhere: true, wide: true, now: NOW }),
     `
@@ -38,7 +38,7 @@ shop        web    Progressing   Baking   3f2a9c01d2e4b6a8   9c01d2e4b6a83f2a   
   );
 });
 
-test('what somebody wrote into a reason stays in its line, and steers no terminal', () => {
+test('a reason cannot inject line breaks or terminal escape sequences', () => {
   const withControlCharacters = aPolicy({ ...healthy, message: 'all\n\u001b[2Jgone\u202e' });
   assert.match(
     renderPolicies([withControlCharacters], { everywhere: false, wide: true, now: NOW }),
@@ -59,4 +59,5 @@ for (const [status, expected, why] of [
   ],
   [{}, 'web has not been reconciled yet\n', 'a new policy knows nothing'],
 ] as const)
-  test(`a policy in a line: ${why}`, () => assert.equal(renderSummary(aPolicy(status)), expected));
+  test(`a policy's one-line summary: ${why}`, () =>
+    assert.equal(renderSummary(aPolicy(status)), expected));

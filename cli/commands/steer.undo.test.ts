@@ -65,7 +65,7 @@ async function undo(
   };
 }
 
-test('at rest it says how long the waves take, and offers the quick way', async () => {
+test('between rollouts, undo shows how long the waves take and suggests the faster option', async () => {
   const { writes, output } = await undo(`--to ${CANDIDATE}`, healthy, goingBack);
   assert.deepEqual(writes, [`a request for ${CANDIDATE}`]);
   assert.match(
@@ -74,19 +74,19 @@ test('at rest it says how long the waves take, and offers the quick way', async 
   );
 });
 
-test('with --now it waits for no wave', async () => {
+test('undo --now skips the waves', async () => {
   const { writes, output } = await undo(`--to ${CANDIDATE} --now`, healthy, goingBack);
   assert.deepEqual(writes, [`a request for ${CANDIDATE}`, 'Promote']);
   assert.match(output, new RegExp(`^web-7 goes back to ${CANDIDATE} without waiting for waves`));
 });
 
-test('in the middle of a rollout it takes the pods back to stable', async () => {
+test('during a rollout, undo returns the pods to stable', async () => {
   const { writes, output } = await undo('', rolling);
   assert.deepEqual(writes, ['Abort']);
   assert.match(output, /^web-7 is aborted: its pods are returning to stable/);
 });
 
-test('said twice, it does not take the fleet to the bad revision again', async () => {
+test('a second undo does not return the pods to the bad revision', async () => {
   assert.deepEqual(await undo('', goingBack), {
     writes: [],
     output: `web-7 is already returning to ${CANDIDATE}. If that is too slow: kubectl reload undo web --now\n`,
@@ -94,7 +94,7 @@ test('said twice, it does not take the fleet to the bad revision again', async (
   assert.deepEqual((await undo('--now', goingBack)).writes, ['Promote']);
 });
 
-test('during and after a rollback it does not take back the good edit before, unless --to says so', async () => {
+test('during and after a rollback, undo reverts the previous good edit only with --to', async () => {
   const { candidateRevision: _, ...rollingBack } = rolling;
   for (const status of [rollingBack, { ...rollingBack, outcome: 'RolledBack' } as const]) {
     const { writes, output } = await undo('--now', status);
@@ -112,7 +112,7 @@ test('during and after a rollback it does not take back the good edit before, un
   ]);
 });
 
-test('a second undo does not advise to bring the undone edit back', async () => {
+test('a second undo does not suggest restoring the undone edit', async () => {
   const undone = {
     revision: CANDIDATE,
     rollout: 5,
@@ -139,7 +139,7 @@ test('--to takes the short revision that the dashboard shows', async () => {
   assert.deepEqual(writes, [`a request for ${CANDIDATE}`]);
 });
 
-test('the way back to the previous revision has no waves, so nothing is promoted, and a second undo aborts nothing', async () => {
+test('a return to the previous revision has no waves to promote, and a second undo does not abort it', async () => {
   for (const kind of ['Undo', 'Rollback'] as const) {
     const withoutWaves = {
       ...rolling,
@@ -156,7 +156,7 @@ test('the way back to the previous revision has no waves, so nothing is promoted
   }
 });
 
-test('it skips a pin, also one that still runs, and looks at the edit before', async () => {
+test('undo skips a pin, even one in progress, and uses the previous edit', async () => {
   const pinning = {
     ...rolling,
     candidateRevision: STABLE,
@@ -179,7 +179,7 @@ test('it skips a pin, also one that still runs, and looks at the edit before', a
   }
 });
 
-test('after a release that changed no content, it takes no edit back', async () => {
+test('undo reverts no edit after a release that changed no content', async () => {
   const release = aReload(
     7,
     { revision: STABLE },

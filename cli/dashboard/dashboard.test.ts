@@ -78,7 +78,7 @@ async function* streamUpdates({
   }
 }
 
-test('the page hears which revision each pod runs', async (t) => {
+test('the page receives the revision of each pod', async (t) => {
   for await (const { policies } of streamUpdates(await startDashboard(t, shop()))) {
     const pods = policies[0]?.pods ?? [];
     if (
@@ -90,7 +90,7 @@ test('the page hears which revision each pod runs', async (t) => {
   assert.fail('the stream has ended');
 });
 
-test('the page hears of 3,000 pods without a pause between their logs', {
+test('the page receives 3,000 pods without a pause between log reads', {
   timeout: 30_000,
 }, async (t) => {
   for await (const { policies } of streamUpdates(await startDashboard(t, aBakingShop(3000)))) {
@@ -101,7 +101,7 @@ test('the page hears of 3,000 pods without a pause between their logs', {
   assert.fail('the stream has ended');
 });
 
-test('a change in the cluster reaches the page without a question', async (t) => {
+test('a change in the cluster is pushed to the page', async (t) => {
   const api = shop();
   let hasChanged = false;
   for await (const { policies } of streamUpdates(await startDashboard(t, api))) {
@@ -114,7 +114,7 @@ test('a change in the cluster reaches the page without a question', async (t) =>
   assert.fail('the stream has ended');
 });
 
-test('of a Secret only its name and sizes reach the page', async (t) => {
+test('the page receives only the name and sizes of a Secret', async (t) => {
   const { baseUrl, authorization } = await startDashboard(t, shop());
   const diff = `${baseUrl}/diff?namespace=shop&from=${STABLE}&to=${CANDIDATE}`;
   const answer = async () => await (await fetch(diff, { headers: { authorization } })).text();
@@ -167,7 +167,7 @@ async function waitForButton(
   };
 }
 
-test('what a person agreed to is done, and nothing else', async (t) => {
+test('only the action that the user confirmed is performed', async (t) => {
   const api = shop();
   const press = await waitForButton(await startDashboard(t, api, { canAct: true }), 'freeze');
   assert.match(
@@ -191,7 +191,7 @@ for (const name of ['approve', 'promote', 'pause', 'abort'])
     ['a rollout of another revision', { rollout: 8, candidateRevision: 'aa01d2e4b6a83f2a' }],
     ['another rollout of the same revision', { rollout: 8 }],
   ] as const)
-    test(`${name} does not reach ${title}, also where the watch has not shown it yet`, async (t) => {
+    test(`${name} does not affect ${title}, even if the watch is lagging`, async (t) => {
       const api = apiWith(
         { reloadpolicies: [aPolicy(waiting)], reloads: [aReload(7)], pods: [] },
         { found: { [POLICY]: aPolicy({ ...waiting, ...next }) } },
@@ -225,7 +225,7 @@ for (const [name, expected] of [
   ['resume', /^web-7 is resumed/],
   ['unfreeze', /^shop is no longer frozen/],
 ] as const)
-  test(`${name} takes no reason, and works where one is sent`, async (t) => {
+  test(`${name} takes no reason, but still works if one is sent`, async (t) => {
     const paused = aPolicy(pausedByUser);
     const frozen = {
       metadata: { name: 'shop', annotations: { 'fleetreload.dev/freeze': 'audit' } },
@@ -242,7 +242,7 @@ for (const [name, expected] of [
     assert.match(outcome.stdout, expected);
   });
 
-test('without --actions there is no way to act', async (t) => {
+test('actions are disabled without --actions', async (t) => {
   const { baseUrl, authorization } = await startDashboard(t, shop());
   assert.equal(
     (await fetch(`${baseUrl}/act`, { method: 'POST', headers: { authorization }, body: '{}' }))
@@ -279,7 +279,7 @@ for (const [title, headers, status] of [
     assert.equal(got, status);
   });
 
-test('the page loads nothing from elsewhere, and no other page may show it', async (t) => {
+test('the page loads no external resources and cannot be embedded', async (t) => {
   const { baseUrl } = await startDashboard(t, shop());
   const page = await fetch(baseUrl);
   assert.match(

@@ -31,7 +31,7 @@ function aPrometheus(answer: () => Readable) {
   return { requests, lines: createGateLines({ watch } as unknown as Kube) };
 }
 
-test('while a rollout runs, the values of a gate are asked for since a minute before it; of several series the worst counts', async () => {
+test('gate values are queried from one minute before the rollout, and the worst series is used', async () => {
   const result = [
     {
       values: [
@@ -100,7 +100,7 @@ for (const [title, status, server] of [
     assert.deepEqual([requests.length, lines.of(policy).size], [0, 0]);
   });
 
-test('who may not ask Prometheus has no line', async () => {
+test('a user who may not query Prometheus gets no chart line', async () => {
   const { lines } = aPrometheus(() => {
     throw new Error('services/proxy is forbidden');
   });

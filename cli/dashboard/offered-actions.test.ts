@@ -36,21 +36,21 @@ function offered(
   }).flatMap(({ args, whyUnavailable }) => (whyUnavailable === null ? [args.join(' ')] : []));
 }
 
-test('in a rollout it can be paused, promoted or aborted, and at rest it can be undone', () => {
+test('pause, promote and abort are offered during a rollout, and undo between rollouts', () => {
   assert.deepEqual(offered(rolling), ['pause web', 'promote web', 'abort web', 'freeze shop']);
   assert.deepEqual(offered(atRest), [`undo web --to ${CANDIDATE}`, 'freeze shop']);
 });
 
-test('a rollout that failed and goes back cannot be paused, promoted or aborted', () => {
+test('a failed rollout that is rolling back cannot be paused, promoted or aborted', () => {
   const { candidateRevision: _, ...goingBack } = rolling;
   assert.deepEqual(offered(goingBack), ['freeze shop']);
 });
 
-test('an approval names the wave that was looked at', () => {
+test('an approval names the wave that the user saw', () => {
   assert.ok(offered(waiting).includes('approve web --wave 3'));
 });
 
-test('what is paused or frozen can go on', () => {
+test('a paused or frozen rollout can be resumed', () => {
   assert.deepEqual(offered(pausedByUser, { isFrozen: true }), [
     'resume web',
     'promote web',
@@ -59,7 +59,7 @@ test('what is paused or frozen can go on', () => {
   ]);
 });
 
-test('who may not do it is told so', () => {
+test('a user is told if they lack permission for an action', () => {
   assert.deepEqual(offered(rolling, { rights: ['patch namespaces'] }), ['freeze shop']);
   const [approve] = offeredActions({
     policy: aPolicy(waiting),

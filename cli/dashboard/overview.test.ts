@@ -24,7 +24,7 @@ test('failing clusters and policies come first, then the cluster that does not a
   );
 });
 
-test('the verdict on the change before is not shown for the new change', () => {
+test("the previous change's verdict is not shown for a new change", () => {
   const policy = aPolicy({ ...healthy, observedGeneration: 0 }, 'web', { change: 'c2' });
   const [cluster] = overviewOf([{ context: 'us', failing: null, policies: [policy] }]).clusters;
   assert.equal(cluster?.cells['shop/web']?.phase, 'Progressing');

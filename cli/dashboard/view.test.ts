@@ -48,7 +48,7 @@ test('each pod has its revision, and one that refused says why', () => {
   ]);
 });
 
-test('between rollouts, a pod whose log nobody read is on stable only where the operator has counted all of them there', () => {
+test('between rollouts, a pod with an unread log is shown on stable only if the operator counts all pods on stable', () => {
   const targetPods = [aTargetPod('web-a', null)];
   const revisionBy = (status: typeof healthy) => {
     const { pods } = policyView({ policy: aPolicy(status), reloads: [], pods: targetPods });
@@ -61,7 +61,7 @@ test('between rollouts, a pod whose log nobody read is on stable only where the 
   assert.equal(revisionBy({ ...healthy, phase: 'Degraded' }), '');
 });
 
-test('the waves that are open have their times, and the others say what they need', () => {
+test('open waves show their times, and other waves show their requirements', () => {
   const status = { ...rolling, bakeStartTime: '2026-11-02T10:44:00Z' };
   const { waves } = policyView({ policy: aPolicy(status), reloads: [], pods: [] });
   assert.deepEqual(
@@ -74,7 +74,7 @@ test('the waves that are open have their times, and the others say what they nee
   );
 });
 
-test('the history has the newest rollout first, and those of other policies are not in it', () => {
+test('the history lists the newest rollout first, and omits other policies', () => {
   const reloads = [
     aReload(6, {}, { outcome: 'Succeeded' }),
     aReload(7),
@@ -90,7 +90,7 @@ test('the history has the newest rollout first, and those of other policies are 
   );
 });
 
-test('a rollout that is under way has no status yet: it began when its Reload was made', () => {
+test('a running rollout without a status uses the creation time of its Reload as its start', () => {
   const { history } = policyView({ policy: aPolicy(rolling), reloads: [aReload(7)], pods: [] });
   assert.equal(history[0]?.startTime, '2026-11-02T10:42:00Z');
 });

@@ -62,7 +62,7 @@ for (const [status, expected, expectedUnknown, why] of [
   isUnknown: true | undefined,
   why: string,
 ])[])
-  test(`of a policy is said whether it is well: ${why}`, () => {
+  test(`doctor reports whether a policy is healthy: ${why}`, () => {
     const { title, problem, unknown: isUnknown } = checkPolicy(aPolicy(status));
     assert.equal(title, 'policy web');
     if (expected === null) assert.equal(problem, null);
@@ -81,7 +81,7 @@ const workload = (
 /** Wave is another tool that restarts pods after an edit. It is unrelated to a rollout's waves. */
 const WAVE_ANNOTATIONS = { 'wave.pusher.com/update-on-config-change': 'true' };
 
-test('a workload that another tool restarts, too, is named with what to do', () => {
+test('doctor names a workload that another tool also restarts, and suggests a fix', () => {
   const { matchLabels = {} } = aPolicy({}).spec.targets.selector ?? {};
   assert.match(
     findOtherRestarts([aPolicy({})], [workload(matchLabels, WAVE_ANNOTATIONS)]) ?? '',
@@ -94,7 +94,7 @@ test('a workload that another tool restarts, too, is named with what to do', () 
   );
 });
 
-test("Reloader's annotation is no fault under the label, where it chooses the delivery", () => {
+test("Reloader's annotation is accepted under the label, where it selects the delivery", () => {
   const written = aPolicy({});
   const { metadata, spec } = written;
   const labels = { [GENERATED_LABEL]: metadata.name };

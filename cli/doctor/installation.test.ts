@@ -36,13 +36,13 @@ for (const [found, expected, why] of [
     'there never was one',
   ],
 ] as const)
-  test(`an operator leads or not: ${why}`, () => {
+  test(`doctor checks that the operator has a leader: ${why}`, () => {
     const problem = leaderMissing(found, anOperator(), NOW);
     if (expected === null) assert.equal(problem, null);
     else assert.match(problem ?? '', expected);
   });
 
-test('a webhook that is not there, or that nobody can trust, gives no pod its sidecar', () => {
+test('doctor reports that a missing or untrusted webhook cannot inject sidecars', () => {
   assert.equal(
     webhookMissing({ webhooks: [{ clientConfig: { caBundle: 'LS0t' } }] }, anOperator()),
     null,
@@ -74,7 +74,7 @@ test('replicas that are not Ready are counted', () => {
   );
 });
 
-test('a namespace that no operator looks at is said to be none', () => {
+test('doctor reports a namespace that no operator watches', () => {
   const limitedOperator = anOperator({ namespaces: ['blog', 'web'] });
   assert.equal(
     namespaceUnwatched('shop', [limitedOperator]),
@@ -84,7 +84,7 @@ test('a namespace that no operator looks at is said to be none', () => {
   assert.equal(namespaceUnwatched('shop', [limitedOperator, anOperator()]), null);
 });
 
-test('policies that name Secrets where the operator reads none are told what to set', () => {
+test('doctor names the setting to change if policies use Secrets that the operator does not read', () => {
   const policies = [
     aPolicy(healthy, 'tls', { sources: [{ secret: { name: 'web-tls' } }] }),
     aPolicy(healthy),
@@ -99,7 +99,7 @@ test('policies that name Secrets where the operator reads none are told what to 
 
 const OPERATOR = anOperator({ version: '0.2.0', sidecarImage: 'sidecar:2' });
 
-test('plugin and operator are of one version, or it is said which plugin to use', () => {
+test('doctor names the plugin to use if the plugin and operator versions differ', () => {
   assert.equal(versionSkew('0.2.0', OPERATOR), null);
   assert.equal(
     versionSkew('0.1.0', OPERATOR),
@@ -124,7 +124,7 @@ for (const [found, expected, why] of [
     'one of them was left out of an upgrade',
   ],
 ] as const)
-  test(`definitions are the operator's or not: ${why}`, () =>
+  test(`doctor checks that the CRDs match the operator: ${why}`, () =>
     assert.equal(crdSkew(found, [OPERATOR]), expected));
 
 type WithImages = Parameters<typeof sidecarSkew>[0][number];
@@ -149,7 +149,7 @@ for (const [pods, expected, why] of [
     'some are from before the upgrade',
   ],
 ] as const)
-  test(`sidecars are what pods get now or not: ${why}`, () =>
+  test(`doctor checks that the sidecars are up to date: ${why}`, () =>
     assert.equal(sidecarSkew(pods, [OPERATOR]), expected));
 
 test("without an operator, doctor advises the README's install command", async () => {

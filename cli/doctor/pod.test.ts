@@ -36,7 +36,7 @@ const findProblems = (
 ) => checkPod(pod, policies, () => report).flatMap(({ problem }) => problem ?? []);
 const withSpec = (spec: object): PodManifest => ({ ...POD, spec: { ...POD.spec, ...spec } });
 
-test('of a pod that is well nothing is wrong', () => {
+test('a healthy pod has no problems', () => {
   assert.deepEqual(findProblems(POD), []);
 });
 
@@ -52,7 +52,7 @@ const podWithProxy = (runAsUser: number) =>
     ],
   });
 
-test('of a pod that was asked for nothing yet is not said that it applied it', () => {
+test('a pod without an assignment is not reported as having applied one', () => {
   const held = {
     ...HEALTHY_REPORT,
     running: null,
@@ -62,7 +62,7 @@ test('of a pod that was asked for nothing yet is not said that it applied it', (
   assert.ok(!titles.includes('it applied its latest assignment'));
 });
 
-test('nor of one whose native sidecar is signalled, and runs as the user of ours', () => {
+test('a signalled native sidecar is not a problem if it runs as the same user as our sidecar', () => {
   assert.deepEqual(findProblems(podWithProxy(101), [signalsProxy]), []);
 });
 
@@ -167,13 +167,13 @@ for (const [pod, policies, report, expected, why] of [
   ],
   [POD, [POLICY], new Problem('pods "web" is forbidden'), /forbidden/, 'its log may not be read'],
 ] as const)
-  test(`something is wrong with a pod: ${why}`, () => {
+  test(`doctor reports a problem with a pod: ${why}`, () => {
     const [problem = '', ...more] = findProblems(pod, [...policies], report);
     assert.deepEqual(more, []);
     assert.match(problem, expected);
   });
 
-test('what it refused before is told where it is well again', () => {
+test('an earlier refusal is still shown after the pod has recovered', () => {
   const report = {
     ...HEALTHY_REPORT,
     assignment: { attempt: '7.r1', revision: STABLE, at: 0 },
@@ -188,7 +188,7 @@ test('what it refused before is told where it is well again', () => {
   assert.ok(titles.includes(`it has the expected files: ${STABLE}, which is stable`));
 });
 
-test('who says the user of the app by an annotation is believed', () => {
+test("doctor trusts an annotation that names the app's user", () => {
   const annotations = { 'fleetreload.dev/run-as-user': '1000:1000' };
   const pod = {
     ...withSpec({

@@ -8,7 +8,7 @@ const aProxy = (spec: object) => ({
   spec: { template: { spec } },
 });
 
-test('manifests alone tell how each source arrives, what judges it, and what is unprotected', () => {
+test("the manifests are enough to show each source's delivery, checks and protection gaps", () => {
   const proxy = aProxy({
     containers: [
       {

@@ -121,7 +121,7 @@ for (const [state, command, why] of CASES)
       command,
     ));
 
-test('a row says what would judge an edit', () => {
+test('a row lists the checks that would apply to an edit', () => {
   assert.deepEqual(describeWorkload(fullyProtected).judgedBy, ['readiness', 'errors in logs']);
   const scraped = {
     metadata: { annotations: { 'prometheus.io/port': '9090' } },
@@ -142,7 +142,7 @@ test('the metric counts the same gaps', () => {
   assert.deepEqual(counts, ['1,0', '0,0', '0,1']);
 });
 
-test('a workload without config is listed only while it is broken, and lacks no policy', async () => {
+test('a workload without config is listed only while it is broken, and does not need a policy', async () => {
   const aDeployment = (name: string, replicas: number) => ({
     metadata: { name, namespace: 'shop' },
     spec: { replicas, template: { spec: { containers: [{ name: 'app' }] } } },

@@ -10,7 +10,7 @@ const GOLDEN = new URL('golden/', import.meta.url);
 
 // UPDATE=1 rewrites the golden files: read the diff before you commit it.
 for (const file of readdirSync(GOLDEN).filter((name) => name.endsWith('.in.yaml'))) {
-  test(`${file} comes out as its golden file, and that one as it is`, () => {
+  test(`the output for ${file} matches its golden file, and injecting again changes nothing`, () => {
     const given = { name: file, text: readFileSync(new URL(file, GOLDEN), 'utf8') };
     const { exitCode, stdout, stderr } = injectInto([given], [], OPTIONS);
     assert.deepEqual({ exitCode, stderr }, { exitCode: 0, stderr: [] });
@@ -155,14 +155,14 @@ items:
   - { kind: Pod, metadata: { name: two, labels: { app: ${second} } }, spec: { containers: [{ name: app }], volumes: *v } }
 `;
 
-test('a policy without a namespace is for pods of any', () => {
+test('a policy without a namespace applies to pods in any namespace', () => {
   const files = [POLICY.replace(', namespace: shop', ''), deployment(CONFIG_VOLUMES, 'other')].map(
     (text) => ({ name: 'f', text }),
   );
   assert.deepEqual(injectInto(files, [], OPTIONS).stderr, []);
 });
 
-test('documents without a pod to change stay byte for byte, between others that change', () => {
+test('documents without a pod to change are preserved byte for byte, even between changed documents', () => {
   const odd = '---   # odd\nkind:   ConfigMap\n\n\n# why\ndata: {a:   "1",}\n...\n';
   const text = `${deployment(CONFIG_VOLUMES)}${odd}---${deployment(CONFIG_VOLUMES)}${odd}`;
   const { stdout } = injectInto([{ name: 'f', text }], [{ name: 'policy', text: POLICY }], OPTIONS);
@@ -170,7 +170,7 @@ test('documents without a pod to change stay byte for byte, between others that 
   assert.equal(stdout.match(/name: fleet-reload,/g)?.length, 2);
 });
 
-test('an alias is written out where only one of it and its anchor changes, and stays where both do', () => {
+test('a YAML alias is expanded if only the alias or its anchor changes, and is kept if both change', () => {
   const volumes = /volumes: (&v |\*v)?/g;
   const out = (first: string, second: string) =>
     injectInto(

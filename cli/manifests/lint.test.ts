@@ -33,7 +33,7 @@ spec:
 const lint = (...texts: readonly string[]) =>
   lintFiles([{ name: 'all.yaml', text: texts.join('---') }]);
 
-test('what is right is said to be so', () => {
+test('lint reports success for valid files', () => {
   assert.deepEqual(lint(POLICY, CONFIG, POD), {
     exitCode: 0,
     stdout: '1 policy: no problems found\n',
@@ -57,7 +57,7 @@ spec:
   assert.equal(lint(policy, deployment.replace('600', '660')).exitCode, 0);
 });
 
-test('a policy that the API server lets in, and the operator finds too large, is named', () => {
+test('lint reports a policy that the API server accepts but that is too large for the operator', () => {
   const { exitCode, stderr } = lint(
     POLICY.replace('path: /-/reload', `path: /-/reload, host: ${'x'.repeat(70_000)}`),
   );
@@ -78,7 +78,7 @@ test('an expression that the API server would refuse is named', () => {
   );
 });
 
-test('where nothing proves that an app took its edit, that is said, and has an exit code of its own', () => {
+test('lint reports unverified reloads with a separate exit code', () => {
   const { exitCode, stdout } = lint(POLICY.replace(/, verify:.*/, ' }'));
   assert.equal(exitCode, 3);
   assert.match(
@@ -130,7 +130,7 @@ for (const [sources, which] of [
     assert.match(stderr.join(), /has no key app\.conf: it has nginx\.conf$/);
   });
 
-test('what is in none of the files may be elsewhere', () => {
+test('lint allows for objects that are defined outside the given files', () => {
   assert.equal(lint(POLICY).exitCode, 0);
 });
 
@@ -200,13 +200,13 @@ for (const [texts, expected, why] of [
     'a zone that there is not',
   ],
 ] as const)
-  test(`there is something to mend: ${why}`, () => {
+  test(`lint reports a problem: ${why}`, () => {
     const { exitCode, stdout, stderr } = lint(...texts);
     assert.deepEqual([exitCode, stdout, stderr.length], [1, '', 1]);
     assert.match(stderr[0] ?? '', expected);
   });
 
-test('files without a policy, and what is no YAML, are no files to lint', () => {
+test('lint rejects invalid YAML and files without a policy', () => {
   assert.deepEqual(lint(CONFIG), {
     exitCode: 2,
     stdout: '',
@@ -217,6 +217,6 @@ test('files without a policy, and what is no YAML, are no files to lint', () => 
   assert.match(stderr.join(), /^all\.yaml: .* at line 1, column \d+$/);
 });
 
-test('a kind with the name of a property of all objects is a kind like any other', () => {
+test('a kind named after an Object.prototype property is treated like any other kind', () => {
   assert.deepEqual(lint(POLICY, CONFIG, POD, '\nkind: constructor\n'), lint(POLICY, CONFIG, POD));
 });

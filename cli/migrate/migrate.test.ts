@@ -75,7 +75,7 @@ for (const [annotations, sources, why] of [
     assert.deepEqual(lintFiles([{ name: 'policies.yaml', text: stdout }]).stderr, []);
   });
 
-test('a pause after each reload is the least time between two rollouts', () => {
+test('a pause after each reload becomes the minimum interval between rollouts', () => {
   const { stdout } = migrated(
     aWorkload(
       'reloader.stakater.com/auto: "true", deployment.reloader.stakater.com/pause-period: "5m"',
@@ -84,7 +84,7 @@ test('a pause after each reload is the least time between two rollouts', () => {
   assert.deepEqual(policiesIn(stdout)[0]?.spec['trigger'], { minInterval: '5m' });
 });
 
-test('what the pods do not refer to is said, and so is a workload that has no equivalent', () => {
+test('migrate reports sources that the pods do not use, and workloads that have no equivalent', () => {
   const other = migrated(
     aWorkload(
       'wave.pusher.com/update-on-config-change: "true", wave.pusher.com/extra-secrets: "ops/key"',
@@ -109,7 +109,7 @@ spec: { selector: { app: web }, ports: [{ port: 80, targetPort: http }] }
 const SPRING_CONFIG_MAP =
   'kind: ConfigMap\nmetadata: { name: web-config, annotations: { spring.cloud.kubernetes.configmap.apps: "web, other" } }\n';
 
-test('the Spring watcher asks the apps of a Service to refresh: so does an HTTP handle, at the port that the Service leads to', () => {
+test("the Spring watcher's refresh becomes an HTTP handle on the Service's target port", () => {
   const { stdout, stderr } = migrated([aWorkload(''), SERVICE, SPRING_CONFIG_MAP].join('---\n'));
   const [policy] = policiesIn(stdout);
   assert.deepEqual(stderr, []);
@@ -117,7 +117,7 @@ test('the Spring watcher asks the apps of a Service to refresh: so does an HTTP 
   assert.deepEqual(policy?.spec['handle'], { http: { port: 8081, path: '/actuator/refresh' } });
 });
 
-test('its actuator may be elsewhere', () => {
+test('migrate supports a custom Spring actuator location', () => {
   const service = SERVICE.replace(
     'name: web',
     'name: web, annotations: { boot.spring.io/actuator: "http://:9090/manage" }',
@@ -136,7 +136,7 @@ test('an app that reads its config through the API is told to mount it', () => {
   assert.match(stderr[0] ?? '', /its app reads ConfigMap web-remote through the API: mount it/);
 });
 
-test('two workloads of one name get policies of two names', () => {
+test('two workloads with the same name get policies with different names', () => {
   const both = [
     aWorkload('reloader.stakater.com/auto: "true"'),
     aWorkload('reloader.stakater.com/auto: "true"', 'StatefulSet'),
@@ -147,7 +147,7 @@ test('two workloads of one name get policies of two names', () => {
   );
 });
 
-test('where no other tool is asked for anything, that is said', () => {
+test('migrate reports that no other tool is configured', () => {
   assert.deepEqual([migrated(aWorkload('')).exitCode, migrated(aWorkload('')).stdout], [1, '']);
 });
 

@@ -44,12 +44,12 @@ spec:
 const config = (name: string, data = '{ a: b }') =>
   `kind: ConfigMap\nmetadata: { name: ${name} }\ndata: ${data}\n`;
 
-test('a name means the policy that the cluster has', async () => {
+test('a name selects the policy in the cluster', async () => {
   const { policy: proposed, policyInCluster, edits } = await readProposal(cluster, { name: 'web' });
   assert.deepEqual([proposed.spec.paused, policyInCluster === proposed, edits], [false, true, []]);
 });
 
-test('a file may have another source of a policy that names none: one that its pods refer to', async () => {
+test('if a policy lists no sources, a file may provide a source that its pods use', async () => {
   const found = {
     revisions: [
       {
@@ -75,7 +75,7 @@ test('a file may have another source of a policy that names none: one that its p
   );
 });
 
-test('a file means the policy in it, with the status that the cluster has of it, and the sources beside it', async () => {
+test('a file provides the policy and its sources, and the cluster provides the status', async () => {
   const both = file(
     'both.yaml',
     policy('web'),
@@ -109,7 +109,7 @@ test('a policy that is not in the cluster yet has no status, whatever its file s
   );
 });
 
-test('of several policies in a file one is named, and a file names its namespace itself', async () => {
+test('a name selects one of several policies in a file, and the file sets the namespace', async () => {
   const two = file('two.yaml', policy('a'), policy('b', 'elsewhere'));
   const { policy: proposed } = await readProposal(cluster, { name: 'b', filename: [two] });
   assert.equal(proposed.metadata.namespace, 'elsewhere');
@@ -172,13 +172,13 @@ for (const [options, expected, why] of [
     'a value is no text',
   ],
 ] as const)
-  test(`it is a mistake, and said to be one: ${why}`, () =>
+  test(`invalid input is reported as an error: ${why}`, () =>
     assert.rejects(
       readProposal(cluster, options),
       (error: Error) => error instanceof Misuse && expected.test(error.message),
     ));
 
-test('a name that is nearly right is told the right one', () =>
+test('a misspelled name gets a suggestion', () =>
   assert.rejects(readProposal(cluster, { name: 'wbe' }), {
     message: 'there is no ReloadPolicy wbe in the namespace shop: did you mean web?',
   }));

@@ -17,11 +17,11 @@ function source(
 }
 const config = (files: Parameters<typeof source>[1]) => [source('ConfigMap', files)];
 
-test('equal revisions differ in nothing', () => {
+test('equal revisions have an empty diff', () => {
   assert.equal(renderChanges(config({ a: '1\n' }), config({ a: '1\n' }), plain), '');
 });
 
-test('of a ConfigMap the lines that changed stand with three around them', () => {
+test('a ConfigMap diff shows the changed lines with three lines of context', () => {
   const lines = (changed: string) =>
     ['1', '2', '3', '4', '5', `  ${changed}`, '7', '8', '9', '10', '11', '12', ''].join('\n');
   assert.equal(
@@ -50,7 +50,7 @@ ConfigMap web, more: new, 2 bytes
   );
 });
 
-test('of a Secret nothing is shown but names and sizes', () => {
+test('a Secret diff shows only names and sizes', () => {
   const [before, after] = ['hunter2', 'hunter3'].map((password) => [
     source('Secret', { password }),
   ]);
@@ -60,7 +60,7 @@ test('of a Secret nothing is shown but names and sizes', () => {
   );
 });
 
-test('what is no text, and what steers a terminal, is not written to one', () => {
+test('binary data and escape sequences are not written to the terminal', () => {
   const shown = renderChanges(
     config({ b: Buffer.from([0xff, 0]), e: 'a' }),
     config({ b: Buffer.from([0xfe, 0]), e: '\u001b[2J' }),

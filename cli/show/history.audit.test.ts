@@ -137,7 +137,7 @@ for (const [title, reloads, limit, expected] of cases)
     for (const [index, pattern] of expected.entries()) assert.match(problems[index] ?? '', pattern);
   });
 
-test('messages that are still sent change no record', () => {
+test('sending messages later does not invalidate a record', () => {
   assert.deepEqual(
     auditReloads([first, changed(second, { messages: { team: 'Ended' } }), third], 10, 3).problems,
     [],
@@ -156,7 +156,7 @@ test('the version that an ExternalConfig copied is in the record, and is sealed'
   );
 });
 
-test('the table says who changed the source, who approved, how many pods had it, and what the record is worth', () => {
+test('the table shows the editor, the approver, the pod count and the integrity of the record', () => {
   assert.equal(
     auditTable(auditReloads([second], 10, 2).records),
     `

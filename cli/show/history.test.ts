@@ -21,7 +21,7 @@ const RELOADS = [
   aReload(7, {}, { startTime: '2026-11-02T10:44:00Z', message: 'wave 1 of 3 is baking' }),
 ];
 
-test('the history has the newest rollout first, with what it took so far', () => {
+test('the history lists the newest rollout first, with its duration so far', () => {
   assert.equal(
     renderRollouts(RELOADS, { wide: false, now: NOW }),
     `
@@ -32,7 +32,7 @@ ROLLOUT   REVISION           OUTCOME     TOOK   APPLIED   AGE   WHY
   );
 });
 
-test('wide, it says from where each came, and why it ended so', () => {
+test('wide output shows the origin of each rollout and the reason for its outcome', () => {
   assert.match(
     renderRollouts(RELOADS, { wide: true, now: NOW }),
     /by kubectl-client-side-apply\) {3}3f2a9c01d2e4b6a8 {3}wave 1 of 3 is baking\n/,
@@ -41,7 +41,7 @@ test('wide, it says from where each came, and why it ended so', () => {
 
 const at = '2026-11-02T10:44:00Z';
 
-test('of an observed edit is said what it did, as far as that is known', () => {
+test('the history shows the known effects of an observed edit', () => {
   const edits = [
     { revision: 'r1', at, isFirst: true, pods: 0, ready: 0 },
     { revision: 'r2', at, pods: 1, ready: 0 },
@@ -131,7 +131,7 @@ for (const [reloads, seconds, expected, why] of [
       message: expected,
     }));
 
-test('who approves is not counted, and it is said', () => {
+test('the estimate states that it excludes approvals', () => {
   assert.match(
     estimateRollout(waves, [quick]).message,
     /^It takes about 2m, not counting approvals: /,

@@ -59,7 +59,7 @@ const PODS = [
   { name: 'web-old', ready: true, managed: false, report: null },
 ];
 
-test('a rollout is a tree of waves, with the pods that were asked in each, and fits into 60 columns', () => {
+test('a rollout is shown as a tree of waves and their pods, within 60 columns', () => {
   const shown = renderTree(
     buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: PODS }),
     { columns: 60, paint: plain },
@@ -91,7 +91,7 @@ web  Progressing
   assert.ok(shown.split('\n').every(({ length }) => length <= 60));
 });
 
-test('who was born in a rollout and told to run stable was not asked in it', () => {
+test('a pod that is created during a rollout and assigned stable is not part of the rollout', () => {
   const newPod = pod('web-e', {
     assignment: { attempt: '7.1', revision: STABLE, at: Date.parse('2026-11-02T10:43:01Z') },
   });
@@ -105,7 +105,7 @@ test('who was born in a rollout and told to run stable was not asked in it', () 
   assert.match(shown, /└─ not updated\n.* web-e /);
 });
 
-test('between rollouts a policy has its pods, and how the last rollout ended', () => {
+test('between rollouts, the tree shows the pods and the last outcome', () => {
   const policy = aPolicy({
     ...healthy,
     rollout: 6,
@@ -131,7 +131,7 @@ web  Degraded
   );
 });
 
-test('of a fleet without pods, and of a policy that nobody looked at, it says so', () => {
+test('the tree reports that a policy has no pods, or has not been reconciled', () => {
   assert.equal(
     renderTree(buildPolicyTree({ policy: aPolicy(healthy), reload: null, pods: [] }), {
       columns: null,
@@ -154,7 +154,7 @@ web  Healthy
   );
 });
 
-test('of a large fleet those in trouble come first, and the others are counted', () => {
+test('with many pods, those with problems are listed first and the rest are counted', () => {
   const pods = [
     ...Array.from({ length: 30 }, (_, i) => pod(`web-${i + 10}`, {})),
     ...PODS.slice(3, 4),
@@ -169,7 +169,7 @@ test('of a large fleet those in trouble come first, and the others are counted',
   assert.equal(lines.at(-1)?.trim(), '└─ and 11 more');
 });
 
-test('a log that may not be read is said to be so, and nothing is claimed of its pod', () => {
+test('a forbidden log is reported, and the state of its pod is left unknown', () => {
   const pods = [
     { name: 'web-a', ready: true, managed: true, report: new Problem('pods "web-a" is forbidden') },
   ];
@@ -180,7 +180,7 @@ test('a log that may not be read is said to be so, and nothing is claimed of its
   assert.match(shown, /\? web-a {2}not known\n.*pods "web-a" is forbidden/);
 });
 
-test('where pods may not be read, the rollout is shown by what the policy counts', () => {
+test('without permission to read pods, the tree uses the counts in the policy', () => {
   const message = 'pods is forbidden: User "carol" cannot list it';
   const text = renderTree(
     buildPolicyTree({ policy: aPolicy(rolling), reload: aReload(7), pods: new Problem(message) }),
@@ -196,7 +196,7 @@ test('where pods may not be read, the rollout is shown by what the policy counts
   );
 });
 
-test('a renewal counts the pods that it has replaced, and a rollout without waves shows none to come', () => {
+test('a renewal counts the replaced pods, and a rollout without waves shows no upcoming waves', () => {
   const show = (status: typeof rolling, pods: readonly ObservedPod[]) =>
     renderTree(buildPolicyTree({ policy: aPolicy(status), reload: null, pods }), {
       columns: 100,

@@ -13,21 +13,21 @@ function collectWrites(
 }
 
 // ESC[nA moves the cursor up n lines, and ESC[J clears the screen from there on.
-test('on a terminal each text takes the place of the one before, and what is left of that is cleared', () => {
+test('on a terminal, each update replaces the previous one and clears leftover text', () => {
   assert.deepEqual(
     collectWrites((write) => createRedrawer(write, 24), 'a\nb\n', 'a\n', 'c\n'),
     ['\u001b[Ja\nb\n', '\u001b[2A\u001b[Ja\n', '\u001b[1A\u001b[Jc\n'],
   );
 });
 
-test('what does not fit on a terminal is left out at its end', () => {
+test('output that does not fit on the terminal is truncated', () => {
   assert.deepEqual(
     collectWrites((write) => createRedrawer(write, 4), 'a\nb\nc\n', 'a\nb\nc\nd\n'),
     ['\u001b[Ja\nb\nc\n', '\u001b[3A\u001b[Ja\nb\n…\n'],
   );
 });
 
-test('elsewhere only what is new is written', () => {
+test('without a terminal, only new output is written', () => {
   assert.deepEqual(collectWrites(createLineWriter, 'a\n', 'a\n', 'b\n', 'a\n'), [
     'a\n',
     'b\n',

@@ -14,7 +14,7 @@ const ROOT: Branch = {
   ],
 };
 
-test('on a terminal a line ends at its edge, and a reason goes on below, between words', () => {
+test('on a terminal, lines are cut at the edge and reasons wrap between words', () => {
   assert.equal(
     renderTree(ROOT, { columns: 30, paint: plain }),
     `
@@ -31,13 +31,13 @@ web  Progressing
   );
 });
 
-test('elsewhere a line has no end', () => {
+test('without a terminal, line length is unlimited', () => {
   const lines = renderTree(ROOT, { columns: null, paint: plain }).split('\n');
   assert.equal(lines[1], '│  web-b refused it: nginx kept its workers');
   assert.equal(lines.at(-2), '└─ wave 2 of a name that is longer than any line');
 });
 
-test('a colour takes no room', () => {
+test('colour codes do not count towards the line width', () => {
   const shown = renderTree(
     { line: [['green', 'ok'], ' ', ['red', 'bad']] },
     { columns: 6, paint: coloured },

@@ -63,5 +63,5 @@ for (const [typed, names, expected, why] of [
   ['a', ['xyz'], '', 'a name of one letter is near to nothing longer'],
   ['web', [], '', 'there is none'],
 ] as const)
-  test(`${typed}${expected || ' is near to none'}: ${why}`, () =>
+  test(`${typed}${expected || ' has no close match'}: ${why}`, () =>
     assert.equal(suggestName(typed, names), expected));

@@ -74,7 +74,7 @@ for (const [title, role, origin, namespace] of [
     'shop',
   ],
 ] as const)
-  test(`no token is made for ${title}`, async () => {
+  test(`no token is created for ${title}`, async () => {
     const { shop, asked, assumeRole } = aCluster();
     assert.equal(reasonIn(await assumeRole(role, origin, namespace)), 'LoginMissing');
     assert.deepEqual([shop.tokenRequests, asked], [[], []]);
@@ -93,7 +93,7 @@ test("the credentials of the program's own pod are never used", async (t) => {
   assert.equal(reasonIn(await assumeRole(ROLE, S3, 'shop')), 'LoginMissing');
 });
 
-test('credentials are kept for half an hour, but a removed annotation counts at once', async () => {
+test('credentials are cached for half an hour, but removing the annotation takes effect immediately', async () => {
   const { annotate, asked, clock, assumeRole } = aCluster();
   await Promise.all([assumeRole(ROLE, S3, 'shop'), assumeRole(ROLE, S3, 'shop')]);
   assert.equal(asked.length, 1);
@@ -126,7 +126,7 @@ for (const [answer, reason, says] of [
     assert.deepEqual(await assumeRole(ROLE, S3, 'shop'), ['ASIA', 's3cret', 'session']);
   });
 
-test('without the right to the ServiceAccount, the message names the value of the chart', async () => {
+test('without permission for the ServiceAccount, the message names the chart value to set', async () => {
   const { options } = aCluster();
   const get = () => Promise.reject(new KubeError('403', { status: 403, reason: 'Forbidden' }));
   const result = await createAssumeRole({ ...options, kube: { ...options.kube, get } })(

@@ -47,7 +47,7 @@ for (const [title, bomb] of [
     repeat(aForgedBatch(CODEC.zstd, 1, zstdCompressSync(ZEROS)), 1_000),
   ],
 ] as const)
-  test(`an answer of Kafka takes little memory: ${title}`, async (t) => {
+  test(`a Kafka response uses little memory: ${title}`, async (t) => {
     await receiveBatch((await aKafka(t, [aBatch(7, 'loads the library')])).address);
     const before = peakMb();
     await receiveBatch((await aKafka(t, [bomb])).address);

@@ -170,7 +170,7 @@ test('an answer of more than 512 KiB ends the listener', async (t) => {
 });
 
 for (const advertised of ['127.0.0.2', 'localhost'])
-  test(`the rules for addresses hold for a broker that the cluster advertises: ${advertised}`, async (t) => {
+  test(`the address rules apply to a broker that the cluster advertises: ${advertised}`, async (t) => {
     const { address, offsets } = await aKafka(t, [], { advertised });
     const onlyFirst = async (url: string) =>
       toSocketAddress(

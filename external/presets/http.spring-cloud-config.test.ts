@@ -32,7 +32,7 @@ test('the properties of an application become one file, and the version is the G
   );
 });
 
-test('an application that the server does not know changes nothing', async (t) => {
+test('an application that is unknown to the server leaves the content unchanged', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
   server.answers((_, to) =>
@@ -99,7 +99,7 @@ const merges: readonly (readonly [string, readonly string[], string])[] = [
   ],
 ];
 for (const [title, sources, expected] of merges)
-  test(`the file says what Spring would read: ${title}`, async (t) => {
+  test(`the file contains the properties that Spring would read: ${title}`, async (t) => {
     const shop = aShop();
     const server = await aSource(t);
     server.answers((_, to) =>

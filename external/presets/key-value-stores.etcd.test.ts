@@ -47,7 +47,7 @@ test('after a watch reports a change, the next request reads the keys', async (t
   );
 });
 
-test('keys that are gone change nothing', async (t) => {
+test('missing keys leave the content unchanged', async (t) => {
   const shop = aShop();
   const server = await aSource(t);
   server.answers((_, response) => response.end('{"header":{"revision":"9"}}'));
