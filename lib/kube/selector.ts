@@ -58,15 +58,19 @@ export type NodeSelector = {
   readonly matchFields?: readonly NodeRequirement[];
 };
 
-export function matchesNode(
-  { matchLabels, matchExpressions = [], matchFields = [] }: NodeSelector,
-  name: string,
+export function matchesNode(selector: NodeSelector, name: string, labels: Labels): boolean {
+  const { matchFields = [] } = selector;
+  const matchesName = matchFields.every((it) => meetsRequirement(it, { 'metadata.name': name }));
+  return matchesName && matchesNodeLabels(selector, labels);
+}
+
+/** Like `matchesNode`, for a node whose name is not known. */
+export function matchesNodeLabels(
+  { matchLabels, matchExpressions = [] }: NodeSelector,
   labels: Labels,
 ): boolean {
   return (
-    matches({ matchLabels }, labels) &&
-    matchExpressions.every((it) => meetsRequirement(it, labels)) &&
-    matchFields.every((it) => meetsRequirement(it, { 'metadata.name': name }))
+    matches({ matchLabels }, labels) && matchExpressions.every((it) => meetsRequirement(it, labels))
   );
 }
 

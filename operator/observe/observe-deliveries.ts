@@ -16,7 +16,7 @@ import { canRunTwice } from '../../lib/delivery/delivery-fields.ts';
 import { profilesOfClass, recognizePrograms } from '../../lib/delivery/recognize-programs.ts';
 import { isGenerated } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
-import { matches } from '../../lib/kube/selector.ts';
+import { matchesNodeLabels } from '../../lib/kube/selector.ts';
 import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
 import type { Template } from '../../lib/kube/templates.ts';
@@ -97,7 +97,9 @@ function expectedPods(
   if (wanted > 0) return wanted;
 
   // A DaemonSet creates its first pods before its status says how many it wants.
-  const fitting = nodes.list().filter((labels) => selectors.some((it) => matches(it, labels)));
+  const fitting = nodes
+    .list()
+    .filter((labels) => selectors.some((it) => matchesNodeLabels(it, labels)));
   if (fitting.length > 0) return fitting.length;
 
   // A single-pod workload that is scaled to zero for maintenance keeps its delivery.

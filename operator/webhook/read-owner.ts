@@ -4,7 +4,7 @@
  */
 
 import { type Kube, type KubeObject, pathOf } from '../../lib/kube/client.ts';
-import { matches } from '../../lib/kube/selector.ts';
+import { matchesNode } from '../../lib/kube/selector.ts';
 import type { WorkloadId } from '../../lib/kube/workload-id.ts';
 import { type RawWorkload, stripWorkload } from '../../lib/kube/workloads.ts';
 
@@ -33,7 +33,8 @@ export async function isMisplaced(
   ]).catch(() => []);
   if (!daemonSet || !node) return false;
   const { nodes = [], misscheduled = 0 } = stripWorkload('DaemonSet', daemonSet);
-  const isSelected = nodes.some((selector) => matches(selector, node.metadata.labels ?? {}));
+  const { name, labels = {} } = node.metadata;
+  const isSelected = nodes.some((selector) => matchesNode(selector, name, labels));
   return !isSelected && misscheduled > 0;
 }
 
