@@ -7,8 +7,8 @@
  *   Ready pod if the operator's leader says so.
  *
  * Only the leader can advance a rollout. So while no leader answers (`away`), nothing new is held,
- * and existing holds end after ten minutes. If the leader cannot read a policy's state, nothing new
- * is held for that policy either, but its existing holds stay.
+ * and the holds of a moving rollout end after ten minutes. If the leader cannot read a policy's
+ * state, nothing new is held for that policy either, but its existing holds stay.
  */
 
 import { z } from 'zod';

@@ -23,7 +23,7 @@ export type Context = {
   readonly pods: Map<string, Pod>;
   readonly streams: Stream[];
   leader: Operator | null;
-  /** A former leader that has not noticed that it lost the Lease. */
+  /** A former leader that still runs. It may not have noticed that it lost the Lease. */
   old: Operator | null;
   /** How often the Lease has changed its holder. */
   transitions: number;

@@ -10,9 +10,9 @@ import type { Judge } from './judge.ts';
 import { allowedUnavailable } from '../../../../operator/plan/pods/shares.ts';
 
 /**
- * I1: a candidate is never newly assigned beyond the open wave's reach. Pods that are reloading,
- * plus pods that became unready since the rollout began, never exceed `maxUnavailable`. A pod that
- * catches up with stable counts against the same budget.
+ * I1: a candidate is never newly assigned beyond the open wave's reach. Nor may an assignment
+ * exceed `maxUnavailable`, which counts the pods that are reloading or became unready in the
+ * rollout. A pod that catches up with stable counts against the same budget.
  */
 export function budgetAndReach(judge: Judge): Partial<Hooks> {
   const { check } = judge;
