@@ -4,7 +4,7 @@
  * - Deleted: enough other pods serve, or it has the candidate and is not Ready.
  * - Evicted: it exceeds the surge, or takes the room that its successor needs.
  * - Reattached: there is no room for a successor, and none is needed now. Or a retry needs the pod
- *   as its canary.
+ *   as its canary, or a new template needs the room of a successor that fails.
  */
 
 import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
@@ -51,6 +51,7 @@ function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPo
     if (position < replacedCount || isUnreadyCanary(snapshot, uid)) return 'deleted';
     if (triesLater || isCanaryAgain(snapshot, owner, pods, uid)) return 'reattached';
     if (isFull && needsNoSuccessor(snapshot, owner, uid)) return 'reattached';
+    if (isFull && hasSuccessorInTheWay(snapshot, owner, pods, uid)) return 'reattached';
     return position < inTheWayCount ? 'evicted' : 'kept';
   });
   return { deleted, reattached, evicted };
@@ -114,6 +115,23 @@ function needsNoSuccessor(
   // A ReplicaSet that wants no pods would delete this one at once.
   const isWantedBySet = templates.some(({ name, size = 0 }) => name === pod.template && size > 0);
   return isOlderThanRollout && isWantedBySet && pod.on.includes(stable ?? '');
+}
+
+/**
+ * The pod's successor fails, and takes the room that a pod of a newer template needs. Once the pod
+ * is back, its ReplicaSet deletes that successor.
+ */
+function hasSuccessorInTheWay(
+  snapshot: Snapshot,
+  owner: Owner,
+  pods: readonly TargetPod[],
+  uid: Uid,
+): boolean {
+  const [newest, ...older] = owner.templates;
+  const pod = servingDetached(snapshot, owner).find((it) => it.uid === uid);
+  const set = older.find(({ name }) => name === pod?.template);
+  if (!set?.size || !newest?.size) return false;
+  return pods.some((it) => it.template === set.name && isFailing(it, snapshot));
 }
 
 /** How many detached pods go to keep the surge, or to make room under a quota or on full nodes. */
