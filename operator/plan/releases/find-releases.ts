@@ -19,7 +19,7 @@ import type {
 } from '../../../lib/model/situation.ts';
 import { findUndoTarget } from '../earlier-targets.ts';
 import { whyNothingToProtect } from '../pods/nothing-to-protect.ts';
-import { mayRunStable } from '../pods/pod-revision.ts';
+import { mayRunStable, runsUndoneRelease } from '../pods/pod-revision.ts';
 import { byOwner } from '../pods/state.ts';
 import { isActive, type Rollout } from '../rollout.ts';
 import type { Facts, Release, Snapshot } from '../snapshot.ts';
@@ -86,9 +86,9 @@ function findRelease(facts: Facts, workload: Workload): Release | null {
 function isNewTemplate(facts: Facts, workload: Workload, template: Template): boolean {
   if (isCapped(template)) return true;
   if (!hasOlderPods(workload.owner)) return false;
-  return (
-    countReady(workload.pods, template) === 0 || mayHavePodsFromDrain(facts, workload, template)
-  );
+  // The template may have been undone and applied again, before its pods were all gone.
+  const pods = workload.pods.filter((pod) => !runsUndoneRelease(pod, facts));
+  return countReady(pods, template) === 0 || mayHavePodsFromDrain(facts, workload, template);
 }
 
 function hasOlderPods({ templates }: Owner): boolean {
@@ -114,11 +114,8 @@ function mayHavePodsFromDrain(
 function describeRelease(facts: Facts, workload: Workload, template: Template): NewRelease {
   const { owner, pods, record, unfinished } = workload;
   const from = findStableTemplate(facts, owner, pods, record);
-  // The last release may have replaced all failing pods of stable. The outage then no longer shows
-  // in those pods, so it is taken from the record.
-  const wasDown =
-    unfinished?.noWaves === 'Unhealthy' && unfinished.rollout === facts.rollout.number;
-  const isStillDown = wasDown && from !== undefined && !servesOnStable(facts, workload, from);
+  const isStillDown =
+    wasStableDown(facts, workload) && from !== undefined && !servesOnStable(facts, workload, from);
   return {
     owner,
     driver: facts.driverOfRelease(owner),
@@ -129,6 +126,15 @@ function describeRelease(facts: Facts, workload: Workload, template: Template): 
     noWaves: whyNoWaves(facts, workload, isStillDown),
     triedWith: unfinished?.template === template.name ? unfinished.revision : null,
   };
+}
+
+/**
+ * The last rollout may have replaced all failing pods of stable. The outage then no longer shows in
+ * those pods, so it is taken from what that rollout recorded.
+ */
+function wasStableDown({ rollout }: Facts, { unfinished }: Workload): boolean {
+  if (isActive(rollout) && rollout.noWaves === 'NeverReady') return true;
+  return unfinished?.noWaves === 'Unhealthy' && unfinished.rollout === rollout.number;
 }
 
 function whyNoWaves(
