@@ -55,12 +55,13 @@ export function allowedInRelease(snapshot: Snapshot, release: Release): number {
 }
 
 /**
- * The last wave has emptied a Deployment's old ReplicaSet, so a hold has no pod left to keep there.
+ * The release has emptied a Deployment's old ReplicaSet, so a hold has no pod left to keep there.
  * It would only make a drain or a scale-up start old code, maybe after a migration.
  */
-function hasLeftOldTemplate({ rollout }: Snapshot, { driver, from }: Release): boolean {
+function hasLeftOldTemplate({ rollout }: Snapshot, { driver, owner, from }: Release): boolean {
   if (!isActive(rollout) || rollout.failed !== null) return false;
-  return driver.keepsOldTemplate && from.size === 0 && isInProvedLastWave(rollout);
+  const reachesAllPods = isInProvedLastWave(rollout) || owner.wanted === 1;
+  return driver.keepsOldTemplate && from.size === 0 && reachesAllPods;
 }
 
 /**

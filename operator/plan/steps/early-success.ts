@@ -18,7 +18,9 @@
 import type { GateVerdict, TargetPod } from '../../../lib/model/situation.ts';
 import { causeOf, currentRestart } from '../causes.ts';
 import { countMissing } from '../pods/missing.ts';
+import { isFailing, isServing, isYetToServe } from '../pods/pod-health.ts';
 import { isPinnedTo } from '../pods/pod-revision.ts';
+import { hasUnknownFiles } from '../pods/sidecar-reports.ts';
 import { mustRunAlone } from '../pods/spare.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { countUnreleased } from '../releases/reach.ts';
@@ -43,37 +45,51 @@ export function isNearlyDone(view: ActiveView): boolean {
  * because the pods of B have left the wave when C came.
  */
 export function isCompleteAndOvertaken(view: ActiveView): boolean {
-  const { situation, candidate, rollout } = view;
   const hasMovedOn = waitingReleases(view).some((release) => hasEmptiedOldSet(view, release));
-  if (!hasMovedOn || currentRestart(rollout) !== null) return false;
-
-  const templates = recordsOfRollout(view).map(({ template }) => template);
-  const servesCandidate = (pod: TargetPod) =>
-    pod.ready && templates.includes(pod.template ?? '') && isPinnedTo(pod, candidate);
-
-  // Before the bake, the last wave may still lack pods.
-  const hasAllPods = rollout.kind === 'Baking' || countMissing(view) === 0;
-  return hasAllPods && situation.pods.every(servesCandidate) && passesOrHasPassedGates(view);
+  if (!hasMovedOn || currentRestart(view.rollout) !== null) return false;
+  return servesOnlyCandidate(view) && passesOrHasPassedGates(view);
 }
 
 /** The same situation, but step 3 is an edit of the sources. The rollout must have a release. */
 export function hasCompletedDeployments(view: ActiveView): boolean {
   const open = view.releases.filter(({ stage }) => stage === 'open');
   const isComplete = ({ isSameSpec, from }: Release) => !isSameSpec && from.size === 0;
-  if (!isInProvedLastWave(view.rollout) || !open.every(isComplete)) return false;
-  return isOnAllPods(view) && isWaveHealthy(view) && passesOrHasPassedGates(view);
+  if (!isProved(view) || !open.every(isComplete)) return false;
+  return servesOnlyCandidate(view) && passesOrHasPassedGates(view);
+}
+
+/** The rollout is in its last wave, and its target has passed an earlier wave or an earlier rollout. */
+function isProved({ rollout }: ActiveView): boolean {
+  return isInProvedLastWave(rollout) || rollout.noWaves === 'GoingBack';
+}
+
+/** All pods have the rollout's templates and content. Some may be starting, as after a drain. */
+function servesOnlyCandidate(view: ActiveView): boolean {
+  const { situation, candidate, rollout } = view;
+  const { pods } = situation;
+  if (pods.length === 0) return rollout.kind === 'Baking';
+  const templates = recordsOfRollout(view).map(({ template }) => template);
+  // A sidecar may still be waiting for its first files, or have yet to report to a new leader.
+  const mayHaveContent = (pod: TargetPod) =>
+    isPinnedTo(pod, candidate) || pod.phase === 'booting' || hasUnknownFiles(pod);
+  const hasTarget = (pod: TargetPod) =>
+    templates.includes(pod.template ?? '') && mayHaveContent(pod);
+  const isStartingWell = (pod: TargetPod) =>
+    isYetToServe(pod) && !isFailing(pod, view) && pod.startedAt.length === 0;
+  const isHealthy = (pod: TargetPod) => isServing(pod) || isStartingWell(pod);
+  return pods.some(isServing) && pods.every(hasTarget) && pods.every(isHealthy);
 }
 
 /**
- * Whether the old ReplicaSet is empty because we allowed that. We do so in the last wave if an
- * earlier one has passed, for an only pod that must run alone, and if stable was not serving.
+ * Whether the old ReplicaSet is empty because we allowed that. We do so for a proved target,
+ * for an only pod that must run alone, and if stable was not serving.
  */
 function hasEmptiedOldSet(view: ActiveView, { owner, from }: Release): boolean {
   if (from.size !== 0) return false;
   const wasStableDown = recordsOfRollout(view).every(
     ({ noWaves }) => noWaves === 'Unhealthy' || noWaves === 'NoPods' || noWaves === 'NeverReady',
   );
-  return isInProvedLastWave(view.rollout) || mustRunAlone(owner) || wasStableDown;
+  return isProved(view) || mustRunAlone(owner) || wasStableDown;
 }
 
 /**
@@ -113,7 +129,7 @@ function passesGates(view: ActiveView): boolean {
 /** Gates that have passed an earlier wave need not have measured the last one yet. */
 function passesOrHasPassedGates(view: ActiveView): boolean {
   const { rollout } = view;
-  if (!isInProvedLastWave(rollout)) return passesGates(view);
+  if (!isProved(view)) return passesGates(view);
   // The next change may come between the last pod's start and the beginning of the bake.
   if (rollout.kind === 'Rolling') return rollout.failed === null;
   return isBakingWithVerdicts(view, ['pass', 'wait']);

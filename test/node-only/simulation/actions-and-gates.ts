@@ -322,27 +322,28 @@ function describeStep(
   return { before, after, isSameRollout, opened, newWave, isPromoted, isForward, measuredWave };
 }
 
-/** The next template came when all replicas served the candidate, so no further pod gets it. */
+/** The next template came when only the candidate served, so no further pod gets it. */
 function isEndedByTemplate(fleet: Fleet, before: Progress, after: Progress): boolean {
   const { name, since = 0 } = fleet.templates.at(-1) ?? {};
   const isInRollout = before.releases.some(
     ({ template, rollout }) => template === name && rollout === before.rollout,
   );
   const hasNextTemplate = !isInRollout && since > (before.startedAt ?? 0);
-  return hasNextTemplate && hasSucceededOnAllReplicas(fleet, before, after);
+  return hasNextTemplate && hasSucceededOnAllPods(fleet, before, after);
 }
 
 /** Superseding a complete release would start its old pod spec again. */
 function isReleaseEndedByEdit(fleet: Fleet, before: Progress, after: Progress): boolean {
   const hasNewSpec = before.candidateSpecs !== before.stableSpecs;
   const hasNextEdit = fleet.contents.get(before.candidate ?? '')?.text !== fleet.text;
-  return hasNewSpec && hasNextEdit && hasSucceededOnAllReplicas(fleet, before, after);
+  return hasNewSpec && hasNextEdit && hasSucceededOnAllPods(fleet, before, after);
 }
 
-function hasSucceededOnAllReplicas(fleet: Fleet, before: Progress, after: Progress): boolean {
-  const onCandidate = fleet.serving.filter((pod) => fleet.revisionOf(pod) === before.candidate);
-  const isOnAllReplicas = onCandidate.length >= fleet.workload.wanted;
-  return after.outcome === 'Succeeded' && isOnAllReplicas && before.failed === null;
+function hasSucceededOnAllPods(fleet: Fleet, before: Progress, after: Progress): boolean {
+  const serving = fleet.serving.filter(({ isDetached }) => !isDetached);
+  const servesOnlyCandidate = serving.every((pod) => fleet.revisionOf(pod) === before.candidate);
+  const isUp = serving.length > 0 || fleet.workload.wanted === 0;
+  return after.outcome === 'Succeeded' && servesOnlyCandidate && isUp && before.failed === null;
 }
 
 function isOnAllPods(situation: Situation, progress: Progress): boolean {

@@ -16,7 +16,9 @@ export function checkOldCode(fleet: Fleet, promise: AssertPromise): () => void {
     const newest = templates.at(-1)?.spec;
     const isFull = workload.wanted > 0 && serving.length === workload.wanted;
     const isComplete = isFull && pods.every((pod) => specOf(pod) === newest);
-    if (isComplete) allowed = new Set();
+    // An only pod is still a canary before the last wave: see docs/guides/releases.md.
+    const isCanary = progress?.candidate != null && progress.waves.at(-1)?.upTo !== '100%';
+    if (isComplete && !isCanary) allowed = new Set();
     if (hasUnfinishedFailure(progress)) allowed = null;
     allowed?.add(newest);
     const revived = pods.filter((pod) => allowed?.has(specOf(pod)) === false);
