@@ -53,7 +53,10 @@ function endsLikeTwin(sample: Sample): boolean {
 
   const isHeldBack = ours.pods.some((pod) => isPinnedToOld(pod, sample));
   const mustDeliver = isInstalled && !isTwinStuck && !waitsForPerson && !mustKeepItsPods(git);
-  if (isHeldBack && (mustDeliver || hasArrived(plain, git))) return false;
+  // If a quota stops both rollouts, the twin's old pods have the edit only by a crash or a late start.
+  const isStoppedByQuota = isTwinStuck && git.quota > 0 && plain.pods.length >= git.quota;
+  const hasTwinDelivered = hasArrived(plain, git) && !isStoppedByQuota;
+  if (isHeldBack && (mustDeliver || hasTwinDelivered)) return false;
 
   // If neither twin is restarted, only the second in which a pod started decides its config.
   const servesWell = (pod: PodView) => wasAlwaysKept || isGood(pod);
