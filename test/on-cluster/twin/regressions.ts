@@ -35,6 +35,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'replicas=4 strategy=surgeAll minReady=3 bad=crash bake=30 : scale=0 3 bad-edit 8 scale=4 3 edit',
   },
+  // A template that has never served is not started again for the waves of a revert.
+  'revert-of-first-fix': {
+    story:
+      'replicas=2 strategy=surge0 policy=restart pdb=max1 reads=env prune=0 bad=crash : rename+image 3 bad-edit rest pause 2 replace bad-image 8 undo 2 edit 2 resume 8 revert',
+  },
   // A new workload of an old name starts on the present config.
   'replaced-workload': { story: 'replicas=1 : release+picky-image+replace' },
   'replaced-bad-workload': { story: 'replicas=1 bad=crash first=bad : 15 edit+replace' },
