@@ -14,3 +14,14 @@ for (const [size, deleted, why] of [
     fleet.reconcile();
     assert.equal(fleet.last?.restarts?.deleteDetached.length, deleted);
   });
+
+test("a detached pod returns if a quota also stops the controller's own rolling update", async () => {
+  const fleet = await aRestartingFleet(2, 'good 1', 'Deployment');
+  const countDetached = () => fleet.pods.filter(({ isDetached }) => isDetached).length;
+  fleet.cluster.quota = true;
+  fleet.isLeaving = true;
+  assert.ok(await fleet.runs(60, () => countDetached() === 1));
+  fleet.release('v2');
+  await fleet.runs(20);
+  assert.deepEqual([countDetached(), fleet.serving.length], [0, 2]);
+});

@@ -8,6 +8,8 @@
  */
 
 import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
+import { rollingOwners } from '../drivers/busy-workloads.ts';
+import { countReady } from '../releases/stable-template.ts';
 import { wasGivenUp } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { currentNoRoom } from './no-room.ts';
@@ -96,19 +98,21 @@ function hasNoRoom({ stuck }: Owner, pods: readonly TargetPod[]): boolean {
 
 /**
  * The pod has served on stable since before the rollout, and the reason to replace it is gone: the
- * rollout was given up, or a release now moves the pods by scaling their ReplicaSets.
+ * rollout was given up, or a new template now replaces the pods of its ReplicaSet.
  */
-function needsNoSuccessor(
-  { departed, rollout, stable, releases }: Snapshot,
-  { templates }: Owner,
-  uid: Uid,
-): boolean {
+function needsNoSuccessor(snapshot: Snapshot, owner: Owner, uid: Uid): boolean {
+  const { departed, rollout, stable, releases, pods } = snapshot;
+  const { templates } = owner;
   const pod = departed.find((it) => it.uid === uid);
   if (pod?.state !== 'serving') return false;
   const isLeftToRelease = releases.some(
     ({ stage, from }) => stage === 'open' && from.name === pod.template,
   );
-  const isReplacementCalledOff = wasGivenUp(rollout) || isLeftToRelease;
+  const isMissedByOldSet = templates
+    .slice(1)
+    .some((set) => set.name === pod.template && countReady(pods, set) < (set.size ?? 0));
+  const isLeftToController = isMissedByOldSet && rollingOwners(snapshot).includes(owner);
+  const isReplacementCalledOff = wasGivenUp(rollout) || isLeftToRelease || isLeftToController;
   if (!isReplacementCalledOff) return false;
 
   const isOlderThanRollout = pod.bornAt < (rollout.startedAt ?? 0);
