@@ -5,6 +5,7 @@
  * | The template                                   | The rollout                               |
  * | ---------------------------------------------- | ----------------------------------------- |
  * | comes in the last bake                         | succeeds at once: see early-success.ts    |
+ * | comes after the old ReplicaSet was deleted     | the same                                  |
  * | comes in the first wave, or keeps the pod spec | takes it in, and begins its bake again    |
  * | brings a new pod spec in a later wave          | begins again with it, at the first wave   |
  * | comes during an undo                           | ends first, unless the template blocks it |

@@ -17,6 +17,7 @@ import { allowedUnavailable } from '../../../../operator/plan/pods/shares.ts';
 export function budgetAndReach(judge: Judge): Partial<Hooks> {
   const { check } = judge;
   return {
+    // A reconcile begins, so the operator has assigned nothing yet.
     passes: ({ stated, asked }) => {
       stated.clear();
       asked.clear();

@@ -12,10 +12,12 @@ export function equalBytes({ check, textOf }: Judge): Partial<Hooks> {
     },
     told: (pod, _, inPlace) => {
       const journal = pod.sidecar?.driver.state().journal;
-      const isSame = isToldForward(pod) && proved.get(pod.uid) === inPlace && !journal?.unsure;
+      const hasEqualBytes = proved.get(pod.uid) === inPlace;
+      // After a failed or interrupted reload, the sidecar cannot know what the app has loaded.
+      const mayRunOtherContent = !isToldForward(pod) || journal?.unsure;
       check(
         'equal bytes cause no signal (I6)',
-        !isSame,
+        !hasEqualBytes || Boolean(mayRunOtherContent),
         () => `${pod.name} is told of ${textOf(inPlace)}, which it runs`,
       );
       proved.delete(pod.uid);
