@@ -2,6 +2,9 @@
 
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { templateOfPod } from '../../../operator/observe/observe-workloads.ts';
+import type { Plan, Situation } from '../../../lib/model/situation.ts';
+import { viewOf } from '../../../operator/plan/plan.ts';
+import { judgeGates } from '../../../operator/plan/steps/measured-gates.ts';
 import type { Fleet } from '../fleet/index.ts';
 import type { AssertPromise } from './fleet-report.ts';
 
@@ -11,14 +14,17 @@ export function checkOldCode(fleet: Fleet, promise: AssertPromise): () => void {
     fleet.templates.find(({ name }) => name === templateOfPod(pod))?.spec;
   /** The pod specs that were applied since a release was last complete. Null after a failure. */
   let allowed: Set<string | undefined> | null = null;
+  const { checkPlan } = fleet;
+  fleet.checkPlan = (situation, plan, pods) => {
+    checkPlan(situation, plan, pods);
+    if (supersedesFailingGate(situation, plan)) allowed = null;
+  };
   return () => {
     const { pods, serving, workload, progress, templates } = fleet;
     const newest = templates.at(-1)?.spec;
     const isFull = workload.wanted > 0 && serving.length === workload.wanted;
     const isComplete = isFull && pods.every((pod) => specOf(pod) === newest);
-    // An only pod is still a canary before the last wave: see docs/guides/releases.md.
-    const isCanary = progress?.candidate != null && progress.waves.at(-1)?.upTo !== '100%';
-    if (isComplete && !isCanary) allowed = new Set();
+    if (isComplete && !isUnproved(progress)) allowed = new Set();
     if (hasUnfinishedFailure(progress)) allowed = null;
     allowed?.add(newest);
     const revived = pods.filter((pod) => allowed?.has(specOf(pod)) === false);
@@ -30,8 +36,23 @@ export function checkOldCode(fleet: Fleet, promise: AssertPromise): () => void {
   };
 }
 
-/** The last rollout was given up, or has failed and waits. */
+/** An only pod, or the pods of a promoted release, can all be new before any wave has passed. */
+function isUnproved(progress: Fleet['progress']): boolean {
+  if (progress?.candidate == null || progress.noWaves === 'GoingBack') return false;
+  const { waves } = progress;
+  return waves.at(-1)?.upTo !== '100%' || waves.every(({ passedAt }) => passedAt === null);
+}
+
+/** The next change came in the reconcile that would have recorded the failure. */
+function supersedesFailingGate(situation: Situation, plan: Plan): boolean {
+  const before = situation.progress;
+  if (before?.bakeStartedAt == null || plan.progress.rollout === before.rollout) return false;
+  return judgeGates(viewOf(situation, before)).some(({ kind }) => kind === 'fail');
+}
+
+/** The last rollout was given up or undone, or has failed and waits. */
 function hasUnfinishedFailure(progress: Fleet['progress']): boolean {
   if (progress === null || progress.rollout === 0) return false;
+  if (progress.startedBy?.kind === 'Undo') return true;
   return progress.candidate === null ? progress.outcome !== 'Succeeded' : progress.failed !== null;
 }
