@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Reload } from '../../../crds/reload.ts';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { CallOptions } from '../../../lib/kube/client.ts';
+import type { CallOptions, KubeObject } from '../../../lib/kube/client.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
 import type { Context as OperatorContext } from '../../../operator/runtime/context.ts';
 import { type ConfigMap, metadataIn, NAMESPACE, put, type Table } from './api.ts';
@@ -62,10 +62,14 @@ export function kubeOf(context: Context, self: () => Operator): Kube {
         patchStatus(context, self(), plural, name ?? '', copyOf(body)),
       )) as T;
     },
-    remove: (path) => {
+    remove: (path, body?: { preconditions?: { uid?: string } }) => {
       const { plural, name } = parsePath(path);
       return ask(self(), `remove ${plural}`, () => {
-        if (!tableOf(context, plural).has(name ?? '')) return false;
+        const object = tableOf(context, plural).get(name ?? '') as KubeObject | undefined;
+        if (object === undefined) return false;
+        const { uid } = object.metadata;
+        if ((body?.preconditions?.uid ?? uid) !== uid)
+          throw apiError('the uid has changed', 409, 'Conflict');
         context.promises.removes(self(), plural, name ?? '');
         put(api, REMOVABLE[plural] ?? 'configmaps', name ?? '', null);
         return true;

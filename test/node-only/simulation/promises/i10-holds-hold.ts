@@ -68,8 +68,8 @@ function findHold(
     return 'it failed, and waits for a person';
   if (isCandidate && isGone) return 'its source is gone';
   const windows = windowOf(policy.spec.windows, at);
-  const isRequestedByUser = isCandidate && rememberedIn(status).request !== null;
-  return !('mistake' in windows) && !windows.open && !isRequestedByUser
-    ? 'no window is open'
-    : null;
+  const { request, startedBy } = rememberedIn(status);
+  const isAnotherTry = startedBy?.kind === 'SecondTry' || startedBy?.kind === 'Rescue';
+  const needsNoWindow = isCandidate && (request !== null || isAnotherTry);
+  return !('mistake' in windows) && !windows.open && !needsNoWindow ? 'no window is open' : null;
 }
