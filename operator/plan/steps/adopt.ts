@@ -60,6 +60,18 @@ export function adoptUnheldRelease(view: View): State | null {
   return { ...adopt(view, live, 'AdoptedRelease'), earlier };
 }
 
+/**
+ * A policy that leaves lets a new pod spec through, so the content of its release has to follow.
+ * Otherwise that spec would get older content if the policy returned. Null without such a release.
+ */
+export function adoptBeforeLeaving(view: View): State | null {
+  if (!hasCandidate(view) || view.rollout.failed !== null) return null;
+  const { candidate, stable, source, state, rollout } = view;
+  const changesBoth = candidate !== stable && rollout.candidate.specs !== state.stable?.specs;
+  if (!changesBoth || candidate !== liveRevision(source)) return null;
+  return succeedAsAdopted(view, candidate, 'AdoptedRelease');
+}
+
 function haveAllWorkloadsMoved(view: View): boolean {
   const { workloads, pods } = view.situation;
   if (!view.driver.replacesPods || workloads.length === 0) return false;

@@ -20,7 +20,7 @@ import { waitingReleases } from '../releases/find-releases.ts';
 import { isRenewal } from '../renewals.ts';
 import type { State } from '../rollout.ts';
 import { hasCandidate, pendingEdit, type View } from '../snapshot.ts';
-import { adoptLiveEdit, adoptUnheldRelease } from './adopt.ts';
+import { adoptBeforeLeaving, adoptLiveEdit, adoptUnheldRelease } from './adopt.ts';
 import { findFirstStable } from './first-stable.ts';
 import { holdBeforeStart } from './holds.ts';
 import { followRestarts } from './restarts.ts';
@@ -31,7 +31,7 @@ import { followUrgentMark } from './urgency.ts';
 
 export function followTarget(view: View): State | null {
   // Pods that leave read the live objects, so an edit needs no rollout of its own.
-  if (view.isLeaving === true) return followRestarts(view);
+  if (view.isLeaving === true) return adoptBeforeLeaving(view) ?? followRestarts(view);
   return (
     cancelUndoneRelease(view) ??
     followRolloutUndo(view) ??

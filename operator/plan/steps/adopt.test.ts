@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { aRestartingFleet } from '../../../test/node-only/fleet/index.ts';
+
+test('a new image gets no old config if the policy leaves during its release, and returns', async () => {
+  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment');
+  fleet.text = 'good 2';
+  fleet.release('v2');
+  assert.ok(await fleet.runs(60, () => fleet.progress?.bakeStartedAt != null));
+  fleet.isLeaving = true;
+  await fleet.runs(1);
+  fleet.isLeaving = false;
+  const hasOldConfig = () =>
+    fleet.pods.some((pod) => pod.templateHash === 'v2' && fleet.textOf(pod) === 'good 1');
+  assert.equal(await fleet.runs(120, hasOldConfig), false);
+});
