@@ -44,7 +44,7 @@ const HEALTHY = {
   AdoptedRelease: reason(
     ['revision'],
     ({ revision }) =>
-      `${revision} is stable without waves: Kubernetes released it while a part of Fleet Reload was unavailable`,
+      `${revision} is stable without waves: Kubernetes released it while Fleet Reload was unavailable or being removed`,
   ),
   AdoptedLive: reason(
     ['revision'],
@@ -219,7 +219,7 @@ const PAUSED = {
   NoRoom: reason(
     ['text', 'at'],
     ({ text, at }) =>
-      `there is no room for an extra pod, and no pod may stop: add a node, or set maxUnavailable to 1. The next try is at ${at}. ${text}`,
+      `there is no room for an extra pod, and no pod may stop: add a node or quota, or set maxUnavailable to 1. The next try is at ${at}. ${text}`,
   ),
   PodsWait: reason(['text'], ({ text }) => text),
   SourceMissing: reason(['text'], ({ text }) => text),

@@ -62,7 +62,8 @@ export function findRollingUpdates({
     if (newest === undefined || !hasOldPods || inWaves.has(owner.name)) return [];
     const own = podsOf(owner);
     const lastCreatedAt = own.reduce((last, { bornAt }) => Math.max(last, bornAt), newest.since);
-    const awaitsPod = owner.missing > 0 || own.some(({ ready }) => !ready);
+    const lacksPod = owner.missing > 0 || owner.stuck !== null;
+    const awaitsPod = lacksPod || own.some(({ ready }) => !ready);
     return { owner, until: lastCreatedAt + (awaitsPod ? STUCK_MS : ROLLING_MS) };
   });
 }

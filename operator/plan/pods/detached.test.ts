@@ -25,3 +25,22 @@ test("a detached pod returns if a quota also stops the controller's own rolling 
   await fleet.runs(20);
   assert.deepEqual([countDetached(), fleet.serving.length], [0, 2]);
 });
+
+for (const [replicas, unavailable] of [
+  [2, 0],
+  [1, 1],
+] as const)
+  test(`one of ${replicas} pods returns from a full quota, and is replaced when there is room`, async () => {
+    const fleet = await aRestartingFleet(replicas, 'good 1', 'Deployment');
+    const hasDetached = () => fleet.pods.some(({ isDetached }) => isDetached);
+    fleet.isGenerated = true;
+    fleet.workload = { ...fleet.workload, unavailable };
+    fleet.cluster.maxPods = replicas;
+    fleet.text = 'good 2';
+    assert.ok(await fleet.runs(10, hasDetached));
+    assert.ok(await fleet.runs(70, () => !hasDetached()));
+    assert.equal(fleet.serving.length, replicas);
+    assert.match(fleet.message, /no room for an extra pod.*exceeded quota/);
+    fleet.cluster.maxPods = Infinity;
+    assert.ok(await fleet.runs(300, () => fleet.with('good 2') === replicas));
+  });

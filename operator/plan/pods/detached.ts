@@ -4,7 +4,7 @@
  * - Deleted: enough other pods serve, or it has the candidate and is not Ready.
  * - Evicted: it exceeds the surge, or takes the room that its successor needs.
  * - Reattached: there is no room for a successor, and none is needed now. Or a retry needs the pod
- *   as its canary, or a new template needs the room of a successor that fails.
+ *   as its canary, or a new template needs the room of its successor.
  */
 
 import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
@@ -12,7 +12,7 @@ import { rollingOwners } from '../drivers/busy-workloads.ts';
 import { countReady } from '../releases/stable-template.ts';
 import { wasGivenUp } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { currentNoRoom } from './no-room.ts';
+import { currentNoRoom, keepsOnlyPod } from './no-room.ts';
 import { isFailing } from './pod-health.ts';
 import { departsWithCandidate, runsStable } from './pod-revision.ts';
 import { maxUnavailablePods } from './shares.ts';
@@ -42,7 +42,7 @@ function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPo
   const replacedCount = findSpare(snapshot, owner) === undefined ? surplus : 0;
   const inTheWayCount = countInTheWay(snapshot, owner, pods, surplus);
   const isFull = hasNoRoom(owner, pods);
-  // The rollout has given up waiting for a node, and tries again later: see no-room.ts.
+  // The rollout has given up waiting for room, and tries again later: see no-room.ts.
   const triesLater = currentNoRoom(snapshot)?.owner === owner.name;
 
   const {
@@ -53,7 +53,7 @@ function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPo
     if (position < replacedCount || isUnreadyCanary(snapshot, uid)) return 'deleted';
     if (triesLater || isCanaryAgain(snapshot, owner, pods, uid)) return 'reattached';
     if (isFull && needsNoSuccessor(snapshot, owner, uid)) return 'reattached';
-    if (isFull && hasSuccessorInTheWay(snapshot, owner, pods, uid)) return 'reattached';
+    if (isFull && yieldsToNewTemplate(snapshot, owner, pods, uid)) return 'reattached';
     return position < inTheWayCount ? 'evicted' : 'kept';
   });
   return { deleted, reattached, evicted };
@@ -101,18 +101,14 @@ function hasNoRoom({ stuck }: Owner, pods: readonly TargetPod[]): boolean {
  * rollout was given up, or a new template now replaces the pods of its ReplicaSet.
  */
 function needsNoSuccessor(snapshot: Snapshot, owner: Owner, uid: Uid): boolean {
-  const { departed, rollout, stable, releases, pods } = snapshot;
+  const { departed, rollout, stable, releases } = snapshot;
   const { templates } = owner;
   const pod = departed.find((it) => it.uid === uid);
   if (pod?.state !== 'serving') return false;
   const isLeftToRelease = releases.some(
     ({ stage, from }) => stage === 'open' && from.name === pod.template,
   );
-  const isMissedByOldSet = templates
-    .slice(1)
-    .some((set) => set.name === pod.template && countReady(pods, set) < (set.size ?? 0));
-  const isLeftToController = isMissedByOldSet && rollingOwners(snapshot).includes(owner);
-  const isReplacementCalledOff = wasGivenUp(rollout) || isLeftToRelease || isLeftToController;
+  const isReplacementCalledOff = wasGivenUp(rollout) || isLeftToRelease;
   if (!isReplacementCalledOff) return false;
 
   const isOlderThanRollout = pod.bornAt < (rollout.startedAt ?? 0);
@@ -122,10 +118,11 @@ function needsNoSuccessor(snapshot: Snapshot, owner: Owner, uid: Uid): boolean {
 }
 
 /**
- * The pod's successor fails, and takes the room that a pod of a newer template needs. Once the pod
- * is back, its ReplicaSet deletes that successor.
+ * The pod's successor takes the room that a pod of a newer template needs. It is of no use if it
+ * fails, or if the controller is about to replace it. Once the pod is back, its ReplicaSet deletes
+ * that successor.
  */
-function hasSuccessorInTheWay(
+function yieldsToNewTemplate(
   snapshot: Snapshot,
   owner: Owner,
   pods: readonly TargetPod[],
@@ -135,7 +132,9 @@ function hasSuccessorInTheWay(
   const pod = servingDetached(snapshot, owner).find((it) => it.uid === uid);
   const set = older.find(({ name }) => name === pod?.template);
   if (!set?.size || !newest?.size) return false;
-  return pods.some((it) => it.template === set.name && isFailing(it, snapshot));
+  const isSuccessorFailing = pods.some((it) => it.template === set.name && isFailing(it, snapshot));
+  const lacksSuccessor = countReady(pods, set) < set.size;
+  return isSuccessorFailing || (lacksSuccessor && rollingOwners(snapshot).includes(owner));
 }
 
 /** How many detached pods go to keep the surge, or to make room under a quota or on full nodes. */
@@ -151,15 +150,6 @@ function countInTheWay(
   const tooMany = detached.length - allowedSurge;
   const dispensable = surplus + maxUnavailablePods(snapshot, owner);
   return Math.min(tooMany, dispensable);
-}
-
-/**
- * A generated policy never stops a workload's only pod for an edit alone. With a new template, the
- * user has asked for that pod to be replaced.
- */
-function keepsOnlyPod({ isGenerated }: Snapshot, { wanted, templates }: Owner): boolean {
-  const hasNewTemplate = templates.slice(1).some(({ hasPods }) => hasPods);
-  return isGenerated === true && wanted === 1 && !hasNewTemplate;
 }
 
 /**

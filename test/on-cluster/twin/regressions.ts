@@ -15,9 +15,16 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   // An edit rolls out under a full quota, as a release does.
   'full-quota': { story: 'replicas=2 strategy=both1 quota=2 : edit' },
   'full-quota-of-four': { story: 'replicas=4 quota=4 : edit' },
+  // If no pod may stop either, the edit waits, and the Deployment has all its pods again.
+  'edit-without-room': { story: 'replicas=2 quota=2 : edit' },
   // A revert leaves no detached pod, also if the quota has refused its successor.
   'revert-in-full-quota': { story: 'replicas=2 quota=2 : edit 10 revert' },
   'release-in-full-quota': { story: 'replicas=1 quota=1 : edit 10 release+image' },
+  // The successor of a detached pod makes room for the controller's own rolling update.
+  'release-while-leaving': {
+    story:
+      'replicas=1 minReady=3 pdb=max1 quota=2 bad=crash bake=15 : bad-release+image 12 release+image 12 unlabel 3 rename+image 2 label apply',
+  },
   // Two ReplicaSets compete for the only pod that the quota allows: see known-failures.ts.
   'two-restarts-in-quota': {
     story:

@@ -1,7 +1,7 @@
 /** What must hold when the user's objects are good and at rest. */
 
 import { type Commit, isGood } from '../story/commits.ts';
-import { mustKeepItsPods } from '../story/shape.ts';
+import { maxUnavailable, mustKeepItsPods } from '../story/shape.ts';
 import type { Sample } from './facts.ts';
 import type { Fault } from './rules.ts';
 import { describeView, type PodView, readyPods, type View } from './view.ts';
@@ -12,7 +12,7 @@ export function judgeEnd(sample: Sample): readonly Fault[] {
   const add = (rule: string, message: string) =>
     faults.push({ rule, message: `${message}. We have ${describeView(ours)}` });
 
-  if (!hasArrived(ours, git) && !endsLikeTwin(sample)) {
+  if (!hasArrived(ours, git) && !endsLikeTwin(sample) && !mustWaitWithEdit(sample)) {
     const wanted = `${git.replicas} of ${git.image}/${git.value}`;
     add('wedge', `Git wants ${wanted}, and the twin has ${describeView(plain)}`);
     return faults;
@@ -66,6 +66,17 @@ function endsLikeTwin(sample: Sample): boolean {
   const onOldImage = readyPods(ours).filter((pod) => !hasRightImage(pod)).length;
   const excused = waitsForPerson ? Math.min(onOldImage, sample.allUnevenRemovals) : 0;
   return count(ours) + excused >= Math.min(count(plain), git.replicas);
+}
+
+/** A limit in the README: all pods serve, none may be replaced, and the status says so. */
+function mustWaitWithEdit({ ours, git }: Sample): boolean {
+  if (git.policy === 'sidecar' || !runsTemplate(ours, git) || ours.policy?.reason !== 'Blocked')
+    return false;
+  const isQuotaFull = git.quota === git.replicas;
+  const canSurge = git.kind === 'Deployment' && !['Recreate', 'surge0'].includes(git.strategy);
+  const keepsOnlyPod = git.replicas === 1 && (git.pdb === 'min1' || git.policy === 'generated');
+  const mayPodStop = maxUnavailable(git) > 0 && !keepsOnlyPod;
+  return (isQuotaFull || !canSurge) && !mayPodStop;
 }
 
 /** The README states one limit: a pod that must not be replaced keeps the config of its creation. */
