@@ -20,7 +20,7 @@ import { findSpare } from './spare.ts';
 import { byOwner, servingDetached } from './state.ts';
 import { countSurplus } from './surplus.ts';
 
-/** The detached pods that go or return now, oldest first. */
+/** The detached pods that go or return now. */
 export function endDetachedPods(
   snapshot: Snapshot,
 ): Pick<Restarts, 'deleteDetached' | 'evictDetached' | 'reattach'> {
@@ -35,7 +35,7 @@ export function endDetachedPods(
   };
 }
 
-/** Each pod takes the first way that applies. The oldest pods go first. */
+/** Each pod takes the first way that applies. */
 function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]) {
   const surplus = countSurplus(snapshot, owner, pods);
   // The old pod of a single replica may stay through the bakes: see spare.ts.
@@ -49,7 +49,7 @@ function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPo
     deleted = [],
     reattached = [],
     evicted = [],
-  } = Object.groupBy(owner.detached, (uid, position) => {
+  } = Object.groupBy(unreadyFirst(snapshot, owner), (uid, position) => {
     if (position < replacedCount || isUnreadyCanary(snapshot, uid)) return 'deleted';
     if (triesLater || isCanaryAgain(snapshot, owner, pods, uid)) return 'reattached';
     if (isFull && needsNoSuccessor(snapshot, owner, uid)) return 'reattached';
@@ -57,6 +57,12 @@ function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPo
     return position < inTheWayCount ? 'evicted' : 'kept';
   });
   return { deleted, reattached, evicted };
+}
+
+/** A pod that serves nobody goes before one that does. Otherwise the oldest pod goes first. */
+function unreadyFirst(snapshot: Snapshot, owner: Owner): readonly Uid[] {
+  const serving = new Set(servingDetached(snapshot, owner).map(({ uid }) => uid));
+  return owner.detached.toSorted((a, b) => Number(serving.has(a)) - Number(serving.has(b)));
 }
 
 /**
