@@ -25,6 +25,7 @@ import {
   COPIES_PER_PAGE,
   copyNames,
   mountedIn,
+  recordedIn,
   sourcesNamedBy,
   type StoredCopy,
 } from './copy-references.ts';
@@ -137,13 +138,11 @@ async function collectIn(
   }
   // A list of pods is expensive, and often there is nothing to delete.
   if (orphans.length === 0) return;
-  const mounted = await mountedIn(
-    namespace,
-    new Set(orphans.map(({ name }) => `${kind}/${name}`)),
-    context,
-  );
+  const keys = new Set(orphans.map(({ name }) => `${kind}/${name}`));
+  const mounted = await mountedIn(namespace, keys, context);
+  const inUse = mounted.union(await recordedIn(namespace, keys, context));
   for (const { name, uid, resourceVersion } of orphans) {
-    if (mounted.has(`${kind}/${name}`)) continue;
+    if (inUse.has(`${kind}/${name}`)) continue;
     // A reconcile may have started to use the revision meanwhile, or the leadership may have ended.
     if (isReferencedNow(name) || !context.lead.isLeading()) continue;
     const deletion = context.kube.remove(sourcePath(kind, namespace, name), {

@@ -1,6 +1,6 @@
 /** Finds the stored copies of ConfigMaps and Secrets that policies, Reloads and pods refer to. */
 
-import { listInPages, pathIn, PODS } from '../../../lib/kube/client.ts';
+import { listInPages, pathIn, PODS, POLICIES } from '../../../lib/kube/client.ts';
 import type { SourceData } from '../../../lib/sources/source-kinds.ts';
 import { keptName, type SourceRef } from '../../../lib/sources/revisions.ts';
 import type { ReportContext } from '../report-context.ts';
@@ -33,8 +33,25 @@ export function copyNames(sources: readonly SourceRef[]): readonly string[] {
   );
 }
 
-/** The page is small, because a pod can have 1.5 MB. */
-const PODS_PER_PAGE = 50;
+/** The page is small, because a pod or a policy can have 1.5 MB. */
+const OBJECTS_PER_PAGE = 50;
+
+/**
+ * The objects of `among` that a policy's status names, according to the API server. The cache may
+ * lack a status if the response to its write was lost.
+ */
+export async function recordedIn(
+  namespace: string,
+  among: ReadonlySet<string>,
+  { kube }: Pick<ReportContext, 'kube'>,
+) {
+  const recorded = new Set<string>();
+  const path = pathIn(POLICIES, namespace);
+  for await (const { items } of listInPages<ReloadPolicy>(kube, path, OBJECTS_PER_PAGE))
+    for (const name of copyNames(sourcesNamedBy(items, [])))
+      if (among.has(name)) recorded.add(name);
+  return recorded;
+}
 
 /**
  * The objects of `among`, such as `ConfigMap/NAME`, that a pod of the namespace mounts or takes its environment from. A pod that has ended does not count.
@@ -46,7 +63,7 @@ export async function mountedIn(
   { kube }: Pick<ReportContext, 'kube'>,
 ) {
   const mounted = new Set<string>();
-  for await (const page of listInPages<RawPod>(kube, pathIn(PODS, namespace), PODS_PER_PAGE)) {
+  for await (const page of listInPages<RawPod>(kube, pathIn(PODS, namespace), OBJECTS_PER_PAGE)) {
     const alive = page.items.filter(
       ({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed',
     );

@@ -192,3 +192,31 @@ answer old ok`.split('\n'),
   const records = told.slice(told.indexOf('> elect anew')).filter((it) => it.includes('recorded:'));
   assert.equal(records.length, 1);
 });
+
+const LOST_STATUS_RESPONSE = `create
+policy waves=100% bake=2s timeout=1s retries=2 handle=signal verify=yes maxUnavailable=50% maxFailures=0 spread=yes quiet=2s deadline=1h onNewRevision=Supersede windows=no
+edit good-0
+rest
+edit good-11
+show leader configmaps
+pass leader
+answer leader ok
+answer leader ok
+tick 3600000
+show leader configmaps
+edit flaky-0
+pass leader
+show leader configmaps
+answer leader ok
+answer leader lost
+tick 3600000
+pass leader
+answer leader ok
+answer leader ok
+collect leader
+answer leader ok`;
+
+test('a copy is not collected if only a status that the leader has not seen names it', async () => {
+  const { failure } = await retell(LOST_STATUS_RESPONSE.split('\n'), false);
+  assert.equal(failure, null);
+});

@@ -104,7 +104,7 @@ function list(context: Context, plural: string, fieldSelector: unknown): readonl
   const { api } = context;
   if (plural.startsWith('reload'))
     return [...tableOf(context, plural)].flatMap(([name, object]) =>
-      fieldSelector === `metadata.name=${name}` ? [object] : [],
+      fieldSelector === undefined || fieldSelector === `metadata.name=${name}` ? [object] : [],
     );
   if (plural !== 'configmaps') return [];
   return [...api.tables.configmaps.values()].filter(
