@@ -54,7 +54,8 @@ function endsLikeTwin(sample: Sample): boolean {
   const isHeldBack = ours.pods.some((pod) => isPinnedToOld(pod, sample));
   const mustDeliver = isInstalled && !isTwinStuck && !waitsForPerson && !mustKeepItsPods(git);
   // If a quota stops both rollouts, the twin's old pods have the edit only by a crash or a late start.
-  const isStoppedByQuota = isTwinStuck && git.quota > 0 && plain.pods.length >= git.quota;
+  const isStoppedByQuota =
+    isTwinStuck && git.quota > 0 && plain.pods.length >= git.quota && namesObstacle(ours);
   const hasTwinDelivered = hasArrived(plain, git) && !isStoppedByQuota;
   if (isHeldBack && (mustDeliver || hasTwinDelivered)) return false;
 
@@ -70,13 +71,16 @@ function endsLikeTwin(sample: Sample): boolean {
 
 /** A limit in the README: all pods serve, none may be replaced, and the status says so. */
 function mustWaitWithEdit({ ours, git }: Sample): boolean {
-  if (git.policy === 'sidecar' || !runsTemplate(ours, git) || ours.policy?.reason !== 'Blocked')
-    return false;
+  if (git.policy === 'sidecar' || !runsTemplate(ours, git) || !namesObstacle(ours)) return false;
   const isQuotaFull = git.quota === git.replicas;
   const canSurge = git.kind === 'Deployment' && !['Recreate', 'surge0'].includes(git.strategy);
   const keepsOnlyPod = git.replicas === 1 && (git.pdb === 'min1' || git.policy === 'generated');
   const mayPodStop = maxUnavailable(git) > 0 && !keepsOnlyPod;
   return (isQuotaFull || !canSurge) && !mayPodStop;
+}
+
+function namesObstacle({ policy }: View): boolean {
+  return /exceeded quota|PodDisruptionBudget/.test(policy?.message ?? '');
 }
 
 /** The README states one limit: a pod that must not be replaced keeps the config of its creation. */
