@@ -84,7 +84,7 @@ function findRefused({ rollout, pods, departed }: Snapshot, owner: Owner): reado
   const events = [
     rollout.waves.at(-1)?.openedAt,
     rollout.progressedAt,
-    ...pods.map(({ pin }) => pin?.readyAt),
+    ...pods.filter((pod) => pod.owner === name).map(({ pin }) => pin?.firstReadyAt),
   ];
   const detachedAt = events.reduce<Millis>((last, at) => Math.max(last, at ?? 0), 0);
   return [{ owner: name, message: stuck, awaitedUntil: detachedAt + AWAIT_QUOTA_MS }];

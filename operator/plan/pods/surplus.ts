@@ -26,7 +26,7 @@ function countReadyBeyondSets({ templates }: Owner, pods: readonly TargetPod[]):
     .reduce((sum, beyond) => sum + Math.max(0, beyond), 0);
 }
 
-/** The oldest detached pod, which goes next, serves content that no pod should have any more. */
+/** The oldest detached pod serves content that no pod should have any more. */
 function isNextPodRolledBack(snapshot: Snapshot, owner: Owner): boolean {
   const { candidate, stable } = snapshot;
   if (candidate !== null) return false;
