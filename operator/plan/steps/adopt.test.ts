@@ -14,3 +14,14 @@ test('a new image gets no old config if the policy leaves during its release, an
     fleet.pods.some((pod) => pod.templateHash === 'v2' && fleet.textOf(pod) === 'good 1');
   assert.equal(await fleet.runs(120, hasOldConfig), false);
 });
+
+test('a release whose canary has never served does not become stable when the policy leaves', async () => {
+  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment');
+  const stable = fleet.progress?.stable;
+  fleet.text = 'bad 2';
+  fleet.release('v2');
+  assert.ok(await fleet.runs(60, () => fleet.pods.some(({ trouble }) => trouble !== undefined)));
+  fleet.isLeaving = true;
+  await fleet.runs(1);
+  assert.equal(fleet.progress?.stable, stable);
+});

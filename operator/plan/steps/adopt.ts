@@ -62,14 +62,23 @@ export function adoptUnheldRelease(view: View): State | null {
 
 /**
  * A policy that leaves lets a new pod spec through, so the content of its release has to follow.
- * Otherwise that spec would get older content if the policy returned. Null without such a release.
+ * Otherwise that spec would get older content if the policy returned. Null unless that spec serves.
  */
 export function adoptBeforeLeaving(view: View): State | null {
   if (!hasCandidate(view) || view.rollout.failed !== null) return null;
   const { candidate, stable, source, state, rollout } = view;
   const changesBoth = candidate !== stable && rollout.candidate.specs !== state.stable?.specs;
   if (!changesBoth || candidate !== liveRevision(source)) return null;
-  return succeedAsAdopted(view, candidate, 'AdoptedRelease');
+  // A restart during the release adds a template with the same spec.
+  const templates = view.workloads.flatMap(({ templates: all }) =>
+    all.filter(({ spec }) => spec === all[0]?.spec).map(({ name }) => name),
+  );
+  const canaries = view.situation.pods.filter(({ template = '' }) => templates.includes(template));
+  return areHealthy(view, canaries) ? succeedAsAdopted(view, candidate, 'AdoptedRelease') : null;
+}
+
+function areHealthy(view: View, pods: readonly TargetPod[]): boolean {
+  return pods.some(isServing) && !pods.some((pod) => isFailing(pod, view));
 }
 
 function haveAllWorkloadsMoved(view: View): boolean {
@@ -85,8 +94,7 @@ function hasMovedWithoutUs(view: View, owner: Owner, pods: readonly TargetPod[])
   const hasOldPods = newPods.length < pods.length;
   const canStillGoInWaves = hasOldPods && view.releases.some((it) => it.owner.name === owner.name);
   if (canStillGoInWaves) return false;
-  const isHealthy = newPods.some(isServing) && !newPods.some((pod) => isFailing(pod, view));
-  return isHealthy && newPods.every(startedOnLiveContent);
+  return areHealthy(view, newPods) && newPods.every(startedOnLiveContent);
 }
 
 /** The webhook did not pin the pod, and the sources have not changed since the pod started. */

@@ -55,6 +55,7 @@ export function hasCompletedDeployments(view: ActiveView): boolean {
   const open = view.releases.filter(({ stage }) => stage === 'open');
   const isComplete = ({ isSameSpec, from }: Release) => !isSameSpec && from.size === 0;
   if (!isProved(view) || !open.every(isComplete)) return false;
+  if (view.answers.some(({ answer }) => answer.kind === 'failed')) return false;
   return servesOnlyCandidate(view) && passesOrHasPassedGates(view);
 }
 
