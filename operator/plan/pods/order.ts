@@ -83,8 +83,17 @@ export function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
   if (!isFailing(pod, snapshot)) return false;
   // A pod that lacks the template or the pin has to be replaced anyway, standby or not.
   if (pod.isBehind === true) return true;
+  if (reloadsInPlace(pod) || !isYetToServe(pod)) return false;
   // A new pod that has never served has nothing to lose, and would block a workload without surge.
-  return !reloadsInPlace(pod) && isLate(pod, rollout) && isYetToServe(pod);
+  return isLate(pod, rollout) || blocksEveryFix(snapshot, pod);
+}
+
+/** The Deployment has no surge, and only pods of a superseded edit serve, so none may stop. */
+function blocksEveryFix(snapshot: Snapshot, { owner }: TargetPod): boolean {
+  const workload = snapshot.owners.find(({ name }) => name === owner);
+  if (workload?.kind !== 'Deployment' || workload.surge > 0) return false;
+  const ready = snapshot.pods.filter((pod) => pod.owner === owner && pod.ready);
+  return ready.length > 0 && ready.every((pod) => isOnSuperseded(pod, snapshot));
 }
 
 /**
