@@ -36,10 +36,11 @@ export function recordNoRoom(snapshot: ActiveSnapshot): ActiveRollout['noRoom'] 
 
 /** The recorded wait. It ends early if the workload's strategy lets a pod stop. */
 export function currentNoRoom(snapshot: Snapshot): ActiveRollout['noRoom'] {
-  const { rollout, owners, now } = snapshot;
+  const { rollout, workloads, now } = snapshot;
   const noRoom = isActive(rollout) ? rollout.noRoom : null;
   if (noRoom === null || now >= noRoom.until) return null;
-  const owner = owners.find(({ name }) => name === noRoom.owner);
+  // `owners` lacks the workload for a moment, until its ReplicaSet has adopted the only pod again.
+  const owner = workloads.find(({ name }) => name === noRoom.owner);
   return owner !== undefined && shouldReattach(snapshot, owner) ? noRoom : null;
 }
 

@@ -143,7 +143,9 @@ async function waitForEnd(scene: Scene): Promise<void> {
   await waitUntilSteady(scene, 3 * wedgeSeconds, () => {
     const sample = scene.recording.now();
     const { ours, plain, git, at } = sample;
-    const pods = [...ours.pods, ...plain.pods].map((it) => `${it.uid} ${it.isReady}`).join();
+    const pods = [...ours.pods, ...plain.pods]
+      .map((it) => `${it.uid} ${it.isReady} ${it.isDetached}`)
+      .join();
     if (pods !== last.pods) last = { pods, at };
     const quietSeconds = at - last.at;
     if (quietSeconds > wedgeSeconds) return true;

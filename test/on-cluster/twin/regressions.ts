@@ -17,6 +17,7 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'full-quota-of-four': { story: 'replicas=4 quota=4 : edit' },
   // If no pod may stop either, the edit waits, and the Deployment has all its pods again.
   'edit-without-room': { story: 'replicas=2 quota=2 : edit' },
+  'only-pod-without-room': { story: 'replicas=1 strategy=both1 quota=1 : edit', copies: 3 },
   // A revert leaves no detached pod, also if the quota has refused its successor.
   'revert-in-full-quota': { story: 'replicas=2 quota=2 : edit 10 revert' },
   'release-in-full-quota': { story: 'replicas=1 quota=1 : edit 10 release+image' },
