@@ -186,6 +186,11 @@ export function observeOwners(
     const templates = ownTemplates.toSorted((a, b) => b.number - a.number);
     const [newest] = templates;
     const isUnbounded = newest !== undefined && !isBounded(newest);
+    // These pods are about to go, so they cannot stand in for a missing one.
+    const isLeaving = (pod: Pod) =>
+      pod.isDetached ||
+      (owner.kind === 'StatefulSet' && isScaledAway(pod.name, firstOrdinal, wanted));
+    const staying = active.filter((pod) => !isLeaving(pod));
     const withPods = new Set(pods.map(templateOfPod));
     return {
       name,
@@ -204,13 +209,19 @@ export function observeOwners(
       ...(workload === undefined && { isUnseen: true }),
       ...(createdAt !== undefined && { createdAt }),
       ...(workload?.canRunTwice && { canRunTwice: true }),
-      missing: Math.max(0, wanted - (active.length - detached.length)),
+      missing: Math.max(0, wanted - staying.length),
       detached: detached.map(({ uid }) => uid),
       detachedReady: detached.filter(({ readySince }) => readySince !== undefined).length,
       stuck: stuck ?? whyBlockedByTermination(owner, pods, now),
       ...describeLosses(workload, pods),
     };
   });
+}
+
+/** A StatefulSet no longer wants the pod's ordinal, which is 2 for `web-2`. */
+export function isScaledAway(podName: string, firstOrdinal: number, wanted: number): boolean {
+  const index = Number(podName.slice(podName.lastIndexOf('-') + 1)) - firstOrdinal;
+  return index < 0 || index >= wanted;
 }
 
 /** The fields that change if pods are on nodes that do not answer. */

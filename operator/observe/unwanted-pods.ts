@@ -3,7 +3,7 @@
 import { matchesNode } from '../../lib/kube/selector.ts';
 import type { ObserveContext } from './observe-context.ts';
 import type { UnwantedPod } from '../../lib/model/situation.ts';
-import { newestTemplates, type Workloads } from './observe-workloads.ts';
+import { isScaledAway, newestTemplates, type Workloads } from './observe-workloads.ts';
 import { isAlive } from './selected-pods.ts';
 import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';
 import { templateName } from '../../lib/kube/templates.ts';
@@ -32,8 +32,7 @@ export function findUnwantedPods(
       const isMisplaced = selectors?.every(
         (selector) => labels === undefined || !matchesNode(selector, node ?? '', labels),
       );
-      const index = ordinalOf(name) - firstOrdinal;
-      const isScaledDown = owner.kind === 'StatefulSet' && (index < 0 || index >= wanted);
+      const isScaledDown = owner.kind === 'StatefulSet' && isScaledAway(name, firstOrdinal, wanted);
       const isOutdated = templateName(owner, templateHash ?? '') !== newest.get(owner.key)?.name;
 
       if (isMisplaced === true && isOnTooManyNodes) add(name, 'misplaced');
@@ -42,9 +41,4 @@ export function findUnwantedPods(
     }
   }
   return unwanted;
-}
-
-/** The number of a StatefulSet's pod: 2 for `web-2`. */
-function ordinalOf(podName: string): number {
-  return Number(podName.slice(podName.lastIndexOf('-') + 1));
 }

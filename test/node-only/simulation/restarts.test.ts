@@ -80,12 +80,13 @@ const WAVES = [
  * - 786000237: a fast clock made a superseded canary seem new, so a second pod got its Secret.
  * - 786000336: a rollout without a way back needs a fix, although enough pods serve.
  * - 796000370: pods that never got Ready on stable blocked every fix.
+ * - 796000709: a pod beyond a StatefulSet's new size hid a missing pod.
  * - 796000866: a detached pod that served was deleted before two that did not.
  */
 const REGRESSIONS = [
   66, 95, 70023, 70024, 70041, 9101022, 9120009, 9100122, 740000014, 740000015, 740000315,
   740000479, 740000775, 740000788, 775000367, 775001211, 775001451, 783001106, 786000237, 786000336,
-  796000370, 796000866,
+  796000370, 796000709, 796000866,
 ];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
