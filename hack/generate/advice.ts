@@ -19,7 +19,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   Aborted: 'A person aborted the rollout. The source still has the edit: revert it.',
   Undone: 'A person went back to an earlier revision. The source still has the edit: revert it.',
   ReleaseUndone:
-    'The workload went back to an earlier template, so its config went back, too. Revert the source if its content is wrong.',
+    'The workload went back to an earlier template, so its config went back, too. Revert the source if its content is wrong. If you meant to revert only the image, run the `kubectl reload retry` command that the status shows.',
   ComparingPods:
     'Wait: the edit is refused only if its pod alone fails. If both pods fail, look for a shared cause, such as a database.',
   PodsNotBack:
@@ -62,7 +62,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   PodUnpinnable:
     'The webhook cannot pin a new pod, for the reason in the message. Often the pod reads keys that `spec.sources[].keys` leaves out. Fix that, and delete the pod.',
   NoRoom:
-    'No node takes an extra pod, and the Deployment may not lose one. The old pods keep serving. Add a node, or set `maxUnavailable: 1` in its strategy. See [nodes](../operations/nodes.md).',
+    'The nodes or a quota have no room for an extra pod, and the Deployment may not lose one. The old pods keep serving. Add a node, raise the quota, or set `maxUnavailable: 1` in its strategy. For a single replica under a generated policy, then run `kubectl rollout restart`. See [nodes](../operations/nodes.md).',
   PodsWait:
     'A pod cannot be created, started or replaced. Run `kubectl describe` on the pod or workload in the message. Usual causes are a quota, a missing image, a dead node, and the strategy `OnDelete`.',
   SourceMissing:
