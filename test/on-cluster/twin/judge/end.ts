@@ -53,11 +53,7 @@ function endsLikeTwin(sample: Sample): boolean {
 
   const isHeldBack = ours.pods.some((pod) => isPinnedToOld(pod, sample));
   const mustDeliver = isInstalled && !isTwinStuck && !waitsForPerson && !mustKeepItsPods(git);
-  // If a quota stops both rollouts, the twin's old pods have the edit only by a crash or a late start.
-  const isStoppedByQuota =
-    isTwinStuck && git.quota > 0 && plain.pods.length >= git.quota && namesObstacle(ours);
-  const hasTwinDelivered = hasArrived(plain, git) && !isStoppedByQuota;
-  if (isHeldBack && (mustDeliver || hasTwinDelivered)) return false;
+  if (isHeldBack && (mustDeliver || hasArrived(plain, git))) return false;
 
   // If neither twin is restarted, only the second in which a pod started decides its config.
   const servesWell = (pod: PodView) => wasAlwaysKept || isGood(pod);
@@ -69,8 +65,9 @@ function endsLikeTwin(sample: Sample): boolean {
   return count(ours) + excused >= Math.min(count(plain), git.replicas);
 }
 
-/** A limit in the README: all pods serve, none may be replaced, and the status says so. */
-function mustWaitWithEdit({ ours, git }: Sample): boolean {
+/** No pod may be replaced, and the status says so. The twin does not have the edit either. */
+function mustWaitWithEdit({ ours, plain, git }: Sample): boolean {
+  if (hasArrived(plain, git) || !ours.pods.every(isGood)) return false;
   if (git.policy === 'sidecar' || !runsTemplate(ours, git) || !namesObstacle(ours)) return false;
   const isQuotaFull = git.quota === git.replicas;
   const canSurge = git.kind === 'Deployment' && !['Recreate', 'surge0'].includes(git.strategy);
