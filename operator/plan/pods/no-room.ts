@@ -70,7 +70,7 @@ function findUnscheduled(snapshot: Snapshot, owner: Owner): readonly Blocked[] {
     }));
 }
 
-/** A quota refuses every successor. One with room for a single extra pod only slows the rollout. */
+/** Finds a quota that refuses all successors. If one successor fits, the rollout is only slower. */
 function findRefused({ rollout, pods, departed }: Snapshot, owner: Owner): readonly Blocked[] {
   const { name, stuck, missing, detached } = owner;
   if (!stuck?.includes('exceeded quota') || missing < detached.length) return [];
