@@ -37,9 +37,7 @@ import { recallFailure } from './quarantine.ts';
 /** The hold of the current rollout, or null. */
 export function currentHold(snapshot: Snapshot): Hold | null {
   const { rollout } = snapshot;
-  // Going back to an earlier stable target is urgent, so most holds do not apply.
-  if (isActive(rollout) && rollout.noWaves === 'GoingBack')
-    return holdByConflict(snapshot) ?? pauseOfRollout(snapshot) ?? holdByNoRoom(snapshot);
+  if (isActive(rollout) && rollout.noWaves === 'GoingBack') return holdOfWayBack(snapshot);
   return (
     holdByConflict(snapshot) ??
     holdBySources(snapshot, currentCause(rollout)) ??
@@ -48,6 +46,16 @@ export function currentHold(snapshot: Snapshot): Hold | null {
     currentStop(snapshot) ??
     holdByNoRoom(snapshot) ??
     holdByNextRevision(snapshot) ??
+    holdByNextTemplate(snapshot)
+  );
+}
+
+/** Going back to an earlier stable target is urgent, so most holds do not apply. */
+function holdOfWayBack(snapshot: Snapshot): Hold | null {
+  return (
+    holdByConflict(snapshot) ??
+    pauseOfRollout(snapshot) ??
+    holdByNoRoom(snapshot) ??
     holdByNextTemplate(snapshot)
   );
 }
