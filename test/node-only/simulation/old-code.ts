@@ -17,7 +17,9 @@ export function checkOldCode(fleet: Fleet, promise: AssertPromise): () => void {
   const { checkPlan } = fleet;
   fleet.checkPlan = (situation, plan, pods) => {
     checkPlan(situation, plan, pods);
-    if (supersedesFailingGate(situation, plan)) allowed = null;
+    // The next change may supersede a failure within the same second.
+    const hasFailed = hasUnfinishedFailure(plan.progress) || supersedesFailingGate(situation, plan);
+    if (hasFailed) allowed = null;
   };
   return () => {
     const { pods, serving, workload, progress, templates } = fleet;

@@ -41,12 +41,16 @@ import { areSeedsFixed, chooseSeeds, playSeeds } from './seeds.ts';
  * - 785000904: failing canaries that had not reported to a new leader counted against stable.
  * - 785001572: a scale-up comes just after a ReplicaSet was lowered.
  * - 793000246, 793000262: the next change came just as an undo or a release was complete.
+ * - 796000562, 796001698: an edit supersedes a failed last bake within the same second.
+ * - 796000857: a template blocks an undo while stable crashes.
+ * - 796001122: a new template comes in a freeze, during a `kubectl rollout undo` that has failed.
  */
 const REGRESSIONS = [
   1025, 1064, 1132, 100000, 100005, 100017, 100041, 100179, 9120091, 596283057, 720000120,
   1065864666, 283858786, 385418050, 596282612, 720000977, 730000030, 730000055, 730000584,
   730000847, 730001280, 730001336, 751000354, 751001542, 753000584, 753001028, 773001972, 782000514,
-  782000922, 782001238, 785000001, 785000904, 785001572, 793000246, 793000262,
+  782000922, 782001238, 785000001, 785000904, 785001572, 793000246, 793000262, 796000562, 796000857,
+  796001122, 796001698,
 ];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 24), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'releases', variant, seeds });
@@ -190,8 +194,9 @@ async function checkRolloutEnds(fleet: Fleet, promise: AssertPromise): Promise<v
   const hasReason = (code: string) =>
     fleet.progress?.reasons.some(({ reason }) => reason === code) === true;
   // A StatefulSet cannot make a pod on its old pod spec. The status asks for `kubectl rollout undo`.
+  const servesAsStableAllows = () => hasAllPods(fleet) || isStableBroken(fleet);
   const waitsForTemplate = () =>
-    hasAllPods(fleet) && hasReason('PodsWait') && hasReason('TemplateRefused');
+    servesAsStableAllows() && hasReason('PodsWait') && hasReason('TemplateRefused');
   const restsOnBrokenStable = () =>
     isStableBroken(fleet) &&
     fleet.progress?.outcome != null &&
