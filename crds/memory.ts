@@ -89,6 +89,7 @@ const PROGRESS_FIELDS = {
     rollout: z.number(),
     noWaves,
     isPassed: z.boolean(),
+    isLate: z.boolean().optional(),
   }),
   earlier: listOf({
     revision: text,

@@ -34,12 +34,6 @@ export const TWIN: readonly KnownFailure[] = [
       'While we hold a new template, an older ReplicaSet takes the only pod that a quota allows.',
     isRace: true,
   },
-  {
-    name: 'revert-of-image-alone',
-    breaks: ['wedge'],
-    fault:
-      'A reverted image looks like `kubectl rollout undo`, so the edit before it is held back.',
-  },
 ];
 
 /** Seeds and stories of `test/node-only/simulation`. */

@@ -123,6 +123,8 @@ export type ReleaseRecord = {
   readonly noWaves: NoWaves | null;
   /** The template has passed, or needed no rollout. The record stays until the pods of older templates are gone. */
   readonly isPassed: boolean;
+  /** The template came when its content was already rolling out. Undoing it keeps that content. */
+  readonly isLate?: boolean | undefined;
 };
 
 /** A target that was stable until `leftAt`. */

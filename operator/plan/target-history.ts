@@ -12,6 +12,7 @@
  */
 
 import type { EarlierTarget, Revision } from '../../lib/model/situation.ts';
+import { hasLateTemplate } from './releases/release-records.ts';
 import type { State } from './rollout.ts';
 import type { Facts, Release, Snapshot } from './snapshot.ts';
 import { digestNames, isSameTarget, targetOf } from './targets.ts';
@@ -35,19 +36,23 @@ export function historyAfterAdvance(
   // templates.
   const heldBack = [...releases, ...snapshot.releases.filter(({ stage }) => stage === 'waiting')];
   // An undo takes back only `releases`, so other workloads count with their newest templates here.
-  const templates = canBeUndone(releases, hasEdit) ? digestNames(workloads, releases) : null;
+  const templates = canBeUndone(snapshot, releases, hasEdit)
+    ? digestNames(workloads, releases)
+    : null;
   const left = { ...targetOf(snapshot, stable, heldBack), templates, leftAt: now };
   return [left, ...state.earlier].slice(0, MAX_EARLIER);
 }
 
 /**
  * Whether a later return to the old templates counts as `kubectl rollout undo`, which brings their
- * content back. Suppose that a workload goes from B back to A, together with an edit. If B comes
- * again, a pipeline has applied it, and the edit has to stay.
+ * content back. An edit has to stay in two cases:
+ * - It began to roll out before its template came, so it was a change of its own.
+ * - It came with a return from B to the older template A. If B comes again, a pipeline applied it.
  */
-function canBeUndone(releases: readonly Release[], hasEdit: boolean): boolean {
-  const isEditInOlderTemplate = hasEdit && releases.every(goesToOlderTemplate);
-  return releases.length > 0 && !isEditInOlderTemplate;
+function canBeUndone(facts: Facts, releases: readonly Release[], hasEdit: boolean): boolean {
+  const keepsEdit = (it: Release) => hasLateTemplate(facts, it) || goesToOlderTemplate(it);
+  const mustEditStay = hasEdit && releases.every(keepsEdit);
+  return releases.length > 0 && !mustEditStay;
 }
 
 function goesToOlderTemplate({ template, from }: Release): boolean {

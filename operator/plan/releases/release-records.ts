@@ -12,7 +12,7 @@
  */
 
 import type { Progress, ReleaseRecord, Revision } from '../../../lib/model/situation.ts';
-import { type ActiveRollout, NO_ROLLOUT, type State } from '../rollout.ts';
+import { type ActiveRollout, isActive, NO_ROLLOUT, type State } from '../rollout.ts';
 import type { Facts, Release, Snapshot } from '../snapshot.ts';
 
 /** Further workloads wait until the rollout has ended. A Reload has room for as many templates. */
@@ -47,14 +47,17 @@ function findRecord(state: State, { owner }: Release): ReleaseRecord | undefined
   return state.releases.find((record) => record.owner === owner.name);
 }
 
-/** Returns the records after the releases have joined the rollout. */
+/** Returns the records after the releases have joined the rollout. `before` is the earlier state. */
 export function recordOpened(
-  records: readonly ReleaseRecord[],
+  before: State,
   { candidate, number, undone }: ActiveRollout,
   releases: readonly Release[],
 ): readonly ReleaseRecord[] {
-  const opened = releases.map((it) => toRecord(it, candidate.revision, number));
-  const others = records.filter(({ owner }) => !opened.some((it) => it.owner === owner));
+  const opened = releases.map((it) => ({
+    ...toRecord(it, candidate.revision, number),
+    ...(isLate(before, it, candidate.revision) && { isLate: true }),
+  }));
+  const others = before.releases.filter(({ owner }) => !opened.some((it) => it.owner === owner));
   const unfinished = others.filter(({ isPassed }) => !isPassed);
   // Passed records take the sources' revision. Otherwise, if this edit crashed all pods of a passed
   // template, find-releases.ts would assume that the edit belongs to that template.
@@ -64,6 +67,23 @@ export function recordOpened(
     .map((it) => ({ ...it, revision: inSources }));
   // If there are too many, the passed ones are dropped: they hold nothing back.
   return [...unfinished, ...opened, ...passed].slice(0, MAX_RELEASES);
+}
+
+/** The edit was a change of its own: it had begun to roll out alone when the template came. */
+function isLate(state: State, release: Release, revision: Revision): boolean {
+  const { rollout, stable } = state;
+  const record = findRecord(state, release);
+  // The template replaces one that was tried with the same content.
+  if (record?.revision === revision && !record.isPassed) return record.isLate === true;
+
+  if (!isActive(rollout) || rollout.noWaves === 'GoingBack') return false;
+  const isEditRollingOut = revision === rollout.candidate.revision && revision !== stable?.revision;
+  return isEditRollingOut && release.template.since >= (rollout.startedAt ?? 0);
+}
+
+/** Whether the workload's last release joined an edit that was already rolling out. */
+export function hasLateTemplate({ state }: Facts, release: Release): boolean {
+  return findRecord(state, release)?.isLate === true;
 }
 
 /** The records of the templates that the present rollout brings. */

@@ -24,7 +24,11 @@ import { adoptBeforeLeaving, adoptLiveEdit, adoptUnheldRelease } from './adopt.t
 import { findFirstStable } from './first-stable.ts';
 import { holdBeforeStart } from './holds.ts';
 import { followRestarts } from './restarts.ts';
-import { cancelUndoneRelease, followRolloutUndo } from './rollout-undo.ts';
+import {
+  cancelUndoneRelease,
+  followRolloutUndo,
+  pardonEditOfLateTemplate,
+} from './rollout-undo.ts';
 import { startIfAllowed } from './start-from-sources.ts';
 import { followDuringRollout } from './supersede.ts';
 import { followUrgentMark } from './urgency.ts';
@@ -34,6 +38,7 @@ export function followTarget(view: View): State | null {
   if (view.isLeaving === true) return adoptBeforeLeaving(view) ?? followRestarts(view);
   return (
     cancelUndoneRelease(view) ??
+    pardonEditOfLateTemplate(view) ??
     followRolloutUndo(view) ??
     adoptUnheldRelease(view) ??
     adoptLiveEdit(view) ??

@@ -62,7 +62,7 @@ function join(view: ActiveView, added: readonly Release[]): State {
     candidate: targetOf(view, candidate, heldBack),
     canaries: [],
   };
-  return { ...state, rollout: joined, releases: recordOpened(state.releases, joined, added) };
+  return { ...state, rollout: joined, releases: recordOpened(state, joined, added) };
 }
 
 function mayJoin(view: ActiveView, added: readonly Release[]): boolean {

@@ -5,9 +5,12 @@
  * For example, a release replaces the template A and the config r1 by B and r2. Then A returns:
  * - During the rollout, r1 is still stable. Giving r2 up is enough.
  * - Afterwards, r2 is stable. A new rollout goes to r1, and r2 stays behind in the sources.
+ *
+ * A "late" template came when r2 was already rolling out. Then r2 is a change of its own, and stays.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
+import { isByPerson } from '../../../lib/model/reasons.ts';
 import type { Millis, ReleaseRecord, Revision, StartCause } from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
 import { causeOf } from '../causes.ts';
@@ -15,9 +18,9 @@ import { findUndoTarget } from '../earlier-targets.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { cameWithLastEdit, PAIR_MS } from '../releases/pairing.ts';
 import { recordsOfRollout } from '../releases/release-records.ts';
-import type { State } from '../rollout.ts';
+import { lastFailure, type State } from '../rollout.ts';
 import { type ActiveView, hasCandidate, liveRevision, type View } from '../snapshot.ts';
-import { failCandidate } from './roll-back.ts';
+import { beginRollback, failCandidate } from './roll-back.ts';
 import { startRollout } from './start.ts';
 
 /** `kubectl rollout undo` came during a release. The candidate's content goes back, too. */
@@ -26,12 +29,28 @@ export function cancelUndoneRelease(view: View): State | null {
   const undone = findUndoneRelease(view);
   if (undone === undefined) return null;
   if (completesRevert(view) || cameBackWithEdit(view, undone)) return null;
+  // The edit is not quarantined, so it begins again in the old template when the pods are back.
+  if (undone.isLate && view.rollout.failed === null)
+    return beginRollback(view.state, { reason: 'GoingBack', revision: view.stable ?? '' });
   const message = sayStart(rollbackByWorkload(undone.owner, undone.from));
   return failCandidate(view, view.state, { reason: 'ReleaseUndone', message });
 }
 
-/** An unfinished release of this rollout whose workload has its old template again. */
-function findUndoneRelease(view: ActiveView): ReleaseRecord | undefined {
+/**
+ * An edit failed together with a late template, which was then taken back. The edit has not failed
+ * in the old template, so it leaves the quarantine.
+ */
+export function pardonEditOfLateTemplate(view: View): State | null {
+  const { state } = view;
+  const failure = lastFailure(state);
+  if (failure === undefined || isByPerson(failure.reason) || hasCandidate(view)) return null;
+  const undone = findUndoneRelease(view);
+  if (!undone?.isLate || undone.revision !== failure.revision) return null;
+  return { ...state, quarantined: state.quarantined.filter((it) => it !== failure) };
+}
+
+/** An unfinished release of the last rollout whose workload has its old template again. */
+function findUndoneRelease(view: View): ReleaseRecord | undefined {
   const isBackOnOldTemplate = ({ owner, from }: ReleaseRecord) =>
     view.workloads.some(({ name, templates }) => name === owner && templates[0]?.name === from);
   return recordsOfRollout(view).find((it) => !it.isPassed && isBackOnOldTemplate(it));

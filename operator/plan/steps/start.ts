@@ -42,7 +42,7 @@ export function startRollout(view: View, state: State, start: Start): State {
     stable: followServingSpecs(view),
     rollout,
     quarantined: quarantineDuring(start, state),
-    releases: recordOpened(state.releases, rollout, taken),
+    releases: recordOpened(state, rollout, taken),
     renewedAt: beginsRenewalInterval(view, start) ? view.now : state.renewedAt,
     request: null,
   };

@@ -101,8 +101,10 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'kind=DaemonSet replicas=4 strategy=surge1 history=1 reads=env prune=0 : edit rest revert 8 delete=oldest bad-release 2 revert',
   },
-  // An edit goes back with the image that joined its rollout: see known-failures.ts.
+  // An edit still rolls out if the image that joined its rollout is reverted.
   'revert-of-image-alone': { story: 'bake=30 : edit 6 bad-image 6 revert' },
+  'revert-of-failed-image': { story: 'bake=30 : edit 6 bad-image rest revert' },
+  'revert-of-passed-image': { story: 'bake=15 : edit 6 image rest revert' },
   // We delete no serving pod for the release of a DaemonSet that surges.
   'surging-daemon-set': {
     story:
