@@ -109,6 +109,7 @@ const PROGRESS_FIELDS = {
     message: text.nullable(),
   }),
   request: text.nullable(),
+  refusal: z.object({ reload: text, refused: text }).nullable(),
   /**
    * The planner's own phase and reasons. They are stored only while the public ones differ, because
    * of a problem outside the rollout, such as failing pods.

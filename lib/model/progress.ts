@@ -91,6 +91,8 @@ export type Progress = {
   readonly edits: readonly ObservedEdit[];
   /** The name of the last accepted request, so that it is not applied twice. */
   readonly request: string | null;
+  /** The last refused request. The refusal is recorded first, so that no other leader accepts it. */
+  readonly refusal: { readonly reload: string; readonly refused: string } | null;
   /** How the last rollout ended; null while it runs, and while its pods return to stable. */
   readonly outcome: Outcome | null;
   readonly phase: 'Healthy' | 'Progressing' | 'Paused' | 'Degraded';
@@ -248,6 +250,7 @@ export const INITIAL_PROGRESS: Progress = {
   renewedAt: null,
   hasLeft: false,
   request: null,
+  refusal: null,
   outcome: null,
   phase: 'Progressing',
   reasons: [{ reason: 'AwaitingSources' }],

@@ -35,6 +35,7 @@ export function adoptForNewWorkload(view: View): State | null {
     quarantined: state.quarantined.filter((entry) => entry.revision !== revision),
     rollout: endAs({ ...fresh.rollout, number: rollout.number }, { kind: 'Idle', outcome }),
     request: state.request,
+    refusal: state.refusal,
     usedMarks: withMarksUsed(view).usedMarks,
     reasons: [{ reason: 'Adopted', revision }],
   };

@@ -40,7 +40,7 @@ import { followTarget, interruptsRollbackAt } from './steps/follow-target.ts';
 import { currentStop } from './steps/holds.ts';
 import { judgeGates } from './steps/measured-gates.ts';
 import { planMeasurement } from './steps/plan-measurement.ts';
-import { takeRequest } from './steps/requests.ts';
+import { recordRefusal, takeRequest } from './steps/requests.ts';
 import { completeLeave } from './steps/restarts.ts';
 import { reconsiderFailure } from './steps/second-try.ts';
 import { succeed } from './steps/succeed.ts';
@@ -74,7 +74,8 @@ export function plan(situation: Situation): Plan {
     NO_MOVES,
   );
   const gates = view.rollout.kind === 'Baking' ? judgeGates(view) : [];
-  const progress = storeState({ ...state, reasons: deriveReasons(view) });
+  const refusal = recordRefusal(state.refusal, answer);
+  const progress = storeState({ ...state, refusal, reasons: deriveReasons(view) });
   const { wakeAt: exemptionsAt, ...exempted } = planExemptions(situation, progress);
   const timers = [
     exemptionsAt,

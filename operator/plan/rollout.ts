@@ -26,6 +26,7 @@ export type State = {
   | 'renewedAt' // When the last renewal began.
   | 'usedMarks' // The values of the annotation `urgent` that were used already.
   | 'request' // The last retry or undo that was accepted.
+  | 'refusal' // The last one that was refused.
   | 'edits' // What `mode: Observe` has seen.
   | 'reasons' // The explanation in the status.
 >;

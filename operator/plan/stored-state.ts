@@ -14,7 +14,7 @@ import {
 
 export function loadState(progress: Progress): State {
   const { stable, stableSpecs, stableSince: since, earlier, quarantined } = progress;
-  const { releases, takenBack, renewedAt, usedMarks, request, edits, reasons } = progress;
+  const { releases, takenBack, renewedAt, usedMarks, request, refusal, edits, reasons } = progress;
   return {
     stable: stable === null ? null : { revision: stable, specs: stableSpecs ?? undefined, since },
     earlier,
@@ -25,6 +25,7 @@ export function loadState(progress: Progress): State {
     renewedAt,
     usedMarks,
     request,
+    refusal,
     edits,
     reasons,
   };

@@ -49,6 +49,6 @@ async function isPolicyCurrent(policy: ReloadPolicy, kube: Context['kube']): Pro
 }
 
 function handledRequests({ status }: ReloadPolicy) {
-  const { actions, request } = rememberedIn(status);
-  return { rollout: status?.rollout, request, actions: actions.map(({ id }) => id) };
+  const { actions, request, refusal } = rememberedIn(status);
+  return { rollout: status?.rollout, request, refusal, actions: actions.map(({ id }) => id) };
 }

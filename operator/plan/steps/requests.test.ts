@@ -91,3 +91,15 @@ test('an undo is remembered, and an edit that still has the undone change does n
   assert.equal(plan({ ...fleet.situation(), broughtBack: 'key a' }).progress.candidate, 'r0');
   assert.equal(plan(fleet.situation()).progress.candidate, 'r3');
 });
+
+test('a recorded refusal stands, even if the request could be accepted by now', () => {
+  const fleet = aFleet(3);
+  fleet.reconcile();
+  fleet.requests = [{ ...GO_TO_R0, missing: 'r0 is gone' }];
+  const refused = { reload: 'web-undo', refused: 'r0 is gone' };
+  assert.deepEqual(fleet.reconcile().answer, refused);
+  // Another leader still sees the request as open.
+  fleet.requests = [GO_TO_R0];
+  const { progress, answer } = fleet.reconcile();
+  assert.deepEqual([progress.candidate, answer], [null, refused]);
+});

@@ -11,13 +11,14 @@ import type {
   StartCause,
 } from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
+import { cut } from '../../../lib/text/cut.ts';
 import { causeOf } from '../causes.ts';
 import { waitingReleases } from '../releases/find-releases.ts';
 import { isActive, type State } from '../rollout.ts';
 import { hasCandidate, liveRevision, type View } from '../snapshot.ts';
 import { inServingSpecs } from '../targets.ts';
 import { followTarget, mayRollbackHang } from './follow-target.ts';
-import { addToQuarantine } from './quarantine.ts';
+import { addToQuarantine, MESSAGE_MAX } from './quarantine.ts';
 import { isChangingTarget, waitsForDecision, whyRefused, whyStopped } from './refuse-request.ts';
 import { failCandidate } from './roll-back.ts';
 import { type Start, startRollout } from './start.ts';
@@ -40,6 +41,7 @@ export function takeRequest(view: View): RequestResult {
 
   // An earlier reconcile recorded the request, and ended before it wrote the answer.
   if (state.request === reload) return { state: null, answer: accepted };
+  if (state.refusal?.reload === reload) return refuse(state.refusal.refused);
   if (kind === 'goTo' && isRollbackOvertaken(view))
     return refuse('a newer release came while this undo was waiting');
   // Pods on their way back to stable have to arrive first, unless they may never do so.
@@ -49,6 +51,12 @@ export function takeRequest(view: View): RequestResult {
   if (why !== null) return refuse(why);
   const next = kind === 'retry' ? retry(view, request) : undoTo(view, request);
   return { state: { ...next, request: reload }, answer: accepted };
+}
+
+/** The value of `state.refusal` after this answer. */
+export function recordRefusal(last: State['refusal'], answer: Plan['answer']): State['refusal'] {
+  if (answer === null || answer.refused === null) return last;
+  return { reload: answer.reload, refused: cut(answer.refused, MESSAGE_MAX) };
 }
 
 /**
