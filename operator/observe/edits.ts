@@ -18,6 +18,7 @@ import { stableIn } from '../../crds/reload-policy-status.ts';
 import type { Checks } from '../../lib/preflight/preflight.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
+import { causeOf } from '../plan/causes.ts';
 
 /** The spec that the status describes: its `observedGeneration` and its `change`. */
 export type Judged = { readonly generation: number; readonly change: string | undefined };
@@ -102,8 +103,8 @@ export function findBroughtBack(
   if (progress === null || reading.kind !== 'present' || reading.revision.name === progress.stable)
     return undefined;
   const live = reading.revision.sources;
-  const targetRevision =
-    progress.startedBy?.kind === 'Undo' ? (progress.candidate ?? progress.stable) : progress.stable;
+  const undoTarget = causeOf(progress).bypassesSources ? progress.candidate : null;
+  const targetRevision = undoTarget ?? progress.stable;
   // Renewed sources are left out: a new certificate is not part of the change.
   const sourcesIn = (revision: string | null) =>
     contents

@@ -27,7 +27,6 @@ import {
   sidecarPod,
   topologyOf,
 } from './selected-pods.ts';
-import { isQuarantined } from '../../lib/model/progress.ts';
 import type {
   Millis,
   Progress,
@@ -36,6 +35,7 @@ import type {
   TargetPod,
 } from '../../lib/model/situation.ts';
 import type { ObserveContext } from './observe-context.ts';
+import { mayLeaveNow } from '../plan/leaving.ts';
 import { isReleased } from '../plan/releases/release-records.ts';
 import { isReplacedNow } from './startup-keys.ts';
 
@@ -172,30 +172,18 @@ function readsLive(policy: ReloadPolicy, pod: Pod): boolean {
 
 /** Whether the time has come to act on `mode: Leave`, which takes our pins and sidecars out of the pods. */
 function isLeavingNow(
-  input: ReconcileInput,
+  { policy, reading, progress, isHeldByPreflight }: ReconcileInput,
   pods: readonly Pod[],
-  context: ObserveContext,
-): boolean {
-  const { policy, reading, progress } = input;
-  if (policy.spec.mode !== 'Leave') return false;
-  const haveAllLeft = !pods.some(ownedBy(policy));
-  return haveAllLeft || mayLeave(reading, progress) || mustLeaveNow(input, context);
-}
-
-/**
- * Without its label, the namespace gets no pins, so a pending edit cannot roll out. The pods get
- * that edit by leaving, unless it was refused.
- */
-function mustLeaveNow(
-  { policy, progress, reading, isHeldByPreflight }: ReconcileInput,
   context: Pick<ObserveContext, 'isLabelled'>,
 ): boolean {
-  const awaitsDecision = progress?.failed != null && progress.candidate !== progress.stable;
-  const isLiveUnusable =
-    reading.kind !== 'present' ||
-    (progress !== null && isQuarantined(progress, reading.revision.name));
-  const isRefused = isHeldByPreflight || awaitsDecision || isLiveUnusable;
-  return !context.isLabelled(policy.metadata.namespace) && !isRefused;
+  if (policy.spec.mode !== 'Leave') return false;
+  return mayLeaveNow({
+    progress,
+    live: reading.kind === 'present' ? reading.revision.name : null,
+    isHeldByPreflight,
+    hasManagedPods: pods.some(ownedBy(policy)),
+    isLabelled: context.isLabelled(policy.metadata.namespace),
+  });
 }
 
 function describeGeneratedPolicy(input: PodInput): Pick<Situation, 'isGenerated' | 'harm'> {
@@ -228,12 +216,6 @@ function buildPodInput(
     unreplaced: context.cache.unreplaced.get(uid) ?? new Map<string, string>(),
     now,
   };
-}
-
-/** Pods that leave read the live objects, so the live objects have to equal stable. */
-function mayLeave(reading: Reading, progress: Progress | null): boolean {
-  if (reading.kind !== 'present' || progress?.stable !== reading.revision.name) return false;
-  return progress.candidate === null || progress.startedBy?.kind === 'Leave';
 }
 
 /** A source that joins or leaves a generated policy is not an edit, and must replace no pod. */

@@ -6,6 +6,8 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Situation } from '../../lib/model/situation.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { causeOf } from '../plan/causes.ts';
 import { repinFrom } from '../plan/repin.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
@@ -36,5 +38,5 @@ export function observeRepin(
 /** A restart that is held or has failed does not keep the others waiting. */
 function isRepinning({ status }: ReloadPolicy): boolean {
   const isMoving = status?.phase === 'Progressing' && status.candidateRevision !== undefined;
-  return isMoving && status.memory?.progress?.startedBy?.kind === 'Repin';
+  return isMoving && causeOf(rememberedIn(status)).restart?.takesTurns === true;
 }

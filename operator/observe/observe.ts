@@ -32,7 +32,6 @@ import { observePods } from './observe-pods.ts';
 import type { Workloads } from './observe-workloads.ts';
 import { toPlannerPolicy, freezeOf, windowNow } from '../../lib/policy/planned-policy.ts';
 import { isTargetPod, selectedPods } from './selected-pods.ts';
-import { hasReason } from '../../lib/inject/claim.ts';
 import type { RenewalTraits } from './renewal-first.ts';
 import { findUnwantedPods } from './unwanted-pods.ts';
 import { observeStarts } from './observe-starts.ts';
@@ -278,7 +277,7 @@ function resetStaleStatus(
   const { status, spec, metadata } = policy;
   const hasOtherKey = status !== undefined && hasOtherDigestKey(status, revisions.digestKey);
   // The kept revisions of a policy are deleted when it has left.
-  const isBack = spec.mode !== 'Leave' && hasReason(policy, 'Left');
+  const isBack = spec.mode !== 'Leave' && status?.memory?.progress?.hasLeft === true;
   if (!hasOtherKey && !isBack) return policy;
   const why = hasOtherKey
     ? 'the revisions of the policy were named with another digest key'

@@ -48,8 +48,10 @@ export type Restart = {
   readonly concerns: (pod: TargetPod) => boolean;
   /** Whether the pod has yet to be replaced. */
   readonly isBehind: (pod: TargetPod) => boolean;
-  /** It ends a rollout of another cause, instead of waiting for it. */
-  readonly interrupts: boolean;
+  /** Its new pods are unmanaged. It ends a rollout of another cause, instead of waiting for it. */
+  readonly leaves: boolean;
+  /** Nobody asked for it, so only one policy of the cluster runs it at a time. */
+  readonly takesTurns: boolean;
   readonly reason: Reason;
 };
 
@@ -112,7 +114,8 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
       isWanted: ({ isLeaving = false }) => isLeaving,
       concerns: () => true,
       isBehind: ({ managed }) => managed,
-      interrupts: true,
+      leaves: true,
+      takesTurns: false,
       reason: { reason: 'Leaving' },
     },
   },
@@ -125,7 +128,8 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
       concerns: ({ managed }) => managed,
       isBehind: ({ managed, pin }) =>
         managed && (pin?.isPinned === false || pin?.mayBeOlder === true),
-      interrupts: false,
+      leaves: false,
+      takesTurns: false,
       reason: { reason: 'Pinning' },
     },
   },
@@ -134,10 +138,11 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
     ...USUAL,
     takesTemplates: false,
     restart: {
-      isWanted: wantsRepin,
+      isWanted: (snapshot) => wantsRepin(snapshot, causeOf(snapshot.rollout) === CAUSES.Repin),
       concerns: ({ managed }) => managed,
       isBehind: missedItsPin,
-      interrupts: false,
+      leaves: false,
+      takesTurns: true,
       reason: { reason: 'Pinning' },
     },
   },

@@ -47,10 +47,9 @@ export function repinFrom(facts: RepinFacts, since: Millis): Millis | null {
 }
 
 /** Whether the restart begins, or goes on. */
-export function wantsRepin(snapshot: Snapshot): boolean {
+export function wantsRepin(snapshot: Snapshot, isLatestRolloutRepin: boolean): boolean {
   const { repin, rollout, now, source, stable, releases, policy, freeze, window } = snapshot;
   if (repin === undefined) return false;
-  const isLatestRolloutRepin = rollout.startedBy?.kind === 'Repin';
   if (isLatestRolloutRepin && isActive(rollout)) return canSucceed(snapshot, rollout);
   // If policies began their restarts during a hold, they would all replace pods when it ends.
   const isHeld = policy.paused || freeze !== null || !window.open;

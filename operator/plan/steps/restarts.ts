@@ -6,7 +6,7 @@
  */
 
 import type { Outcome } from '../../../lib/model/situation.ts';
-import { CAUSES, currentCause, currentRestart, type Restart } from '../causes.ts';
+import { CAUSES, currentRestart, type Restart } from '../causes.ts';
 import { endAs, isActive, type Rollout, type State } from '../rollout.ts';
 import type { View } from '../snapshot.ts';
 import { startRollout } from './start.ts';
@@ -27,7 +27,7 @@ export function followRestarts(view: View): State | null {
 function isDue(view: View, restart: Restart | null): boolean {
   const { rollout, situation } = view;
   if (restart === null || restart === currentRestart(rollout)) return false;
-  const mayBegin = isActive(rollout) ? restart.interrupts : rollout.kind === 'Idle';
+  const mayBegin = isActive(rollout) ? restart.leaves : rollout.kind === 'Idle';
   return (
     mayBegin &&
     restart.isWanted(view) &&
@@ -58,5 +58,5 @@ export function completeLeave({
 /** Only the restart that leaves has succeeded. Any other rollout has lost its pods unfinished. */
 function outcomeOnLeaving(rollout: Rollout): Outcome | null {
   if ('outcome' in rollout) return rollout.outcome;
-  return currentCause(rollout) === CAUSES.Leave ? 'Succeeded' : 'Aborted';
+  return currentRestart(rollout)?.leaves ? 'Succeeded' : 'Aborted';
 }
