@@ -12,7 +12,8 @@ export function judgeEnd(sample: Sample): readonly Fault[] {
   const add = (rule: string, message: string) =>
     faults.push({ rule, message: `${message}. We have ${describeView(ours)}` });
 
-  if (!hasArrived(ours, git) && !endsLikeTwin(sample) && !mustWaitWithEdit(sample)) {
+  const isEditExcused = mustWaitWithEdit(sample) || isEditUndoneWithTemplate(sample);
+  if (!hasArrived(ours, git) && !endsLikeTwin(sample) && !isEditExcused) {
     const wanted = `${git.replicas} of ${git.image}/${git.value}`;
     add('wedge', `Git wants ${wanted}, and the twin has ${describeView(plain)}`);
     return faults;
@@ -74,6 +75,13 @@ function mustWaitWithEdit({ ours, plain, git }: Sample): boolean {
   const keepsOnlyPod = git.replicas === 1 && (git.pdb === 'min1' || git.policy === 'generated');
   const mayPodStop = maxUnavailable(git) > 0 && !keepsOnlyPod;
   return (isQuotaFull || !canSurge) && !mayPodStop;
+}
+
+/** A limit in the README: reverting only the template of a release looks like an undo of both. */
+function isEditUndoneWithTemplate({ ours, git, isEditPaired }: Sample): boolean {
+  const namesRetry = ours.policy?.message.includes('kubectl reload retry') === true;
+  const isHeldByUndo = ours.policy?.reason === 'Aborted' && namesRetry;
+  return isEditPaired && isHeldByUndo && runsTemplate(ours, git) && ours.pods.every(isGood);
 }
 
 function namesObstacle({ policy }: View): boolean {

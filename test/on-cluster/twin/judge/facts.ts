@@ -15,6 +15,8 @@ export type Facts = {
   /** Pods may have started without protection, so an edit need not reach them. */
   readonly hadGap: boolean;
   readonly wasAlwaysKept: boolean;
+  /** A template came before the last edit had reached a pod, so the two may be one release. */
+  readonly isEditPaired: boolean;
   /** Git has had a bad commit, which an undo may bring back. */
   readonly hadBadCommit: boolean;
   /** No `undo` or `pause` has made the cluster differ from Git. */
@@ -57,6 +59,7 @@ export function beginFacts(git: Commit): Facts {
     isOnePodPromised: isGood(git) && canHaveWaves(git) && !hadGap,
     hadGap,
     wasAlwaysKept: mustKeepItsPods(git),
+    isEditPaired: false,
     hadBadCommit: !isGood(git),
     followsGit: true,
     isPaused: false,
@@ -91,6 +94,7 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
     isOnePodPromised: facts.isOnePodPromised && !hadGap && !meetsLimit(facts, action, moment),
     hadGap,
     wasAlwaysKept: facts.wasAlwaysKept && mustKeepItsPods(git),
+    isEditPaired: isEditPaired(facts, action, moment),
     hadBadCommit: facts.hadBadCommit || !isGood(git),
     followsGit: facts.followsGit && verb !== 'undo' && verb !== 'pause',
     isPaused: verb === 'pause' || (facts.isPaused && verb !== 'resume'),
@@ -130,6 +134,14 @@ export function noteMoment(facts: Facts, moment: Moment): Facts {
     ...(isFull && { wasFull: true, unevenRemovals: 0 }),
     imagesSinceZero: noteImage(facts, moment),
   };
+}
+
+function isEditPaired(facts: Facts, { verb, changes }: Action, { git, ours }: Moment): boolean {
+  const has = (...kinds: readonly string[]) => changes.some(({ kind }) => kinds.includes(kind));
+  if (has('edit', 'release', 'rename')) return false;
+  const bringsTemplate = verb === 'restart' || has('image', 'picky-image');
+  const isEditOnNoPod = ours.pods.every(({ value }) => value !== git.value && value !== '?');
+  return facts.isEditPaired || (bringsTemplate && isEditOnNoPod);
 }
 
 function countUnevenRemovals(verb: ActionVerb, { ours, plain }: Twins): number {
