@@ -8,6 +8,7 @@ import { isActive } from '../rollout.ts';
 import type { View } from '../snapshot.ts';
 import { isFailing } from './pod-health.ts';
 import { mayRunStable } from './pod-revision.ts';
+import { hasReported } from './sidecar-reports.ts';
 import { reloadsInPlace, startedPods } from './state.ts';
 
 /** The status has room for this many names of pods. */
@@ -32,8 +33,11 @@ function isUnrelatedToChange(pod: TargetPod, view: View): boolean {
   return mayRunStableTarget(pod, view) || wasListedBefore;
 }
 
-/** A pod of a template that has not passed is our own canary, whatever content it has. */
 function mayRunStableTarget(pod: TargetPod, view: View): boolean {
+  const { rollout: previous } = view;
+  const mayHaveCanaries = isActive(previous) || previous.kind === 'Returning';
+  if (mayHaveCanaries && !hasReported(pod)) return false;
+  // A pod of a template that has not passed is our own canary, whatever content it has.
   const hasUnprovedTemplate = view.state.releases.some(
     ({ template, isPassed }) => template === pod.template && !isPassed,
   );

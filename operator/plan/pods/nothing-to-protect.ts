@@ -16,7 +16,7 @@ import {
   wasEverReady,
 } from './pod-health.ts';
 import { isPinnedTo, mayRunStable } from './pod-revision.ts';
-import { hasUnknownFiles } from './sidecar-reports.ts';
+import { hasReported } from './sidecar-reports.ts';
 import { startedPods } from './state.ts';
 
 /** A workload counts as being installed for this long after its creation. */
@@ -61,10 +61,6 @@ function areMostFailing(facts: Facts, owner: Owner, pods: readonly TargetPod[]):
   const failing = others.filter(failsOnStable).length + failingDetached;
   const total = others.length + owner.detached.length;
   return failing > total / 2;
-}
-
-function hasReported(pod: TargetPod): boolean {
-  return pod.link.kind !== 'unreported' && !hasUnknownFiles(pod);
 }
 
 /**

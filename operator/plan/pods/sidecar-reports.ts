@@ -51,6 +51,11 @@ export function hasUnknownFiles({ pin }: TargetPod): boolean {
   return pin?.sidecar === 'running' && pin.on === null;
 }
 
+/** This leader knows which config the pod has. A pod without a sidecar needs no report. */
+export function hasReported(pod: TargetPod): boolean {
+  return pod.link.kind !== 'unreported' && !hasUnknownFiles(pod);
+}
+
 /** Since when the pod's sidecar is not connected; null while it is. */
 export function awaySince({ link }: TargetPod, leaderSince: Millis): Millis | null {
   switch (link.kind) {
