@@ -342,7 +342,7 @@ function isReleaseEndedByEdit(fleet: Fleet, before: Progress, after: Progress): 
 function hasSucceededOnAllPods(fleet: Fleet, before: Progress, after: Progress): boolean {
   const serving = fleet.serving.filter(({ isDetached }) => !isDetached);
   const servesOnlyCandidate = serving.every((pod) => fleet.revisionOf(pod) === before.candidate);
-  const isUp = serving.length > 0 || fleet.workload.wanted === 0;
+  const isUp = serving.length > 0 || fleet.workload.wanted === 0 || fleet.pods.length === 0;
   return after.outcome === 'Succeeded' && servesOnlyCandidate && isUp && before.failed === null;
 }
 

@@ -54,8 +54,10 @@ export function checkReach(fleet: Fleet, promise: AssertPromise): () => void {
       const areOthersOnNewSpec = withText
         .filter((it) => it.templateHash !== pod.templateHash)
         .every((it) => isOnNewSpecOfStatefulSet(fleet, it));
+      // A failing pod gets the change first, even beside the canaries of an earlier rollout.
+      const hasNothingToLose = predecessorHadText || replaced?.trouble !== undefined;
       const countsOwnTemplateOnly =
-        (onNewSpec.includes(pod) || areOthersOnNewSpec || predecessorHadText) && !fleet.onlyReloads;
+        (onNewSpec.includes(pod) || areOthersOnNewSpec || hasNothingToLose) && !fleet.onlyReloads;
       const count = withText.filter(
         (it) => !countsOwnTemplateOnly || it.templateHash === pod.templateHash,
       ).length;
@@ -106,11 +108,9 @@ export function checkAvailability(fleet: Fleet, promise: AssertPromise): () => v
   return () => {
     const { serving, workload, progress } = fleet;
     const lost = before.filter(({ uid }) => !serving.some((pod) => pod.uid === uid));
-    // A pod may get Ready after its ReplicaSet was scaled to zero. It was not taken while Ready.
-    const isUnwanted = (pod: Pod) =>
-      !pod.isDetached &&
-      fleet.templates.some(({ name, size }) => name === templateOfPod(pod) && size === 0);
-    before = serving.filter((pod) => before.some(({ uid }) => uid === pod.uid) || !isUnwanted(pod));
+    // A pod may get Ready after its ReplicaSet was lowered. It was not taken while Ready.
+    const wasServing = (pod: Pod) => before.some(({ uid }) => uid === pod.uid);
+    before = serving.filter((pod) => wasServing(pod) || !isInShrinkingSet(fleet, pod));
 
     const crashed = lost.filter((pod) => isCrashing(fleet, pod));
     const onCandidate = crashed.filter((pod) => fleet.revisionOf(pod) === progress?.candidate);
