@@ -23,9 +23,9 @@ import { publish } from '../act/publish.ts';
 import { record } from '../act/record.ts';
 import { writeSets } from '../act/write-bounds.ts';
 import { removeFailed, restart } from '../act/restart.ts';
-import type { SourceContent } from '../../lib/sources/content.ts';
-import { editorOfRevision, type Reading } from '../../lib/sources/read.ts';
+import { editorOfRevision } from '../../lib/sources/read.ts';
 import { rolloutSpans, stageOf } from '../report/traces/spans.ts';
+import { asSourceFault, keepRevisions, labelsOf, withPinnableSources } from './keep-revisions.ts';
 import { writeStableCopies } from './stable-copies.ts';
 import { withoutStaleRequests } from './stale-requests.ts';
 import { holdUnreadable } from './unreadable-state.ts';
@@ -41,9 +41,10 @@ const CLEANUP_RETRY_MS: Millis = 2_000;
  * Reconciles the policy `namespace/name`:
  * 1. Observe its sources and pods.
  * 2. Plan the next step of the rollout.
- * 3. Record the plan in the policy's status.
- * 4. Act: send revisions to sidecars, or replace pods.
- * 5. Report: metrics, traces, Events and history.
+ * 3. Keep the revisions that the plan needs.
+ * 4. Record the plan in the policy's status.
+ * 5. Act: send revisions to sidecars, or replace pods.
+ * 6. Report: metrics, traces, Events and history.
  *
  * Returns the time of the next reconcile in ms since 1970, or null if only a change needs one. The queue retries after an error.
  */
@@ -57,7 +58,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   if (observedWithoutLogs === null) return null;
   const observedWithLogs = await withAppLogs(observedWithoutLogs, context);
   const observed = await withoutStaleRequests(observedWithLogs, context);
-  const { planned, unstored } = await planAndStoreRevisions(observed, context);
+  const { planned, unstored } = await planAndKeep(observed, context);
   const pinnable = withPinnableSources(observed, planned.progress, unstored);
   const hasLeft = hasPolicyLeft(planned);
 
@@ -154,85 +155,13 @@ function hasPolicyLeft({ progress }: { readonly progress: Progress | null }): bo
   return progress?.hasLeft ?? false;
 }
 
-/**
- * Plans, and stores stable and the candidate as objects before any pod runs them. An edit that cannot be stored is held.
- * In a burst of edits, only the edit that starts a rollout is stored.
- */
-async function planAndStoreRevisions(
-  { policy, contents, situation, reading }: Observed,
-  { revisions, publishCa, lead, isLabelled }: Context,
-) {
-  const planned = plan(situation);
-  /** The sources whose copy could not be stored, each with the reason. */
-  const unstored = new Map<SourceContent, string>();
-  // In a namespace that has not opted in, the operator may store nothing, and no new pod is pinned.
-  // `mode: Leave` must still be able to finish there.
-  if (!isLabelled(policy.metadata.namespace)) return { planned, unstored };
-  const inUse = hasPolicyLeft(planned) ? [] : [planned.progress.stable, planned.progress.candidate];
-  // A sidecar without the CA never lets its pod start. So the policy gets no first stable, and its pods get no sidecar.
-  const needsCa =
-    policy.spec.handle.restart === undefined &&
-    situation.progress?.stable == null &&
-    planned.progress.stable !== null;
-  const caRefusal =
-    needsCa && !situation.isObserving && lead.isLeading()
-      ? await publishCa(policy.metadata.namespace, labelsOf(reading))
-      : null;
-  const sourcesInUse = contents.flatMap(({ name, sources }) =>
-    inUse.includes(name) ? sources : [],
-  );
-  for (const source of sourcesInUse) {
-    const message = caRefusal ?? (await revisions.store(policy.metadata.namespace, source));
-    if (message !== null) unstored.set(source, message);
-  }
-  const [firstUnstored] = unstored;
-  if (firstUnstored === undefined) return { planned, unstored };
-
-  // The first plan needs a copy that does not exist, so plan again with the sources held.
-  const [source, refusal] = firstUnstored;
-  const isOfStable = contents
-    .find(({ name }) => name === planned.progress.stable)
-    ?.sources.includes(source);
-  const isUnprotected =
-    isOfStable && (policy.spec.handle.restart !== undefined || situation.progress?.stable == null);
-  const message = isUnprotected
-    ? `new pods read ${source.kind} ${source.name} itself, and are not protected: ${refusal}`
-    : refusal;
-  return {
-    planned: plan({ ...situation, source: { kind: 'held', reason: 'RevisionNotKept', message } }),
-    unstored,
-  };
-}
-
-/**
- * Drops the sources that new pods must read live, so that neither the webhook nor the status offers their copies.
- * A pod that is pinned to a missing copy never starts. Neither does an app that fills its own empty Secret, and waits to see the result.
- */
-function withPinnableSources(
-  observed: Observed,
-  { stable, quarantined }: Progress,
-  unstored: ReadonlyMap<SourceContent, string>,
-): Observed {
-  if (observed.policy.spec.handle.restart === undefined) return observed;
-  const isFirstStart =
-    quarantined.length === 0 &&
-    observed.selected.every(({ firstReadyAt }) => firstReadyAt === undefined);
-  const isEmptySecret = ({ kind, digest, files }: SourceContent) =>
-    kind === 'Secret' && digest !== null && files.every(({ bytes }) => bytes.length === 0);
-  const contents = observed.contents.map((content) => ({
-    ...content,
-    sources: content.sources.filter(
-      (it) => !unstored.has(it) && !(isFirstStart && content.name === stable && isEmptySecret(it)),
-    ),
-  }));
-  return { ...observed, contents };
-}
-
-/** The labels of all sources. A cluster that demands labels on ConfigMaps also demands them on the ConfigMap with our CA. */
-function labelsOf(reading: Reading): object {
-  return reading.kind === 'present'
-    ? Object.assign({}, ...reading.revision.sources.map(({ labels }) => labels))
-    : {};
+/** If the plan needs a copy that cannot be stored, the planner is told so and decides again. */
+async function planAndKeep(observed: Observed, context: Context) {
+  const wanted = plan(observed.situation);
+  const unstored = await keepRevisions(observed, wanted.progress, context);
+  const fault = asSourceFault(observed, wanted.progress, unstored);
+  const planned = fault === null ? wanted : plan({ ...observed.situation, source: fault });
+  return { planned, unstored };
 }
 
 /** Called after each record: the next reconcile does not see this change any more, and so would not count it. */
