@@ -30,10 +30,24 @@ export function cancelUndoneRelease(view: View): State | null {
   if (undone === undefined) return null;
   if (completesRevert(view) || cameBackWithEdit(view, undone)) return null;
   // The edit is not quarantined, so it begins again in the old template when the pods are back.
-  if (undone.isLate && view.rollout.failed === null)
+  if (mustEditStay(view, undone))
     return beginRollback(view.state, { reason: 'GoingBack', revision: view.stable ?? '' });
   const message = sayStart(rollbackByWorkload(undone.owner, undone.from));
   return failCandidate(view, view.state, { reason: 'ReleaseUndone', message });
+}
+
+/** The edit came before its template, or the template went before any pod was made from it. */
+function mustEditStay(view: ActiveView, { isLate, template }: ReleaseRecord): boolean {
+  const { rollout, candidate, stable, workloads } = view;
+  if (rollout.failed !== null) return false;
+  if (isLate) return true;
+  const isEdit = candidate !== stable && rollout.noWaves !== 'GoingBack';
+  const hadNoCanary =
+    rollout.kind === 'Rolling' && rollout.wave === 0 && rollout.canaries.length === 0;
+  const hasPods = workloads.some(({ templates }) =>
+    templates.some((it) => it.name === template && it.hasPods),
+  );
+  return isEdit && hadNoCanary && !hasPods;
 }
 
 /**
@@ -53,7 +67,9 @@ export function pardonEditOfLateTemplate(view: View): State | null {
 function findUndoneRelease(view: View): ReleaseRecord | undefined {
   const isBackOnOldTemplate = ({ owner, from }: ReleaseRecord) =>
     view.workloads.some(({ name, templates }) => name === owner && templates[0]?.name === from);
-  return recordsOfRollout(view).find((it) => !it.isPassed && isBackOnOldTemplate(it));
+  // `from` is the new template itself if Kubernetes has deleted the old one.
+  const unfinished = recordsOfRollout(view).filter((it) => !it.isPassed && it.from !== it.template);
+  return unfinished.find(isBackOnOldTemplate);
 }
 
 /** The sources were reverted first, and the old template follows, as in a slow `helm rollback`. */

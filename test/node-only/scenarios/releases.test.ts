@@ -90,10 +90,13 @@ async function perform(
     case 'template':
       fleet.release(rest);
       return;
-    case 'history':
-      // `history 0`: Kubernetes deletes the ReplicaSets without pods.
-      fleet.templates = fleet.templates.filter(({ size }) => size !== 0);
+    case 'history': {
+      // `history 1`: Kubernetes deletes the ReplicaSets without pods, except the newest one.
+      const empty = fleet.templates.filter(({ size }) => size === 0);
+      const deleted = empty.slice(0, empty.length - Number(rest));
+      fleet.templates = fleet.templates.filter((it) => !deleted.includes(it));
       return;
+    }
     case 'gate': {
       // `gate fails` or `gate waits`, in the present bake.
       assert.ok(fleet.progress?.bakeStartedAt);
