@@ -18,6 +18,7 @@ import { allowedInRelease } from '../releases/reach.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { countTolerated } from './broken-pods.ts';
 import { allowedUnavailable, maxUnavailablePods } from './shares.ts';
+import { countReadyBeyondSets } from './surplus.ts';
 
 /** `due` lists the serving pods that are waiting to be replaced. */
 export function replacementBudget(
@@ -27,6 +28,9 @@ export function replacementBudget(
 ): number {
   const { policy, pods } = snapshot;
   const { name, wanted, missing, stranded = 0, surge, kind } = owner;
+  // A ReplicaSet with too many pods has already chosen one to delete. Detaching does not stop that.
+  if (surge > 0 && countReadyBeyondSets(owner, pods) > 0) return 0;
+
   // A due pod may be within its `minReadySeconds`. It must not block its own replacement.
   const unready = pods.filter((pod) => pod.owner === name && !pod.ready && !due.includes(pod));
   // Without a surge, each replacement takes a serving pod away, so every unready pod counts.

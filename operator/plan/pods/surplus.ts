@@ -20,7 +20,7 @@ export function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly Ta
 }
 
 /** The Ready pods that their ReplicaSets are about to delete, because they were scaled down. */
-function countReadyBeyondSets({ templates }: Owner, pods: readonly TargetPod[]): number {
+export function countReadyBeyondSets({ templates }: Owner, pods: readonly TargetPod[]): number {
   return templates
     .map((set) => countReady(pods, set) - (set.size ?? Infinity))
     .reduce((sum, beyond) => sum + Math.max(0, beyond), 0);
