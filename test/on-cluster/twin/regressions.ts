@@ -105,6 +105,14 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'revert-of-image-alone': { story: 'bake=30 : edit 6 bad-image 6 revert' },
   'revert-of-failed-image': { story: 'bake=30 : edit 6 bad-image rest revert' },
   'revert-of-passed-image': { story: 'bake=15 : edit 6 image rest revert' },
+  // A release is not taken for an undo when Kubernetes has deleted its stable ReplicaSet.
+  'edit-after-lost-history': {
+    story: 'replicas=1 strategy=both1 history=1 quota=1 bake=15 : rename+image 3 restart 7 edit',
+  },
+  // The only pod of a DaemonSet starts on the candidate, before the status says that one is wanted.
+  'first-node-in-release': {
+    story: 'kind=DaemonSet replicas=2 reads=env bake=30 : release 8 scale=0 5 scale=1',
+  },
   // We delete no serving pod for the release of a DaemonSet that surges.
   'surging-daemon-set': {
     story:
