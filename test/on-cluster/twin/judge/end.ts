@@ -57,7 +57,7 @@ function endsLikeTwin(sample: Sample): boolean {
   if (isHeldBack && (mustDeliver || hasArrived(plain, git))) return false;
 
   // If neither twin is restarted, only the second in which a pod started decides its config.
-  const servesWell = (pod: PodView) => wasAlwaysKept || isGood(pod);
+  const servesWell = (pod: PodView) => wasAlwaysKept || isGood(pod) || wasPinnedEarly(pod, sample);
 
   const hasRightImage = (pod: PodView) => isTwinStuck || pod.image === git.image;
   const count = (view: View) => readyPods(view).filter(servesWell).filter(hasRightImage).length;
@@ -88,13 +88,13 @@ function namesObstacle({ policy }: View): boolean {
   return /exceeded quota|PodDisruptionBudget/.test(policy?.message ?? '');
 }
 
-/** The README states one limit: a pod that must not be replaced keeps the config of its creation. */
-function isPinnedToOld(
-  { uid, isManaged, value }: PodView,
-  { git, podsPinnedEarly }: Sample,
-): boolean {
-  const isExcused = mustKeepItsPods(git) && podsPinnedEarly.includes(uid);
-  return isManaged && value !== git.value && !isExcused;
+function isPinnedToOld(pod: PodView, sample: Sample): boolean {
+  return pod.isManaged && pod.value !== sample.git.value && !wasPinnedEarly(pod, sample);
+}
+
+/** A limit in the README: a pod that must not be replaced keeps the config of its creation. */
+function wasPinnedEarly({ uid }: PodView, { git, podsPinnedEarly }: Sample): boolean {
+  return mustKeepItsPods(git) && podsPinnedEarly.includes(uid);
 }
 
 function isCalm(view: View, git: Commit): boolean {
