@@ -31,9 +31,10 @@ export function wasStable(
 ): boolean {
   const { state, stable, releases } = snapshot;
   const isStableNow = revision === stable && releases.every(({ isSameSpec }) => isSameSpec);
-  if (isStableNow || state.earlier.every((it) => it.revision !== revision)) return false;
-  const target = targetOf(snapshot, revision, heldBack);
-  return state.earlier.some((it) => isSameTarget(it, target) && isRecent(snapshot, it));
+  if (isStableNow) return false;
+  return state.earlier
+    .filter((it) => it.revision === revision && isRecent(snapshot, it))
+    .some((it) => isSameTarget(it, targetOf(snapshot, revision, heldBack)));
 }
 
 /**
@@ -72,17 +73,19 @@ export function earlierOfTemplates(
   workloads: readonly Owner[],
 ): EarlierTarget | null {
   if (!workloads.some(({ templates }) => templates[0]?.isBack)) return null;
-  const names = digestNames(workloads);
+  const presentDigest = digestNames(workloads);
   for (const target of earlier) {
-    // This target was ended by an edit without a template. Undoing a template must not undo that
-    // edit, so the search stops here.
-    if (target.templates === null) return null;
-    if (target.templates === names) return target;
+    const { templates: digest } = target;
+    // Undoing a template must not undo an edit that came alone, so the search stops there.
+    const wasEndedByEdit = digest === null;
+    if (wasEndedByEdit) return null;
+    if (digest === presentDigest) return target;
   }
   return null;
 }
 
 /** The target before the present one counts for ever. Older ones count for a day. */
 function isRecent({ state, now }: Facts, { leftAt }: EarlierTarget): boolean {
-  return leftAt >= (state.stable?.since ?? 0) || now < leftAt + DAY_MS;
+  const isPreviousTarget = leftAt >= (state.stable?.since ?? 0);
+  return isPreviousTarget || now < leftAt + DAY_MS;
 }

@@ -20,8 +20,10 @@ export type LeaveFacts = {
 
 export function mayLeaveNow(facts: LeaveFacts): boolean {
   if (!facts.hasManagedPods || isLiveStable(facts)) return true;
-  // Without the label, new pods get no pins, so a pending edit cannot roll out in its own waves.
-  return !facts.isLabelled && !isLiveRefused(facts);
+  // An edit is pending. It rolls out in its own waves first.
+  if (facts.isLabelled) return false;
+  // Without the label, new pods get no pins. So the pods get the edit by leaving.
+  return !isLiveRefused(facts);
 }
 
 /** The sources have stable, and no other rollout is moving the pods. */
@@ -34,6 +36,8 @@ function isLiveStable({ progress, live }: LeaveFacts): boolean {
 function isLiveRefused({ progress, live, isHeldByPreflight }: LeaveFacts): boolean {
   if (isHeldByPreflight || live === null) return true;
   if (progress === null) return false;
-  const awaitsDecision = progress.failed !== null && progress.candidate !== progress.stable;
+  // A restart keeps the content, so its failure says nothing against the sources.
+  const isEdit = progress.candidate !== progress.stable;
+  const awaitsDecision = isEdit && progress.failed !== null;
   return awaitsDecision || isQuarantined(progress, live);
 }

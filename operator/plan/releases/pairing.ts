@@ -19,7 +19,7 @@ const SECOND_MS: Millis = 1_000;
 
 /**
  * An edit and a template came together if they are less than this apart. The extra second allows
- * for the rounding of the API server's times.
+ * for the largest rounding error of the API server's times.
  */
 const TOGETHER_MS: Millis = PAIR_MS + SECOND_MS;
 
@@ -32,7 +32,8 @@ type EditTimes = NonNullable<Situation['edited']>;
 /** Until when a new template waits for an edit. Null if it is not waiting. */
 export function awaitsEditUntil({ owner, template }: NewTemplate, now: Millis): Millis | null {
   if (template.isBack || owner.ownPace !== undefined) return null;
-  // The creation time is rounded down by half a second, on average.
+  // The creation time is rounded down. Every release pays for this wait, so it allows only for the
+  // average error.
   const until = template.since + PAIR_MS + SECOND_MS / 2;
   return now < until ? until : null;
 }
@@ -56,15 +57,20 @@ function hasTemplateSince({ releases }: Snapshot, time: Millis): boolean {
 }
 
 /**
- * When an edit stops waiting for a template. Null if no template can come. Each further edit
- * prolongs the wait if a template is likely, or if beginning too early would replace a pod.
+ * When an edit stops waiting for a template.
+ *
+ * | Case                                                       | The wait ends            |
+ * | ---------------------------------------------------------- | ------------------------ |
+ * | a template is likely, or an early start would cost a pod   | 2 s after the last edit  |
+ * | one is only possible, so a busy writer must not prolong it | 2 s after the first edit |
+ * | none can come                                              | there is no wait: null   |
  */
 function pairingEndsAt(snapshot: Snapshot, edited: EditTimes): Millis | null {
   const { driver, isReplacingNext, workloads } = snapshot;
   const costsPod = driver.replacesPods || isReplacingNext;
   const isTemplateLikely = snapshot.releases.length > 0 || hasPairedBefore(snapshot);
   if (costsPod || isTemplateLikely) return edited.last + PAIR_MS;
-  // This may be the first release of an app that reloads. A busy writer must not prolong that wait.
+
   const mayRelease = workloads.some(
     ({ templates, ownPace }) => templates.length > 0 && ownPace === undefined,
   );
@@ -73,11 +79,11 @@ function pairingEndsAt(snapshot: Snapshot, edited: EditTimes): Millis | null {
 
 /** Whether an earlier release changed the content, too. Walks back in time from stable. */
 function hasPairedBefore({ stable, state }: Snapshot): boolean {
-  let nextRevision = stable;
+  let successor = stable;
   for (const { templates, revision } of state.earlier) {
     const wasEndedByRelease = templates !== null;
-    if (wasEndedByRelease && revision !== nextRevision) return true;
-    nextRevision = revision;
+    if (wasEndedByRelease && revision !== successor) return true;
+    successor = revision;
   }
   return false;
 }

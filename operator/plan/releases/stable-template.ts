@@ -18,12 +18,16 @@ export function findStableTemplate(
   const [newest] = owner.templates;
   // The last release has not passed, so stable is still what it started from.
   if (record?.isPassed === false) return owner.templates.find(({ name }) => name === record.from);
-  // An undone template never became stable, however many of its pods still serve.
+  // If v1 goes to v2 and is undone half way, the record says "from v1 to v1". v2 never became
+  // stable, however many of its pods still serve.
   const isBackOnStable = record?.template === newest?.name && record?.from === newest?.name;
   return isBackOnStable ? newest : busiestOlderTemplate(facts, owner, pods);
 }
 
-/** The older template with the most serving pods. In a tie, one that we have not capped wins. */
+/**
+ * The older template with the most serving pods. In a tie, one without a cap wins, because we cap
+ * only templates that have not passed.
+ */
 function busiestOlderTemplate(
   facts: Facts,
   owner: Owner,
@@ -31,9 +35,10 @@ function busiestOlderTemplate(
 ): Template | undefined {
   const detached = servingDetached(facts, owner);
   // An undo may still be under way when the next template comes.
-  const wanted = pods.filter((pod) => !runsUndoneRelease(pod, facts));
+  const notUndone = pods.filter((pod) => !runsUndoneRelease(pod, facts));
   const countServing = (template: Template) =>
-    countReady(wanted, template) + detached.filter((pod) => pod.template === template.name).length;
+    countReady(notUndone, template) +
+    detached.filter((pod) => pod.template === template.name).length;
   const busiestFirst = (a: Template, b: Template) =>
     countServing(b) - countServing(a) || Number(isCapped(a)) - Number(isCapped(b));
   return owner.templates.slice(1).toSorted(busiestFirst)[0];

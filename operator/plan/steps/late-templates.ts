@@ -31,7 +31,7 @@ import { describeStart, startIfAllowed } from './start-from-sources.ts';
 import { startRollout } from './start.ts';
 import { succeed } from './succeed.ts';
 
-/** Handles new templates in any rollout but an undo: the first three rows of the table above. */
+/** Handles new templates in any rollout but an undo: the first four rows of the table above. */
 export function addTemplates(view: ActiveView): State | null {
   const added = findAddedTemplates(view);
   // A new leader first has to learn which pods have the candidate.
