@@ -131,9 +131,7 @@ export function waitForTurn(
 
     const progress = progressOf(other.status) ?? INITIAL_PROGRESS;
     const hasPods = (pods?.managed ?? 0) > 0;
-    const isNeverReplaced = other.status?.memory?.harm !== undefined;
-    const { name } = other.metadata;
-    return [{ name, progress, hasPods, isNeverReplaced, hasClaimed, containsEdit }];
+    return [{ name: other.metadata.name, progress, hasPods, hasClaimed, containsEdit }];
   };
   // The iterator is lazy, so the search ends at the first policy where the edit has passed.
   const others = policiesIn(context.policies.list(namespace))

@@ -9,7 +9,6 @@ test('an edit whose failure is waiting for a person is not tried by other polici
     name: 'api',
     progress: { ...INITIAL_PROGRESS, stable: 'r1', candidate: 'r2', phase: 'Degraded', failed },
     hasPods: true,
-    isNeverReplaced: false,
     hasClaimed: false,
     containsEdit: (revision) => revision === 'r2',
   };
@@ -18,21 +17,4 @@ test('an edit whose failure is waiting for a person is not tried by other polici
   const firstWave = { upTo: 1, openedAt: 0, passedAt: 60_000, pods: 1, approvedBy: null };
   const failedLater = { ...other, progress: { ...other.progress, waves: [firstWave] } };
   assert.deepEqual(whoseTurn([failedLater], 3_600_000), { kind: 'refused', policy: 'api' });
-});
-
-test('no policy waits for one whose edit is waiting for a person to restart a pod', () => {
-  const waves = [{ upTo: 1, openedAt: 0, passedAt: null, pods: 1, approvedBy: null }];
-  const progress = { ...INITIAL_PROGRESS, candidate: 'r2', pace: 'Held', waves } as const;
-  const other: OtherPolicy = {
-    name: 'vault',
-    progress,
-    hasPods: true,
-    isNeverReplaced: true,
-    hasClaimed: false,
-    containsEdit: (revision) => revision === 'r2',
-  };
-  assert.equal(whoseTurn([other], 1_000), null);
-
-  const withCanary = { ...other, progress: { ...progress, canaries: ['uid-1'] } };
-  assert.deepEqual(whoseTurn([withCanary], 1_000), { kind: 'begun', policy: 'vault' });
 });

@@ -17,8 +17,6 @@ export type OtherPolicy = {
   readonly name: string;
   readonly progress: Progress;
   readonly hasPods: boolean;
-  /** We replace none of its serving pods, so an edit may wait for a person to restart one. */
-  readonly isNeverReplaced: boolean;
   /** The policy is about to begin with the edit, and its status does not show that yet. */
   readonly hasClaimed: boolean;
   /** Whether that revision of the policy contains the edit. */
@@ -60,15 +58,13 @@ function editState(other: OtherPolicy, now: Millis): EditState {
   return awaitsSecondTry ? 'begun' : 'away';
 }
 
-function stateInRollout(other: OtherPolicy, now: Millis): EditState {
-  const { progress, hasPods, isNeverReplaced } = other;
+function stateInRollout({ progress, hasPods }: OtherPolicy, now: Millis): EditState {
   // With `onFailure: Pause`, a failed edit stays the candidate until a person decides.
   if (progress.failed !== null) return 'refused';
   const [firstWave] = progress.waves;
   if (firstWave?.passedAt != null) return 'passed';
 
-  const lacksCanary = progress.pace === 'Held' && progress.canaries.length === 0;
-  if (isNeverReplaced && lacksCanary) return 'away';
+  if (progress.reasons.some(({ reason }) => reason === 'AwaitingNextStart')) return 'away';
   // A held pod that has the edit may still start, for example when a node becomes available.
   const isRecent = firstWave !== undefined && now < firstWave.openedAt + KEEPS_TURN_MS;
   return hasPods && (progress.phase === 'Progressing' || isRecent) ? 'begun' : 'away';
