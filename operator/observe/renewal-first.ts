@@ -16,7 +16,7 @@ import type { Millis, Revision } from '../../lib/model/policy.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { causeOf } from '../plan/causes.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
-import { chooseContent, type ContentParts } from '../plan/choose-content.ts';
+import { chooseContent, type ContentParts, keepsItsTurn } from '../plan/choose-content.ts';
 
 export type RenewalInput = Pick<Situation, 'progress' | 'workloads' | 'now'> & {
   readonly live: RevisionContent;
@@ -60,7 +60,7 @@ export function renewalFirst(
     return sources === undefined ? [] : { revision, reason, ...split(sources) };
   });
   const lastTry = failed.findLast(({ written }) => written === parts.live.written);
-  const isLiveRollingOut = progress.candidate === live.name && progress.pace === 'Moving';
+  const isLiveRollingOut = progress.candidate === live.name && keepsItsTurn(progress);
   const isRenewalStuck = progress.pace !== 'Moving' && causeOf(progress).renews;
   const isNewEdit = (source: SourceRef) =>
     (input.editedAt.get(keyOfSource(source)) ?? 0) > (progress.startedAt ?? 0);

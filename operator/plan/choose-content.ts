@@ -8,7 +8,7 @@
  */
 
 import { isByPerson } from '../../lib/model/reasons.ts';
-import type { Failure, Millis, Owner, Target } from '../../lib/model/situation.ts';
+import type { Failure, Millis, Owner, Progress, Target } from '../../lib/model/situation.ts';
 import { digestSpecs } from './targets.ts';
 
 /** A template that is younger than this came together with the live content. */
@@ -26,7 +26,7 @@ export type ContentChoice = {
   readonly stable: ContentParts & Pick<Target, 'specs'>;
   /** The content in quarantine. */
   readonly failed: readonly (ContentParts & Pick<Failure, 'reason'>)[];
-  /** The live content is the candidate of a rollout that is moving. */
+  /** The live content is the candidate of a rollout that `keepsItsTurn`. */
   readonly isLiveRollingOut: boolean;
   /**
    * The rollout of a renewal is not moving, and the edit may be the fix: the edit came after that
@@ -47,6 +47,17 @@ export function chooseContent(choice: ContentChoice): Content {
   if (isRenewed(choice) && !findRenewalFailure(choice)) return 'renewal';
   if (hasEditTryLeft(choice) && !findLiveFailure(choice)) return 'live';
   return chooseAmongFailed(choice);
+}
+
+/**
+ * A rollout that stands still lets the renewal go first, unless it may be the fix: its first wave is
+ * waiting for pods that were already failing, and the renewal would wait for them, too.
+ */
+export function keepsItsTurn(progress: Progress): boolean {
+  const { pace, failed, waves, bakeStartedAt, unhealthy } = progress;
+  if (pace === 'Moving') return true;
+  const isFillingFirstWave = waves.length === 1 && bakeStartedAt === null;
+  return isFillingFirstWave && failed === null && unhealthy.length > 0;
 }
 
 /**

@@ -74,7 +74,7 @@ const WAVES = [
  * - 740000315, 740000788: a failing pod blocked the rollout after an outage of the webhook.
  * - 740000479: a gate was measured during an outage of all pods.
  * - 775000367: the crashing pod of a failed edit blocked the test of the webhook.
- * - 775001211: the longest known story, with two rollouts and two rollbacks of slow pods.
+ * - 775001211: a long story, with two rollouts and two rollbacks of slow pods.
  * - 775001451: a stuck renewal and an edit superseded each other for ever.
  * - 783001106: detached pods that served were deleted while most pods failed without a pin.
  * - 786000237: a fast clock made a superseded canary seem new, so a second pod got its Secret.
@@ -82,11 +82,13 @@ const WAVES = [
  * - 796000370: pods that never got Ready on stable blocked every fix.
  * - 796000709: a pod beyond a StatefulSet's new size hid a missing pod.
  * - 796000866: a detached pod that served was deleted before two that did not.
+ * - 811000014: three rollouts and three rollbacks of slow pods.
+ * - 811000856: a renewal superseded the fix, which was waiting for pods that failed on stable.
  */
 const REGRESSIONS = [
   66, 95, 70023, 70024, 70041, 9101022, 9120009, 9100122, 740000014, 740000015, 740000315,
   740000479, 740000775, 740000788, 775000367, 775001211, 775001451, 783001106, 786000237, 786000336,
-  796000370, 796000709, 796000866,
+  796000370, 796000709, 796000866, 811000014, 811000856,
 ];
 const seeds = chooseSeeds(Number(process.env['STORIES'] ?? 40), REGRESSIONS);
 const stories = (variant: string) => ({ simulation: 'restarts', variant, seeds });
@@ -480,10 +482,10 @@ function seemsToStartLate({ cluster, app, policy }: Fleet): boolean {
 const QUIET_MS = 60_000;
 
 /**
- * A renewal and an edit may each reach 8 pods at 31 s a pod, miss a deadline of 90 s, and roll back.
- * That takes 1,172 s. The rest is for the pods to recover first, and for the quiet minute.
+ * A renewal, an edit and its second try may each reach 8 pods at 41 s a pod, and roll back. That
+ * takes 1,968 s. The rest is for the pods to recover first, and for the quiet minute.
  */
-const SETTLE_SECONDS = 1_300;
+const SETTLE_SECONDS = 2_100;
 
 /** The time limits are for 8 pods. The autoscaler may add more, which go one at a time. */
 function sizeFactor({ workload }: Fleet): number {
