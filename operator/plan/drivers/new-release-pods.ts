@@ -32,8 +32,9 @@ function shouldPinToCandidate(view: View, release: Release): boolean {
   if (view.rollout.kind === 'Pending') return false;
   // The bound of a ReplicaSet has limited its pods before they are made.
   if (release.driver.keepsOldTemplate || mustHaveCandidate(view, release)) return true;
-  // We may not replace the pod again, so it would keep stable: see next-start.ts.
-  if (view.harm !== undefined && currentHold(view) === null) return true;
+  // We may not replace an only pod again, so it would keep stable: see next-start.ts.
+  const isOnlyChance = view.harm !== undefined && release.owner.wanted <= 1;
+  if (isOnlyChance && currentHold(view) === null) return true;
   // All missing pods may be made before the next reconcile, so the wave needs room for each.
   const coming = Math.max(1, release.owner.missing);
   return releasedPods(view, release).length + coming <= allowedInRelease(view, release);
