@@ -89,7 +89,7 @@ const PROGRESS_FIELDS = {
     rollout: z.number(),
     noWaves,
     isPassed: z.boolean(),
-    isLate: z.boolean().optional(),
+    earlierEdit: z.enum(['Begun', 'Served']).optional(),
   }),
   earlier: listOf({
     revision: text,

@@ -125,8 +125,11 @@ export type ReleaseRecord = {
   readonly noWaves: NoWaves | null;
   /** The template has passed, or needed no rollout. The record stays until the pods of older templates are gone. */
   readonly isPassed: boolean;
-  /** The template came when its content was already rolling out. Undoing it keeps that content. */
-  readonly isLate?: boolean | undefined;
+  /**
+   * Set for a "late" template, which came when its edit was already rolling out. The edit had only
+   * `Begun`, or had `Served` in the old template.
+   */
+  readonly earlierEdit?: 'Begun' | 'Served' | undefined;
 };
 
 /** A target that was stable until `leftAt`. */

@@ -12,7 +12,7 @@
  */
 
 import type { EarlierTarget, Revision } from '../../lib/model/situation.ts';
-import { hasLateTemplate } from './releases/release-records.ts';
+import { hasEditServedAlone } from './releases/release-records.ts';
 import type { State } from './rollout.ts';
 import type { Facts, Release, Snapshot } from './snapshot.ts';
 import { digestNames, isSameTarget, targetOf } from './targets.ts';
@@ -46,11 +46,11 @@ export function historyAfterAdvance(
 /**
  * Whether a later return to the old templates counts as `kubectl rollout undo`, which brings their
  * content back. An edit has to stay in two cases:
- * - It began to roll out before its template came, so it was a change of its own.
+ * - It served before its template came, so it was a change of its own.
  * - It came with a return from B to the older template A. If B comes again, a pipeline applied it.
  */
 function canBeUndone(facts: Facts, releases: readonly Release[], hasEdit: boolean): boolean {
-  const keepsEdit = (it: Release) => hasLateTemplate(facts, it) || goesToOlderTemplate(it);
+  const keepsEdit = (it: Release) => hasEditServedAlone(facts, it) || goesToOlderTemplate(it);
   const mustEditStay = hasEdit && releases.every(keepsEdit);
   return releases.length > 0 && !mustEditStay;
 }

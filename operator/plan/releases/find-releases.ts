@@ -24,7 +24,7 @@ import { byOwner } from '../pods/state.ts';
 import { isActive, type Rollout } from '../rollout.ts';
 import type { Facts, Release, Snapshot } from '../snapshot.ts';
 import { needsRollout, type NewRelease, type WorkloadPast } from './needs-rollout.ts';
-import { countReady, findStableTemplate, isCapped } from './stable-template.ts';
+import { countReady, findStableTemplate, isCapped, isRecordOfUndo } from './stable-template.ts';
 
 /** A workload that has more than one template. */
 type Workload = WorkloadPast & {
@@ -87,6 +87,8 @@ function isNewTemplate(facts: Facts, workload: Workload, template: Template): bo
   if (isCapped(template)) return true;
   if (!hasOlderPods(workload.owner)) return false;
   // The template may have been undone and applied again, before its pods were all gone.
+  const { record } = workload;
+  if (isRecordOfUndo(record) && record?.template !== template.name) return true;
   const pods = workload.pods.filter((pod) => !runsUndoneRelease(pod, facts));
   return countReady(pods, template) === 0 || mayHavePodsFromDrain(facts, workload, template);
 }

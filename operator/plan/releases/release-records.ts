@@ -53,10 +53,13 @@ export function recordOpened(
   { candidate, number, undone }: ActiveRollout,
   releases: readonly Release[],
 ): readonly ReleaseRecord[] {
-  const opened = releases.map((it) => ({
-    ...toRecord(it, candidate.revision, number),
-    ...(isLate(before, it, candidate.revision) && { isLate: true }),
-  }));
+  const opened = releases.map((release) => {
+    const earlierEdit = findEarlierEdit(before, release, candidate.revision);
+    return {
+      ...toRecord(release, candidate.revision, number),
+      ...(earlierEdit && { earlierEdit }),
+    };
+  });
   const others = before.releases.filter(({ owner }) => !opened.some((it) => it.owner === owner));
   const unfinished = others.filter(({ isPassed }) => !isPassed);
   // Passed records take the sources' revision. Otherwise, if this edit crashed all pods of a passed
@@ -69,21 +72,32 @@ export function recordOpened(
   return [...unfinished, ...opened, ...passed].slice(0, MAX_RELEASES);
 }
 
-/** The edit was a change of its own: it had begun to roll out alone when the template came. */
-function isLate(state: State, release: Release, revision: Revision): boolean {
+/** How far the edit had come alone when the template came. Undefined if they belong together. */
+function findEarlierEdit(
+  state: State,
+  release: Release,
+  revision: Revision,
+): ReleaseRecord['earlierEdit'] {
   const { rollout, stable } = state;
   const record = findRecord(state, release);
   // The template replaces one that was tried with the same content.
-  if (record?.revision === revision && !record.isPassed) return record.isLate === true;
+  if (record?.revision === revision && !record.isPassed) return record.earlierEdit;
 
-  if (!isActive(rollout) || rollout.noWaves === 'GoingBack') return false;
+  if (!isActive(rollout) || rollout.noWaves === 'GoingBack') return undefined;
   const isEditRollingOut = revision === rollout.candidate.revision && revision !== stable?.revision;
-  return isEditRollingOut && release.template.since >= (rollout.startedAt ?? 0);
+  const cameLater = release.template.since >= (rollout.startedAt ?? 0);
+  // An edit that has failed alone evidently needs its template.
+  if (!isEditRollingOut || !cameLater || rollout.failed !== null) return undefined;
+  return hasServed(rollout) ? 'Served' : 'Begun';
 }
 
-/** Whether the workload's last release joined an edit that was already rolling out. */
-export function hasLateTemplate({ state }: Facts, release: Release): boolean {
-  return findRecord(state, release)?.isLate === true;
+function hasServed({ kind, waves }: ActiveRollout): boolean {
+  return kind === 'Baking' || waves.some(({ passedAt }) => passedAt !== null);
+}
+
+/** Whether the edit of the workload's last release had served in the old template. */
+export function hasEditServedAlone({ state }: Facts, release: Release): boolean {
+  return findRecord(state, release)?.earlierEdit === 'Served';
 }
 
 /** The records of the templates that the present rollout brings. */

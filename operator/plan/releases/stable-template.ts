@@ -15,13 +15,17 @@ export function findStableTemplate(
   pods: readonly TargetPod[],
   record: ReleaseRecord | undefined,
 ): Template | undefined {
-  const [newest] = owner.templates;
+  const recorded = owner.templates.find(({ name }) => name === record?.from);
   // The last release has not passed, so stable is still what it started from.
-  if (record?.isPassed === false) return owner.templates.find(({ name }) => name === record.from);
-  // If v1 goes to v2 and is undone half way, the record says "from v1 to v1". v2 never became
-  // stable, however many of its pods still serve.
-  const isBackOnStable = record?.template === newest?.name && record?.from === newest?.name;
-  return isBackOnStable ? newest : busiestOlderTemplate(facts, owner, pods);
+  if (record?.isPassed === false) return recorded;
+  // An undone template never became stable, however many of its pods still serve.
+  if (recorded !== undefined && isRecordOfUndo(record)) return recorded;
+  return busiestOlderTemplate(facts, owner, pods);
+}
+
+/** If v1 goes to v2 and is undone half way, the record says "from v1 to v1". */
+export function isRecordOfUndo(record: ReleaseRecord | undefined): boolean {
+  return record?.isPassed === true && record.template === record.from;
 }
 
 /**

@@ -6,7 +6,8 @@
  * - During the rollout, r1 is still stable. Giving r2 up is enough.
  * - Afterwards, r2 is stable. A new rollout goes to r1, and r2 stays behind in the sources.
  *
- * A "late" template came when r2 was already rolling out. Then r2 is a change of its own, and stays.
+ * A "late" template came when r2 was already rolling out. Then r2 is a change of its own, and
+ * stays. It gets its own waves in A, unless it has served there and has become stable with B.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
@@ -26,7 +27,7 @@ import { startRollout } from './start.ts';
 /** `kubectl rollout undo` came during a release. The candidate's content goes back, too. */
 export function cancelUndoneRelease(view: View): State | null {
   if (!hasCandidate(view)) return null;
-  const undone = findUndoneRelease(view);
+  const undone = recordsOfRollout(view).find((record) => isUndone(view, record));
   if (undone === undefined) return null;
   if (completesRevert(view) || cameBackWithEdit(view, undone)) return null;
   // The edit is not quarantined, so it begins again in the old template when the pods are back.
@@ -37,10 +38,10 @@ export function cancelUndoneRelease(view: View): State | null {
 }
 
 /** The edit came before its template, or the template went before any pod was made from it. */
-function mustEditStay(view: ActiveView, { isLate, template }: ReleaseRecord): boolean {
+function mustEditStay(view: ActiveView, { earlierEdit, template }: ReleaseRecord): boolean {
   const { rollout, candidate, stable, workloads } = view;
+  if (earlierEdit !== undefined) return true;
   if (rollout.failed !== null) return false;
-  if (isLate) return true;
   const isEdit = candidate !== stable && rollout.noWaves !== 'GoingBack';
   const hadNoCanary =
     rollout.kind === 'Rolling' && rollout.wave === 0 && rollout.canaries.length === 0;
@@ -58,18 +59,20 @@ export function pardonEditOfLateTemplate(view: View): State | null {
   const { state } = view;
   const failure = lastFailure(state);
   if (failure === undefined || isByPerson(failure.reason) || hasCandidate(view)) return null;
-  const undone = findUndoneRelease(view);
-  if (!undone?.isLate || undone.revision !== failure.revision) return null;
+  const tried = recordsOfRollout(view).filter(({ revision }) => revision === failure.revision);
+  const isLateAndUndone = (it: ReleaseRecord) => it.earlierEdit !== undefined && isUndone(view, it);
+  if (tried.length === 0 || !tried.every(isLateAndUndone)) return null;
   return { ...state, quarantined: state.quarantined.filter((it) => it !== failure) };
 }
 
-/** An unfinished release of the last rollout whose workload has its old template again. */
-function findUndoneRelease(view: View): ReleaseRecord | undefined {
-  const isBackOnOldTemplate = ({ owner, from }: ReleaseRecord) =>
-    view.workloads.some(({ name, templates }) => name === owner && templates[0]?.name === from);
+/** The release is unfinished, and its workload has the old template again. */
+function isUndone(
+  { workloads }: View,
+  { owner, template, from, isPassed }: ReleaseRecord,
+): boolean {
   // `from` is the new template itself if Kubernetes has deleted the old one.
-  const unfinished = recordsOfRollout(view).filter((it) => !it.isPassed && it.from !== it.template);
-  return unfinished.find(isBackOnOldTemplate);
+  if (isPassed || from === template) return false;
+  return workloads.some(({ name, templates }) => name === owner && templates[0]?.name === from);
 }
 
 /** The sources were reverted first, and the old template follows, as in a slow `helm rollback`. */

@@ -15,7 +15,7 @@ export type Facts = {
   /** Pods may have started without protection, so an edit need not reach them. */
   readonly hadGap: boolean;
   readonly wasAlwaysKept: boolean;
-  /** A template came before the last edit had reached a pod, so the two may be one release. */
+  /** A template came before the last edit had served on a pod, so the two may be one release. */
   readonly isEditPaired: boolean;
   /** Git has had a bad commit, which an undo may bring back. */
   readonly hadBadCommit: boolean;
@@ -140,8 +140,8 @@ function isEditPaired(facts: Facts, { verb, changes }: Action, { git, ours }: Mo
   const has = (...kinds: readonly string[]) => changes.some(({ kind }) => kinds.includes(kind));
   if (has('edit', 'release', 'rename')) return false;
   const bringsTemplate = verb === 'restart' || has('image', 'picky-image');
-  const isEditOnNoPod = ours.pods.every(({ value }) => value !== git.value && value !== '?');
-  return facts.isEditPaired || (bringsTemplate && isEditOnNoPod);
+  const hasEditServed = readyPods(ours).some(({ value }) => value === git.value);
+  return facts.isEditPaired || (bringsTemplate && !hasEditServed);
 }
 
 function countUnevenRemovals(verb: ActionVerb, { ours, plain }: Twins): number {
