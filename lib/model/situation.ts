@@ -213,6 +213,8 @@ export type Plan = {
   readonly forSidecars: readonly Assignment[];
   /** A freeze or a pause holds a renewal, so new pods read renewed Secrets live. */
   readonly isRenewalStopped?: boolean;
+  /** Pod specs that are waiting for their first rollout. Without a leader, they count as new. */
+  readonly untriedSpecs?: readonly string[];
   /** Null for a policy that only observes. */
   readonly restarts: Restarts | null;
   /** The ReplicaSets that differ from what was observed. They are written in this order. */

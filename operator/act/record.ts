@@ -51,7 +51,7 @@ const POD_SPECS_MAX = 50;
  */
 export async function record(
   observed: Observed,
-  { progress, assignments, gates, exempted }: Plan,
+  { progress, assignments, gates, exempted, untriedSpecs = [] }: Plan,
   context: ActContext,
 ): Promise<Recorded | null> {
   const { policy, situation, contents, reading } = observed;
@@ -72,7 +72,7 @@ export async function record(
   const facts: StatusFacts = {
     progress,
     ...observed.judged,
-    memory: buildMemory(observed, { progress, exempted }, context),
+    memory: buildMemory(observed, { progress, exempted, untriedSpecs }, context),
     revisions: activeRevisions.flatMap((name) => findRevision(name) ?? []),
     observed: observed.observedSources,
     deliveries: input.deliveries,
@@ -101,7 +101,7 @@ export async function record(
 /** Builds `status.memory`, except for the planner's progress. crds/memory.ts has the schema. */
 function buildMemory(
   observed: Observed,
-  { progress, exempted }: Pick<Plan, 'progress' | 'exempted'>,
+  { progress, exempted, untriedSpecs }: Pick<Plan, 'progress' | 'exempted' | 'untriedSpecs'>,
   context: ActContext,
 ): StatusFacts['memory'] {
   const { policy, situation, contents } = observed;
@@ -116,7 +116,7 @@ function buildMemory(
     ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
     restless: observed.restless.toSorted(),
     renewed: renewedSources(observed, progress),
-    podSpecs: knownPodSpecs(observed),
+    podSpecs: knownPodSpecs(observed).filter((spec) => !untriedSpecs?.includes(spec)),
     otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
     users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
     exemptions: exempted.exemptions.slice(0, EXEMPTIONS_MAX),

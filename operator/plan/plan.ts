@@ -47,6 +47,7 @@ import { succeed } from './steps/succeed.ts';
 import { rollForward } from './steps/wave.ts';
 import { loadState, storeState } from './stored-state.ts';
 import { createSnapshot, createView } from './view.ts';
+import { findUntriedSpecs } from './without-leader.ts';
 
 const DRIVERS = { reload: reloadDriver, replace: replaceDriver, scale: scaleDriver };
 
@@ -91,6 +92,7 @@ export function plan(situation: Situation): Plan {
     measure: planMeasurement(view, assignments),
     baseline: planBaseline(view),
     gates,
+    untriedSpecs: findUntriedSpecs(view),
     isRenewalStopped: isRenewal(view) && currentStop(view, CAUSES.Renewal) !== null,
     wakeAt: earliest([wakeAt, ...timers.filter((time) => time !== null && time > view.now)]),
   };

@@ -32,3 +32,15 @@ for (const [next, start, what] of [
     );
     assert.deepEqual(starts, ['stable', start]);
   });
+
+test('a pod spec counts as new for the webhook until its rollout has begun', async () => {
+  const fleet = await aRestartingFleet(4);
+  fleet.freeze = 'the namespace is frozen';
+  fleet.text = 'good 2';
+  fleet.release('v2');
+  await fleet.runs(5);
+  assert.deepEqual(fleet.last?.untriedSpecs, [fleet.templates.at(-1)?.spec]);
+  fleet.freeze = null;
+  await fleet.runs(2);
+  assert.deepEqual(fleet.last?.untriedSpecs, []);
+});

@@ -2,6 +2,7 @@
 
 import type { Progress } from '../../lib/model/situation.ts';
 import { isReleased } from './releases/release-records.ts';
+import type { Snapshot } from './snapshot.ts';
 
 export type LastKnown = {
   readonly progress: Progress;
@@ -9,7 +10,7 @@ export type LastKnown = {
   readonly isLiveRefused: boolean;
   /** We replace no pod of this workload, so a pod that misses an edit now keeps the old content. */
   readonly isNeverReplaced?: boolean;
-  /** The digests of the pod specs that the leader has seen. Undefined if they were too many. */
+  /** The digests of the pod specs that the leader has decided about. Undefined if they were too many. */
   readonly podSpecs: readonly string[] | undefined;
 };
 
@@ -32,4 +33,12 @@ export function startWithoutLeader(
   const isNewSpec = spec !== null && podSpecs?.includes(spec) === false;
   // No leader has made an immutable copy of the content that came with a new spec.
   return isNewSpec && !isLiveRefused ? 'live' : 'stable';
+}
+
+/** The leader has seen these pod specs, but has yet to give them their content. */
+export function findUntriedSpecs({ releases }: Snapshot): readonly string[] {
+  return releases
+    .filter(({ stage, triedWith }) => stage === 'waiting' && triedWith === null)
+    .filter(({ isSameSpec }) => !isSameSpec)
+    .map(({ template }) => template.spec);
 }

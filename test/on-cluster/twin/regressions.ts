@@ -167,6 +167,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'replicas=1 strategy=Recreate policy=restart : webhook=0 3 release+picky-image 35 webhook=2',
   },
+  // The same holds for an image that was still waiting for its rollout when the operator went.
+  'operator-away-before-release': {
+    story:
+      'kind=StatefulSet : edit 2 edit 1 release+picky-image operator=0 3 delete=newest 30 operator=2',
+  },
   // A revert replaces the pods that started on refused config.
   'webhook-away-refused': {
     story:
