@@ -266,7 +266,7 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
     candidateSpecs: fc.option(revision),
     pace: fc.constantFrom('Moving', 'Held', 'Overdue'),
     request: fc.option(textUpTo(253)),
-    refusal: fc.option(fc.record({ reload: fc.string(), refused: fc.string() })),
+    refusal: fc.option(plainRecord({ reload: textUpTo(253), refused: textUpTo(253) })),
     outcome: fc.option(fc.constantFrom(...Outcome.options)),
     phase: fc.constantFrom('Healthy', 'Progressing', 'Paused', 'Degraded'),
     reasons: fc.array(

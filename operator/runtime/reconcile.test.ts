@@ -139,7 +139,7 @@ test('a policy that returns after leaving starts over, because its copies were d
     stableRevision: 'f'.repeat(16),
     revisions,
     reasons,
-    memory: { digestKey: '01234567', epoch: 7 },
+    memory: { digestKey: '01234567', epoch: 7, progress: { hasLeft: true } },
   };
   const { reconcileOnce, status: recorded, raisedEpochs } = setUp({ ...REVERTED, status });
   await reconcileOnce();
