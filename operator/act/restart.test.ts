@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { KubeError } from '../../lib/kube/errors.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
 import type { Observed } from '../observe/observe.ts';
-import type { Progress } from '../../lib/model/situation.ts';
+import type { Progress, Restarts } from '../../lib/model/situation.ts';
 import { createLeaderCache, type Context } from '../runtime/context.ts';
 import { restart } from './restart.ts';
 import { createDetached, type DetachedContext } from './detached-queue.ts';
@@ -61,9 +61,18 @@ test('the reconcile fails if the API server is unreachable', async () => {
   assert.deepEqual(evicted, []);
 });
 
+test('a detached pod is deleted before the next pod is detached', async () => {
+  const { carryOut, writes } = aCluster({});
+  const replace = [{ uid: 'web-1', pod: 'web-1', way: 'detach' as const }];
+  await carryOut(['web-1', 'web-2'], { replace, deleteDetached: ['web-2'] });
+  const pods = '/api/v1/namespaces/shop/pods';
+  assert.deepEqual(writes, [`remove ${pods}/web-2`, `patch ${pods}/web-1`]);
+});
+
 /** `errors` fails the evictions of the named pods. `evict` returns the time to retry, or null. */
 function aCluster(errors: Readonly<Record<string, KubeError>>) {
   const evicted: string[] = [];
+  const writes: string[] = [];
   const cache = createLeaderCache(Date.now);
   const context = {
     kube: {
@@ -74,6 +83,8 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
         if (errors[name]) throw errors[name];
         evicted.push(name);
       },
+      remove: async (path: string) => writes.push(`remove ${path}`),
+      patch: async (path: string) => writes.push(`patch ${path}`),
     },
     slots: { offer() {} },
     lead: { isLeading: () => true },
@@ -81,8 +92,9 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
     now: () => 1_000,
     cache,
     isLabelled: () => true,
+    templatesOf: () => [],
   } as unknown as Context;
-  const evict = (...names: readonly string[]) => {
+  const carryOut = (names: readonly string[], restarts: Partial<Restarts>) => {
     const selected = names.map((name) => ({ uid: name, name, namespace: 'shop' }) as Pod);
     const observed = {
       policy: { metadata: { uid: 'p' } },
@@ -93,7 +105,6 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
       templates: [],
       succession: {},
     };
-    const replace = names.map((uid) => ({ uid, pod: uid, way: 'evict' as const }));
     const progress = { stable: null, candidate: null } as Progress;
     return restart(
       observed as unknown as Observed,
@@ -101,15 +112,18 @@ function aCluster(errors: Readonly<Record<string, KubeError>>) {
       {
         slots: 0,
         startsOn: new Map(),
-        replace,
+        replace: [],
         deleteDetached: [],
         evictDetached: [],
         reattach: [],
+        ...restarts,
       },
       context,
     );
   };
-  return { evict, evicted, cache };
+  const evict = (...names: readonly string[]) =>
+    carryOut(names, { replace: names.map((uid) => ({ uid, pod: uid, way: 'evict' })) });
+  return { carryOut, evict, evicted, writes, cache };
 }
 
 const POD = '/api/v1/namespaces/shop/pods/old';

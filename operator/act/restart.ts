@@ -94,7 +94,12 @@ export async function restart(
   return isDone ? null : context.now() + RETRY_MS;
 }
 
-/** The planned operations on pods, in the order in which they run. `what` is for the log. */
+/**
+ * The planned operations on pods, in the order in which they run. `what` is for the log.
+ *
+ * Detached pods go before the next ones are detached, because the watch keeps that order. Otherwise
+ * a reconcile could see both as detached, and delete the second one for the same successor.
+ */
 function listSteps(
   { replace, deleteDetached, evictDetached, reattach }: Restarts,
   context: RestartContext,
@@ -105,25 +110,25 @@ function listSteps(
     delete: (pod: Pod) => deletePod(pod, context.kube),
   };
   return [
-    ...replace.map((it) => ({
-      uid: it.uid,
-      what: it.way,
-      run: ways[it.way],
-    })),
     ...deleteDetached.map((uid) => ({
       uid,
       what: 'delete detached',
       run: (pod: Pod) => deletePod(pod, context.kube),
     })),
-    ...reattach.map((uid) => ({
-      uid,
-      what: 'give back',
-      run: (pod: Pod) => returnToReplicaSet(pod, context),
-    })),
     ...evictDetached.map((uid) => ({
       uid,
       what: 'evict detached',
       run: (pod: Pod) => evictOrDelete(pod, context),
+    })),
+    ...replace.map((it) => ({
+      uid: it.uid,
+      what: it.way,
+      run: ways[it.way],
+    })),
+    ...reattach.map((uid) => ({
+      uid,
+      what: 'give back',
+      run: (pod: Pod) => returnToReplicaSet(pod, context),
     })),
   ];
 }
