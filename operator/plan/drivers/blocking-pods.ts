@@ -10,7 +10,7 @@ import { byOwner } from '../pods/state.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import type { View } from '../snapshot.ts';
 
-/** A StatefulSet creates no pod while one with a lower ordinal is failing. */
+/** Whether the StatefulSet is waiting at one of `pods`, and that pod is failing. */
 export function isBlockedByOneOf(view: View, owner: Owner, pods: readonly TargetPod[]): boolean {
   const awaited = owner.kind === 'StatefulSet' ? findAwaitedPod(view, owner) : undefined;
   if (awaited === undefined) return false;
@@ -18,27 +18,32 @@ export function isBlockedByOneOf(view: View, owner: Owner, pods: readonly Target
 }
 
 /**
- * Finds the unready pod of an old template in each StatefulSet. The controller waits for the
- * first unready pod, and so never replaces it (kubernetes#67250). A pod that was Ready before gets
- * its grace period first.
+ * A pod is "abandoned" if it has an old template and its StatefulSet is waiting for it. The
+ * controller never replaces such a pod (kubernetes#67250). It serves nobody, so no limit applies.
  */
 export function abandonedPods(view: View): readonly TargetPod[] {
   return view.releases.flatMap((release) => {
     const { owner, template, stage } = release;
     if (owner.kind !== 'StatefulSet') return [];
-    // A release without waves is meant to end an outage. The pod serves nobody, so no limit
-    // applies. A template `isBack` if the workload had it before.
-    const isFixOrUndo = stage === 'open' || template.isBack;
-    if (!isFixOrUndo || !isUnbounded(release, view.rollout)) return [];
+    // The release is rolling out, or it returns to a template that the workload had before.
+    const isOpenOrUndo = stage === 'open' || template.isBack;
+    // In a release with waves, release.ts replaces the old pods anyway.
+    if (!isOpenOrUndo || !isUnbounded(release, view.rollout)) return [];
 
     const pod = findAwaitedPod(view, owner);
-    if (pod?.template === undefined || pod.template === template.name) return [];
+    if (pod === undefined) return [];
+    const hasOldTemplate = pod.template !== undefined && pod.template !== template.name;
+    if (!hasOldTemplate) return [];
+    // A pod that was Ready before gets its grace period first.
     const mayRecover = hasLostReadiness(pod) && !isDown(pod, view);
     return mayRecover ? [] : [pod];
   });
 }
 
-/** The StatefulSet's first pod that does not serve, unless a pod before it is missing. */
+/**
+ * The pod at which the StatefulSet waits: its first one that does not serve. Undefined if an
+ * earlier pod is missing, because the controller creates that one first.
+ */
 function findAwaitedPod(view: View, owner: Owner): TargetPod | undefined {
   const pods = byOwner(view.pods)(owner).toSorted((a, b) => (a.ordinal ?? 0) - (b.ordinal ?? 0));
   const index = pods.findIndex((pod) => !isServing(pod));

@@ -10,29 +10,29 @@ import { byOwner } from '../pods/state.ts';
 import { isUnbounded } from '../releases/find-releases.ts';
 import type { Snapshot, View } from '../snapshot.ts';
 
-/**
- * A controller counts as rolling for ROLLING_MS after it made its last pod, or for STUCK_MS while a
- * pod is missing or not Ready.
- */
+/** A rolling update counts as running for this long after its controller created the last pod. */
 const ROLLING_MS: Millis = 30_000;
 
+/** Applies in place of `ROLLING_MS` while the controller waits for a missing or unready pod. */
 const STUCK_MS: Millis = 600_000;
 
 /**
- * Leaves out the pods that have to wait. `forReleases` is what releases replace in this reconcile.
+ * Filters the pods that are `due` for an edit. `forReleases` is what releases replace in this
+ * reconcile, and all pods of those workloads wait. In a rolling update, only serving pods wait.
  */
 export function withoutBusyWorkloads(
   view: View,
   due: readonly TargetPod[],
   forReleases: readonly Replacement[],
 ): readonly TargetPod[] {
-  const released = view.pods.filter(({ uid }) => forReleases.some((it) => it.uid === uid));
-  const releasing = new Set(released.map(({ owner }) => owner));
+  const goingForRelease = view.pods.filter(({ uid }) => forReleases.some((it) => it.uid === uid));
+  const releasing = new Set(goingForRelease.map(({ owner }) => owner));
   const rolling = new Set(rollingOwners(view).map(({ name }) => name));
-  // A workload that has just changed may be about to roll.
+  // `isChanging`: some workload has just changed and may be about to roll, so all count as rolling.
   const isRolling = ({ owner = '' }: TargetPod) => view.isChanging || rolling.has(owner);
-  const isNeededByController = (pod: TargetPod) => isRolling(pod) && isServing(pod);
-  return due.filter((pod) => !releasing.has(pod.owner) && !isNeededByController(pod));
+  const mustWait = (pod: TargetPod) =>
+    releasing.has(pod.owner) || (isRolling(pod) && isServing(pod));
+  return due.filter((pod) => !mustWait(pod));
 }
 
 /** Workloads whose own controller is replacing pods now. */
@@ -42,7 +42,7 @@ export function rollingOwners(snapshot: Snapshot): readonly Owner[] {
     .map(({ owner }) => owner);
 }
 
-/** The workload counts as rolling until that time. */
+/** `until`: when the workload stops counting as rolling. That time may have passed. */
 type RollingUpdate = { readonly owner: Owner; readonly until: Millis };
 
 /** The workloads that have pods of an older template, and that we do not hold to waves. */
@@ -52,14 +52,14 @@ export function findRollingUpdates({
   releases,
   rollout,
 }: Snapshot): readonly RollingUpdate[] {
-  const inWaves = new Set(
-    releases.flatMap((it) => (isUnbounded(it, rollout) ? [] : it.owner.name)),
+  const heldToWaves = new Set(
+    releases.filter((it) => !isUnbounded(it, rollout)).map(({ owner }) => owner.name),
   );
   const podsOf = byOwner(pods);
   return owners.flatMap((owner) => {
     const [newest, ...older] = owner.templates;
     const hasOldPods = older.some(({ hasPods }) => hasPods);
-    if (newest === undefined || !hasOldPods || inWaves.has(owner.name)) return [];
+    if (newest === undefined || !hasOldPods || heldToWaves.has(owner.name)) return [];
     const own = podsOf(owner);
     const lastCreatedAt = own.reduce((last, { bornAt }) => Math.max(last, bornAt), newest.since);
     const lacksPod = owner.missing > 0 || owner.stuck !== null;

@@ -1,6 +1,7 @@
 /**
  * Caps each ReplicaSet ("set") of a release but the stable one. The newest set may have the pods
- * that the wave reaches. All other pods go at once, unless `maxUnavailable` still needs them.
+ * that the wave reaches. Sets of superseded releases go to zero, unless `maxUnavailable` still
+ * needs their pods.
  *
  * The "shortfall" is the number of Ready pods that the Deployment needs beyond the sets seen so
  * far. For example, 8 of 10 replicas must stay Ready, and C has just superseded the release of B:
@@ -17,16 +18,20 @@ import { hasLostReadiness, isFullyReady, isServing } from '../pods/pod-health.ts
 import type { Release } from '../snapshot.ts';
 import { floorOf, type Sized, sizeOf } from './stable-set.ts';
 
-/** `dispensable` is the number of Ready pods that the Deployment can lose after the caps. */
+/**
+ * `reach` is how many pods the wave gives to the newest set. In the result, `dispensable` is the
+ * number of Ready pods that the Deployment can lose after the caps.
+ */
 export function capOtherSets(release: Release, pods: readonly TargetPod[], reach: number) {
-  const { owner, template, from } = release;
+  const { owner, template: newestSet, from: stableSet } = release;
   const capped: Sized[] = [];
-  let shortfall = owner.wanted - owner.unavailable - countAvailable(pods, from);
+  const mustStayReady = owner.wanted - owner.unavailable;
+  let shortfall = mustStayReady - countAvailable(pods, stableSet);
   // The newest set comes first, so older ones keep only the pods that it cannot provide.
-  for (const set of owner.templates.filter((it) => it !== from)) {
+  for (const set of owner.templates.filter((it) => it !== stableSet)) {
     const available = countAvailable(pods, set);
     const cap =
-      set === template
+      set === newestSet
         ? Math.max(reach, Math.min(available, shortfall))
         : capOfOlderSet(release, set, pods, shortfall);
     capped.push({ set, bound: boundOf(release, set, cap), size: Math.min(sizeOf(set), cap) });
@@ -46,9 +51,9 @@ function capOfOlderSet(
   shortfall: number,
 ): number {
   const available = countAvailable(pods, set);
+  // Pods that are still starting can cover the shortfall, too. Before the rollout begins, all of
+  // them count, because the newest set may have no pods. Later, only the serving ones count.
   const isAwaitingRollout = release.triedWith === null;
-  // Until its rollout begins, the newest set may have no pods. So if 2 pods are lacking and B has 2
-  // that are starting, B keeps them. Later it keeps only those that serve, within `minReadySeconds`.
   const starting = findStarting(pods, set).filter((pod) => isAwaitingRollout || isServing(pod));
   const neededNow = Math.min(available + starting.length, shortfall, sizeOf(set));
   // Only a Ready pod can stand in for a stable pod that may go at any moment.
@@ -65,15 +70,17 @@ function countStableAtRisk(release: Release, pods: readonly TargetPod[]): number
 }
 
 /**
- * A cap has the role `candidate`, or `refused` if the set's template is on its way out. An
- * older set that goes to zero needs no cap, because the controller never grows it again.
+ * Turns a cap into a bound. Its role is `refused` if the set's template was superseded or has
+ * failed, and otherwise `candidate`.
  */
 function boundOf(
   { template, stage, triedWith }: Release,
   set: Template,
   cap: number,
 ): Bound | null {
+  // An older set that goes to zero needs no bound, because the controller never grows it again.
   if (set !== template) return cap > 0 ? { role: 'refused', pods: cap } : null;
+  // A rollout has tried the template, and is over.
   const hasFailed = stage !== 'open' && triedWith !== null;
   return { role: hasFailed ? 'refused' : 'candidate', pods: cap };
 }
@@ -83,6 +90,7 @@ function countAvailable(pods: readonly TargetPod[], set: Template): number {
   return Math.min(sizeOf(set), available.length);
 }
 
+/** Pods without trouble that are not Ready yet, or not yet for `minReadySeconds`. */
 function findStarting(pods: readonly TargetPod[], set: Template): readonly TargetPod[] {
   const own = pods.filter(({ template }) => template === set.name);
   return own.filter((pod) => !pod.ready && pod.pin?.trouble === null && !hasLostReadiness(pod));

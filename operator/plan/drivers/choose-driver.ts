@@ -4,8 +4,8 @@ import type { Progress, Revision } from '../../../lib/model/situation.ts';
 
 type RevisionsInUse = {
   /**
-   * Returns one value for the keys of a revision that apps read only at startup. Undefined for an
-   * unknown revision.
+   * Reduces a revision's startup keys to one value. Two revisions have the same value if they
+   * differ only in keys that the app can reload. Undefined for an unknown revision.
    */
   readonly startOf: (revision: Revision) => string | undefined;
   readonly progress: Pick<Progress, 'stable' | 'candidate'> | null;
@@ -20,8 +20,10 @@ type RevisionsInUse = {
  * read only at startup. Otherwise they reload.
  */
 export function replacesNow({ startOf, progress, running, hasDetached }: RevisionsInUse): boolean {
+  // A replacement is under way, and only the replace driver can finish it.
   if (hasDetached) return true;
   const inUse = [...new Set([progress?.stable, progress?.candidate, ...running])];
+  // An unknown revision has its own name as its value, so it differs from all others.
   const startupValues = inUse.filter((it) => it != null).map((it) => startOf(it) ?? it);
   return new Set(startupValues).size > 1;
 }

@@ -24,9 +24,11 @@ export function assignFirstFiles(view: View): readonly Assignment[] {
 function startingRevision(view: View, pod: TargetPod): Revision | null {
   const { candidate, stable, releases } = view;
   // The webhook has pinned the pod's environment variables, and its files must agree with them.
-  if (pod.pin?.on != null) return [candidate, stable].find((it) => isPinnedTo(pod, it)) ?? null;
+  // The candidate wins if the pin fits both revisions.
+  const hasPinnedVariables = pod.pin?.on != null;
+  if (hasPinnedVariables) return [candidate, stable].find((it) => isPinnedTo(pod, it)) ?? null;
 
-  // Without a pin, the content belongs to the pod's template.
+  // Without a pin, only a pod of a release's new template can get the candidate.
   const release = releases.find(({ template }) => template.name === pod.template);
   return release && bootsOnCandidate(view, release) ? candidate : stable;
 }

@@ -6,7 +6,7 @@
  * | Answer     | When                                      | The webhook                         |
  * | ---------- | ----------------------------------------- | ----------------------------------- |
  * | `allowed`  | a scale-down, or a template without waves | lets the delete through             |
- * | `surplus`  | a DaemonSet's pod is on the wrong node    | allows one, and has us count again  |
+ * | `surplus`  | a DaemonSet's pod is on the wrong node    | allows one after we have recounted  |
  * | `deciding` | an edit may still follow the new template | waits a moment for the final answer |
  * | `refused`  | the template needs its waves              | refuses the delete                  |
  */
@@ -22,9 +22,10 @@ export function judgeDeletions({ unwanted = [], releases, rollout, now }: View):
   const judge = ({ owner, why }: UnwantedPod): Deletion => {
     if (why === 'misplaced') return 'surplus';
     const release = releaseByOwner.get(owner);
-    const isHeld = release !== undefined && !isUnbounded(release, rollout);
-    if (why === 'scaledDown' || !isHeld) return 'allowed';
-    return release.stage === 'waiting' && isAwaitingEdit(release, now) ? 'deciding' : 'refused';
+    const isHeldToWaves = release !== undefined && !isUnbounded(release, rollout);
+    if (why === 'scaledDown' || !isHeldToWaves) return 'allowed';
+    const mayEditFollow = release.stage === 'waiting' && isAwaitingEdit(release, now);
+    return mayEditFollow ? 'deciding' : 'refused';
   };
   return new Map(unwanted.map((pod) => [pod.name, judge(pod)]));
 }
@@ -34,10 +35,11 @@ export function judgeDeletions({ unwanted = [], releases, rollout, now }: View):
  * "shielded": the API server refuses their deletion even while our webhook is down.
  */
 export function findShielded({ unwanted = [], releases, rollout }: View): Plan['shielded'] {
-  const refused = releases
+  // A template has failed if a rollout has tried it, and it is waiting again.
+  const failed = releases
     .filter(({ stage, triedWith }) => stage === 'waiting' && triedWith !== null)
     .filter((release) => !isUnbounded(release, rollout));
-  const owners = new Set(refused.map(({ owner }) => owner.name));
+  const owners = new Set(failed.map(({ owner }) => owner.name));
   const pods = unwanted.filter(({ owner, why }) => why === 'outdated' && owners.has(owner));
   return new Set(pods.map(({ name }) => name));
 }

@@ -21,9 +21,9 @@ import type { Snapshot, View } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 
 /**
- * The revision of a new pod. `rule` is what `startsOnByTemplate` says about the pod's template, or
- * `waves` if it says nothing. The result `slot` means that the pod gets the candidate, and uses up
- * one slot.
+ * The revision of a new pod. In a release, `rule` is the revision of the pod's template (see
+ * new-release-pods.ts). Otherwise it is `waves`, and the slots decide. The result `slot` means
+ * that the pod gets the candidate, and uses up one slot.
  */
 export function revisionOfNewPod(
   rule: 'candidate' | 'stable' | 'waves',
@@ -42,8 +42,9 @@ export function slotsLeft(view: View): number {
   // A trial needs some new pods on stable, to compare them with the candidate.
   const reservedForTrial = trial?.stableWanted ?? 0;
   const size = waveSize(view) - reservedForTrial - countDetachedCanaries(view);
-  // Until the first pod is Ready there is only that one, however large the wave is.
-  const mayFillWave = rollout.noWaves !== null || holders.some(wasEverReady);
+  // However large a wave is, it has only one slot until a pod on the candidate has been Ready.
+  const hasNoWaves = rollout.noWaves !== null;
+  const mayFillWave = hasNoWaves || holders.some(wasEverReady);
   const allowed = mayFillWave ? size : Math.min(1, size);
   return Math.max(0, allowed - holders.length);
 }
@@ -54,12 +55,13 @@ export function slotsLeft(view: View): number {
  */
 function isUncuredPodGoingBack(view: View): boolean {
   const { pods, rollout } = view;
+  // A restart leaves an uncured pod alone.
   if (currentRestart(rollout) !== null) return false;
   const isBack = (name: string) => pods.some((pod) => pod.name === name && runsStable(pod, view));
-  // The successor of a Deployment's pod has another name. We cannot tell it from other new
-  // pods, so the slots stay closed until all pods are Ready.
-  const areAllReady = pods.every(({ ready }) => ready);
-  return !rollout.uncured.every(isBack) && !areAllReady;
+  if (rollout.uncured.every(isBack)) return false;
+  // The successor of a Deployment's pod has another name, so `isBack` never finds it. The slots
+  // then stay closed until all pods are Ready.
+  return pods.some(({ ready }) => !ready);
 }
 
 /**
@@ -73,7 +75,10 @@ function countDetachedCanaries(view: View): number {
   return detached.filter((pod) => departsWithCandidate(pod, view)).length;
 }
 
-/** Whether a pod that starts now gets the candidate, whatever the wave: see next-start.ts. */
+/**
+ * Whether every new pod gets the candidate while a wave is open, without counting slots. That is so
+ * if we never replace the pods (see next-start.ts), or if the only replica is starting.
+ */
 export function doAllStartOnCandidate(snapshot: Snapshot): boolean {
   const { harm, rollout, releases, workloads, pods } = snapshot;
   const isNeverReplaced = harm !== undefined;

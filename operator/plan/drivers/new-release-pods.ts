@@ -2,9 +2,9 @@
  * Decides which revision a new pod starts on during a release. Pods of old templates start on
  * stable. A pod of the new template starts on the candidate if the wave has room for it.
  *
- * Each pod is decided once: by the webhook if it gets a pin, or else when its sidecar asks for its
- * first files. The webhook asks before the pod exists, and the sidecar afterwards, so they count
- * differently.
+ * Each pod is decided once, in one of two places:
+ * - `shouldPinToCandidate`: the webhook pins the pod. The pod does not exist yet.
+ * - `bootsOnCandidate`: the pod has no pin, and its sidecar asks for its first files.
  *
  * A Deployment (`keepsOldTemplate`) creates only as many new pods as its bounds allow. A
  * StatefulSet or DaemonSet creates every pod from the new template, also after a drain.
@@ -16,7 +16,7 @@ import { allowedInRelease, releasedPods } from '../releases/reach.ts';
 import type { Release, View } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 
-/** In an open release, all templates start on stable, except a new one that may have more pods. */
+/** Tells the webhook, for each template of an open release, which revision its next pod gets. */
 export function startsOnByTemplate(view: View): Restarts['startsOn'] {
   const startsOn = new Map<string, 'candidate' | 'stable'>();
   for (const release of view.releases.filter(({ stage }) => stage === 'open'))
@@ -30,9 +30,9 @@ export function startsOnByTemplate(view: View): Restarts['startsOn'] {
 /** For the next pod of the new template, which the webhook is about to pin. */
 function shouldPinToCandidate(view: View, release: Release): boolean {
   if (view.rollout.kind === 'Pending') return false;
-  // The bound of a ReplicaSet has limited its pods before they are made.
+  // A Deployment's bounds let it create only pods for which the wave has room.
   if (release.driver.keepsOldTemplate || mustHaveCandidate(view, release)) return true;
-  // We may not replace an only pod again, so it would keep stable: see next-start.ts.
+  // With `harm` we replace no serving pod. An only pod that started on stable would stay there.
   const isOnlyChance = view.harm !== undefined && release.owner.wanted <= 1;
   if (isOnlyChance && currentHold(view) === null) return true;
   // All missing pods may be made before the next reconcile, so the wave needs room for each.
@@ -49,12 +49,13 @@ export function bootsOnCandidate(view: View, release: Release): boolean {
   if (mustHaveCandidate(view, release)) return true;
   // During a hold, no further pod may get the candidate. A Deployment's bounds already ensure that.
   if (!release.driver.keepsOldTemplate && currentHold(view) !== null) return false;
-  // The pod is one of the released pods already.
+  // `releasedPods` counts this pod already, so nothing is added for it.
   return releasedPods(view, release).length <= allowedInRelease(view, release);
 }
 
+/** Whether each pod of the new template gets the candidate, even if the wave is full. */
 function mustHaveCandidate({ rollout }: View, release: Release): boolean {
-  // Kubernetes gives each new pod the new spec, and a new spec never gets older content.
+  // A StatefulSet or DaemonSet gives each new pod the new spec, which must not get older content.
   const isForcedOnNewSpec = !release.driver.keepsOldTemplate && !release.isSameSpec;
   return isForcedOnNewSpec || isUnbounded(release, rollout);
 }

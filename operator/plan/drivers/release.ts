@@ -8,8 +8,8 @@
  * - "early" pods, which got the new template before its config had arrived.
  * - the "abandoned" pod of an old template, on which a StatefulSet is stuck (blocking-pods.ts).
  *
- * An "old canary" got the candidate in an old template, before the new one came. It counts in the
- * wave.
+ * An "old canary" is a pod of an old template that has the candidate's content, because the edit
+ * came before the new template. It holds a slot of the wave.
  */
 
 import type { Replacement, TargetPod } from '../../../lib/model/situation.ts';
@@ -58,7 +58,8 @@ function nextInRelease(
 
   const isMovedByController = driver.keepsOldTemplate || isUnbounded(release, view.rollout);
   if (!isMovedByController) return fillWave(view, release, behind);
-  // The successor of each early pod gets the candidate, so the ReplicaSet has to shrink first.
+  // Each early pod's successor gets the candidate. So early pods wait until their ReplicaSet is no
+  // larger than the wave allows.
   const early = behind.filter(hasNewTemplate);
   return doesNewSetFitWave(view, release) ? early : [];
 }
@@ -81,13 +82,14 @@ function fillWave(
   // A pod that has not reported to a new leader may have the candidate already.
   if (view.now < reportsDeadline(view) && behind.some(hasUnknownFiles)) return [];
   const released = releasedPods(view, release);
-  // Missing pods take slots, unless they cannot come before a failing pod has been replaced.
+  // Missing pods take slots. But a StatefulSet that waits at a failing pod does not create them,
+  // and that pod needs a slot to be replaced.
   const coming = isBlockedByOneOf(view, owner, behind) ? 0 : owner.missing;
   const freeSlots = allowedInRelease(view, release) - released.length - coming;
   const pick = (count: number) => pickNext(view, released, behind, count);
 
-  // An old canary that is replaced hands its slot to its successor. If any would stay, we reserve a
-  // slot for each of them, because the smaller pick may replace none.
+  // `freeSlots` does not count old canaries. That is right if all of them are picked, because each
+  // hands its slot to its successor. Otherwise we pick again, with one slot less for each of them.
   const fullPick = pick(freeSlots);
   if (replacesAllOldCanaries(view, release, fullPick)) return fullPick;
   return pick(freeSlots - countOldCanaries(view, release));

@@ -29,7 +29,7 @@ function sidecarAssignments(view: View, assignments: readonly Assignment[]): rea
   const replacedForContent = view.situation.pods.filter((pod) => !reloadsInPlace(pod));
   const replacedForTemplate = replaceForReleases(view);
   const replaced = new Set([...replacedForContent, ...replacedForTemplate].map(({ uid }) => uid));
-  // A shortcut for large fleets: without such pods, none is waiting for its first files either.
+  // A shortcut for large fleets. Only a pod that is replaced can be waiting for its first files.
   if (replaced.size === 0) return assignments;
   const reloads = assignments.filter(({ uid }) => !replaced.has(uid));
   return [...reloads, ...assignFirstFiles(view)];

@@ -31,10 +31,11 @@ type PodQueue = Pick<Unpinned, 'pods' | 'nextTestAt'>;
 export function harmedUnpinnedPod(snapshot: Snapshot): readonly TargetPod[] {
   const { pods, now, stable, isWebhookAway } = snapshot;
   if (stable === null || isWebhookAway) return [];
-  const failed = pods.filter((pod) => missedItsPin(pod) && isDown(pod, snapshot));
-  if (failed.length === 0) return firstPodIfDue(findOnRefusedContent(snapshot), now);
-  const wasJustTried = failed.some(({ bornAt }) => now < bornAt + PIN_RETRY_MS);
-  return wasJustTried ? [] : failed.slice(0, 1);
+  const down = pods.filter((pod) => missedItsPin(pod) && isDown(pod, snapshot));
+  if (down.length === 0) return firstPodIfDue(findOnRefusedContent(snapshot), now);
+  // A young pod without a pin shows that the webhook was away a moment ago, so we wait.
+  const hasJustMissedPin = down.some(({ bornAt }) => now < bornAt + PIN_RETRY_MS);
+  return hasJustMissedPin ? [] : down.slice(0, 1);
 }
 
 /** The pods that started on the content that was refused last, and when to replace the next one. */
@@ -51,12 +52,13 @@ export function findOnRefusedContent(snapshot: Snapshot): PodQueue | null {
   if (isStableDown(snapshot)) return null;
 
   const outageBeganAt = Math.min(failure.at, ...pods.map(({ bornAt }) => bornAt));
+  // The webhook's outage is over, and so null, once a newer pod has got a pin.
   const outage = unpinnedSince(snapshot.pods, outageBeganAt);
   const isWebhookBack = outage === null;
   // After a revert, even a successor without a pin gets the right content.
   const isReverted = liveRevision(source) === stable;
   if (isWebhookBack || isReverted) return { pods, nextTestAt: snapshot.now };
-  // The webhook may still be unreachable, so the test must cost no pod that serves.
+  // The successor may read the refused content again. With a surge, the old pod serves meanwhile.
   const canSurge = ({ owner }: TargetPod) =>
     owners.some(({ name, surge }) => name === owner && surge > 0);
   return { pods: pods.filter(canSurge), nextTestAt: outage.nextTestAt };
@@ -74,17 +76,18 @@ function mayHaveRead(
   failure: Quarantined,
 ): boolean {
   if (source.kind !== 'present') return false;
+  // The failed edit came shortly before its rollout, and after the present stable.
   const earliestEditAt = Math.max(
     (rollout.startedAt ?? 0) - BEFORE_ROLLOUT_MS,
     state.stable?.since ?? 0,
   );
   if (pod.bornAt <= earliestEditAt) return false;
 
-  const startedAfterLastEdit = pod.pin?.mayBeOlder !== true;
+  const startedBeforeLastEdit = pod.pin?.mayBeOlder === true;
   const isStillLive = source.revision === failure.revision;
-  if (isStillLive) return startedAfterLastEdit || isSince(pod.bornAt, failure.at);
-  // The sources have other content by now, and a pod that started after that edit has read it.
-  return !startedAfterLastEdit;
+  // If a later edit has replaced the failed content, only a pod from before that edit can have it.
+  if (!isStillLive) return startedBeforeLastEdit;
+  return !startedBeforeLastEdit || isSince(pod.bornAt, failure.at);
 }
 
 /**
@@ -97,10 +100,10 @@ export function podToTestWebhook(view: View): readonly TargetPod[] {
   if (!isActive(rollout) || rollout.startedAt === null) return [];
   const due = firstPodIfDue(unpinnedSince(pods, rollout.startedAt), now);
   const lacksBudget = due.some(isServing) && limitReplacements(view, due).length === 0;
-  // A missing pod is about to test the webhook anyway, so it needs no substitute. The caller
-  // applies the limits again, so a due pod without budget is not replaced.
-  const needsSubstitute = lacksBudget && countMissing(view) === 0;
-  return needsSubstitute ? replaceableFailingPods(view, rollout).slice(0, 1) : due;
+  if (!lacksBudget) return due;
+  // A missing pod is about to test the webhook anyway. The caller's limits will drop `due`.
+  if (countMissing(view) > 0) return due;
+  return replaceableFailingPods(view, rollout).slice(0, 1);
 }
 
 /** A failing canary is evidence. It stays until its failure is recorded or forgiven. */

@@ -72,7 +72,7 @@ function replacePods(view: View, assignments: readonly Assignment[]): Restarts {
   };
 }
 
-/** The offered slots alone limit a wave: a successor that gets none starts on stable. */
+/** The slots that the webhook may hand out. A new pod that gets none starts on stable. */
 function slotsToOffer(view: View, slots: number): number {
   if (view.driver.replacesPods && doAllStartOnCandidate(view)) return SLOTS_FOR_ALL;
   // Each missing pod may still have a slot from the previous leader. With 3 missing pods and 2
@@ -105,7 +105,8 @@ function podsToReplace(
 ): readonly TargetPod[] {
   const { pods, reached, trial, candidate, stable } = view;
   const assigned = new Map(assignments.map(({ uid, revision }) => [uid, revision]));
-  // The canary of an earlier edit may seem new if the API server's clock is ahead.
+  // A pod that was created in this wave and got no slot waits, or pods would be replaced in a loop.
+  // A pod on a superseded edit does not wait: it only seems new if the API server's clock is ahead.
   const justMissedCandidate = (pod: TargetPod) =>
     wasJustCreatedInWave(view, pod) && !isOnSuperseded(pod, view);
   const toCandidate = reached.filter(
@@ -116,9 +117,12 @@ function podsToReplace(
     .filter(({ uid, running }) => assigned.get(uid) === stable && running?.revision !== stable)
     .filter((pod) => !needsNewObservation(view, pod));
   const due = new Set([
+    // A pod that missed its pin, and is down or has read a refused edit.
     ...harmedUnpinnedPod(view),
-    // The workload reads its sources live by now, so no fix would reach this pinned pod.
+    // Failing pods that are still pinned, although the workload reads its sources live by now. No
+    // fix would reach them.
     ...pods.filter((pod) => pod.pin?.isLeftover === true && isFailing(pod, view)),
+    // A pod whose successor shows whether the webhook is back.
     ...podToTestWebhook(view),
     ...toStable.toSorted(highestOrdinalFirst),
     // Failed pods that start once more on the candidate: see pods/trial.ts.
@@ -128,14 +132,17 @@ function podsToReplace(
   return [...due];
 }
 
-/** A pod without a pin counts as running stable. If stable has just changed, it only seems behind. */
+/**
+ * A pod without a pin is observed as running stable. If this plan has changed stable from r1 to r2,
+ * the pod still shows r1. The next reconcile shows r2, so the pod must not be replaced for that.
+ */
 function needsNewObservation({ stable, situation }: View, { pin }: TargetPod): boolean {
   return pin?.isPinned === false && stable !== situation.progress?.stable;
 }
 
 /**
- * The time from which pods are replaced. A new leader begins at once if it has seen the previous
- * leader's changes, or else after `SETTLE_MS`.
+ * The time from which pods are replaced. A new leader waits for `SETTLE_MS`, unless it has seen all
+ * of the previous leader's changes (`isCaughtUp`) and no pod gets its first files from a sidecar.
  */
 function replacementsBeginAt(snapshot: Snapshot): Millis {
   const { leaderSince, isCaughtUp = false, isLeaving = false, pods, rollout } = snapshot;

@@ -33,7 +33,7 @@ export const scaleDriver: Driver = {
 function sizeSets(view: View): readonly SetChange[] {
   // Without the webhook no bound holds, and the controller would undo each write.
   if (view.isWebhookAway === true) return [];
-  // With `Unbounded`, any bounds belong to another policy, so we must not even clear them.
+  // `ownPace: 'Unbounded'`: another policy may have put bounds on the sets. We must not clear them.
   const deployments = view.workloads.filter(
     (owner) => view.driverOfRelease(owner) === scaleDriver && owner.ownPace !== 'Unbounded',
   );
@@ -61,6 +61,7 @@ function writeOrder({ set, bound, size }: Sized): number {
   return size === sizeOf(set) ? WRITE_ORDER.stableFloor : WRITE_ORDER.growingStable;
 }
 
+/** The size and the bound that each set should have. Empty while we leave the sets alone. */
 function wantedSets(view: View, owner: Owner): readonly Sized[] {
   const release = view.releases.find((it) => it.owner.name === owner.name);
   if (release === undefined || !hasTwoTemplates(release)) return setsOutsideWaves(owner);
@@ -77,20 +78,22 @@ function leftAloneUntil(view: View, release: Release, pods: readonly TargetPod[]
 }
 
 /**
- * Until when a Deployment without pods gets none of its old template. The new template passes in a
- * moment, and old code must not start after a migration. A longer hold must not keep the app down.
+ * A Deployment without pods has a new template, which will pass in a moment. Until then we do not
+ * raise the old set, because old code must not start after a migration. The wait has a limit, so
+ * that a hold does not keep the app down.
  */
 function staysEmptyUntil({ owner, template, triedWith }: Release): Millis | null {
-  const isAboutToPass =
-    triedWith === null && owner.ownPace === undefined && isEmptyDeployment(owner);
+  const isUntried = triedWith === null;
+  const canGoInWaves = owner.ownPace === undefined;
+  const isAboutToPass = isUntried && canGoInWaves && isEmptyDeployment(owner);
   return isAboutToPass ? template.since + DECISION_MS : null;
 }
 
 /**
- * Outside of waves, the sets keep their sizes and have no bounds, with one exception. Without a
- * surge, the controller would take pods away before we have decided about the next template. So the
- * newest set keeps a floor of all replicas. That bound has the role `rest`, and its `pods: 0` says
- * how many replicas the set may lack.
+ * Outside of waves, the sets keep their sizes and have no bounds. The exception is a Deployment
+ * without a surge. Its controller would take pods away as soon as the next template comes, before
+ * we have decided about it. So the newest set keeps a floor of all replicas, which is written as
+ * `{ role: 'rest', pods: 0 }`: between rollouts, the set may lack 0 replicas.
  */
 function setsOutsideWaves({ templates, surge, wanted, ownPace }: Owner): readonly Sized[] {
   const canGoInWaves = ownPace === undefined;
@@ -109,17 +112,18 @@ function setsOutsideWaves({ templates, surge, wanted, ownPace }: Owner): readonl
 const WEBHOOK_DOUBT_MS: Millis = 20_000;
 
 /**
- * The newest pod of a release came without a pin, so bounds are probably not enforced either. The
- * controller would undo each of our writes, and each turn costs pods. Null if there is no such
- * sign.
+ * If the newest pod came without a pin, the webhook is probably away and enforces no bounds. The
+ * controller would undo each of our writes, and each turn costs pods. So we wait for
+ * `WEBHOOK_DOUBT_MS` after that pod's creation. Null if there is no such pod.
  */
 function webhookInDoubtUntil(
   { rollout }: View,
   { template }: Release,
   own: readonly TargetPod[],
 ): Millis | null {
-  // Older pods may be from before the policy.
+  // Only pods since the release or its rollout count. Older pods may be from before the policy.
   const since = Math.min(template.since, rollout.startedAt ?? template.since);
   const unpinned = unpinnedSince(own, since);
-  return unpinned && Math.max(...unpinned.pods.map(({ bornAt }) => bornAt)) + WEBHOOK_DOUBT_MS;
+  if (unpinned === null) return null;
+  return Math.max(...unpinned.pods.map(({ bornAt }) => bornAt)) + WEBHOOK_DOUBT_MS;
 }

@@ -40,7 +40,7 @@ export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
     reach,
     inOtherSets: capped.reduce((sum, { bound }) => sum + (bound?.pods ?? 0), 0),
     // The controller lowers the stable set only when the surge is used up. If new pods are blocked,
-    // we lower it ourselves, as far as `maxUnavailable` allows.
+    // we lower it ourselves by the `dispensable` pods, which `maxUnavailable` lets go.
     evictable: areNewPodsBlocked(release, pods) ? dispensable : 0,
     mayLookComplete: stage === 'open' && isInProvedLastWave(view.rollout),
   });
@@ -54,15 +54,15 @@ function areNewPodsBlocked({ owner }: Release, pods: readonly TargetPod[]): bool
 }
 
 /**
- * Old pods that already have the candidate use up a part of the wave. They keep the new set from
- * getting more canaries, but take none away. If the wave allows 3 pods and 2 old pods have the
- * candidate, the reach is 1. If the new set has 2 canaries already, the reach is 2.
+ * The reach is the number of pods that the wave allows, minus the "old canaries": pods of an older
+ * template that already have the candidate. If the wave allows 3 pods and there are 2 old canaries,
+ * the reach is 1. But the new set keeps the canaries that it has: with 2 of them, the reach is 2.
  */
 function countReach(view: View, release: Release, pods: readonly TargetPod[]): number {
   const { template } = release;
   const allowed = allowedInRelease(view, release);
-  const onOtherContent = pods.filter((pod) => pod.template === template.name && pod.isBehind);
-  const existingCanaries = Math.min(allowed, sizeOf(template) - onOtherContent.length);
+  const withoutCandidate = pods.filter((pod) => pod.template === template.name && pod.isBehind);
+  const existingCanaries = Math.min(allowed, sizeOf(template) - withoutCandidate.length);
   const slotsForNewSet = allowed - countOldCanaries(view, release);
   return Math.max(0, existingCanaries, slotsForNewSet);
 }

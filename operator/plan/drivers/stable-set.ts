@@ -27,7 +27,8 @@ type PodCounts = {
   /** The pods that other sets may have. In a rollback these are more than the reach. */
   readonly inOtherSets: number;
   /**
-   * If a quota or full nodes block new pods: how many Ready pods `maxUnavailable` lets go. Else 0.
+   * The Ready stable pods that we remove to make room, as far as `maxUnavailable` allows. It is 0
+   * unless a quota or full nodes block new pods.
    */
   readonly evictable: number;
   /** This is the last wave, and an earlier one has passed. No spare pod is needed any more. */
@@ -35,14 +36,14 @@ type PodCounts = {
 };
 
 /**
- * A set below its floor is raised at once. One above it is left for the controller to lower, except
- * for the pods that are evictable.
+ * Returns the bound and the size of the stable set, which is `release.from`. A set below its floor
+ * is raised at once. The controller lowers a set above its floor: we remove only `evictable` pods.
  */
 export function sizeStableSet(release: Release, counts: PodCounts): Sized {
   const { owner, from } = release;
   const { wanted, isPaused } = owner;
-  const share = wanted - counts.inOtherSets + countExtraPods(release, counts);
-  const floor = Math.max(0, Math.min(wanted, share));
+  const needed = wanted - counts.inOtherSets + countExtraPods(release, counts);
+  const floor = Math.max(0, Math.min(wanted, needed));
   // The controller of a paused Deployment fills the surge at each sync, so it would undo a lower
   // size.
   const lowered = isPaused ? sizeOf(from) : Math.min(wanted, sizeOf(from) - counts.evictable);
@@ -65,15 +66,15 @@ function countExtraPods(release: Release, counts: PodCounts): number {
 /** One old pod more keeps `kubectl rollout status` and Helm waiting until there is a verdict. */
 function keepsSpare({ owner, template, from }: Release, counts: PodCounts): boolean {
   if (counts.mayLookComplete || mustRunAlone(owner)) return false;
-  const hasRoom = owner.surge > 0 && counts.evictable === 0;
-  if (!hasRoom) return false;
-  // A spare that has made room for a canary must not be started again.
+  const hasRoomForSpare = owner.surge > 0 && counts.evictable === 0;
+  if (!hasRoomForSpare) return false;
+  // Once there are canaries, a spare is only kept. If it has gone to make room, it stays away.
   const hasCanaries = sizeOf(template) > 0;
   const isSpareStillThere = sizeOf(from) + counts.inOtherSets > owner.wanted;
   return !hasCanaries || isSpareStillThere;
 }
 
-/** The size below which the webhook does not let the stable set fall. */
+/** The floor that the stable set's present bound stands for. Without one, it is all replicas. */
 export function floorOf({ owner, from: { bound } }: Release): number {
   return owner.wanted - (bound?.role === 'stable' ? bound.pods : 0);
 }

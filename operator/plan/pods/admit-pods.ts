@@ -39,7 +39,7 @@ export function admitNobody(view: View): Admission {
   };
 }
 
-/** Admits the reached pods in their order. */
+/** Each reached pod, in order, is admitted, waits on a superseded revision, or is turned away. */
 export function admitPods(
   view: View,
   candidate: Revision,
@@ -67,8 +67,8 @@ export function admitPods(
 }
 
 /**
- * Returns the pod's attempt at the candidate. Without budget, a pod that is new to the wave
- * gets null, and one that is in it keeps its last attempt.
+ * Returns the pod's attempt at the candidate, or null if the pod is not admitted. A first try and
+ * a retry after a refusal need budget. Any other pod already holds a slot, and stays admitted.
  */
 function tryToAdmit(
   view: View,
@@ -77,15 +77,16 @@ function tryToAdmit(
   budget: ReloadBudget,
 ): Attempt | null {
   const { asked, refused } = pod;
+  const owesAnswer = asked !== null;
   const wantsRetry =
-    asked === null && hasRefused(pod, candidate, view) && !isExhausted(view, pod, candidate);
+    !owesAnswer && hasRefused(pod, candidate, view) && !isExhausted(view, pod, candidate);
   const needsBudget = wantsRetry || !hasSlot(view, pod);
   if (!needsBudget || budget.take(pod)) return nextAttempt(view, pod, candidate);
-  // Repeating the refused attempt keeps the pod in the wave, and sends nothing.
+  // There is no budget. Repeating the refused attempt keeps a pod in the wave, and sends nothing.
   return wantsRetry && refused !== null ? refused.attempt : null;
 }
 
-/** Going to stable first would make the pod reload twice. Only a failed revision is worth that. */
+/** A pod may wait on a superseded revision that has not failed. That saves it one reload. */
 function mayStayOnSuperseded(view: View, pod: TargetPod): boolean {
   return isOnSuperseded(pod, view) && !isQuarantined(view, pod.running?.revision ?? '');
 }
@@ -94,10 +95,10 @@ function mayStayOnSuperseded(view: View, pod: TargetPod): boolean {
 function returningPods(view: View, pods: readonly TargetPod[]): readonly TargetPod[] {
   const { stable } = view;
   if (stable === null) return [];
-  const skipping = new Set(podsThatSkipStable(view));
+  const keptOffStable = new Set(podsThatSkipStable(view));
   return startedPods(pods).filter(
     (pod) =>
-      !skipping.has(pod) &&
+      !keptOffStable.has(pod) &&
       pod.link.kind === 'connected' &&
       pod.role !== 'ignored' &&
       returnsAtOnce(pod, view) &&

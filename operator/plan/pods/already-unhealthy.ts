@@ -14,11 +14,12 @@ import { reloadsInPlace, startedPods } from './state.ts';
 /** The status has room for this many names of pods. */
 const MAX_UNHEALTHY = 16;
 
+/** `view` is from before the new rollout, so `view.rollout` is the previous one. */
 export function findUnhealthy(view: View): readonly string[] {
   const pods = startedPods(view.situation.pods);
   if (!pods.some(({ ready }) => ready)) return [];
   const failing = pods.filter((pod) => isFailing(pod, view) && isUnrelatedToChange(pod, view));
-  // If half of the pods or more seem to fail, those without an error are probably standbys.
+  // If half of the pods or more seem to fail, those that are merely unready are probably standbys.
   const mayHaveStandbys = failing.length >= pods.length / 2;
   const unhealthy = mayHaveStandbys ? failing.filter(hasError) : failing;
   return unhealthy.map(({ name }) => name).slice(0, MAX_UNHEALTHY);
@@ -33,9 +34,11 @@ function isUnrelatedToChange(pod: TargetPod, view: View): boolean {
   return mayRunStableTarget(pod, view) || wasListedBefore;
 }
 
+/** The pod is not a canary of the previous rollout, by its content or by its template. */
 function mayRunStableTarget(pod: TargetPod, view: View): boolean {
   const { rollout: previous } = view;
   const mayHaveCanaries = isActive(previous) || previous.kind === 'Returning';
+  // A pod whose content is not known yet may be one of them.
   if (mayHaveCanaries && !hasReported(pod)) return false;
   // A pod of a template that has not passed is our own canary, whatever content it has.
   const hasUnprovedTemplate = view.state.releases.some(
@@ -44,7 +47,7 @@ function mayRunStableTarget(pod: TargetPod, view: View): boolean {
   return mayRunStable(pod, view) && !hasUnprovedTemplate;
 }
 
-/** A pod that reloads counts as failing only in a crash loop, which is an error. */
+/** The failing pod is more than unready. A pod that reloads always is: it is in a crash loop. */
 function hasError(failing: TargetPod): boolean {
   return reloadsInPlace(failing) || failing.pin?.trouble != null;
 }

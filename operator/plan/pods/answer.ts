@@ -43,10 +43,11 @@ function isReplaced(pod: TargetPod): pod is ReplacedPod {
   return !reloadsInPlace(pod);
 }
 
-/** If the rollout cannot be rolled back, one restart must not stop it for ever. */
+/** Drops a Ready pod's old restarts if there is no way back, so that the rollout can go on. */
 function forgetOldRestarts(snapshot: Snapshot, pod: TargetPod): TargetPod {
   const isRecent = (at: Millis) => at > snapshot.now - FORGET_RESTART_MS;
-  if (pod.startedAt.every(isRecent) || !pod.ready || canRestoreStable(snapshot)) return pod;
+  const hasOldRestarts = !pod.startedAt.every(isRecent);
+  if (!hasOldRestarts || !pod.ready || canRestoreStable(snapshot)) return pod;
   return { ...pod, startedAt: pod.startedAt.filter(isRecent) };
 }
 
@@ -84,8 +85,8 @@ function judgeCrashes(
 ): PodAnswer | null {
   const { name, pin, unreadySince } = pod;
   if (countExits(pod).crashes <= policy.restarts) return null;
-  // The failure is reported after a delay, because pods on stable may be about to restart too.
-  // Further crashes do not put it off.
+  // The failure is reported after a delay, because pods on stable may be about to restart too. The
+  // delay runs from the first crash over the limit: the third one, if the policy allows 2.
   const firstOverLimit = restartsAfterReady(pod).toSorted((a, b) => a - b)[policy.restarts];
   const crashedAt = firstOverLimit ?? unreadySince ?? 0;
   const failure = failedAnswer(
@@ -97,6 +98,7 @@ function judgeCrashes(
 
 /** How often a container ended before the pod was first Ready (`failedStarts`), and afterwards. */
 function countExits(pod: ReplacedPod) {
+  // For a pod that is replaced, `startedAt` has only the restarts. Each one follows an exit.
   const crashes = restartsAfterReady(pod).length;
   const failedStarts = pod.startedAt.length - crashes;
   // A container that has ended counts before the kubelet starts it again.
@@ -110,6 +112,7 @@ function restartsAfterReady({ pin, startedAt: restarts }: ReplacedPod): readonly
   return restarts.filter((at) => pin.firstReadyAt !== null && at > pin.firstReadyAt);
 }
 
+/** A Ready pod has `applied`. An unready one is awaited, for a time that depends on the cause. */
 function judgeReadiness(
   { policy, now }: Snapshot,
   pod: ReplacedPod,
@@ -126,7 +129,7 @@ function judgeReadiness(
     return { kind: 'awaited', until: readyAt, message };
   }
   if (trouble?.cause === 'outside') {
-    // Config cannot cause such trouble, but a new template can, for example with a wrong image.
+    // Config cannot cause `outside` trouble, but a new template can, such as with a wrong image.
     const mayBeTheTemplate = pod.role === 'released' && !trouble.isUnschedulable;
     if (mayBeTheTemplate)
       return failAt(bornAt + IMAGE_TIMEOUT_MS, `does not start: ${trouble.message}`);
@@ -140,6 +143,7 @@ function judgeReadiness(
     const stoppedAt = unreadySince ?? begunAt;
     return failAt(stoppedAt + UNREADY_MS, `runs ${revision}, and is not Ready any more`);
   }
+  // The pod has never been Ready. Its timeout runs from its latest start.
   const deadline = Math.max(begunAt, ...restarts) + timeoutMs(policy, pin);
   if (trouble !== null) return failAt(deadline, `failed on ${revision}: ${trouble.message}`);
   return failAt(deadline, `runs ${revision}, and is not Ready`);
@@ -164,6 +168,7 @@ function sayTrouble({ trouble }: Pin): string {
   return trouble?.message ?? 'its container restarted';
 }
 
+/** The revision is not at fault, so the pod is awaited without a deadline. */
 function awaitOutsideCause(message: string): PodAnswer {
   return { kind: 'awaited', until: null, message, isOutside: true };
 }

@@ -17,11 +17,11 @@ import { isOldCanary, podsThatSkipStable } from './skip-stable.ts';
 export function assignRevisions(view: View): readonly Assignment[] {
   const { pods, candidate, reached } = view;
   const admission = candidate === null ? admitNobody(view) : admitPods(view, candidate, reached);
-  const skipping = new Set(podsThatSkipStable(view).map(({ uid }) => uid));
+  const keptOffStable = new Set(podsThatSkipStable(view).map(({ uid }) => uid));
   // The pods take budget in turn, so their order must be the same in each reconcile.
   return pods
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .map((pod) => assignPod(view, pod, admission, skipping))
+    .map((pod) => assignPod(view, pod, admission, keptOffStable))
     .filter((assignment) => assignment !== null);
 }
 
@@ -29,7 +29,7 @@ function assignPod(
   view: View,
   pod: TargetPod,
   admission: Admission,
-  skipping: ReadonlySet<Uid>,
+  keptOffStable: ReadonlySet<Uid>,
 ): Assignment | null {
   const { trial, candidate, stable } = view;
   const { uid, name, managed, link, role } = pod;
@@ -39,6 +39,7 @@ function assignPod(
   // A trial puts a failed pod back on stable, to see whether it recovers there.
   if (stable !== null && trial?.onStable.has(uid)) return createAssignment(view, pod, stable);
 
+  // In some workloads, each new pod starts on the candidate whatever the wave: see next-start.ts.
   if (candidate !== null && pod.phase === 'booting' && doAllStartOnCandidate(view))
     return createAssignment(view, pod, candidate);
 
@@ -46,7 +47,8 @@ function assignPod(
   if (candidate !== null && attempt !== undefined)
     return { uid, pod: name, revision: candidate, attempt };
 
-  const keepsItsRevision = admission.waiting.has(uid) || skipping.has(uid);
+  // The pod waits for budget on a superseded revision, or stable may break it.
+  const keepsItsRevision = admission.waiting.has(uid) || keptOffStable.has(uid);
   if (stable === null || keepsItsRevision) return null;
   const toStable = createAssignment(view, pod, stable);
   return getsStableNow(view, pod, toStable, admission.budget) ? toStable : null;
@@ -60,8 +62,11 @@ function getsStableNow(
   budget: ReloadBudget,
 ): boolean {
   const { phase, link, running } = pod;
+  // A pod that is booting, or has stable or its assignment already, needs no budget.
   const needsReload = phase === 'running' && needsSending(pod, toStable);
-  if (!needsReload || returnsAtOnce(pod, view)) return true;
+  if (!needsReload) return true;
+  // A rollback does not wait for budget.
+  if (returnsAtOnce(pod, view)) return true;
 
   // The rollout is taking all pods off stable, so there is no point in catching up with it.
   const isStableBeingUndone = view.candidate !== null && view.rollout.noWaves === 'GoingBack';
@@ -69,7 +74,7 @@ function getsStableNow(
 
   const hasNoFiles = !running?.revision;
   if (hasNoFiles) return true;
-  // A pod of the new template needs this pod's slot.
+  // The pod has the candidate in an old template. A pod of the new template needs its slot.
   if (isOldCanary(pod, view)) return true;
 
   // The pod is only catching up, so it can wait for budget.

@@ -5,6 +5,8 @@
  * - `7.1`, `7.2`: the first and the second try in rollout 7.
  * - `7.r1`: the first try in its rollback.
  * - `7.u1`: the first try after the candidate has failed to cure the pod (see uncured.ts).
+ *
+ * A pod's `asked` is the attempt that it has yet to answer, and `refused` the last one that failed.
  */
 
 import type {
@@ -37,11 +39,12 @@ export function createAssignment(view: View, pod: TargetPod, revision: Revision)
 export function nextAttempt(snapshot: Snapshot, pod: TargetPod, revision: Revision): Attempt {
   const { refused, asked } = pod;
   if (asked?.revision === revision) return asked.attempt;
-  const tries = countRefusedTries(snapshot, pod, revision);
-  const newAttempt = `${attemptSeries(snapshot, pod)}${tries + 1}`;
-  const isFirstTry = refused === null || tries <= 0;
+  const refusals = countRefusedTries(snapshot, pod, revision);
+  const newAttempt = `${attemptSeries(snapshot, pod)}${refusals + 1}`;
+  const isFirstTry = refused === null || refusals <= 0;
   if (isFirstTry) return newAttempt;
-  const mayRetry = tries <= allowedRetries(snapshot) && retryWaitsUntil(snapshot, pod) === null;
+  const hasRetriesLeft = refusals <= allowedRetries(snapshot);
+  const mayRetry = hasRetriesLeft && retryWaitsUntil(snapshot, pod) === null;
   return mayRetry ? newAttempt : refused.attempt;
 }
 
@@ -80,6 +83,7 @@ function allowedRetries({ rollout, policy }: Snapshot): number {
   return wasGivenUp(rollout) ? Math.max(retries, ROLLBACK_RETRIES) : retries;
 }
 
+/** The part of an attempt before its count: `7.` in a rollout, `7.r` in a rollback, or `7.u`. */
 function attemptSeries({ rollout }: Snapshot, { name }: TargetPod): string {
   if (wasGivenUp(rollout)) return `${rollout.number}.r`;
   return `${rollout.number}.${rollout.uncured.includes(name) ? 'u' : ''}`;

@@ -41,21 +41,22 @@ function toleratedInRollout(
 }
 
 /**
- * A rollback has to end, so it tolerates all but the successors that detached pods are waiting for.
- * With 3 new pods that never became Ready and 1 detached pod, that makes 2.
+ * A rollback has to end, so it tolerates every broken pod, except one successor for each detached
+ * pod. With 3 new pods that never became Ready and 1 detached pod, it tolerates 2.
  */
 function toleratedInRollback(
   snapshot: Snapshot,
   owner: Owner,
   broken: readonly TargetPod[],
 ): number {
-  // If the cluster's clocks are behind ours, a successor seems older than the rollout. So the
-  // youngest pods count as new, too.
+  // A pod is new if it was not yet unready when the rollout began. The youngest pods are new too,
+  // because a successor seems older than the rollout if the cluster's clocks are behind ours.
   const youngest = findAwaitedSuccessors(snapshot, owner);
   const isNew = (pod: TargetPod) =>
     youngest.includes(pod) || !wasUnreadyBefore(snapshot.rollout, pod);
   const possibleSuccessors = broken.filter((pod) => isNew(pod) && isYetToServe(pod));
-  return broken.length - Math.min(possibleSuccessors.length, owner.detached.length);
+  const awaitedSuccessors = Math.min(possibleSuccessors.length, owner.detached.length);
+  return broken.length - awaitedSuccessors;
 }
 
 function wasUnreadyBefore({ startedAt }: Rollout, { unreadySince, bornAt }: TargetPod): boolean {

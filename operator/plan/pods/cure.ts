@@ -39,11 +39,12 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
   const looksLikeCure = areCanariesHealthy(view, gates) && isStableFailing(view, gates);
   if (!looksLikeCure) return null;
 
+  // The proof begins with the bake, or later when the last canary is Ready.
   const allReadySince = answers.reduce(
     (last, { pod }) => Math.max(last, pod.pin?.readyAt ?? pod.readySince ?? 0),
     bakeStartedAt,
   );
-  // If every pod on stable has crashed from its start, waiting protects none of them.
+  // The proof takes `CURE_MS`. If every pod on stable has always crashed, waiting protects none.
   const hasAlwaysCrashed = (pod: TargetPod) => isCrashing(pod) && isYetToServe(pod);
   const onStable = view.pods.filter((pod) => runsStable(pod, view));
   return onStable.every(hasAlwaysCrashed) ? allReadySince : allReadySince + CURE_MS;
@@ -52,8 +53,9 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
 function maySkipBakes({ workloads, rollout }: View): boolean {
   // One workload's cure says nothing about another workload.
   if (workloads.length > 1) return false;
+  const isFirstWave = rollout.wave === 0;
   // Content that was proved bad once has to bake in its first wave.
-  const mustBake = causeOf(rollout).wasRefused && rollout.wave === 0;
+  const mustBake = causeOf(rollout).wasRefused && isFirstWave;
   return !mustBake;
 }
 
@@ -62,12 +64,13 @@ function areCanariesHealthy({ answers }: View, gates: readonly GateVerdict[]): b
   return answers.length > 0 && haveAllApplied && gates.every(({ kind }) => kind === 'pass');
 }
 
+/** Stable fails a gate that the canary passes, or most of its pods are down. */
 function isStableFailing(view: View, gates: readonly GateVerdict[]): boolean {
   const failsAGate = gates.some((gate) => gate.failsOnlyOnStable);
   return failsAGate || isStableDown(view) || isStableInCrashLoop(view);
 }
 
-/** More than half of the pods on stable keep failing. */
+/** More than half of the pods on stable keep failing. Only pods that are replaced can count. */
 export function isStableDown(view: View): boolean {
   const onStable = startedPods(view.pods).filter((pod) => runsStable(pod, view));
   const down = onStable.filter((pod) => isLastingFailure(pod, view.now));
@@ -85,7 +88,7 @@ function isStableInCrashLoop(view: View): boolean {
   return looping.length > onStable.length / 2;
 }
 
-/** One crash, such as a kill for memory, is no outage. */
+/** A crash loop, or a long time unready. One crash, such as a kill for memory, is no outage. */
 function isLastingFailure(pod: TargetPod, now: Millis): boolean {
   const recentRestarts = pod.startedAt.filter((at) => at > now - CRASH_LOOP.withinMs);
   if (isCrashing(pod) && recentRestarts.length >= CRASH_LOOP.restarts) return true;

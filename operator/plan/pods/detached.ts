@@ -3,8 +3,7 @@
  * until its successor is Ready. It ends in one of three ways:
  * - Deleted: enough other pods serve, or it has the candidate and is not Ready.
  * - Evicted: it exceeds the surge, or takes the room that its successor needs.
- * - Reattached: there is no room for a successor, and none is needed now. Or a retry needs the pod
- *   as its canary, or a new template needs the room of its successor.
+ * - Reattached: it returns to its ReplicaSet, mostly because there is no room for a successor.
  */
 
 import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
@@ -35,15 +34,20 @@ export function endDetachedPods(
   };
 }
 
-/** Each pod takes the first way that applies. */
+/**
+ * Each pod takes the first way that applies. The counts apply from the front of the list: with a
+ * `replacedCount` of 1 and an `inTheWayCount` of 2, the first pod is deleted, the second evicted.
+ */
 function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]) {
   const surplus = countSurplus(snapshot, owner, pods);
-  // The old pod of a single replica may stay through the bakes: see spare.ts.
-  const replacedCount = findSpare(snapshot, owner) === undefined ? surplus : 0;
+  // One detached pod may go for each pod that serves beyond the replicas. But the old pod of a
+  // single replica may stay through the bakes, as a spare: see spare.ts.
+  const hasSpare = findSpare(snapshot, owner) !== undefined;
+  const replacedCount = hasSpare ? 0 : surplus;
   const inTheWayCount = countInTheWay(snapshot, owner, pods, surplus);
   const isFull = hasNoRoom(owner, pods);
   // The rollout has given up waiting for room, and tries again later: see no-room.ts.
-  const triesLater = currentNoRoom(snapshot)?.owner === owner.name;
+  const hasGivenUpOnRoom = currentNoRoom(snapshot)?.owner === owner.name;
 
   const {
     deleted = [],
@@ -51,7 +55,7 @@ function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPo
     evicted = [],
   } = Object.groupBy(unreadyFirst(snapshot, owner), (uid, position) => {
     if (position < replacedCount || isUnreadyCanary(snapshot, uid)) return 'deleted';
-    if (triesLater || isCanaryAgain(snapshot, owner, pods, uid)) return 'reattached';
+    if (hasGivenUpOnRoom || isCanaryAgain(snapshot, owner, pods, uid)) return 'reattached';
     if (isFull && needsNoSuccessor(snapshot, owner, uid)) return 'reattached';
     if (isFull && yieldsToNewTemplate(snapshot, owner, pods, uid)) return 'reattached';
     return position < inTheWayCount ? 'evicted' : 'kept';
@@ -124,9 +128,9 @@ function needsNoSuccessor(snapshot: Snapshot, owner: Owner, uid: Uid): boolean {
 }
 
 /**
- * The pod's successor takes the room that a pod of a newer template needs. It is of no use if it
- * fails, or if the controller is about to replace it. Once the pod is back, its ReplicaSet deletes
- * that successor.
+ * Whether a detached pod of an older template returns, to free room for the newest template. Its
+ * ReplicaSet then deletes its successor. That is no loss if the successor fails, or if it is not
+ * Ready and the controller is about to replace it.
  */
 function yieldsToNewTemplate(
   snapshot: Snapshot,
@@ -136,10 +140,13 @@ function yieldsToNewTemplate(
 ): boolean {
   const [newest, ...older] = owner.templates;
   const pod = servingDetached(snapshot, owner).find((it) => it.uid === uid);
-  const set = older.find(({ name }) => name === pod?.template);
-  if (!set?.size || !newest?.size) return false;
-  const isSuccessorFailing = pods.some((it) => it.template === set.name && isFailing(it, snapshot));
-  const lacksSuccessor = countReady(pods, set) < set.size;
+  const oldSet = older.find(({ name }) => name === pod?.template);
+  // Both ReplicaSets must want pods.
+  if (!oldSet?.size || !newest?.size) return false;
+  const isSuccessorFailing = pods.some(
+    (it) => it.template === oldSet.name && isFailing(it, snapshot),
+  );
+  const lacksSuccessor = countReady(pods, oldSet) < oldSet.size;
   return isSuccessorFailing || (lacksSuccessor && rollingOwners(snapshot).includes(owner));
 }
 
@@ -154,6 +161,7 @@ function countInTheWay(
   if (keepsOnlyPod(snapshot, owner)) return 0;
   const allowedSurge = hasNoRoom(owner, pods) ? 0 : surge;
   const tooMany = detached.length - allowedSurge;
+  // No more pods go than `maxUnavailable` allows. A negative surplus has used up a part of that.
   const dispensable = surplus + maxUnavailablePods(snapshot, owner);
   return Math.min(tooMany, dispensable);
 }

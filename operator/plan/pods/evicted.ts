@@ -10,7 +10,10 @@ import type { ActiveView } from '../snapshot.ts';
 import { departsWithCandidate } from './pod-revision.ts';
 import { isSince } from './state.ts';
 
-/** Null unless more canaries were evicted than a promotion has forgiven. */
+/**
+ * Returns a failure if more canaries were evicted than `rollout.forgiven`. That field is the number
+ * of failed pods that a person has accepted by promoting the rollout.
+ */
 export function judgeEvictions(view: ActiveView): Failure | null {
   const { rollout, candidate } = view;
   const messages = evictedCanaries(view).map(
@@ -21,6 +24,7 @@ export function judgeEvictions(view: ActiveView): Failure | null {
     : null;
 }
 
+/** The evicted pods that were recorded as canaries, or started on the candidate in this rollout. */
 export function evictedCanaries(view: ActiveView): readonly DepartedPod[] {
   const { departed, rollout } = view;
   // A restart keeps the content, which therefore cannot be the cause.

@@ -26,6 +26,7 @@ export type Evidence = {
   readonly failure: Failure;
 };
 
+/** `answers` has one entry for each canary, whether it has failed or not. */
 export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[]): Evidence {
   const failure = failureOfAnswers(answers);
   const failed = answers.filter(({ answer }) => answer.kind === 'failed').map(({ pod }) => pod);
@@ -53,7 +54,8 @@ function weighWithoutPeers(
   const hasPodsForTrial = replicas > 1 && canaryCount > 1;
   if (hasPodsForTrial && differsOnlyInContent(snapshot, failed))
     return { kind: 'compare', failure };
-  // A second try would stop an only pod once more, or all pods if there are no waves.
+  // Nothing can be compared, so the edit gets a second try if that is safe. It is not safe if it
+  // would stop the workload's only pod again, or all pods because there are no waves.
   const isSecondTrySafe = replicas > 1 && goesInWaves(snapshot);
   return {
     kind: isSecondTrySafe ? kindInDoubt(snapshot) : 'fail',
@@ -83,14 +85,15 @@ function countStablePeers(snapshot: Snapshot, failed: readonly TargetPod[]) {
   return counts;
 }
 
-/** The pod has restarted too often since then, or is unready and not merely starting. */
+/** The pod has restarted too often after `since`, or is unready and not merely starting. */
 function isUnhealthySince({ policy, now }: Snapshot, pod: TargetPod, since: Millis): boolean {
   const { pin, startedAt } = pod;
+  // For a pod that is replaced, restarts before it was first Ready are part of its start.
   const restarts = startedAt.filter((at) => isSince(at, since) && at > (pin?.firstReadyAt ?? 0));
   if (restarts.length > policy.restarts) return true;
   if (isServing(pod)) return false;
-  if (reloadsInPlace(pod) || hasLostReadiness(pod) || isCrashing(pod)) return true;
-  return now >= graceEndsAt(pod, policy);
+  const isStarting = !reloadsInPlace(pod) && !hasLostReadiness(pod) && !isCrashing(pod);
+  return !isStarting || now >= graceEndsAt(pod, policy);
 }
 
 function findOwners({ owners }: Snapshot, pods: readonly TargetPod[]): readonly Owner[] {
@@ -103,7 +106,9 @@ function differsOnlyInContent(
   { candidate, stable }: Snapshot,
   failed: readonly TargetPod[],
 ): boolean {
-  return candidate !== stable && failed.every(isInWaves);
+  const hasNewContent = candidate !== stable;
+  // The pods of a new template have a role, so they are not in the waves.
+  return hasNewContent && failed.every(isInWaves);
 }
 
 function goesInWaves({ rollout, releases }: Snapshot): boolean {
@@ -112,9 +117,9 @@ function goesInWaves({ rollout, releases }: Snapshot): boolean {
 }
 
 /**
- * When the pods on stable will have served for `UNREADY_MS` again. The pods on the candidate have
- * then had the same time to recover. Null while a pod on stable is not Ready, unless it was
- * unhealthy before the rollout.
+ * The time when an outage counts as over: `UNREADY_MS` after the last pod on stable became Ready.
+ * The canaries have then had that long to recover, too. Null while a pod on stable is not Ready.
+ * Pods that were unhealthy before the rollout are left out.
  */
 export function stableRecoveredAt(snapshot: Snapshot): Millis | null {
   const { pods, owners, rollout } = snapshot;
@@ -137,7 +142,8 @@ export function appendToMessage({ reason, message }: Failure, addition: string):
   return { reason, message: `${message}; ${addition}` };
 }
 
+/** The pod does not serve, and has not served since before the rollout began at `startedAt`. */
 export function wasUnhealthyBefore(pod: TargetPod, startedAt: Millis): boolean {
-  const { unreadySince, bornAt } = pod;
-  return !isServing(pod) && !isSince(Math.max(unreadySince ?? 0, bornAt), startedAt);
+  const notServingSince = Math.max(pod.unreadySince ?? 0, pod.bornAt);
+  return !isServing(pod) && !isSince(notServingSince, startedAt);
 }

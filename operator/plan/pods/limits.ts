@@ -1,5 +1,6 @@
 /**
- * Of the pods that are due to be replaced, says which may go now, and how.
+ * Decides which pods may be replaced now, and how. It chooses among the `due` pods, which the
+ * caller wants to replace.
  *
  * | The pod is | It goes                                 | How                               |
  * | ---------- | --------------------------------------- | --------------------------------- |
@@ -51,7 +52,8 @@ function applyLimits(
   due: readonly TargetPod[],
   { budgets, isEarly }: Rules,
 ): readonly Replacement[] {
-  const dueOf = byOwner(due.filter(({ pin }) => pin?.blocked == null));
+  const replaceable = due.filter(({ pin }) => pin?.blocked == null);
+  const dueOf = byOwner(replaceable);
   const podsOf = byOwner(snapshot.pods);
   const releasesOf = Map.groupBy(snapshot.releases, ({ owner }) => owner.name);
   return snapshot.owners.flatMap((owner) => {
@@ -86,10 +88,10 @@ function replaceServing(
   budgets: readonly Budget[],
 ): readonly Replacement[] {
   const wayOf = (pod: TargetPod) => wayToReplace(snapshot, owner, pod);
-  const isProtected = (pod: TargetPod) =>
+  const isHeldByDisruptionBudget = (pod: TargetPod) =>
     wayOf(pod) === 'evict' && exhaustedBudgetName(pod, budgets) !== null;
   return serving
-    .filter((pod) => !isProtected(pod))
+    .filter((pod) => !isHeldByDisruptionBudget(pod))
     .slice(0, replacementBudget(snapshot, owner, serving))
     .map((pod) => ({ uid: pod.uid, pod: pod.name, way: wayOf(pod) }));
 }
@@ -97,14 +99,15 @@ function replaceServing(
 /** How a serving pod goes. Only an eviction respects PodDisruptionBudgets. */
 function wayToReplace(snapshot: Snapshot, owner: Owner, pod: TargetPod): Replacement['way'] {
   const { state, candidate } = snapshot;
-  // An only pod's predecessor is still serving (see spare.ts), so this pod is not missed.
+  // A "spare" is the old pod of a single replica. It is still serving, so this pod is not missed.
   if (findSpare(snapshot, owner) !== undefined) return 'delete';
   if (owner.surge > 0) return 'detach';
   // A release ignores PodDisruptionBudgets, as a controller does. So does its rollback.
-  const isOfFailedRelease = state.releases.some(
+  const hasUnpassedTemplate = state.releases.some(
     ({ template, isPassed }) => template === pod.template && !isPassed,
   );
-  return candidate === null && isOfFailedRelease ? 'delete' : 'evict';
+  const isRollbackOfRelease = candidate === null && hasUnpassedTemplate;
+  return isRollbackOfRelease ? 'delete' : 'evict';
 }
 
 /** The name of a PodDisruptionBudget that does not let the pod go. */

@@ -32,35 +32,41 @@ export function deleteLostPods(snapshot: Snapshot): readonly Replacement[] {
   if (!isMoving || !pods.some(({ isLost }) => isLost)) return [];
   const podsOf = byOwner(pods);
   return owners
-    .filter((owner) => mayGiveUpPods(owner, podsOf(owner)))
+    .filter((owner) => mayDeleteLostPods(owner, podsOf(owner)))
     .flatMap((owner) => nextLostPods(snapshot, owner, podsOf(owner)))
     .map(({ uid, name }) => ({ uid, pod: name, way: 'delete' }));
 }
 
-/** A lost pod may still be running, so it is deleted only if its successor may run beside it. */
-function mayGiveUpPods(owner: Owner, pods: readonly TargetPod[]): boolean {
+/**
+ * A lost pod may still be running, so it is deleted only if its successor may run beside it. The
+ * loss must also look local: few nodes are lost, and some pod of the workload is Ready.
+ */
+function mayDeleteLostPods(owner: Owner, pods: readonly TargetPod[]): boolean {
   const { kind, ownPace, lostNodes = 0 } = owner;
-  if (kind !== 'Deployment' || ownPace === 'Recreate' || mustRunAlone(owner)) return false;
-  return lostNodes < MANY_LOST_NODES && pods.some(({ ready }) => ready);
+  const mayPodsOverlap = kind === 'Deployment' && ownPace !== 'Recreate' && !mustRunAlone(owner);
+  return mayPodsOverlap && lostNodes < MANY_LOST_NODES && pods.some(({ ready }) => ready);
 }
 
-/** Canaries go first. Other pods go only while the wave needs their budget. */
+/**
+ * Lost canaries go first. Other lost pods go only while the wave is Rolling, because they use up
+ * its `maxUnavailable`. With a surge of 3 and one pod still starting, two pods go now.
+ */
 function nextLostPods(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]) {
   // Only pods that are replaced have a `pin`. A reload never deletes a pod.
   const lost = pods.filter(
     ({ isLost, managed, pin }) => isLost && managed && pin?.blocked === null,
   );
   const canaries = lost.filter((pod) => runsCandidate(pod, snapshot));
-  const others = snapshot.rollout.kind === 'Rolling' ? lost : [];
+  const due = snapshot.rollout.kind === 'Rolling' ? [...canaries, ...lost] : canaries;
   const starting = owner.missing + pods.filter((pod) => !pod.isLost && isYetToServe(pod)).length;
   const atOnce = Math.max(1, owner.surge);
-  return [...new Set([...canaries, ...others])].slice(0, Math.max(0, atOnce - starting));
+  return [...new Set(due)].slice(0, Math.max(0, atOnce - starting));
 }
 
 /**
- * The last failure, if a node was lost at about that time. A pod on a dead node stops answering
- * us and the gates before Kubernetes notices. So the edit gets a second try, unless it has had
- * one.
+ * Returns the rollout's failure if a node was lost at about the same time. A pod on a dead node
+ * stops answering us and the gates before Kubernetes notices, so the edit may be blamed wrongly.
+ * The edit then gets a second try, unless this was its last.
  */
 export function findLostNodeFailure(snapshot: Snapshot): Failure | null {
   const { rollout, workloads } = snapshot;

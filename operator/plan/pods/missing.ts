@@ -1,11 +1,12 @@
 /**
- * Stands in for the pods that a workload has yet to create, so that a wave's share stays the same.
+ * Creates placeholders for the pods that a workload has yet to create. They keep a wave's size the
+ * same: 50% of 10 replicas is 5 pods, even while only 8 exist.
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../snapshot.ts';
 
-/** How many pods of the waves are yet to be made. Only their placeholders have no `pin`. */
+/** Counts the placeholders. Where pods are replaced, only a placeholder has no `pin`. */
 export function countMissing({ driver, pods }: Snapshot): number {
   return driver.replacesPods ? pods.filter(({ pin }) => pin === undefined).length : 0;
 }
@@ -15,7 +16,7 @@ export function countMissing({ driver, pods }: Snapshot): number {
  */
 export const MAX_MISSING = 10_000;
 
-/** Placeholders for pods that are yet to be made. They count in shares, and get no assignment. */
+/** A placeholder is `running`, so shares count it. Its link is `away`, so no wave picks it. */
 export function missingPods(owners: readonly Owner[], now: number): readonly TargetPod[] {
   const missing: TargetPod[] = [];
   for (const owner of owners)

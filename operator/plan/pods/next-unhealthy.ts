@@ -26,12 +26,13 @@ export function nextUnhealthy(
   const unhealthy = due.filter(
     (pod) => !isServing(pod) && !deletedPods.has(pod) && cannotRecover(snapshot, pod),
   );
+  // A pod that is starting, such as the successor of an earlier deletion, delays the next ones.
   const isStarting = (pod: TargetPod) =>
     !isServing(pod) && !duePods.has(pod) && !cannotRecover(snapshot, pod);
   if (owner.kind === 'StatefulSet')
     return nextInStatefulSet(snapshot, owner, unhealthy, isStarting);
 
-  // Once a pod serves on the candidate, pods that crash without it have nothing to lose.
+  // If the candidate serves and these pods all crash on stable, they have nothing to lose.
   const isCandidateServing = pods.some((pod) => runsCandidate(pod, snapshot) && pod.ready);
   const areAllCrashing = unhealthy.every((pod) => runsStable(pod, snapshot) && isCrashing(pod));
   if (isCandidateServing && areAllCrashing) return unhealthy;
@@ -51,7 +52,9 @@ function nextInStatefulSet(
   const [first] = unhealthy.toSorted((a, b) => podOrdinal(a) - podOrdinal(b));
   if (first === undefined) return [];
   const earlier = pods.filter((pod) => podOrdinal(pod) < podOrdinal(first));
-  const isEarlierMissing = earlier.length !== podOrdinal(first) - owner.firstOrdinal;
+  // For example, web-3 needs three earlier pods if the ordinals start at 0.
+  const expectedCount = podOrdinal(first) - owner.firstOrdinal;
+  const isEarlierMissing = earlier.length !== expectedCount;
   return isEarlierMissing || earlier.some(isStarting) ? [] : [first];
 }
 
@@ -59,7 +62,7 @@ function podOrdinal({ ordinal = 0 }: TargetPod): number {
   return ordinal;
 }
 
-/** Waiting is of no use: the pod has failed, or its revision was given up. */
+/** Waiting is of no use: the pod's revision has failed or was superseded, or the pod is down. */
 function cannotRecover(snapshot: Snapshot, pod: TargetPod): boolean {
   return (
     isQuarantined(snapshot, pod.running?.revision ?? '') ||

@@ -1,6 +1,9 @@
 /**
- * A detached pod serves, but its Deployment does not count it as available. If full nodes or a quota
- * block its successor and no pod may stop, the detached pod goes back. The rollout tries again later.
+ * Handles a detached pod whose successor has no room, because of full nodes or a quota. The pod
+ * serves, but its Deployment does not count it as available. If no pod may stop to make room:
+ * 1. The rollout waits a short time for room.
+ * 2. It records `rollout.noRoom`, and detached.ts reattaches the pod to its ReplicaSet.
+ * 3. The rollout is held until `noRoom.until`, and then tries again.
  */
 
 import type { Millis, Owner } from '../../../lib/model/situation.ts';
@@ -25,26 +28,26 @@ export function recordNoRoom(snapshot: ActiveSnapshot): ActiveRollout['noRoom'] 
   const blocked = findBlocked(snapshot).find(({ awaitedUntil }) => now >= awaitedUntil);
   if (blocked === undefined) return null;
 
-  // Waiting as long again as the wave has been open doubles the wait with each try.
-  const triedMs = now - (rollout.waves.at(-1)?.openedAt ?? now);
+  // The wait is as long as the wave has been open, so it doubles with each try.
+  const waveOpenMs = now - (rollout.waves.at(-1)?.openedAt ?? now);
   return {
     owner: blocked.owner,
-    until: now + Math.min(MAX_ROOM_RETRY_MS, Math.max(MIN_ROOM_RETRY_MS, triedMs)),
+    until: now + Math.min(MAX_ROOM_RETRY_MS, Math.max(MIN_ROOM_RETRY_MS, waveOpenMs)),
     message: blocked.message,
   };
 }
 
-/** The recorded wait. It ends early if the workload's strategy lets a pod stop. */
+/** `rollout.noRoom` while its wait lasts. The wait ends early if, for example, a pod may stop. */
 export function currentNoRoom(snapshot: Snapshot): ActiveRollout['noRoom'] {
   const { rollout, workloads, now } = snapshot;
   const noRoom = isActive(rollout) ? rollout.noRoom : null;
   if (noRoom === null || now >= noRoom.until) return null;
-  // `owners` lacks the workload for a moment, until its ReplicaSet has adopted the only pod again.
+  // `owners` lacks a workload of one replica until its ReplicaSet has adopted the pod again.
   const owner = workloads.find(({ name }) => name === noRoom.owner);
   return owner !== undefined && shouldReattach(snapshot, owner) ? noRoom : null;
 }
 
-/** When each blocked successor has been awaited long enough. */
+/** For each successor without room: the time when the rollout stops waiting for it. */
 export function noRoomTimes(snapshot: Snapshot): readonly Millis[] {
   return findBlocked(snapshot).map(({ awaitedUntil }) => awaitedUntil);
 }
@@ -57,7 +60,7 @@ function findBlocked(snapshot: Snapshot): readonly Blocked[] {
   if (!isActive(rollout)) return [];
   return owners
     .filter((owner) => owner.detached.length > 0 && shouldReattach(snapshot, owner))
-    .flatMap((owner) => [...findUnscheduled(snapshot, owner), ...findRefused(snapshot, owner)]);
+    .flatMap((owner) => [...findUnscheduled(snapshot, owner), ...findOverQuota(snapshot, owner)]);
 }
 
 function findUnscheduled(snapshot: Snapshot, owner: Owner): readonly Blocked[] {
@@ -71,9 +74,11 @@ function findUnscheduled(snapshot: Snapshot, owner: Owner): readonly Blocked[] {
 }
 
 /** Finds a quota that refuses all successors. If one successor fits, the rollout is only slower. */
-function findRefused({ rollout, pods, departed }: Snapshot, owner: Owner): readonly Blocked[] {
+function findOverQuota({ rollout, pods, departed }: Snapshot, owner: Owner): readonly Blocked[] {
   const { name, stuck, missing, detached } = owner;
-  if (!stuck?.includes('exceeded quota') || missing < detached.length) return [];
+  const hasSomeSuccessor = missing < detached.length;
+  if (!stuck?.includes('exceeded quota') || hasSomeSuccessor) return [];
+  // A departed pod that serves and is not detached is terminating. It will free its quota soon.
   const isAnyTerminating = departed.some(
     (it) =>
       it.state === 'serving' &&
@@ -81,7 +86,7 @@ function findRefused({ rollout, pods, departed }: Snapshot, owner: Owner): reado
       !detached.includes(it.uid),
   );
   if (isAnyTerminating || !isActive(rollout)) return [];
-  // The detachment has no time of its own. It followed the last of these events.
+  // The time of the detachment is not recorded. The latest of these events stands in for it.
   const events = [
     rollout.waves.at(-1)?.openedAt,
     rollout.progressedAt,
@@ -92,20 +97,23 @@ function findRefused({ rollout, pods, departed }: Snapshot, owner: Owner): reado
 }
 
 /**
- * No pod may stop to make room, and going back is safe. With several templates it is not: the old
- * ReplicaSet might delete the pod.
+ * A detached pod without room for a successor is reattached if no pod may stop to make room. That
+ * is safe only with one template. With several, the old ReplicaSet might delete the pod.
  */
 function shouldReattach(snapshot: Snapshot, owner: Owner): boolean {
-  const hasOneTemplate = owner.templates.slice(1).every(({ hasPods }) => !hasPods);
-  const mayNoPodStop = maxUnavailablePods(snapshot, owner) === 0 || keepsOnlyPod(snapshot, owner);
-  return hasOneTemplate && mayNoPodStop;
+  const needsAllPods = maxUnavailablePods(snapshot, owner) === 0 || keepsOnlyPod(snapshot, owner);
+  return needsAllPods && !hasPodsOfOldTemplate(owner);
 }
 
 /**
  * A generated policy never stops a workload's only pod for an edit alone. With a new template, the
  * user has asked for that pod to be replaced.
  */
-export function keepsOnlyPod({ isGenerated }: Snapshot, { wanted, templates }: Owner): boolean {
-  const hasNewTemplate = templates.slice(1).some(({ hasPods }) => hasPods);
-  return isGenerated === true && wanted === 1 && !hasNewTemplate;
+export function keepsOnlyPod({ isGenerated }: Snapshot, owner: Owner): boolean {
+  return isGenerated === true && owner.wanted === 1 && !hasPodsOfOldTemplate(owner);
+}
+
+/** `templates[0]` is the newest template. */
+function hasPodsOfOldTemplate({ templates }: Owner): boolean {
+  return templates.slice(1).some(({ hasPods }) => hasPods);
 }

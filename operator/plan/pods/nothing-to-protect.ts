@@ -36,30 +36,31 @@ export function whyNothingToProtect(
   owner: Owner,
   pods: readonly TargetPod[],
 ): NoWaves | null {
-  // A release without waves has no way back, which must not affect a neighbour that has pods.
+  // The whole policy must be empty. A release without waves has no way back, and that must not
+  // affect another workload of the policy that has pods.
   const isEmpty = facts.pods.length === 0 && isEmptyDeployment(owner);
   if (isEmpty && !isEmptiedByRollout(facts, owner)) return 'NoPods';
   if (isStillInstalling(facts, owner, pods)) return 'NeverReady';
   return areMostFailing(facts, owner, pods) ? 'Unhealthy' : null;
 }
 
+/** More than half of the workload's pods on stable are failing. Detached pods count, too. */
 function areMostFailing(facts: Facts, owner: Owner, pods: readonly TargetPod[]): boolean {
   const { candidate, stable } = facts;
-  // Our own canary is no evidence that stable fails. The detached pod that it replaces counts
-  // instead.
+  // A canary says nothing about stable. The detached pod that it replaces counts instead.
   const isCanary = (pod: TargetPod) => isPinnedTo(pod, candidate) && !isPinnedTo(pod, stable);
   const withoutCanary = pods.filter((pod) => !isCanary(pod));
   const isAnyServing = pods.some(isServing);
-  // Nor are the pods of earlier candidates, as long as some pod serves.
-  const others = isAnyServing
+  // While some pod serves, the pods of earlier candidates are left out too.
+  const counted = isAnyServing
     ? withoutCanary.filter((pod) => mayRunStable(pod, facts))
     : withoutCanary;
-  // A failing pod whose sidecar has yet to report to a new leader may be such a pod.
-  const failsOnStable = (pod: TargetPod) =>
-    isFailing(pod, facts) && (hasReported(pod) || !isAnyServing);
+  // A pod may have an earlier candidate until its sidecar has reported to a new leader.
+  const isFailureInDoubt = (pod: TargetPod) => isAnyServing && !hasReported(pod);
+  const failsOnStable = (pod: TargetPod) => isFailing(pod, facts) && !isFailureInDoubt(pod);
   const failingDetached = owner.detached.length - owner.detachedReady;
-  const failing = others.filter(failsOnStable).length + failingDetached;
-  const total = others.length + owner.detached.length;
+  const failing = counted.filter(failsOnStable).length + failingDetached;
+  const total = counted.length + owner.detached.length;
   return failing > total / 2;
 }
 
@@ -68,8 +69,10 @@ function areMostFailing(facts: Facts, owner: Owner, pods: readonly TargetPod[]):
  * surge. Such a gap in our own rollout is no evidence that stable does not serve.
  */
 function isEmptiedByRollout({ state, rollout }: Facts, owner: Owner): boolean {
-  const mayLoseAllPods = owner.wanted > 0 && owner.unavailable >= owner.wanted;
+  const { wanted, unavailable: maxUnavailable } = owner;
+  const mayLoseAllPods = wanted > 0 && maxUnavailable >= wanted;
   if (!mayLoseAllPods || rollout.kind === 'Idle') return false;
+  // The present rollout releases this workload in waves.
   return state.releases.some(
     (it) => it.owner === owner.name && it.rollout === rollout.number && it.noWaves === null,
   );
@@ -82,7 +85,7 @@ function isStillInstalling(
   pods: readonly TargetPod[],
 ): boolean {
   const isNew = createdAt !== undefined && now < createdAt + INSTALL_MS;
-  // A new leader has seen no pod Ready, so the pod's own timestamps have to agree.
+  // `wasEverReady` knows only what this leader saw. `isYetToServe` also reads the pod's timestamps.
   const hasNotServed = (pod: TargetPod) => !wasEverReady(pod) && isYetToServe(pod);
   return isNew && pods.length > 1 && detached.length === 0 && pods.every(hasNotServed);
 }
@@ -104,8 +107,9 @@ export function hasNeverServed(view: View): boolean {
 }
 
 /**
- * Whether the rollout passes without pods. An edit that began with pods does not: its canary may
- * have been failing. A new pod spec does, because old code must not start again after a migration.
+ * Whether the waves pass at once, because the workloads are scaled to zero. They do in two cases:
+ * - The rollout began at zero (`isAtZero`). If it began with pods, its canary may have failed.
+ * - It has a new pod spec, because old code must not start again after a migration.
  */
 export function passesAtZero(view: ActiveView): boolean {
   const hasNewSpec = view.releases.some(({ stage, isSameSpec }) => stage === 'open' && !isSameSpec);

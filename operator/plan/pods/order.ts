@@ -20,7 +20,7 @@ const GROUPS = {
   /** The pod has an earlier edit. Taking it again lets a burst of edits use one canary. */
   offStable: '2',
   usual: '3',
-  /** The pod was created during the rollout, or a gate compares the canaries with it. */
+  /** The pod was created during the rollout, or a gate needs it on stable: see `freshPods`. */
   late: '4',
   /** The pod must not be replaced. */
   blocked: '5',
@@ -42,6 +42,7 @@ function groupOf(snapshot: Snapshot, pod: TargetPod, fresh: readonly TargetPod[]
   if (pod.pin?.blocked != null) return GROUPS.blocked;
   if (goesFirst(snapshot, pod)) return GROUPS.failing;
   const revision = pod.running?.revision;
+  // The pod lacks the candidate's template or pin, and has left stable already.
   if (pod.isBehind && revision !== snapshot.stable)
     return revision === snapshot.candidate ? GROUPS.lacksTemplate : GROUPS.offStable;
   if (isLate(pod, snapshot.rollout) || fresh.includes(pod)) return GROUPS.late;
@@ -53,8 +54,7 @@ function rankInGroup(snapshot: Snapshot, pod: TargetPod): string {
   // Each revision gets different canaries, and a restarted operator picks the same ones again.
   if (ordinal === undefined) return hash('sha256', `${snapshot.candidate}/${uid}`);
   // A StatefulSet's pods go from the highest number down, as its own controller replaces them.
-  // Failing pods go from the lowest up, because the controller creates no pod behind one that
-  // fails.
+  // Failing pods go from the lowest up, because a failing web-0 blocks the creation of web-1.
   const rank = goesFirst(snapshot, pod) ? ordinal : 1e9 - ordinal;
   return String(rank).padStart(10, '0');
 }
@@ -71,24 +71,31 @@ export function freshPods(snapshot: Snapshot): readonly TargetPod[] {
   const oldestFirst = onStable.toSorted(
     (a, b) => (a.running?.at ?? 0) - (b.running?.at ?? 0) || (a.uid < b.uid ? -1 : 1),
   );
+  // The map keeps the last entry for each workload, which is the newest.
   return [...new Map(oldestFirst.map((pod) => [pod.owner, pod])).values()];
 }
 
-/** A failing pod gets the change first, unless it may be a standby, which the waves skip. */
+/**
+ * A failing pod gets the candidate first. But an unready pod may be a standby, which the waves
+ * skip. So a pod goes first only if it clearly fails, or if there is a reason not to skip it.
+ */
 export function goesFirst(snapshot: Snapshot, pod: TargetPod): boolean {
   const { rollout } = snapshot;
   if (pod.ready) return false;
-  const wasUnhealthy = isActive(rollout) && rollout.unhealthy.includes(pod.name);
-  if (isCrashing(pod) || wasUnhealthy) return true;
+  const failedBeforeRollout = isActive(rollout) && rollout.unhealthy.includes(pod.name);
+  if (isCrashing(pod) || failedBeforeRollout) return true;
   if (!isFailing(pod, snapshot)) return false;
   // A pod that lacks the template or the pin has to be replaced anyway, standby or not.
   if (pod.isBehind === true) return true;
-  if (reloadsInPlace(pod) || !isYetToServe(pod)) return false;
   // A new pod that has never served has nothing to lose, and would block a workload without surge.
-  return isLate(pod, rollout) || blocksEveryFix(snapshot, pod);
+  const isStuckStarting = !reloadsInPlace(pod) && isYetToServe(pod);
+  return isStuckStarting && (isLate(pod, rollout) || blocksEveryFix(snapshot, pod));
 }
 
-/** The Deployment has no surge, and only pods of a superseded edit serve, so none may stop. */
+/**
+ * The Deployment has no surge, and only pods of a superseded edit are Ready. None of them may stop,
+ * so a fix can begin only on an unready pod.
+ */
 function blocksEveryFix(snapshot: Snapshot, { owner }: TargetPod): boolean {
   const workload = snapshot.owners.find(({ name }) => name === owner);
   if (workload?.kind !== 'Deployment' || workload.surge > 0) return false;

@@ -18,7 +18,8 @@ import { startedPods } from './state.ts';
 const RECOVERY_MS: Millis = 10_000;
 
 /**
- * If at most half of the pods on stable are Ready: the rollout's failure, with that count added.
+ * Another cause is likely if at most half of the pods on stable are Ready. Then this returns the
+ * rollout's failure, with that count added to its message. Otherwise it returns null.
  */
 export function findOtherCause(snapshot: Snapshot): Failure | null {
   const failure = recentHealthFailure(snapshot);
@@ -42,7 +43,8 @@ function podsToCompare({ pods, now, stable, rollout }: Snapshot): readonly Targe
     ({ running }) => running?.revision === stable && running.at < startedAt,
   );
   if (neverEdited.length > 0) return neverEdited;
-  // The edit may have damaged all pods for good. That is unlikely only if it has passed a wave.
+  // All pods had the edit, and it may have damaged them for good. So they count only if the edit
+  // has passed a wave, which makes that unlikely, and if they have had time to recover.
   const hasPassedAWave = rollout.waves.some(({ passedAt }) => passedAt !== null);
   const hadTimeToRecover = healthyBefore
     .map((pod) => recoveryDeadline(pod, stable))
@@ -63,8 +65,8 @@ export function nextRecoveryDeadline(snapshot: Snapshot): Millis | null {
 }
 
 /**
- * Returns the failure if the rollout has just failed because of unhealthy pods. Always null for a
- * second try, and for pods that are replaced.
+ * Returns the failure if the rollout has just failed because of unhealthy pods. Null for a last
+ * try, whose failure is final. Null also for pods that are replaced: evidence.ts compares those.
  */
 function recentHealthFailure(snapshot: Snapshot): Failure | null {
   const { rollout, driver, now } = snapshot;

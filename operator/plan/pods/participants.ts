@@ -20,7 +20,8 @@ export function selectParticipants(snapshot: Snapshot): Snapshot {
 function selectForReload(snapshot: Snapshot): Snapshot {
   const { rollout, releases, workloads } = snapshot;
   const hasUnhealthyPods = isActive(rollout) && rollout.unhealthy.length > 0;
-  // A shortcut for large fleets. Lost pods need no role: `startedPods` leaves them out.
+  // Only a release or a pod that failed before the rollout needs roles. Skipping them saves time in
+  // large fleets. Lost pods need no role here, because `startedPods` leaves them out.
   const needsRoles = releases.length > 0 || hasUnhealthyPods;
   if (!needsRoles) return snapshot;
 
@@ -41,11 +42,11 @@ function selectForReplacement(snapshot: Snapshot): Snapshot {
 
   // Even an unaffected workload stays in `owners`, because it may have detached pods.
   const owners = workloads.filter(
-    (owner) => releasing.has(owner.name) || hasPodsToReplace(snapshot, owner),
+    (owner) => releasing.has(owner.name) || hasOrExpectsPods(snapshot, owner),
   );
 
-  // Placeholders keep a wave's share the same. A release needs none, because it counts its share
-  // from the replicas. An unaffected workload has no share.
+  // Only workloads whose pods the waves pick get placeholders. A release counts its share from the
+  // replicas instead. A workload is unaffected if none of its pods takes part.
   const unaffected = ownerNames(pods).difference(ownerNames(participants));
   const inWaves = owners.filter(({ name }) => !releasing.has(name) && !unaffected.has(name));
   return { ...snapshot, owners, pods: [...participants, ...missingPods(inWaves, now)] };
@@ -55,18 +56,20 @@ function releasingOwnerNames({ releases }: Snapshot): ReadonlySet<string | undef
   return new Set(releases.filter(({ stage }) => stage === 'open').map(({ owner }) => owner.name));
 }
 
-function hasPodsToReplace({ rollout }: Snapshot, { templates, stuck }: Owner): boolean {
-  // A workload that a person updates pod by pod, as with OnDelete, lists no templates.
+function hasOrExpectsPods({ rollout }: Snapshot, { templates, stuck }: Owner): boolean {
+  // A workload with OnDelete or a partition lists no templates, and is assumed to have pods.
   const hasPods = templates.length === 0 || templates.some((it) => it.hasPods);
   // A workload whose only pod is being replaced has none for a moment. Its next pod needs a slot.
-  return hasPods || (isActive(rollout) && stuck === null);
+  const canCreatePods = stuck === null;
+  return hasPods || (isActive(rollout) && canCreatePods);
 }
 
-/** False if the candidate differs from stable only in sources that the pod does not read. */
+/** The rollout changes a source that the pod reads, or it is a restart that concerns the pod. */
 function isAffected({ rollout, candidate, stable }: Snapshot, pod: TargetPod): boolean {
   const restart = currentRestart(rollout);
   if (restart !== null) return restart.concerns(pod);
-  return !(isPinnedTo(pod, candidate) && isPinnedTo(pod, stable));
+  const readsSameInBoth = isPinnedTo(pod, candidate) && isPinnedTo(pod, stable);
+  return !readsSameInBoth;
 }
 
 function ownerNames(pods: readonly TargetPod[]): ReadonlySet<string | undefined> {

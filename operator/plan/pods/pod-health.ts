@@ -51,6 +51,8 @@ export function hasLostReadiness(pod: TargetPod): boolean {
   const { pin, unreadySince } = pod;
   if (isServing(pod) || pin?.begunAt == null) return false;
   const wasSeenReady = pin.firstReadyAt !== null;
+  // A new leader has not seen the pod Ready. But a pod that was never Ready has been unready since
+  // before its first container started (`begunAt`).
   const becameUnreadyAfterStart = (unreadySince ?? 0) > pin.begunAt;
   return wasSeenReady || becameUnreadyAfterStart;
 }
@@ -60,7 +62,7 @@ export function isYetToServe(pod: TargetPod): boolean {
   return !isServing(pod) && !hasLostReadiness(pod);
 }
 
-/** The pod is not Ready, and is in trouble or has used up its grace period. */
+/** The pod does not serve. Either the cause is known (`trouble`), or its grace period is over. */
 export function isDown(pod: TargetPod, { policy, now }: Pick<Snapshot, 'policy' | 'now'>): boolean {
   return !isServing(pod) && (pod.pin?.trouble != null || now >= graceEndsAt(pod, policy));
 }
@@ -71,11 +73,12 @@ export function isFailing(pod: TargetPod, snapshot: Pick<Snapshot, 'policy' | 'n
   // An unready pod that reloads may be a standby, so only a crash loop counts: a container is down
   // now, and there was a restart before.
   if (reloadsInPlace(pod)) return !ready && endedAt.length > 0 && countRestarts(pod) > 0;
+  // `outside`: the config cannot be the cause, as when the pod finds no node.
   return isDown(pod, snapshot) && pin?.trouble?.cause !== 'outside';
 }
 
 /**
- * The pod's containers end, or cannot start with its config. Unlike a standby, it serves nobody.
+ * A container has exited (`ended`), or cannot start (`config`). Such a pod cannot be a standby.
  */
 export function isCrashing(pod: TargetPod): boolean {
   const cause = pod.pin?.trouble?.cause;

@@ -40,7 +40,10 @@ export function isOnSuperseded(
   return stable !== null && revision !== null && revision !== stable && revision !== candidate;
 }
 
-/** The pod refers to the copies of that revision. That may be true of several revisions at once. */
+/**
+ * The pod refers to the copies of that revision. A pod is pinned to both r1 and r2 if they differ
+ * only in a source that it does not read.
+ */
 export function isPinnedTo({ pin }: TargetPod, revision: Revision | null): boolean {
   return revision !== null && pin?.on?.includes(revision) === true;
 }
@@ -57,13 +60,15 @@ export function departsWithCandidate({ on }: DepartedPod, { candidate, stable }:
 export function returnsAtOnce(pod: TargetPod, snapshot: Snapshot): boolean {
   const { running, asked } = pod;
   const { candidate, state } = snapshot;
+  if (asked !== null) return true;
   // If the pod's revision is unknown, stable is the safest one.
-  if (asked !== null || running === null || running.revision === null) return true;
+  if (running === null || running.revision === null) return true;
   if (isQuarantined(snapshot, running.revision)) return true;
 
   // A pod that got its revision before the present stable is only catching up.
   const isNewerThanStable = running.at >= (state.stable?.since ?? 0);
   if (!isNewerThanStable) return false;
+  // The pod's revision is newer than stable, and no rollout is running. So it was given up.
   if (candidate === null) return true;
 
   // A pod on a superseded edit waits, so that two good edits do not reload all pods at once. But a
@@ -71,7 +76,10 @@ export function returnsAtOnce(pod: TargetPod, snapshot: Snapshot): boolean {
   return reloadsInPlace(pod) && isOnSuperseded(pod, snapshot) && isFailing(pod, snapshot);
 }
 
-/** For a pod as it was observed, before it has a role. Unknown content counts as stable. */
+/**
+ * The pod runs stable, or its content is unknown. Unlike `runsStable`, this also works before
+ * roles.ts has derived `running` from the pod's pin.
+ */
 export function mayRunStable(pod: TargetPod, { stable }: Facts): boolean {
   if (pod.pin?.on != null) return isPinnedTo(pod, stable);
   return pod.running === null || pod.running.revision === stable;

@@ -33,20 +33,20 @@ export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): re
 function eligiblePods(snapshot: Snapshot, pods: readonly TargetPod[]): readonly TargetPod[] {
   const { rollout, driver } = snapshot;
   const connected = pods.filter(({ link }) => link.kind === 'connected');
-  // Only unready pods are left to try a fix on.
+  // If all pods are down, a fix can only be tried on an unready pod.
   if (areAllPodsDown(snapshot)) return connected;
   const replacesWithoutWaves = driver.replacesPods && rollout.noWaves !== null;
   if (replacesWithoutWaves) return connected;
 
-  // A skipped pod catches up with content later, but never with a pin. So the last wave of a
-  // restart takes every pod that `isBehind`.
+  // A skipped pod gets new content later, but a restart does not come back to it. So the last wave
+  // also takes each unready pod that the restart has yet to replace (`isBehind`).
   const isLastChance = (pod: TargetPod) => pod.isBehind === true && isLastWave(rollout);
   return connected.filter((pod) => pod.ready || goesFirst(snapshot, pod) || isLastChance(pod));
 }
 
 /**
- * A slot is a place in the open wave. A pod holds one if it has the candidate, refused it in this
- * rollout, or may have it because it has not reported to a new leader.
+ * A pod holds a slot if it runs or is asked for the candidate, or has refused it in this rollout.
+ * A pod that has not reported to a new leader holds one too, because it may have the candidate.
  */
 export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
   const { candidate } = snapshot;
@@ -87,8 +87,8 @@ function spreadOver(
     return count;
   };
   for (const pod of alreadyInWave) countOne(domainOf(pod));
-  // The second pod of a domain comes after the first ones of all others. Within that, the order
-  // stays.
+  // A pod's `turn` is the number of pods before it in its domain. Pods in the zones a, a, b have
+  // the turns 0, 1, 0, so their new order is a, b, a.
   return waiting
     .map((pod, index) => ({ pod, index, turn: countOne(domainOf(pod)) }))
     .toSorted((a, b) => a.turn - b.turn || a.index - b.index)

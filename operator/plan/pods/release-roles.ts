@@ -50,6 +50,7 @@ export function withReleaseRole(snapshot: Snapshot, pod: TargetPod, release: Rel
 }
 
 function withWaitingRole(snapshot: Snapshot, pod: TargetPod, release: Release): TargetPod {
+  // The controller moves these pods at its own pace, so we do not hold the template back.
   if (isUnbounded(release, snapshot.rollout)) return pod;
   if (!release.driver.keepsOldTemplate) return blockIfSpecWouldChange(snapshot, pod, release);
   if (pod.template === release.from.name) return pod;
@@ -78,6 +79,7 @@ function blockIfSpecWouldChange(
   return { ...pod, pin: { ...pod.pin, blocked } };
 }
 
+/** A pod of the new template is `released` if it has the candidate's content, or may have it. */
 function withNewPodRole(snapshot: Snapshot, pod: TargetPod): TargetPod {
   const { candidate, rollout, now } = snapshot;
   const released: TargetPod = { ...countAs(pod, candidate), role: 'released' };
@@ -89,7 +91,7 @@ function withNewPodRole(snapshot: Snapshot, pod: TargetPod): TargetPod {
   const startsInRollout =
     pod.pin?.sidecar === 'starting' || isSince(pod.bornAt, rollout.startedAt ?? 0);
   if (hasSilentSidecar && startsInRollout) return released;
-  // An older one may have an earlier candidate. The link `unreported` makes the wave wait for it.
+  // An older sidecar may have an earlier candidate. As `unreported`, it makes the wave wait.
   if (hasSilentSidecar && now < reportsDeadline(snapshot))
     return { ...released, link: { kind: 'unreported' } };
 
@@ -98,8 +100,8 @@ function withNewPodRole(snapshot: Snapshot, pod: TargetPod): TargetPod {
 }
 
 /**
- * An old pod belongs on stable, unless it could only get there by a successor with the new
- * template.
+ * A pod of an old template belongs on stable. It is ignored if it cannot get there, because its
+ * successor would have another template.
  */
 function withOldPodRole(
   snapshot: Snapshot,
@@ -114,21 +116,25 @@ function withOldPodRole(
 }
 
 /**
- * An only pod serves on a superseded edit, and the open wave is about to replace it. Sending it to
- * stable first would start a third pod.
+ * The single replica serves on a superseded edit, and the open wave is about to replace it. Sending
+ * it to stable first would start a third pod, beside this one and its successor.
  */
 function mayAwaitItsSuccessor(snapshot: Snapshot, pod: TargetPod): boolean {
   if (snapshot.rollout.kind === 'Pending' || reloadsInPlace(pod)) return false;
   return isServing(pod) && isOnSuperseded(pod, snapshot);
 }
 
+/** Gives the pod its role, and notes that it lacks a part of the candidate (`isBehind`). */
 function markBehind({ stable }: Snapshot, pod: TargetPod, role: 'stable' | 'ignored'): TargetPod {
   // A pin that fits both revisions counts as stable here.
   const counted = isPinnedTo(pod, stable) ? countAs(pod, stable) : pod;
   return { ...counted, role, isBehind: true };
 }
 
-/** The controller is about to remove an old pod, so that pod need not get stable. */
+/**
+ * A pod with an old template and outdated config is ignored, because its controller is about to
+ * remove it. Returning `pod` as it is leaves it without a role.
+ */
 function withPassedRole(
   snapshot: Snapshot,
   pod: TargetPod,
@@ -136,15 +142,16 @@ function withPassedRole(
 ): TargetPod {
   const { candidate, stable } = snapshot;
   const revision = pod.running?.revision;
-  if (pod.template === template.name || revision === stable) return pod;
+  const isOutdated = pod.template !== template.name && revision !== stable;
+  if (!isOutdated) return pod;
   // But a StatefulSet waits for an unready pod, which may need stable to start or to recover.
   const needsStable = pod.phase === 'booting' || isFailing(pod, snapshot);
   if (owner.kind === 'StatefulSet' && needsStable) return pod;
 
   const ignored: TargetPod = { ...pod, role: 'ignored' };
   if (candidate === null) return ignored;
-  // During a rollout, the waves pick the pod as usual. But undone content is quarantined, so a pod
-  // that has it would reload stable at once.
+  // During a later rollout, the waves pick the pod as usual. A pod with the content of an undone
+  // release stays ignored: that content is quarantined, so the pod would reload stable at once.
   return reloadsInPlace(pod) && runsUndoneRelease(pod, snapshot) ? ignored : pod;
 }
 

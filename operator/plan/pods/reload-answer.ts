@@ -57,13 +57,14 @@ export function readSidecarAnswer(
     const until = retryWaitsUntil(snapshot, pod);
     return { kind: 'awaited', until, message: `${name} is yet to be asked` };
   }
-  if (countCrashes(snapshot, pod, running) > policy.restarts)
+  if (countBlamedRestarts(snapshot, pod, running) > policy.restarts)
     return failedAnswer('PodRestarted', `${name} restarted after it applied ${revision}`);
   return pod.ready ? { kind: 'applied' } : judgeUnreadyPod(snapshot, pod, running);
 }
 
 /**
- * The pod has applied the revision. A reload, or a restart that the policy allows, may take time.
+ * The pod has applied the revision, but is not Ready. It fails at once if it stopped being Ready in
+ * the bake. Otherwise, or if an allowed restart may explain it, the pod gets time to recover.
  */
 function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): PodAnswer {
   const { policy, now, rollout } = snapshot;
@@ -78,23 +79,25 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
   }
 
   const notReady = `${name} applied ${revision}, and is not Ready`;
-  const reportedBy = (unreadySince ?? 0) + KUBELET_LAG_MS;
-  const mayBeUnreportedRestart = restarts.length < policy.restarts && now < reportedBy;
+  const kubeletDeadline = (unreadySince ?? 0) + KUBELET_LAG_MS;
+  const mayBeUnreportedRestart = restarts.length < policy.restarts && now < kubeletDeadline;
   if (mayBeUnreportedRestart)
-    return { kind: 'awaited', until: reportedBy, message: `${notReady} any more` };
+    return { kind: 'awaited', until: kubeletDeadline, message: `${notReady} any more` };
+
+  // A bake begins only when the pods of the wave are Ready.
   const wasReadyWhenBakeBegan = rollout.kind === 'Baking' && appliedAt <= rollout.since;
   if (wasReadyWhenBakeBegan) return failedAnswer('PodNotReady', `${notReady} any more`);
-  // The policy's timeout is for a reload. A start may take much longer, unless the app crashes.
+
+  const extraMs = needsTimeToStart(snapshot, pod, running) ? START_MS : 0;
+  return failAfterTimeout(snapshot, appliedAt + extraMs, 'PodNotReady', notReady);
+}
+
+/** The policy's timeout is for a reload. A start may take much longer, unless the app crashes. */
+function needsTimeToStart({ workloads }: Snapshot, pod: TargetPod, running: Running): boolean {
+  // Only a release starts new pods as its canaries, and a release needs a workload.
+  const canRelease = workloads.length > 0;
   const isInCrashLoop = countRestarts(pod) > 1;
-  // Only the release of a workload starts new pods as its canaries.
-  const canRelease = snapshot.workloads.length > 0;
-  const isStarting = running.proof === 'Booted' && canRelease && !isInCrashLoop;
-  return failAfterTimeout(
-    snapshot,
-    appliedAt + (isStarting ? START_MS : 0),
-    'PodNotReady',
-    notReady,
-  );
+  return running.proof === 'Booted' && canRelease && !isInCrashLoop;
 }
 
 /** The pod is awaited until the policy's timeout has passed, and has failed afterwards. */
@@ -109,18 +112,20 @@ function failAfterTimeout(
 }
 
 /**
- * The restarts that count against the revision. Many apps restart until their database is
- * available, so for a pod that booted on the revision, only those during the bake count.
+ * Counts the restarts that are blamed on the revision. After a reload, all of them are. For a pod
+ * that booted on it, only those in the bake are: many apps restart until their database is up.
  */
-function countCrashes({ rollout }: Snapshot, pod: TargetPod, running: Running): number {
+function countBlamedRestarts({ rollout }: Snapshot, pod: TargetPod, running: Running): number {
   if (hasReloaded(pod)) return restartsSince(pod, running.at).length;
-  if (rollout.kind !== 'Baking' || running.at > rollout.since) return 0;
+  if (rollout.kind !== 'Baking') return 0;
+  const hasBootedInBake = running.at > rollout.since;
+  if (hasBootedInBake) return 0;
   const startsInBake = pod.startedAt.filter((start) => start > rollout.since);
   // If the node's clock is ahead, even a first start seems to be in the bake.
   return Math.min(startsInBake.length, countRestarts(pod));
 }
 
-/** The restarts after a reload. */
+/** The times of the restarts after `since`. Empty for a pod that has not reloaded. */
 function restartsSince(pod: TargetPod, since: Millis): readonly Millis[] {
   return hasReloaded(pod) ? pod.startedAt.filter((start) => start > since) : [];
 }

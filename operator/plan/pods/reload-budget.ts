@@ -38,29 +38,28 @@ export function createBudget(
   if (driver.replacesPods) return { take: () => !isHeld, isFreedSoon: () => false };
   const started = startedPods(pods);
   const max = isHeld ? 0 : allowedUnavailable(policy.maxUnavailable, started.length);
-  const asked = new Set<Uid>(
+  const reloading = new Set<Uid>(
     [...started.filter((pod) => isMidReload(snapshot, pod)), ...returning].map(({ uid }) => uid),
   );
   const becameUnready = new Set<Uid>(podsUnreadySinceStart(snapshot).map(({ uid }) => uid));
-  const unavailable = asked.union(becameUnready);
+  const unavailable = reloading.union(becameUnready);
   return {
     take: ({ uid, ready }) => {
-      // A pod that is not Ready is unavailable already: it competes only with pods that are being
-      // asked.
-      const competing = ready ? unavailable : asked;
+      // An unready pod is unavailable already, so only other reloads can make it wait.
+      const competing = ready ? unavailable : reloading;
       const countWithPod = competing.size + (competing.has(uid) ? 0 : 1);
       if (countWithPod > max) return false;
-      asked.add(uid);
+      reloading.add(uid);
       unavailable.add(uid);
       return true;
     },
-    isFreedSoon: () => asked.size > 0 && becameUnready.size < max,
+    isFreedSoon: () => reloading.size > 0 && becameUnready.size < max,
   };
 }
 
 /**
- * Names the unready pods that keep all `waiting` pods from reloading. Null if there is no such
- * block.
+ * Returns a reason if unready pods use up the whole budget, so that no `waiting` pod can reload.
+ * Null if a hold explains the wait, or if the wait may soon end by itself.
  */
 export function whyReloadsWait(snapshot: Snapshot, waiting: readonly TargetPod[]): Reason | null {
   const { policy, pods } = snapshot;
@@ -77,7 +76,7 @@ export function whyReloadsWait(snapshot: Snapshot, waiting: readonly TargetPod[]
   return { reason: 'PodsNotReady', limit: String(policy.maxUnavailable), names };
 }
 
-/** For each pod that is not Ready after a reload: the time until which that is allowed. */
+/** A pod may be unready for the timeout after its reload. Returns when each such wait ends. */
 export function settleDeadlines({
   pods,
   policy,
@@ -98,7 +97,8 @@ function podsUnreadySinceStart({ pods, rollout, candidate }: Snapshot): readonly
   const unready = pods.filter(
     (pod) => pod.managed && startedAt !== null && becameUnreadySince(pod, startedAt),
   );
-  // One canary may be lost with its node by chance. If there are more, the edit may be the cause.
+  // Lost pods use no budget, except for lost canaries after the first. One canary may lose its node
+  // by chance. If more do, the edit may be the cause.
   const lostCanaries = unready.filter(
     (pod) => pod.isLost && runsOrIsAskedFor(pod, candidate ?? ''),
   );
@@ -123,7 +123,8 @@ function becameUnreadySince(
 }
 
 /**
- * A pod that does not answer stops counting after its timeout, so it does not use budget for ever.
+ * The pod was asked to reload, and has yet to answer. After the timeout it no longer counts, so a
+ * silent pod does not use budget for ever.
  */
 export function isMidReload({ policy, now }: Snapshot, { asked }: TargetPod): boolean {
   return asked !== null && now < asked.at + timeoutMs(policy);

@@ -4,12 +4,11 @@
  * budget = maxSurge + maxUnavailable - pods that are missing or not Ready
  *
  * Both limits come from the workload's strategy, and the policy's `maxUnavailable` caps each of
- * them. With a surge, some broken pods are not subtracted, so that they do not block the rollout. A
- * StatefulSet instead replaces one pod at a time. For example, with a surge of 2, a
- * `maxUnavailable` of 1 and one successor that is still starting, 2 more pods may be replaced.
+ * them. For example, with a surge of 2, a `maxUnavailable` of 1 and one successor that is still
+ * starting, 2 more pods may be replaced. A StatefulSet instead replaces one pod at a time.
  *
  * With a surge, we "detach" a pod: it leaves its ReplicaSet, and serves until the "successor" that
- * the ReplicaSet creates for it is Ready.
+ * the ReplicaSet creates for it is Ready. Without a surge, the pod goes before its successor comes.
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
@@ -28,17 +27,19 @@ export function replacementBudget(
 ): number {
   const { policy, pods } = snapshot;
   const { name, wanted, missing, stranded = 0, surge, kind } = owner;
+  const hasSurge = surge > 0;
   // A ReplicaSet with too many pods has already chosen one to delete. Detaching does not stop that.
-  if (surge > 0 && countReadyBeyondSets(owner, pods) > 0) return 0;
+  if (hasSurge && countReadyBeyondSets(owner, pods) > 0) return 0;
 
   // A due pod may be within its `minReadySeconds`. It must not block its own replacement.
   const unready = pods.filter((pod) => pod.owner === name && !pod.ready && !due.includes(pod));
-  // Without a surge, each replacement takes a serving pod away, so every unready pod counts.
-  const tolerated = surge > 0 ? countTolerated(snapshot, owner, unready) : 0;
-  // With a surge, the replaced pod serves on, so it does not matter which others are about to go.
-  const leaving = surge > 0 ? 0 : countLeaving(snapshot, owner);
+  // With a surge, the replaced pod keeps serving. So most pods that are down on stable are
+  // "tolerated": they do not block the rollout. Pods that are about to go do not block it either.
+  const tolerated = hasSurge ? countTolerated(snapshot, owner, unready) : 0;
+  const aboutToGo = hasSurge ? 0 : countAboutToGo(snapshot, owner);
   // `stranded` counts the pods of a DaemonSet on lost nodes.
-  const downCount = missing + stranded + unready.length + leaving - tolerated;
+  const downCount = missing + stranded + unready.length + aboutToGo - tolerated;
+
   if (kind === 'StatefulSet') return downCount === 0 ? 1 : 0;
   const allowedSurge = Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted));
   return Math.max(0, allowedSurge + maxUnavailablePods(snapshot, owner) - downCount);
@@ -48,15 +49,17 @@ export function replacementBudget(
  * Counts the Ready pods of ReplicaSets that a release is scaling down. They go as soon as
  * `maxUnavailable` allows it, so a replacement cannot rely on them.
  */
-function countLeaving(snapshot: Snapshot, { name }: Owner): number {
+function countAboutToGo(snapshot: Snapshot, { name }: Owner): number {
   const { releases, rollout, pods } = snapshot;
   const release = releases.find(({ owner }) => owner.name === name);
+  // Only a Deployment has ReplicaSets, and we size them only in a bounded release.
   if (!release?.driver.keepsOldTemplate || isUnbounded(release, rollout)) return 0;
   const { from, template, stage } = release;
-  const offStable = pods.filter(
+  const offStableTemplate = pods.filter(
     (pod) => pod.owner === name && pod.ready && pod.template !== from.name,
   );
-  const onNewTemplate = offStable.filter((pod) => pod.template === template.name);
-  const allowed = stage === 'open' ? allowedInRelease(snapshot, release) : 0;
-  return offStable.length - Math.min(onNewTemplate.length, allowed);
+  // Of these pods, only the canaries that the release allows will stay.
+  const canaries = offStableTemplate.filter((pod) => pod.template === template.name);
+  const allowedCanaries = stage === 'open' ? allowedInRelease(snapshot, release) : 0;
+  return offStableTemplate.length - Math.min(canaries.length, allowedCanaries);
 }

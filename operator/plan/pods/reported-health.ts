@@ -31,7 +31,7 @@ export type PodVitals = {
 /** The pods are sorted by name. `changesAt`: when the answer may change without an event. */
 export type Health = {
   readonly failing: readonly { readonly name: string; readonly message: string }[];
-  /** New pods that crash, and still have time for their first start. */
+  /** Pods that crash in their first start. They are not `failing` before `FIRST_START_MS` ends. */
   readonly struggling: Health['failing'];
   readonly changesAt: Millis | null;
 };
@@ -67,34 +67,40 @@ export function judgeHealth(pods: readonly PodVitals[], now: Millis): Health {
   };
 }
 
-/** The time in which the pod counts as failing, if nothing else happens. Null if there is none. */
+/**
+ * The period in which the pod counts as failing, if nothing else happens. Null if there is none.
+ * It may begin in the future (`from`), because an unready pod gets time to start or to recover.
+ * It lasts `until` the pod is Ready and its crash loops have ended. `isNew`: it was never Ready.
+ */
 function failingPeriod(pod: PodVitals, takeoverAt: Millis | undefined) {
   const { name, bornAt, readySince, unreadySince, trouble, containers } = pod;
   const loopEnds = containers.flatMap((it) => crashLoopEnd(it) ?? []);
   const isDown = readySince === undefined && !isStandby(pod, takeoverAt);
   if (!isDown && loopEnds.length === 0) return null;
 
-  const stoppedAt = unreadySince ?? bornAt;
+  const unreadyAt = unreadySince ?? bornAt;
   // A loop that ended before the pod became unready does not explain why it is unready.
-  const isLooping = loopEnds.some((end) => end > stoppedAt);
+  const isLooping = loopEnds.some((end) => end > unreadyAt);
   const symptom = isLooping ? 'it keeps restarting' : 'it is not Ready any more';
   const until = isDown ? OPEN_END : Math.max(...loopEnds);
   const period = { name, message: trouble?.message ?? symptom, until, isNew: !wasReadyOnce(pod) };
   if (period.isNew) return { ...period, from: bornAt + FIRST_START_MS };
   if (isLooping) return { ...period, from: AT_ONCE };
-  return { ...period, from: stoppedAt + UNREADY_MS };
+  return { ...period, from: unreadyAt + UNREADY_MS };
 }
 
 /**
- * A standby was never Ready, or it stopped when the only Ready pod took over. Its app has no error.
- * Trouble from `outside`, such as a missing node, is no error of the app.
+ * An unready pod is a standby if its app has no error, and it was never Ready or has handed over to
+ * the only Ready pod. Trouble from `outside`, such as a missing node, is no error of the app.
  */
 function isStandby(pod: PodVitals, takeoverAt: Millis | undefined): boolean {
   const { trouble, unreadySince, bornAt } = pod;
   const hasAppError = trouble?.cause === 'ended' || trouble?.cause === 'config';
   if (hasAppError) return false;
   if (!wasReadyOnce(pod)) return true;
-  return takeoverAt !== undefined && Math.abs(takeoverAt - (unreadySince ?? bornAt)) < UNREADY_MS;
+  // In a handover, one pod becomes unready at about the time when the other becomes Ready.
+  const unreadyAt = unreadySince ?? bornAt;
+  return takeoverAt !== undefined && Math.abs(takeoverAt - unreadyAt) < UNREADY_MS;
 }
 
 /** An operator that has just started has not seen the pod Ready, but the pod's times still tell. */
@@ -111,9 +117,11 @@ function crashLoopEnd({
 }: PodVitals['containers'][number]): Millis | null {
   const startedAt = starts.at(-1) ?? 0;
   if (endedAt !== null) {
+    // The container has ended. A single crash is no loop.
     const hasCrashedAgain = starts.length > 1 && endedAt - startedAt < CRASH_LOOP_MS;
     return hasCrashedAgain ? OPEN_END : null;
   }
+  // The container runs, but may crash again. `lastRunMs` is set only from its second restart on.
   const wasLastRunShort = lastRunMs !== undefined && lastRunMs < CRASH_LOOP_MS;
   return wasLastRunShort ? startedAt + Math.max(MIN_RUN_MS, 2 * lastRunMs) : null;
 }

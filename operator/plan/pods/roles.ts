@@ -28,7 +28,7 @@ export function assignRoles(snapshot: Snapshot): readonly TargetPod[] {
     const pod = withPinnedRevision(snapshot, observed);
     if (pod.isLost) return { ...pod, role: 'ignored' };
     const withRole = release === undefined ? pod : withReleaseRole(snapshot, pod, release);
-    const marked = markIfContentStays(snapshot, withRole, release);
+    const marked = markIfBehind(snapshot, withRole, release);
     return isUncured(snapshot, marked) ? excuseUncuredPod(snapshot, marked, release) : marked;
   });
 }
@@ -38,30 +38,29 @@ function withPinnedRevision({ candidate, stable }: Snapshot, pod: TargetPod): Ta
   const { pin, bornAt } = pod;
   if (pin === undefined) return pod;
   // A pin fits several revisions if they differ only in sources that the pod does not read.
-  const inUse = [candidate, stable].find((revision) => isPinnedTo(pod, revision));
+  const candidateOrStable = [candidate, stable].find((revision) => isPinnedTo(pod, revision));
+  const pinned = candidateOrStable ?? pin.on?.[0] ?? OTHER_REVISION;
   // A pod with unknown content counts as running stable, so a wave replaces it like the others.
-  const revision = pin.on === null ? stable : (inUse ?? pin.on[0] ?? OTHER_REVISION);
+  const isContentUnknown = pin.on === null;
+  const revision = isContentUnknown ? stable : pinned;
   return { ...pod, running: { revision, at: bornAt, proof: 'Booted' } };
 }
 
 /**
- * A restart, or a template without an edit, keeps the content. All pods would look done, so this
- * marks those that are not.
+ * In a restart, or a release without an edit, the candidate has the same content as stable. By
+ * content alone, every pod would look done. So `isBehind` marks the pods that are not done.
  */
-function markIfContentStays(
-  snapshot: Snapshot,
-  pod: TargetPod,
-  release: Release | undefined,
-): TargetPod {
+function markIfBehind(snapshot: Snapshot, pod: TargetPod, release: Release | undefined): TargetPod {
   const { rollout, candidate, stable, isLeaving = false } = snapshot;
   const restart = currentRestart(rollout);
   if (restart !== null) {
     // With `mode: Leave`, new pods are unmanaged on purpose. They still have to be judged.
     return { ...pod, isBehind: restart.isBehind(pod), managed: pod.managed || isLeaving };
   }
-  // Stable and the candidate have the same content, so the pods of other workloads would pass for
-  // canaries. They stay on stable, and count as lacking the template.
-  const isTemplateAlone = candidate !== null && candidate === stable;
-  const isOfOtherWorkload = isTemplateAlone && release?.stage !== 'open';
-  return isOfOtherWorkload ? { ...pod, role: pod.role ?? 'stable', isBehind: true } : pod;
+  // In a release without an edit, the pods of other workloads must not count as canaries.
+  const isReleaseWithoutEdit = candidate !== null && candidate === stable;
+  const isOfOtherWorkload = release?.stage !== 'open';
+  if (isReleaseWithoutEdit && isOfOtherWorkload)
+    return { ...pod, role: pod.role ?? 'stable', isBehind: true };
+  return pod;
 }

@@ -12,7 +12,7 @@ import { type Clock, type PodsAndClock, startedPods, timeoutMs } from './state.t
 
 /**
  * The time that a sidecar needs to find a new leader. The sidecar gives up a silent leader after at
- * most 50 s. At least 13 s of that time have passed when the new leader starts.
+ * most 50 s. At least 13 s have passed when the new leader starts, so at most 37 s are left.
  */
 export const REPORT_MS: Millis = 45_000;
 
@@ -20,8 +20,8 @@ export const REPORT_MS: Millis = 45_000;
 const CUT_OFF_MS: Millis = 90_000;
 
 /**
- * The end of a new leader's wait for reports. The wait is never shorter than a reconnect. Otherwise
- * a late canary would lose its slot, and two pods would have the candidate.
+ * The end of a new leader's wait for reports. The wait is at least `REPORT_MS`. Otherwise a canary
+ * that reports late would lose its slot to another pod, and both would have the candidate.
  */
 export function reportsDeadline({ policy, leaderSince }: Clock): Millis {
   return leaderSince + Math.max(timeoutMs(policy), REPORT_MS);
@@ -81,7 +81,7 @@ export function isCutOff(clock: Clock & Pick<Situation, 'isGenerated'>, pod: Tar
   return at !== null && clock.now >= at;
 }
 
-/** When a silent sidecar of a generated policy counts as cut off. Null if it is not silent. */
+/** When the pod's sidecar counts as cut off, if it stays silent. Null if that does not apply. */
 export function cutOffAt(
   clock: Clock & Pick<Situation, 'isGenerated'>,
   pod: TargetPod,
@@ -91,6 +91,6 @@ export function cutOffAt(
   // An unreported sidecar may have been silent long before this leader began. So it only gets the
   // time to find this leader.
   if (link.kind === 'unreported') return Math.max(reportsDeadline(clock), bornAt + REPORT_MS);
-  // A sidecar on a dead node is silent too, but it copies nothing.
+  // The sidecar is away. On a dead node it copies nothing, and there the pod is not fully Ready.
   return isFullyReady(pod) ? link.since + CUT_OFF_MS : null;
 }

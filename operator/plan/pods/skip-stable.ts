@@ -16,7 +16,8 @@ import { isOnSuperseded, returnsAtOnce, runsStable } from './pod-revision.ts';
 /** The pods that get no assignment for now. */
 export function podsThatSkipStable(view: View): readonly TargetPod[] {
   if (view.driver.replacesPods) return [];
-  // The Ready pods that would otherwise reload stable.
+  // The Ready pods that would otherwise reload stable. A "superseded" revision is neither stable
+  // nor the candidate, like r2 above.
   const serving = view.pods.filter(
     (pod) => pod.ready && (isOnSuperseded(pod, view) || isOldCanaryWithoutWaves(pod, view)),
   );
@@ -26,8 +27,13 @@ export function podsThatSkipStable(view: View): readonly TargetPod[] {
     : keepOffOlderStable(view, serving);
 }
 
+/**
+ * All pods stay where they are, except those that `returnsAtOnce` sends back, for example because
+ * their revision has failed.
+ */
 function keepOffBrokenStable(view: View, serving: readonly TargetPod[]): readonly TargetPod[] {
-  // While a fix is rolling out, even a revision that was given up is better than a crash.
+  // While a fix is rolling out, even a failed revision is better than a crash. So a pod waits for
+  // the fix, unless its sidecar already has an assignment to answer.
   const awaitsFix = (pod: TargetPod) => hasCandidate(view) && pod.asked === null;
   return serving.filter((pod) => awaitsFix(pod) || !returnsAtOnce(pod, view));
 }
@@ -42,16 +48,16 @@ function keepOffOlderStable(view: View, serving: readonly TargetPod[]): readonly
 }
 
 /**
- * An "old canary" got an edit, which then turned out to belong to a newer template. It runs the
- * candidate, but its role says that it should be on stable.
+ * An "old canary" has the old template and the candidate's content. It got an edit, which then
+ * turned out to belong to a newer template. So its role says that it should be on stable.
  */
 export function isOldCanary({ role, running }: TargetPod, { candidate }: View): boolean {
   return role === 'stable' && running?.revision === candidate;
 }
 
 /**
- * In waves, an old canary always goes back, to free its slot. Without waves it is like a
- * superseded pod.
+ * An old canary may skip stable only if its release is unbounded, and so has no waves. In waves it
+ * always goes back, to free its slot.
  */
 function isOldCanaryWithoutWaves(pod: TargetPod, view: View): boolean {
   if (!isOldCanary(pod, view)) return false;
@@ -65,8 +71,9 @@ function seemsStableBroken(view: View): boolean {
   // Crashing pods get the candidate first, so they may all have left stable. Then the rollout's
   // record says whether pods were failing when it began.
   if (!hasCandidate(view)) return false;
+  const beganWithFailingPods = view.rollout.unhealthy.length > 0;
   return (
-    view.rollout.unhealthy.length > 0 ||
+    beganWithFailingPods ||
     view.releases.some(({ stage, noWaves }) => stage === 'open' && noWaves === 'Unhealthy')
   );
 }
@@ -74,6 +81,7 @@ function seemsStableBroken(view: View): boolean {
 /** The templates that came after the stable one, and have another pod spec. */
 function findNewerTemplates({ stage, owner: { templates }, from }: Release): readonly string[] {
   if (stage === 'passed') return [];
+  // `templates` has the newest first, and `from` is the stable one.
   const newer = templates.slice(0, templates.indexOf(from));
   return newer.filter(({ spec }) => spec !== from.spec).map(({ name }) => name);
 }

@@ -21,9 +21,10 @@ export function findSpare(snapshot: Snapshot, owner: Owner): Uid | undefined {
     pod.owner === name && pod.ready && pod.running?.revision === stable;
   if (pods.some(servesStable)) return undefined;
 
-  // A pod without a pin may have read the edit, too.
-  const [old] = servingDetached(snapshot, owner);
-  return old?.on.includes(stable ?? '') && !old.isUnpinned ? old.uid : undefined;
+  const [oldPod] = servingDetached(snapshot, owner);
+  // The spare must be known to run stable. A pod without a pin may have read the edit, too.
+  if (oldPod === undefined || oldPod.isUnpinned) return undefined;
+  return oldPod.on.includes(stable ?? '') ? oldPod.uid : undefined;
 }
 
 export function listSpares(snapshot: Snapshot): readonly Uid[] {

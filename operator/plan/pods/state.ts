@@ -66,7 +66,7 @@ export function areAllPodsDown(situation: PodsAndClock): boolean {
 }
 
 /**
- * For each pod that is still starting: the end of its start time. The time counts from the first
+ * For each pod that is still starting: when its time to start ends. The time counts from the first
  * start, so a crash loop does not extend it.
  */
 export function startDeadlines({ pods, policy, now }: PodsAndClock): readonly Millis[] {
@@ -85,7 +85,8 @@ export function isSince(at: Millis, since: Millis): boolean {
 }
 
 /**
- * Finds the pods of a workload by one lookup: a policy may select 10,000 pods of as many workloads.
+ * Groups the pods once, and returns a function that looks up the pods of a workload. A filter for
+ * each workload would be too slow: a policy may select 10,000 pods of as many workloads.
  */
 export function byOwner<T extends TargetPod>(
   candidates: readonly T[],
@@ -94,6 +95,7 @@ export function byOwner<T extends TargetPod>(
   return ({ name }) => groups.get(name) ?? [];
 }
 
+/** The workload's detached pods that are still Ready. */
 export function servingDetached({ departed }: Facts, { detached }: Owner): readonly DepartedPod[] {
   if (detached.length === 0) return [];
   return departed.filter(({ uid, state }) => state === 'serving' && detached.includes(uid));

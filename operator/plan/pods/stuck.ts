@@ -1,6 +1,6 @@
 /**
- * Says why pods cannot be replaced, if no revision is the cause. That pauses a rollout and its
- * deadline.
+ * Says why pods cannot be replaced, for causes other than the config: a quota, lost nodes, or a
+ * PodDisruptionBudget, for example. Such a cause pauses a rollout and its deadline.
  */
 
 import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
@@ -12,7 +12,7 @@ import { runsCandidate } from './pod-revision.ts';
 import { maxUnavailablePods } from './shares.ts';
 
 type Waiting = {
-  /** The messages of pods that wait for something else, such as a node. */
+  /** The causes that the caller has found, such as a pod that is waiting for a node. */
   readonly outside?: readonly string[];
   /** The pods that are yet to be replaced. */
   readonly next?: readonly TargetPod[];
@@ -48,6 +48,7 @@ function podsToEvict({ owners }: Snapshot, next: readonly TargetPod[]): readonly
 
 function sayUnreplaceable({ name, pin }: TargetPod): readonly string[] {
   const messages = [];
+  // `unreplaced` is the API server's refusal. `blocked` is the planner's own reason not to try.
   if (pin?.unreplaced != null) messages.push(`${name} cannot be replaced: ${pin.unreplaced}`);
   if (pin?.blocked != null) messages.push(`${name} is not replaced, since ${pin.blocked}`);
   return messages;
@@ -58,13 +59,13 @@ function sayUnhealthyNeighbours(
   snapshot: Snapshot,
   toEvict: readonly TargetPod[],
 ): readonly string[] {
-  const waiting = new Set(toEvict.filter(({ ready }) => ready).map(({ owner }) => owner));
+  const waitingOwners = new Set(toEvict.filter(({ ready }) => ready).map(({ owner }) => owner));
   // A failed canary may still be there, because a person has promoted its wave. The candidate has
   // caused that failure, so the canary is no reason to pause the deadline.
-  const isCanary = (pod: TargetPod) =>
+  const isCandidateAtFault = (pod: TargetPod) =>
     runsCandidate(pod, snapshot) && !pod.isUncured && !pod.isLost;
   const unhealthy = snapshot.pods.filter(
-    (pod) => waiting.has(pod.owner) && isDown(pod, snapshot) && !isCanary(pod),
+    (pod) => waitingOwners.has(pod.owner) && isDown(pod, snapshot) && !isCandidateAtFault(pod),
   );
   return unhealthy.map(({ name, owner, pin }) => {
     const trouble = pin?.trouble ? `: ${pin.trouble.message}` : '';
@@ -72,6 +73,7 @@ function sayUnhealthyNeighbours(
   });
 }
 
+/** `stranded` counts a DaemonSet's deleted pods on lost nodes. They get no successors. */
 function sayLostNodes(snapshot: Snapshot, toEvict: readonly TargetPod[]): readonly string[] {
   return snapshot.owners
     .filter((owner) => owner.stranded && owner.stranded >= maxUnavailablePods(snapshot, owner))
@@ -87,7 +89,9 @@ function sayExhaustedBudgets(snapshot: Snapshot, { next = [] }: Waiting): Reason
   const { budgets, owners, pods } = snapshot;
   if (budgets.length === 0) return null;
   const toEvict = podsToEvict(snapshot, next);
-  if (toEvict.length < next.length) return null;
+  // A pod of a workload with a surge is detached, and no budget blocks that.
+  const canDetachSome = toEvict.length < next.length;
+  if (canDetachSome) return null;
   const names = toEvict.flatMap((pod) => exhaustedBudgetName(pod, budgets) ?? []);
   const areAllBlocked = names.length > 0 && names.length === toEvict.length;
   if (!areAllBlocked) return null;

@@ -5,8 +5,8 @@ import type { Snapshot } from '../snapshot.ts';
 import { isYetToServe } from './pod-health.ts';
 
 /**
- * The successors that exist, and are yet to serve. With 3 detached pods and 1 missing pod, the 2
- * youngest pods of the workload are successors.
+ * The successors that exist, and are yet to serve. Each detached pod gets one successor. With 3
+ * detached pods and 1 pod still missing, 2 successors exist: the 2 youngest pods of the workload.
  *
  * The pods' ages are compared with each other, and not with the start of the rollout: if the
  * cluster's clocks are behind ours, a successor seems older than the rollout.

@@ -14,31 +14,33 @@ import { missedItsPin } from './unpinned.ts';
 export function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
   const ready = pods.filter((pod) => pod.ready).length - countReadyBeyondSets(owner, pods);
   // A rollback must not wait for pods that are down on stable anyway, so they count as serving.
-  const broken = isNextPodRolledBack(snapshot, owner) ? countBroken(snapshot, owner, pods) : 0;
+  const excused = isRollingBack(snapshot, owner) ? countExcused(snapshot, owner, pods) : 0;
   // Detached pods count whether they are Ready or not, so that one goes for each Ready successor.
-  return ready + broken + owner.detached.length - owner.wanted;
+  return ready + excused + owner.detached.length - owner.wanted;
 }
 
 /** The Ready pods that their ReplicaSets are about to delete, because they were scaled down. */
 export function countReadyBeyondSets({ templates }: Owner, pods: readonly TargetPod[]): number {
   return templates
-    .map((set) => countReady(pods, set) - (set.size ?? Infinity))
+    .map((replicaSet) => countReady(pods, replicaSet) - (replicaSet.size ?? Infinity))
     .reduce((sum, beyond) => sum + Math.max(0, beyond), 0);
 }
 
-/** The oldest detached pod serves content that no pod should have any more. */
-function isNextPodRolledBack(snapshot: Snapshot, owner: Owner): boolean {
+/** There is no candidate, and the oldest detached pod serves a revision that is not stable. */
+function isRollingBack(snapshot: Snapshot, owner: Owner): boolean {
   const { candidate, stable } = snapshot;
   if (candidate !== null) return false;
   const oldest = servingDetached(snapshot, owner).find(({ uid }) => uid === owner.detached[0]);
   return oldest !== undefined && !oldest.on.includes(stable ?? '');
 }
 
-function countBroken(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
+/** The unready pods that a rollback does not wait for. broken-pods.ts says which ones qualify. */
+function countExcused(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
   // A pod that missed its pin fails on the live objects, and its successor may well serve. So the
   // rollback does wait for such a pod, even until the webhook is back.
   const unready = pods.filter((pod) => !pod.ready && !missedItsPin(pod));
-  // After a scale-down, the ReplicaSet is about to delete its extra pods, the broken ones first.
+  // After a scale-down, the ReplicaSet is about to delete its extra pods, the unready ones first.
+  // Those pods must not count as serving.
   const extra = Math.max(0, pods.length - owner.wanted);
   return Math.max(0, countTolerated(snapshot, owner, unready) - extra);
 }

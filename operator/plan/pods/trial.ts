@@ -16,25 +16,28 @@ import { isFailing } from './pod-health.ts';
 import { runsCandidate, runsStable } from './pod-revision.ts';
 import { isInWaves, isSince, reloadsInPlace, startedPods, timeoutMs } from './state.ts';
 
+/** A step that keeps no pod on stable, and restarts none. */
 const NONE_ON_STABLE = { onStable: new Set<Uid>(), stableWanted: 0, restart: [] };
 
 /**
  * Returns the verdict of the trial and its next step, or null if no trial is running. The step says
- * which pods belong `onStable`, and which ones `restart` on the candidate.
+ * which pods belong `onStable`, and which ones `restart` on the candidate. `keep` and `refuse` are
+ * verdicts on the candidate. With `wait`, the trial goes on.
  */
 export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]): Trial | null {
   const { rollout, stable, policy, now } = snapshot;
   if (rollout.kind !== 'Comparing' || stable === null) return null;
   const pods = groupTrialPods(snapshot, answers, rollout.since);
 
-  // A restart was all that it took, so the other failed pods get one too.
+  // A new pod on the candidate is Ready (step 3), so the other failed pods get a restart too.
   const hasRestartHelped = pods.restarted.some(({ ready }) => ready);
   if (hasRestartHelped) return { ...NONE_ON_STABLE, verdict: 'keep', restart: pods.unhealthy };
 
-  // No pod is kept on stable any more, so the pod of step 1 is replaced like any pod of the wave.
-  // Its successor is a new pod on the candidate, and so gives the verdict of step 3.
+  // Step 2 has no failed pod to replace, so the pod of step 1 takes that part. We stop keeping it
+  // on stable, and the wave replaces it by a new pod on the candidate.
   if (isNoPodLeftToRestart(pods)) return { ...NONE_ON_STABLE, verdict: 'wait' };
 
+  // Step 4. A pod that is still missing might yet become Ready.
   if (pods.haveAllFailedOnStable && !pods.isAnyMissing)
     return { ...nextStep(pods, pods.onStable.length), verdict: 'undecided' };
 
@@ -43,6 +46,7 @@ export function judgeTrial(snapshot: Snapshot, answers: readonly AnsweredPod[]):
   const hasShrunkToOnePod = snapshot.pods.length === 1;
   if (pods.hasFailedAgain && hasShrunkToOnePod) return { ...NONE_ON_STABLE, verdict: 'refuse' };
 
+  // The usual case: steps 1 and 2 go on, until step 3 can refuse the candidate.
   const elapsedTimeouts = Math.floor((now - rollout.since) / timeoutMs(policy));
   const step = nextStep(pods, countWantedOnStable(pods, elapsedTimeouts));
   const isCandidateAtFault = pods.hasFailedAgain && isOutageRuledOut(pods);
@@ -53,17 +57,17 @@ type TrialPods = ReturnType<typeof groupTrialPods>;
 
 function groupTrialPods(snapshot: Snapshot, answers: readonly AnsweredPod[], since: Millis) {
   const pods = startedPods(snapshot.pods).filter((pod) => !reloadsInPlace(pod) && isInWaves(pod));
-  const isNew = ({ bornAt }: TargetPod) => isSince(bornAt, since);
+  const isFromTrial = ({ bornAt }: TargetPod) => isSince(bornAt, since);
   const failed = answers.filter(({ answer }) => answer.kind === 'failed').map(({ pod }) => pod);
   const isAnyReady = pods.some(({ ready }) => ready);
   return {
     onStable: pods.filter((pod) => runsStable(pod, snapshot)),
     /** The trial's new pods on the candidate. */
-    restarted: pods.filter((pod) => runsCandidate(pod, snapshot) && isNew(pod)),
+    restarted: pods.filter((pod) => runsCandidate(pod, snapshot) && isFromTrial(pod)),
     /** The pods that the trial may replace. While no pod is Ready, that includes its new pods. */
-    unhealthy: isAnyReady ? failed.filter((pod) => !isNew(pod)) : failed,
+    unhealthy: isAnyReady ? failed.filter((pod) => !isFromTrial(pod)) : failed,
     /** One of the trial's new pods has failed on the candidate. */
-    hasFailedAgain: failed.some(isNew),
+    hasFailedAgain: failed.some(isFromTrial),
     haveAllFailedOnStable:
       pods.length > 0 && pods.every((pod) => runsStable(pod, snapshot) && isFailing(pod, snapshot)),
     isAnyReady,
@@ -90,8 +94,10 @@ function countWantedOnStable(
   // While no pod serves, one more pod may go back after each timeout. That cannot make things
   // worse.
   if (!isAnyReady) return 1 + elapsedTimeouts;
-  // A single unhealthy pod is only restarted. The healthy ones show that the candidate can run.
-  return onStable.length > 0 || unhealthy.length > 1 ? 1 : 0;
+  // One pod goes back to stable, and stays there. But a single unhealthy pod is only restarted,
+  // because the healthy ones show that the candidate can run.
+  const needsPodOnStable = onStable.length > 0 || unhealthy.length > 1;
+  return needsPodOnStable ? 1 : 0;
 }
 
 /** Sends pods back until `stableWanted` are on stable (step 1), and restarts one (step 2). */

@@ -15,9 +15,10 @@ export function isUncured(snapshot: Snapshot, pod: TargetPod): boolean {
   if (!hasCandidate(snapshot)) return false;
   const { rollout, candidate } = snapshot;
   if (!rollout.unhealthy.includes(pod.name)) return false;
+  // A restart keeps the content, so the pod has tried the candidate only once it is replaced.
   const awaitsRestart = currentRestart(rollout) !== null && pod.isBehind;
   if (awaitsRestart) return false;
-  // The pod may be back on stable by now. It stays out of the waves until it recovers.
+  // A pod that was found uncured may be back on stable by now. It stays uncured until it is Ready.
   if (rollout.uncured.includes(pod.name)) return !pod.ready;
 
   const isRefusing = hasRefused(pod, candidate, snapshot);
@@ -27,7 +28,10 @@ export function isUncured(snapshot: Snapshot, pod: TargetPod): boolean {
   return wasTried && readAnswer(snapshot, pod, candidate).kind === 'failed';
 }
 
-/** Sends an uncured pod back to stable, unless its replacement would be just the same. */
+/**
+ * Sends an uncured pod back to stable. In a restart or an open release the pod is left alone
+ * instead, because its successor would be just the same.
+ */
 export function excuseUncuredPod(
   { rollout }: Snapshot,
   pod: TargetPod,

@@ -1,6 +1,6 @@
 /**
- * Finds the open wave and the next one in the policy, which may have been edited during the
- * rollout.
+ * Finds the open wave and the next one. `rollout.waves` records the waves that were opened, and its
+ * last entry is the open wave. `policy.waves` may have been edited since then.
  */
 
 import type { Millis, Share, TargetPod, Wave } from '../../../lib/model/situation.ts';
@@ -38,6 +38,7 @@ function countPicked({ pods, workloads }: Snapshot, upTo: Share): number {
  */
 export function openBakeMs(snapshot: Snapshot): Millis {
   const { rollout, policy } = snapshot;
+  // `isCure`: pods on stable fail, and the canary does not. `isUrgent`: the edit is marked urgent.
   const skipsBakes = isActive(rollout) && (rollout.isCure || rollout.isUrgent);
   if (skipsBakes) return 0;
   return (findOpenWave(snapshot) ?? policy.waves.at(-1))?.bakeMs ?? 0;
@@ -52,9 +53,10 @@ export function nextWave(snapshot: Snapshot): Wave {
   const { policy, rollout } = snapshot;
   const { waves } = policy;
   const open = rollout.waves.at(-1);
-  const isOpen = (wave: Wave | undefined) => wave !== undefined && wave.upTo === open?.upTo;
   if (open === undefined) return waves[0] ?? ALL_AT_ONCE;
-  // The open wave is known by its share, because an edit of the policy may have moved it.
+  // The open wave is usually at the index `rollout.wave`. An edit of the policy may have moved it,
+  // so it is recognized by its share.
+  const isOpen = (wave: Wave | undefined) => wave !== undefined && wave.upTo === open.upTo;
   const openIndex = isOpen(waves[rollout.wave]) ? rollout.wave : waves.findIndex(isOpen);
   const next =
     openIndex >= 0 ? waves[openIndex + 1] : waves.find((wave) => reachesFurther(snapshot, wave));
@@ -66,12 +68,13 @@ export function nextWave(snapshot: Snapshot): Wave {
  * than a first wave of 1.
  */
 export function reachesFurther(snapshot: Snapshot, { upTo }: Pick<Wave, 'upTo'>): boolean {
-  const open = snapshot.rollout.waves.at(-1)?.upTo ?? 0;
-  if (countPicked(snapshot, upTo) > countPicked(snapshot, open)) return true;
-  const inReleases = snapshot.releases.flatMap(({ stage, noWaves, owner }) =>
+  const openUpTo = snapshot.rollout.waves.at(-1)?.upTo ?? 0;
+  if (countPicked(snapshot, upTo) > countPicked(snapshot, openUpTo)) return true;
+  // A release that goes in waves applies the share to the replicas of its own workload.
+  const replicaCounts = snapshot.releases.flatMap(({ stage, noWaves, owner }) =>
     stage === 'open' && noWaves === null ? owner.wanted : [],
   );
-  return inReleases.some((size) => countReached(upTo, size) > countReached(open, size));
+  return replicaCounts.some((count) => countReached(upTo, count) > countReached(openUpTo, count));
 }
 
 export function findOpenWave({ policy, rollout }: Snapshot): Wave | undefined {
