@@ -172,7 +172,7 @@ export type StartCause =
     }
   | ({ readonly kind: 'Retry' | 'Undo' | 'Rollback' } & Attribution);
 
-/** Why a rollout, or the release of one workload, has no waves: causes.ts describes each. */
+/** Why a rollout, or the release of one workload, has no waves: way-back.ts describes each. */
 export type NoWaves =
   | 'GoingBack'
   | 'NeverReady'

@@ -18,6 +18,7 @@ export type Cause = {
   readonly takesTemplates: boolean;
   /** A new pod template began the rollout, and not a change of the sources or a request. */
   readonly isStartedByTemplate: boolean;
+  /** `ifStableBefore`: only if the candidate is a recent stable target. */
   readonly skipsWaves: 'never' | 'ifStableBefore' | 'always';
   /** A candidate that only the gate `errors` has refused is tried once more. */
   readonly getsSecondTry: boolean;
@@ -29,12 +30,13 @@ export type Cause = {
   readonly comparesFreshPods: boolean;
   /** A person named the revision, so it may bring back a change that was undone. */
   readonly isNamedByPerson: boolean;
-  /** The candidate is not the sources' content, so an edit that is held does not hold it. */
+  /** The candidate does not come from the sources, so a fault of their edit does not hold it. */
   readonly bypassesSources: boolean;
-  /** The failure that is recorded for the sources' content, if the rollout leaves it behind. */
+  /** An undo leaves the sources as they are. Their revision is quarantined with this reason. */
   readonly undoesAs: 'Undone' | 'ReleaseUndone';
   /** The candidate has new credentials, so those of earlier targets may have stopped working. */
   readonly renews: boolean;
+  /** Null unless the cause is a restart. */
   readonly restart: Restart | null;
 };
 
@@ -48,10 +50,11 @@ export type Restart = {
   readonly concerns: (pod: TargetPod) => boolean;
   /** Whether the pod has yet to be replaced. */
   readonly isBehind: (pod: TargetPod) => boolean;
-  /** Its new pods are unmanaged. It ends a rollout of another cause, instead of waiting for it. */
+  /** The new pods are unmanaged. Such a restart ends any other rollout, instead of waiting. */
   readonly leaves: boolean;
-  /** Nobody asked for it, so only one policy of the cluster runs it at a time. */
+  /** Nobody asked for the restart, so only one policy of the cluster runs one at a time. */
   readonly takesTurns: boolean;
+  /** The status shows this reason during the restart. */
   readonly reason: Reason;
 };
 
@@ -126,6 +129,7 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
     restart: {
       isWanted: ({ isPinning = false }) => isPinning,
       concerns: ({ managed }) => managed,
+      // `mayBeOlder`: the pod reads a live object, and started before its last edit.
       isBehind: ({ managed, pin }) =>
         managed && (pin?.isPinned === false || pin?.mayBeOlder === true),
       leaves: false,
@@ -138,7 +142,10 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
     ...USUAL,
     takesTemplates: false,
     restart: {
-      isWanted: (snapshot) => wantsRepin(snapshot, causeOf(snapshot.rollout) === CAUSES.Repin),
+      isWanted: (snapshot) => {
+        const isLatestRolloutRepin = causeOf(snapshot.rollout) === CAUSES.Repin;
+        return wantsRepin(snapshot, isLatestRolloutRepin);
+      },
       concerns: ({ managed }) => managed,
       isBehind: missedItsPin,
       leaves: false,

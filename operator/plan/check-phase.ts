@@ -5,7 +5,7 @@
  * |   | Proposed          | But                                         | Phase                  |
  * | - | ----------------- | ------------------------------------------- | ---------------------- |
  * | 1 | after a failure   | the sources no longer have the failed edit  | Progressing            |
- * | 2 | Healthy or Paused | pods fail now                               | Degraded               |
+ * | 2 | Healthy or Paused | a tenth of the pods fail now                | Degraded               |
  * | 3 | Paused            | the edit only waits for the next pod        | Healthy                |
  * | 4 | Healthy           | the sources or some pods differ from stable | Progressing            |
  * | 5 | all is well       | new pods crash at their start after an edit | Progressing            |
@@ -13,7 +13,8 @@
  * | 7 | all is well       | pods follow the live sources                | as proposed, and noted |
  * | 8 | any               |                                             | as proposed            |
  *
- * "All is well" means Healthy, or Paused only because no pod is managed.
+ * "All is well" means Healthy, or Paused only because no pod is managed. Each `check…` function
+ * returns null if its row does not match.
  */
 
 import { isQuarantined } from '../../lib/model/progress.ts';
@@ -38,32 +39,22 @@ export function checkPhase(
   gaps: readonly Gap[],
   lastRead?: Revision,
 ): Summary {
-  const revert = summarizeRevert(situation, progress);
-  if (revert !== null) return revert;
-
-  const { phase: proposed, reasons } = progress;
-  const isInForce = whyInactive(progress).length === 0;
-  const isCatchingUp =
-    proposed === 'Healthy' && isInForce && differsFromStable(situation, progress, lastRead);
-  const isOnlyUnmanaged = proposed === 'Paused' && codeOf(reasons) === 'Unmanaged';
-  const claimsAllIsWell = (proposed === 'Healthy' && !isCatchingUp) || isOnlyUnmanaged;
-
-  // Row 2. `failuresAtRest` finds nothing unless the proposed phase is Healthy or Paused.
-  const degraded = fromFindings('Degraded', failuresAtRest(situation, progress, health.failing));
-  if (degraded !== null) return claimsAllIsWell ? degraded : appendReasons(degraded, reasons);
-  // Rows 3 and 4.
-  if (codeOf(reasons) === 'AwaitingNextStart') return fromReasons('Healthy', reasons);
-  if (isCatchingUp) return fromReasons('Progressing', reasons);
-  // Rows 5 to 8.
-  const objection = claimsAllIsWell ? findObjection(situation, progress, health, gaps) : null;
-  return objection ?? fromReasons(proposed, reasons);
+  return (
+    checkRevert(situation, progress) ??
+    checkFailingPods(situation, progress, health, lastRead) ??
+    checkNextStart(progress) ??
+    checkCatchingUp(situation, progress, lastRead) ??
+    checkNewPods(situation, progress, health) ??
+    checkGaps(progress, gaps) ??
+    fromReasons(progress.phase, progress.reasons)
+  );
 }
 
 /**
  * Row 1: the reasons still report a failed edit, but a person has reverted or fixed that edit. The
  * phase is Progressing, because Degraded would make Flux and Helm fail the revert or the fix.
  */
-function summarizeRevert({ source }: Situation, progress: Progress): Summary | null {
+function checkRevert({ source }: Situation, progress: Progress): Summary | null {
   const { candidate, outcome, stable, reasons } = progress;
   if (candidate !== null || outcome === 'RollbackFailed') return null;
   if (stable === null || source.kind !== 'present') return null;
@@ -83,13 +74,65 @@ function findReportedFailure({ quarantined, rollout, reasons: [first] }: Progres
   );
 }
 
-/** The sources have moved on, or a sidecar has yet to answer for stable. */
-function differsFromStable(
+/** Row 2. `failuresAtRest` finds nothing unless the proposed phase is Healthy or Paused. */
+function checkFailingPods(
   situation: Situation,
-  { stable }: Progress,
+  progress: Progress,
+  { failing }: Health,
   lastRead?: Revision,
-): boolean {
+): Summary | null {
+  const degraded = fromFindings('Degraded', failuresAtRest(situation, progress, failing));
+  if (degraded === null) return null;
+  // The message keeps reasons that still matter, such as a pause. It drops "all is well".
+  const doReasonsMatter = !claimsAllIsWell(progress) || isCatchingUp(situation, progress, lastRead);
+  if (!doReasonsMatter) return degraded;
+  return { ...degraded, message: `${degraded.message}; ${sayReasons(progress.reasons)}` };
+}
+
+/** Row 3. */
+function checkNextStart({ reasons }: Progress): Summary | null {
+  return codeOf(reasons) === 'AwaitingNextStart' ? fromReasons('Healthy', reasons) : null;
+}
+
+/** Row 4. */
+function checkCatchingUp(
+  situation: Situation,
+  progress: Progress,
+  lastRead?: Revision,
+): Summary | null {
+  if (!isCatchingUp(situation, progress, lastRead)) return null;
+  return fromReasons('Progressing', progress.reasons);
+}
+
+/**
+ * Row 5. A new pod may crash for a minute, for example until its database has started. So the phase
+ * is only Progressing. After that minute the pod counts as failing, and row 2 applies.
+ */
+function checkNewPods(situation: Situation, progress: Progress, health: Health): Summary | null {
+  const isAfterEdit = mayUndo(progress);
+  if (!claimsAllIsWell(progress) || !isAfterEdit) return null;
+  const crashingInFirstMinute = health.struggling;
+  return fromFindings('Progressing', failuresAtRest(situation, progress, crashingInFirstMinute));
+}
+
+/** Rows 6 and 7. A "gap" is a reason why a bad edit would not be stopped. */
+function checkGaps(progress: Progress, gaps: readonly Gap[]): Summary | null {
+  if (!claimsAllIsWell(progress)) return null;
+  const pausingGaps = gaps.filter(({ reason }) => GAP_EFFECTS[reason] === 'pauses');
+  const notedGaps = gaps.filter(({ reason }) => GAP_EFFECTS[reason] === 'isReported');
+  return fromFindings('Paused', pausingGaps) ?? fromFindings(progress.phase, notedGaps);
+}
+
+function claimsAllIsWell({ phase, reasons }: Progress): boolean {
+  return phase === 'Healthy' || (phase === 'Paused' && codeOf(reasons) === 'Unmanaged');
+}
+
+/** Healthy is proposed, but the sources have moved on, or a sidecar has yet to run stable. */
+function isCatchingUp(situation: Situation, progress: Progress, lastRead?: Revision): boolean {
   const { source, pods } = situation;
+  const { phase, stable } = progress;
+  // An inactive policy moves no pod. For example, it only observes.
+  if (phase !== 'Healthy' || whyInactive(progress).length > 0) return false;
   const differs = (revision: string | null = null) => revision !== null && revision !== stable;
   if (differs(liveRevision(source) ?? lastRead)) return true;
   // A renewal has just become stable. Only the next reconcile sees the edit that waited behind it.
@@ -97,23 +140,6 @@ function differsFromStable(
   // The last report of a sidecar that is cut off says nothing about its files.
   return startedPods(pods).some(
     (pod) => differs(pod.running?.revision) && !isCutOff(situation, pod),
-  );
-}
-
-/** Rows 5 to 7. Null if all really is well. */
-function findObjection(
-  situation: Situation,
-  progress: Progress,
-  { struggling }: Health,
-  gaps: readonly Gap[],
-): Summary | null {
-  const isAfterEdit = mayUndo(progress);
-  const crashes = isAfterEdit ? failuresAtRest(situation, progress, struggling) : [];
-  const { pauses = [], isReported = [] } = Object.groupBy(gaps, (gap) => GAP_EFFECTS[gap.reason]);
-  return (
-    fromFindings('Progressing', crashes) ??
-    fromFindings('Paused', pauses) ??
-    fromFindings(progress.phase, isReported)
   );
 }
 
@@ -127,8 +153,4 @@ function fromFindings(phase: Summary['phase'], findings: readonly Finding[]): Su
 
 function fromReasons(phase: Summary['phase'], reasons: readonly Reason[]): Summary {
   return { phase, findings: [], message: sayReasons(reasons), reason: codeOf(reasons) };
-}
-
-function appendReasons(summary: Summary, reasons: readonly Reason[]): Summary {
-  return { ...summary, message: `${summary.message}; ${sayReasons(reasons)}` };
 }

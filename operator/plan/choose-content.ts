@@ -38,31 +38,35 @@ export type ContentChoice = {
 };
 
 /**
- * `spent` means that nothing rolls out, because the edit has used up its tries with older Secrets.
+ * `spent`: nothing rolls out, and A1 with P1 is not tried. A1 has used up its tries with older
+ * passwords, or a person has stopped it.
  */
 type Content = 'renewal' | 'live' | 'spent';
 
 export function chooseContent(choice: ContentChoice): Content {
   if (mustRollOutTogether(choice)) return 'live';
-  if (isRenewed(choice) && !findRenewalFailure(choice)) return 'renewal';
-  if (hasEditTryLeft(choice) && !findLiveFailure(choice)) return 'live';
-  return chooseAmongFailed(choice);
+  const isRenewalUntried = isRenewed(choice) && !findRenewalFailure(choice);
+  if (isRenewalUntried) return 'renewal';
+  const mayTryLive = hasEditTryLeft(choice) && !findLiveFailure(choice);
+  return mayTryLive ? 'live' : chooseAmongFailed(choice);
 }
 
 /**
- * A rollout that stands still lets the renewal go first, unless it may be the fix: its first wave is
- * waiting for pods that were already failing, and the renewal would wait for them, too.
+ * Whether the running rollout of an edit goes on although a renewal has come. A moving rollout
+ * does. A held or overdue one lets the renewal go first, unless the edit may be a fix: its first
+ * wave is waiting for pods that were already failing, and the renewal would wait for them, too.
  */
 export function keepsItsTurn(progress: Progress): boolean {
   const { pace, failed, waves, bakeStartedAt, unhealthy } = progress;
   if (pace === 'Moving') return true;
   const isFillingFirstWave = waves.length === 1 && bakeStartedAt === null;
-  return isFillingFirstWave && failed === null && unhealthy.length > 0;
+  const werePodsFailingBefore = unhealthy.length > 0;
+  return isFillingFirstWave && failed === null && werePodsFailingBefore;
 }
 
 /**
- * Nothing is left to try. Content in quarantine does not roll out when it is returned here. The
- * planner only reports it, and steps/another-try.ts may try it again.
+ * Nothing is left to try, so this only chooses the failed content that the planner sees. That
+ * content stays in quarantine and is reported, unless steps/another-try.ts tries it again.
  */
 function chooseAmongFailed(choice: ContentChoice): Content {
   const liveFailure = findLiveFailure(choice);
@@ -112,17 +116,19 @@ function mustRollOutTogether(choice: ContentChoice): boolean {
   if (hasNewRelease) return true;
   // The edit may be the fix for the stuck renewal.
   if (isEditedWhileStuck) return true;
-  // The renewal alone would give the new pod spec the old config. With several workloads, the
-  // digest does not tell whose spec is new.
-  return hasNewSpec && workloads.length === 1 && !workloads.some(canMakeOldPods);
+  // With several workloads, the digest does not tell whose spec is new.
+  if (!hasNewSpec || workloads.length !== 1) return false;
+  // If all new pods get the new spec, the renewal alone would give that spec the old config.
+  return !workloads.some(canMakeOldPods);
 }
 
+/** A young template is replacing older pods. `isBack` marks an undo, which does not count. */
 function isJustReleased({ templates: [newest, ...older] }: Owner, now: Millis): boolean {
   if (newest === undefined || newest.isBack) return false;
   return now < newest.since + NEW_TEMPLATE_MS && older.some(({ hasPods }) => hasPods);
 }
 
-/** Only a Deployment's templates have a size. */
+/** An older ReplicaSet still wants pods. Only a Deployment's templates have a size. */
 function canMakeOldPods({ templates }: Owner): boolean {
   return templates.slice(1).some(({ size = 0 }) => size > 0);
 }

@@ -45,13 +45,16 @@ export function deriveReasons(view: View): readonly Reason[] {
   );
 }
 
+/** `situation.progress` is the status before this plan, and `rollout` is the state after it. */
 function hasJustSucceeded({ rollout, situation }: View): boolean {
   const wasActive = situation.progress?.candidate != null;
   return wasActive && rollout.kind === 'Idle' && rollout.outcome === 'Succeeded';
 }
 
+/** This plan has given the policy its first stable revision, without a rollout. */
 function hasJustAdopted({ rollout, stable, situation }: View): boolean {
-  return rollout.kind === 'Idle' && stable !== null && situation.progress?.stable == null;
+  const hadNoStable = situation.progress?.stable == null;
+  return rollout.kind === 'Idle' && stable !== null && hadNoStable;
 }
 
 /** Says why the whole rollout has no waves, or else why some of its releases have none. */
@@ -62,52 +65,59 @@ function sayNoWaves({ rollout, candidate, releases }: View): readonly Reason[] {
   ];
   if (rollout.noWaves !== null) return say(rollout.noWaves, [candidate]);
   const open = releases.filter(({ stage }) => stage === 'open');
+  // The releases may differ in why they have no waves. Only the first answer is reported.
   const [why] = open.flatMap(({ noWaves }) => noWaves ?? []);
   if (why === undefined) return [];
   const names = open.filter(({ noWaves }) => noWaves === why).map(({ owner }) => owner.name);
   return say(why, names);
 }
 
-/** Names a workload that is stuck on a refused template. */
+/** Names a workload whose new template is held back, and the pods that got that template anyway. */
 function sayRefusedTemplates(view: View): readonly Reason[] {
   const { pods } = view;
   const refused = findRefusedRelease(view);
   if (refused === undefined) return [];
 
   const { owner, driver, template, isSameSpec } = refused;
-  // A StatefulSet or DaemonSet cannot create pods of its old spec, so its new pods are stranded.
-  const hasOldSpec = driver.keepsOldTemplate || isSameSpec;
-  const stranded = hasOldSpec ? [] : pods.filter((pod) => pod.template === template.name);
+  // A StatefulSet or DaemonSet cannot create pods of its old spec, so its new pods cannot go back.
+  const canGoBack = driver.keepsOldTemplate || isSameSpec;
+  const stuckPods = canGoBack ? [] : pods.filter((pod) => pod.template === template.name);
   return [
     {
       reason: 'TemplateRefused',
       text: owner.name,
-      names: firstNames(stranded.map(({ name }) => name)),
+      names: firstNames(stuckPods.map(({ name }) => name)),
     },
   ];
 }
 
-/** A template rolls out together with the sources' revision, so it is stuck if that revision is. */
+/**
+ * A new template rolls out together with the sources' revision. So the template is held back if
+ * that revision has failed for good, or is being undone.
+ */
 function findRefusedRelease(view: View): Release | undefined {
   const { rollout, quarantined, source } = view;
   const failure = quarantined.find(({ revision }) => revision === liveRevision(source));
   if (failure === undefined) return findReleaseBlockingUndo(view);
 
+  // The revision is tried again if its failure proved nothing, or if it failed in another template.
   const getsAnotherTry = isUnproved(failure.reason) || hasOtherTemplate(view, failure);
   if (getsAnotherTry) return undefined;
+  // We cannot hold back an unbounded release.
   return waitingReleases(view).find((it) => !isUnbounded(it, rollout));
 }
 
-/** A person is undoing the sources' revision, but replaced pods would get a waiting template. */
+/**
+ * An undo has to replace pods. A StatefulSet or DaemonSet with a waiting template blocks that,
+ * because it would create their successors from that template.
+ */
 function findReleaseBlockingUndo(view: View): Release | undefined {
   const live = liveRevision(view.source);
   const isLiveBeingUndone = hasCandidate(view) && live !== null && view.rollout.undone === live;
   return isLiveBeingUndone ? blockingReleases(view)[0] : undefined;
 }
 
-/**
- * The live objects have a refused edit, and no webhook answers. New pods would start on that edit.
- */
+/** The sources still have a failed edit, and no webhook pins new pods. They would read the edit. */
 function sayLiveRefusal(view: View): readonly Reason[] {
   const { source, isWebhookAway } = view;
   const hasFailedPreflight = source.kind === 'held' && source.reason === 'PreflightFailed';

@@ -1,12 +1,13 @@
 /**
- * Recognizes a return to a target that was stable before. Such a return needs no waves.
+ * Recognizes a return to a target that was stable recently. Such a return needs no waves. The table
+ * says for how long a target counts as recent after it was left:
  *
- * | A person               | Function         | The last target counts | Older ones count |
- * | ---------------------- | ---------------- | ---------------------- | ---------------- |
- * | edits the sources back | `isRevert`       | for a day              | for a day        |
- * | `helm rollback`        | `isRevert`       | for ever               | for a day        |
- * | `kubectl reload undo`  | `wasStable`      | for ever               | for a day        |
- * | `kubectl rollout undo` | `findUndoTarget` | for ever               | for a day        |
+ * | A person               | Function         | The previous target | Older targets |
+ * | ---------------------- | ---------------- | ------------------- | ------------- |
+ * | edits the sources back | `isRevert`       | for a day           | for a day     |
+ * | `helm rollback`        | `isRevert`       | for ever            | for a day     |
+ * | `kubectl reload undo`  | `wasStable`      | for ever            | for a day     |
+ * | `kubectl rollout undo` | `findUndoTarget` | for ever            | for a day     |
  *
  * `state.earlier` has these targets, the latest first: see target-history.ts. A template `isBack`
  * if its workload had it before.
@@ -22,7 +23,7 @@ const DAY_MS: Millis = 24 * 3_600_000;
 
 /**
  * Whether the revision was stable recently, in the pod specs that the workloads have now, and is
- * not stable now. The workloads of `heldBack` count with their old templates.
+ * not stable now. `heldBack` lists releases to disregard: their workloads count with the old spec.
  */
 export function wasStable(
   snapshot: Snapshot,
@@ -38,9 +39,9 @@ export function wasStable(
 }
 
 /**
- * Whether the sources go back without waves. After a day, old content alone is more likely an
- * ordinary edit, such as a flag that is switched again. With its template it is still a
- * rollback.
+ * Whether an edit of the sources is a return to a recent target. Old content that comes with its
+ * template is one, as after `helm rollback`. Old content alone is one only for a day. Later it is
+ * more likely an ordinary edit, such as a flag that is switched again.
  */
 export function isRevert(snapshot: Snapshot, revision: Revision): boolean {
   const { state, releases, now } = snapshot;
@@ -60,14 +61,17 @@ export function findUndoTarget(facts: Facts): EarlierTarget | null {
   return cameBackWithNewContent(facts, found) ? null : found;
 }
 
-/** An old template may come together with an edit. That is a release like any other. */
+/** The old template came with an edit to other content than it had. That is an ordinary release. */
 function cameBackWithNewContent(facts: Facts, { revision }: EarlierTarget): boolean {
   const { source, workloads } = facts;
   if (source.kind !== 'present' || source.revision === revision) return false;
   return currentTemplates(workloads).some((it) => it.isBack && cameWithLastEdit(facts, it));
 }
 
-/** The earlier target whose templates the workloads have again. */
+/**
+ * The latest earlier target whose templates the workloads have again. An entry's `templates` is a
+ * digest of their names, or null if an edit ended that target in a change of its own.
+ */
 export function earlierOfTemplates(
   { earlier }: Pick<State, 'earlier'>,
   workloads: readonly Owner[],
@@ -84,7 +88,7 @@ export function earlierOfTemplates(
   return null;
 }
 
-/** The target before the present one counts for ever. Older ones count for a day. */
+/** The previous target was left when the present one became stable. It stays recent for ever. */
 function isRecent({ state, now }: Facts, { leftAt }: EarlierTarget): boolean {
   const isPreviousTarget = leftAt >= (state.stable?.since ?? 0);
   return isPreviousTarget || now < leftAt + DAY_MS;

@@ -37,7 +37,7 @@ type ExemptionInput = Starts & Pick<Situation, 'source' | 'now'> & { readonly pr
 
 type Symptom = Pick<Exemption, 'cause' | 'message'>;
 
-/** `progress` is the result of this plan. */
+/** `progress` is the new progress that this reconcile is about to record. */
 export function planExemptions(
   { starts, source, now, isLeaving }: Situation,
   progress: Progress,
@@ -49,7 +49,7 @@ export function planExemptions(
 export function decideExemptions(input: ExemptionInput): ExemptionPlan {
   const plans = input.workloads.map((workload) => decideForWorkload(workload, input));
   return {
-    // The status has room for a limited number, so those that change new pods come first.
+    // The status has room for a limited number. `Cleared` ones affect no pod, so they come last.
     exemptions: plans
       .flatMap(({ exemptions }) => exemptions)
       .toSorted((a, b) => Number(a.verdict === 'Cleared') - Number(b.verdict === 'Cleared')),
@@ -58,19 +58,21 @@ export function decideExemptions(input: ExemptionInput): ExemptionPlan {
   };
 }
 
+/** Judges the workload's exemption if it has one. Otherwise a symptom begins one. */
 function decideForWorkload(workload: StartingWorkload, input: ExemptionInput): ExemptionPlan {
   const { handle, usesPins, now } = input;
   const { template } = workload;
   const begin = (verdict: Exemption['verdict'], symptom: Symptom) =>
     planWith({ template, handle, at: now, verdict, ...symptom }, { wakeAt: now + WEBHOOK_LAG_MS });
+  // `before` has the exemptions in the status. Each applies to one template with one handle.
   const exemption = input.before.find(
     (it) => it.template === template && it.handle === handle && !hasExpired(it, now),
   );
 
-  // If the sidecar's image cannot be pulled, the cause is known without a trial.
+  // If the sidecar's image cannot be pulled, the cause is known, so `Trying` is skipped.
   const missingImage = findMissingImage(workload, now);
-  if (missingImage !== null && exemption?.verdict !== 'Proved')
-    return begin('Proved', missingImage);
+  const isAlreadyProved = exemption?.verdict === 'Proved';
+  if (missingImage !== null && !isAlreadyProved) return begin('Proved', missingImage);
 
   // Earlier versions of the operator exempted crashing pods from their pin. Such a record is
   // dropped.
@@ -113,19 +115,21 @@ function findRefusedPod(
   // If the API server has accepted the sidecar before, a full quota is the more likely cause.
   const hasPodWithSidecar = !usesPins && pods.some(({ isManaged }) => isManaged);
   if (hasPodWithSidecar) return null;
-  // A pod without a pin reads the live objects. It must not get a failed edit while others serve.
+  // An unmanaged pod reads the live sources. It must not get a failed edit while others serve.
+  const wouldReadFailedEdit = usesPins && isFailedEditLive(input);
   const isAnyReady = pods.some(({ readySince }) => readySince !== null);
-  if (usesPins && isFailedEditLive(input) && isAnyReady) return null;
+  if (wouldReadFailedEdit && isAnyReady) return null;
   return { cause: 'Refused', message: `the pod was refused: ${refused.message}` };
 }
 
+/** Suspects the sidecar if no pod has started with it, and nothing else explains the crashes. */
 function findCrashingPod({ pods }: StartingWorkload, input: ExemptionInput): Symptom | null {
   const { usesPins, progress, now } = input;
   // A pinned pod reads the same bytes as any other, so its crash says nothing about the pin.
   if (usesPins) return null;
   const managed = pods.filter(({ isManaged }) => isManaged);
   if (managed.some((pod) => hasStarted(pod, now))) return null;
-  // A bad revision may be the reason why a pod does not start.
+  // During a rollout or a rollback, a bad revision may be the reason why a pod does not start.
   if (loadState(progress).rollout.kind !== 'Idle') return null;
   // If the sources still have a failed edit, the pod may be in its back-off from that edit. A pod
   // without the sidecar would read the edit, too.

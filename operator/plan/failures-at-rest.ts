@@ -9,7 +9,7 @@ import type { Finding } from '../../lib/model/verdict.ts';
 import { causeOf } from './causes.ts';
 import type { Health } from './pods/reported-health.ts';
 
-/** One pod on a broken node does not make a large fleet Degraded. */
+/** This share of the pods must fail, so that one broken node does not degrade a large fleet. */
 const FAILING_SHARE = 0.1;
 
 /** With these reasons the policy looks after no pod. */
@@ -23,6 +23,7 @@ const INACTIVE: readonly ReasonCode[] = [
   'ClassUnusable',
 ];
 
+/** The findings are for check-phase.ts. There are none for a policy that has left its pods. */
 export function failuresAtRest(
   situation: Situation,
   progress: Progress,
@@ -37,6 +38,7 @@ export function failuresAtRest(
   ];
 }
 
+/** Reports the failing pods if there are enough of them. Suggests an undo if one is possible. */
 function sayFailing(
   failing: Health['failing'],
   total: number,
@@ -52,23 +54,22 @@ function sayFailing(
   return [{ reason: 'PodsFailing', text }];
 }
 
-/** Reports a gate that has no verdict, because its last measurement failed on stable too. */
+/** Reports an outage: a gate has no verdict, because its last measurement failed on stable too. */
 function sayOutage({ measured }: Situation, { reasons }: Progress): readonly Finding[] {
-  const last = [...(measured?.measurements.values() ?? [])].map((measurements) =>
-    measurements.at(-1),
-  );
-  const isOutage =
-    reasons.some(({ reason }) => reason === 'GateUnknown') &&
-    last.some((it) => it?.kind === 'unknown' && it.isOutage);
-  return isOutage ? [{ reason: 'Outage', text: 'the app fails a gate on stable, too' }] : [];
+  const hasUnknownGate = reasons.some(({ reason }) => reason === 'GateUnknown');
+  const lastOfEachGate = [...(measured?.measurements.values() ?? [])].map((all) => all.at(-1));
+  const failsOnStable = lastOfEachGate.some((it) => it?.kind === 'unknown' && it.isOutage);
+  if (!hasUnknownGate || !failsOnStable) return [];
+  return [{ reason: 'Outage', text: 'the app fails a gate on stable, too' }];
 }
 
-/** The last rollout has succeeded. A restart keeps the revision, so it leaves nothing to undo. */
+/** An undo needs a last rollout that succeeded. A restart leaves nothing to undo. */
 export function mayUndo(progress: Progress): boolean {
   const { candidate, outcome } = progress;
   return candidate === null && outcome === 'Succeeded' && causeOf(progress).restart === null;
 }
 
+/** The reasons why the policy looks after no pod. Empty for a policy that is in force. */
 export function whyInactive({ reasons }: Progress): readonly Reason[] {
   return reasons.filter(({ reason }) => INACTIVE.includes(reason));
 }

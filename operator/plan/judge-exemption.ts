@@ -16,11 +16,12 @@ import { earliest } from '../../lib/model/words.ts';
 const FAILED_STARTS = 3;
 
 /**
- * A pod whose third start comes later than this was running before, so it has no startup problem.
+ * Only trouble within this time after a pod's first start is a startup problem. A pod that fails
+ * later was running before.
  */
 const STARTUP_PERIOD_MS: Millis = 120_000;
 
-/** A pod without a readiness probe is Ready for a moment at each start. */
+/** A pod must stay Ready this long. Without a probe, it is Ready for a moment at each start. */
 const SETTLED_MS: Millis = 10_000;
 
 /** The time that the webhook needs to see a new status. */
@@ -42,19 +43,20 @@ export function judgeExemption(
   { pods }: StartingWorkload,
   now: Millis,
 ): ExemptionPlan {
-  const informedAt = exemption.at + WEBHOOK_LAG_MS;
+  const webhookKnowsAt = exemption.at + WEBHOOK_LAG_MS;
   switch (exemption.verdict) {
     case 'Cleared':
       return planWith(exemption);
     case 'Proved':
-      if (now < informedAt) return planWith(exemption, { wakeAt: informedAt });
-      return planWith(exemption, { remove: failedWithSidecar(pods) });
+      // The successors of deleted pods are unmanaged only once the webhook has seen the exemption.
+      if (now < webhookKnowsAt) return planWith(exemption, { wakeAt: webhookKnowsAt });
+      return planWith(exemption, { remove: failedManagedPods(pods) });
     case 'Trying':
       return (exemption.cause === 'Refused' ? judgeAdmission : judgeStart)(exemption, pods, now);
   }
 }
 
-/** Does the API server accept an unmanaged pod? */
+/** Proved if the API server accepts an unmanaged pod. Cleared by a managed pod, or by a timeout. */
 function judgeAdmission(
   exemption: Exemption,
   pods: readonly StartingPod[],
@@ -68,7 +70,7 @@ function judgeAdmission(
   return planWith(exemption, { wakeAt: endsAt });
 }
 
-/** Does a pod without the sidecar start? */
+/** Proved if a pod without the sidecar starts at its first try, and no pod starts with it. */
 function judgeStart(
   exemption: Exemption,
   pods: readonly StartingPod[],
@@ -76,18 +78,18 @@ function judgeStart(
 ): ExemptionPlan {
   const cleared = { ...exemption, verdict: 'Cleared' } as const;
   const unmanaged = unmanagedSince(exemption.at, pods);
-  const started = unmanaged.filter((pod) => hasStarted(pod, now));
+  const startedUnmanaged = unmanaged.filter((pod) => hasStarted(pod, now));
   const startsWithSidecar = pods.some((pod) => pod.isManaged && hasStarted(pod, now));
-  const strugglesWithoutIt = started.some(({ starts }) => starts.length > 1);
-  if (startsWithSidecar || strugglesWithoutIt) return planWith(cleared);
-  if (started.length > 0)
-    return planWith({ ...exemption, verdict: 'Proved' }, { remove: failedWithSidecar(pods) });
+  const restartsWithoutSidecar = startedUnmanaged.some(({ starts }) => starts.length > 1);
+  if (startsWithSidecar || restartsWithoutSidecar) return planWith(cleared);
+  if (startedUnmanaged.length > 0)
+    return planWith({ ...exemption, verdict: 'Proved' }, { remove: failedManagedPods(pods) });
 
   // These are deleted, so that their successors get the sidecar again.
-  const failedWithoutIt = unmanaged.filter(hasFailedToStart);
-  if (failedWithoutIt.length > 0) return planWith(cleared, { remove: failedWithoutIt });
-  const isAbandoned = pods.length === 0 && now >= exemption.at + TRIAL_TIMEOUT_MS;
-  return isAbandoned ? planWith(cleared) : awaitUnmanagedPod(exemption, pods, now);
+  const failedUnmanaged = unmanaged.filter(hasFailedToStart);
+  if (failedUnmanaged.length > 0) return planWith(cleared, { remove: failedUnmanaged });
+  const hasNoPodCome = pods.length === 0 && now >= exemption.at + TRIAL_TIMEOUT_MS;
+  return hasNoPodCome ? planWith(cleared) : awaitUnmanagedPod(exemption, pods, now);
 }
 
 /** There is no result yet. One failed pod is deleted, so that one unmanaged pod is created. */
@@ -102,11 +104,13 @@ function awaitUnmanagedPod(
   const settleTimes = pods.flatMap(({ readySince }) =>
     readySince === null ? [] : readySince + SETTLED_MS,
   );
-  const remove = unmanagedSince(at, pods).length === 0 ? failedWithSidecar(pods).slice(0, 1) : [];
+  const hasUnmanagedPod = unmanagedSince(at, pods).length > 0;
+  const remove = hasUnmanagedPod ? [] : failedManagedPods(pods).slice(0, 1);
   const wakeAt = earliest(settleTimes.filter((time) => time > now));
   return planWith(exemption, { wakeAt, remove });
 }
 
+/** A plan that records this exemption. `remove` lists the pods to delete. */
 export function planWith(
   exemption: Exemption,
   { wakeAt = null, remove = [] }: Partial<Pick<ExemptionPlan, 'wakeAt' | 'remove'>> = {},
@@ -114,7 +118,7 @@ export function planWith(
   return { exemptions: [exemption], remove, wakeAt };
 }
 
-function failedWithSidecar(pods: readonly StartingPod[]): readonly StartingPod[] {
+function failedManagedPods(pods: readonly StartingPod[]): readonly StartingPod[] {
   return pods.filter((pod) => pod.isManaged && (hasFailedToStart(pod) || pod.noImage !== null));
 }
 

@@ -20,24 +20,25 @@ export type LeaveFacts = {
 
 export function mayLeaveNow(facts: LeaveFacts): boolean {
   if (!facts.hasManagedPods || isLiveStable(facts)) return true;
-  // An edit is pending. It rolls out in its own waves first.
+  // An edit is pending. While new pods can be pinned, that edit rolls out in its own waves first.
   if (facts.isLabelled) return false;
-  // Without the label, new pods get no pins. So the pods get the edit by leaving.
+  // Without the label there can be no such waves. Leaving brings the edit, unless it was refused.
   return !isLiveRefused(facts);
 }
 
-/** The sources have stable, and no other rollout is moving the pods. */
+/** The sources have the stable revision, and no rollout is active except the one that leaves. */
 function isLiveStable({ progress, live }: LeaveFacts): boolean {
   if (live === null || progress?.stable !== live) return false;
   return progress.candidate === null || causeOf(progress).restart?.leaves === true;
 }
 
-/** Sources that cannot be read count as refused. */
+/** The sources' content has failed preflight or a rollout, awaits preflight, or cannot be read. */
 function isLiveRefused({ progress, live, isHeldByPreflight }: LeaveFacts): boolean {
   if (isHeldByPreflight || live === null) return true;
   if (progress === null) return false;
-  // A restart keeps the content, so its failure says nothing against the sources.
-  const isEdit = progress.candidate !== progress.stable;
-  const awaitsDecision = isEdit && progress.failed !== null;
-  return awaitsDecision || isQuarantined(progress, live);
+  // A restart has stable as its candidate, so its failure says nothing against the sources.
+  const isRestart = progress.candidate === progress.stable;
+  // With `onFailure: Pause`, a candidate that failed is not in quarantine yet.
+  const isPausedOnFailedEdit = !isRestart && progress.failed !== null;
+  return isPausedOnFailedEdit || isQuarantined(progress, live);
 }

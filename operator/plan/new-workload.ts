@@ -22,9 +22,11 @@ export function adoptForNewWorkload(view: View): State | null {
   const { newWorkload, source, kept, isLeaving, now, state, stable, rollout } = view;
   if (newWorkload === undefined || isLeaving || source.kind !== 'present') return null;
   const { revision } = source;
-  if (revision === stable || !kept.includes(revision)) return null;
+  const isStored = kept.includes(revision);
+  if (revision === stable || !isStored) return null;
   const refusal = findRefusal(storeState(state), revision, newWorkload.formerSpecs);
-  if (refusal !== null && appliesTo(refusal, newWorkload.specs)) return null;
+  const staysRefused = refusal !== null && appliesTo(refusal, newWorkload.specs);
+  if (staysRefused) return null;
 
   // An unfinished rollout of the deleted workload ends here.
   const outcome = rollout.kind === 'Idle' ? rollout.outcome : 'Aborted';
@@ -34,6 +36,7 @@ export function adoptForNewWorkload(view: View): State | null {
     stable: { revision, specs: newWorkload.specs, since: now },
     quarantined: state.quarantined.filter((entry) => entry.revision !== revision),
     rollout: endAs({ ...fresh.rollout, number: rollout.number }, { kind: 'Idle', outcome }),
+    // The last accepted and refused requests and the used urgent marks stay, so none applies twice.
     request: state.request,
     refusal: state.refusal,
     usedMarks: withMarksUsed(view).usedMarks,
@@ -55,7 +58,9 @@ export function findRefusal(
   const entry = quarantined.find((it) => it.revision === revision);
   // With `onFailure: Pause`, a candidate that failed is not in quarantine yet.
   const failure = revision === candidate ? failed : entry;
-  if (!failure || isUnproved(failure.reason) || failure.reason === 'ReleaseUndone') return null;
+  if (!failure) return null;
+  // Content that is only suspected, or that `kubectl rollout undo` has left, was not refused.
+  if (isUnproved(failure.reason) || failure.reason === 'ReleaseUndone') return null;
   return { specs: [...new Set([entry?.specs, lastSpecs])].filter((it) => it !== undefined) };
 }
 

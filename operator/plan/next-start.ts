@@ -20,14 +20,16 @@ export function isNextStart({ harm, driver, isLeaving }: Facts): boolean {
   return harm !== undefined && driver.replacesPods && !isLeaving;
 }
 
-/** Says that `waiting` get the revision only when a person deletes them. Null if that is not so. */
+/** The reason for a wave whose `waiting` pods all need a person to delete them. Otherwise null. */
 export function sayNextStart(
   snapshot: ActiveSnapshot,
   waiting: readonly TargetPod[],
 ): Reason | null {
   const { rollout, candidate } = snapshot;
-  if (!isNextStart(snapshot) || currentRestart(rollout) !== null || waiting.length === 0)
-    return null;
+  if (!isNextStart(snapshot)) return null;
+  const isRestart = currentRestart(rollout) !== null;
+  if (isRestart || waiting.length === 0) return null;
+  // `blocked` says why we must not replace the pod.
   const needsPerson = (pod: TargetPod) => pod.pin?.blocked != null && !runsCandidate(pod, snapshot);
   if (!waiting.every(needsPerson)) return null;
   return {
@@ -37,7 +39,10 @@ export function sayNextStart(
   };
 }
 
-/** With OnDelete, a pod may need a person before it is Ready, as a sealed Vault does. */
+/**
+ * Whether an unready pod may only be waiting for a person, as a sealed Vault does. That is assumed
+ * with OnDelete, unless the pod has crashed, or has been Ready on its present revision.
+ */
 export function awaitsPerson(snapshot: Snapshot, pod: TargetPod): boolean {
   const hasCrashed = isCrashing(pod) || pod.endedAt.length > 0;
   if (snapshot.harm !== 'OnDelete' || hasCrashed) return false;

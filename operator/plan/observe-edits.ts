@@ -45,6 +45,7 @@ export function observeEdits(situation: PlanInput, before: Progress): Plan {
   };
 }
 
+/** Appends an empty entry if the sources have changed. `judgeLastEdit` fills it in. */
 function withNewEdit({ source, now }: PlanInput, edits: Progress['edits']): Progress['edits'] {
   if (source.kind !== 'present' || source.revision === edits.at(-1)?.revision) return edits;
   const { revision } = source;
@@ -61,6 +62,7 @@ function judgeLastEdit(situation: PlanInput, edits: Progress['edits']) {
     .filter((pod) => startedAfter(edit, pod))
     .toSorted((a, b) => (a.pin?.begunAt ?? 0) - (b.pin?.begunAt ?? 0))
     .map((pod) => ({ pod, answer: readAnswer(snapshot, pod, edit.revision) }));
+  // `message` says why the edit failed. The first verdict stays, and the counts never fall.
   const hasVerdict = edit.message !== null;
   const judged: ObservedEdit = {
     ...edit,
@@ -68,9 +70,9 @@ function judgeLastEdit(situation: PlanInput, edits: Progress['edits']) {
     ready: Math.max(edit.ready, countApplied(answers)),
     ...(hasVerdict ? {} : describeFailure(snapshot, answers)),
   };
-  const kept = edits.slice(0, -1).filter(({ at }) => at > situation.now - RETENTION_MS);
+  const earlier = edits.slice(0, -1).filter(({ at }) => at > situation.now - RETENTION_MS);
   const deadlines = answers.map(({ answer }) => (answer.kind === 'awaited' ? answer.until : null));
-  return { edits: [...kept, judged].slice(-MAX_EDITS), wakeAt: earliest(deadlines) };
+  return { edits: [...earlier, judged].slice(-MAX_EDITS), wakeAt: earliest(deadlines) };
 }
 
 /** Builds the rollout that would have run, so that the usual code can judge the pods. */
@@ -98,6 +100,7 @@ function describeFailure(
   const firstFailed = answers.find(({ answer }) => answer.kind === 'failed');
   if (firstFailed === undefined) return {};
   const { kind, failure } = weighFailures(snapshot, answers);
+  // `undecided`: pods without the edit fail, too. `compare`: no such pod is left.
   if (kind === 'undecided') return {};
   if (kind === 'compare')
     return {
@@ -105,6 +108,7 @@ function describeFailure(
     };
 
   const lastedMs = readyDurationMs(firstFailed.pod, now);
+  // `answers` is in the order in which the pods started.
   const healthy = countApplied(answers.slice(0, answers.indexOf(firstFailed)));
   const wave = waveThatStops(policy, { size: pods.length, healthy, lastedMs });
   if (wave !== null) return { wave, message: failure.message };
@@ -130,6 +134,9 @@ function readyDurationMs({ pin, unreadySince }: TargetPod, now: Millis): Millis 
  * Returns the first wave (from 1) that includes the failed pod and still bakes when the pod fails.
  * Null if all waves would have passed. Of `size` pods, `healthy` ones started well on the edit
  * before the failed pod did. That pod was Ready for `lastedMs`.
+ *
+ * For example, waves reach 1, 5 and 10 pods, and each bakes for 60 s. The third pod fails after
+ * 90 s. It joins in wave 2 and outlasts that bake, so wave 3 stops the edit.
  */
 function waveThatStops(
   { waves }: Policy,
@@ -137,7 +144,8 @@ function waveThatStops(
 ): number | null {
   let bakedMs = 0;
   const index = waves.findIndex(({ upTo, bakeMs }) => {
-    if (countReached(upTo, seen.size) <= seen.healthy) return false;
+    const includesFailedPod = countReached(upTo, seen.size) > seen.healthy;
+    if (!includesFailedPod) return false;
     bakedMs += bakeMs;
     return seen.lastedMs <= bakedMs;
   });

@@ -64,11 +64,13 @@ export function plan(situation: Situation): Plan {
   const recorded = withoutDerived(situation.progress ?? INITIAL_PROGRESS);
   if (situation.isObserving) return observeEdits(input, recorded);
 
+  // The step changes the state. All that follows reads `view`, which has the state after the step.
   const before = createView(input, loadState(recorded));
   const { state, wakeAt, answer } = advance(before);
   const view = createView(input, state, before);
 
   const assignments = assignRevisions(view);
+  // Every driver is asked, because a release may have another driver than the policy's content.
   const drivers = Object.values(DRIVERS);
   const moves = drivers.reduce(
     (all, { move }) => ({ ...all, ...move(view, assignments) }),
@@ -140,20 +142,24 @@ function advance(view: View): StepResult & Pick<Plan, 'answer'> {
   const { state: requested, answer } = takeRequest(view);
   if (requested !== null) return { state: requested, wakeAt: now, answer };
 
+  // A change of the sources or of a template may start or supersede a rollout.
   const next = followTarget(view);
   // A new rollout forgets the accepted request, so it waits until the answer is written.
-  const isAccepted = answer !== null && answer.refused === null;
-  const owesAnswer = isAccepted && next?.rollout.number !== rollout.number;
-  if (next !== null && !owesAnswer) return { state: next, wakeAt: now, answer };
+  const isRequestAccepted = answer !== null && answer.refused === null;
+  const mustAnswerFirst = isRequestAccepted && next?.rollout.number !== rollout.number;
+  if (next !== null && !mustAnswerFirst) return { state: next, wakeAt: now, answer };
 
-  const recorded = acceptPassedTemplates(view);
-  const current = recorded === null ? view : createView(situation, recorded, view);
+  // Recording the templates that have passed is no step, so the pods are followed in any case.
+  const withTemplates = acceptPassedTemplates(view);
+  const current = withTemplates === null ? view : createView(situation, withTemplates, view);
   return { ...followPods(current), answer };
 }
 
+/** Moves a rollout forward, waits for the end of a rollback, or reports on an idle policy. */
 function followPods(view: View): StepResult {
   if (hasCandidate(view)) return rollForward(view);
   const { rollout, stable, now } = view;
+  // The last failure may turn out to have another cause than the edit.
   const reconsidered = reconsiderFailure(view);
   if (reconsidered !== null) return { state: reconsidered, wakeAt: now };
   if (rollout.kind === 'Returning' && stable !== null) return awaitReturn(view, stable);
@@ -166,14 +172,19 @@ function timersOfSteps(view: View, gates: Plan['gates']): readonly (Millis | nul
     nextReadAt(view),
     // The status of a rollout changes when its window closes.
     view.candidate === null ? null : view.window.changesAt,
+    // A template stops waiting for an edit, or an edit for a template.
     ...pairingTimes(view),
     // A certificate of stable expires.
     view.expiries?.get(view.stable ?? '') ?? null,
+    // After a rollback, an unhealthy pod should have recovered.
     nextRecoveryDeadline(view),
+    // The next pod that started on refused content may be replaced.
     findOnRefusedContent(view)?.nextTestAt ?? null,
     renewalRetryAt(view),
     nextRepinAt(view),
+    // An edit that may fix a failing stable is no longer held.
     interruptsRollbackAt(view),
+    // The candidate has ended an outage for long enough to skip its bake.
     cureProvedAt(view, gates),
   ];
 }

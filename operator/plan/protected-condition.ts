@@ -1,4 +1,7 @@
-/** Writes the condition `Protected`. It is True if the policy is in force and has no gap. */
+/**
+ * Writes the condition `Protected`. It is True if the policy is in force and has no "gap": a reason
+ * why a bad edit might not be stopped. protection-gaps.ts finds the gaps.
+ */
 
 import { DELIVERY_REASONS } from '../../lib/model/delivery.ts';
 import { codeOf, sayReasons } from '../../lib/model/reasons.ts';
@@ -21,24 +24,24 @@ export function sayProtection(gaps: readonly Gap[], input: StatusInput): Conditi
 /** What is worth saying, although it is no gap. */
 function sideNotes({
   jobs,
-  restless,
+  restless: oftenChanged,
   warnings = [],
   deliveries = [],
   hasSources,
 }: StatusInput): readonly string[] {
   const notes: string[] = [];
-  const certificate = deliveries.find(({ reason }) => reason === 'Certificate');
-  // If the policy follows no source, the gap `ReadsLive` already reports an unprotected one.
+  // One source that is read live gets a note: an unprotected one, or else a certificate. If the
+  // policy follows no source, the gap `ReadsLive` already reports the unprotected one.
   const unprotected = hasSources ? deliveries.find(isUnprotected) : undefined;
-  const live = unprotected ?? certificate;
+  const live = unprotected ?? deliveries.find(({ reason }) => reason === 'Certificate');
   if (live) notes.push(`${live.source} is read live, because ${DELIVERY_REASONS[live.reason]}`);
   if (jobs > 0) {
     const podsTake = jobs === 1 ? '1 pod of a Job takes' : `${jobs} pods of Jobs take`;
     notes.push(`${podsTake} no part: Job pods are never reloaded`);
   }
-  if (restless.length > 0) {
+  if (oftenChanged.length > 0) {
     const remedy = 'let the policy name its sources without it, or set trigger.minInterval';
-    notes.push(`${firstThree(restless)} changed more than 20 times within an hour: ${remedy}`);
+    notes.push(`${firstThree(oftenChanged)} changed more than 20 times within an hour: ${remedy}`);
   }
   return [...notes, ...warnings.slice(0, 1)];
 }

@@ -1,7 +1,7 @@
 /**
- * A policy protects its pods if a bad edit would be stopped: every pod is pinned or has the sidecar,
- * and the operator sees all their sources. This file finds the "gaps", the reasons why that is not
- * so. protected-condition.ts reports them.
+ * A policy protects its pods if a bad edit would be stopped: every pod is pinned or has the
+ * sidecar, and the operator sees all their sources. This file finds the "gaps", the reasons why
+ * that is not so. protected-condition.ts reports them.
  */
 
 import {
@@ -14,7 +14,7 @@ import type { PodVitals } from './pods/reported-health.ts';
 import { followsLiveSources } from './pods/sidecar-reports.ts';
 
 /**
- * What each gap does to a status that says that all is well:
+ * How each gap changes a status that would otherwise say that all is well:
  * - `pauses`: we cannot know what some pods run, so the phase becomes Paused.
  * - `isReported`: pods follow the live sources. The phase stays, and the message names the gap.
  * - `none`: only the condition `Protected` shows the gap.
@@ -33,14 +33,14 @@ export const GAP_EFFECTS = {
 
 export type Gap = { readonly reason: keyof typeof GAP_EFFECTS; readonly text: string };
 
-/** What the status needs to know, and the steps do not. */
+/** Observations that only the status needs. No step of a rollout reads them. */
 export type StatusInput = {
   /**
    * All pods that can serve: the target pods, the detached ones, and terminating ones that are
    * still Ready.
    */
   readonly serving: readonly PodVitals[];
-  /** Those that are pinned, or have the policy's sidecar. */
+  /** The `serving` pods that are pinned, or have the policy's sidecar. */
   readonly guarded: ReadonlySet<Uid>;
   /** Why the webhook left a pod out, if it said so. */
   readonly whyLeftOut: (pod: TargetPod) => string | null;
@@ -82,7 +82,10 @@ export function findGaps(situation: Situation, input: StatusInput): readonly Gap
   ];
 }
 
-/** Why the pods read all their config live. Null if they do not, or if another gap says so. */
+/**
+ * A generated policy follows no source if the pods read all their config live. This returns the
+ * reason of the first unprotected source. Null if there is none, or if the policy follows a source.
+ */
 export function whyAllLive({ deliveries = [], hasSources }: StatusInput): DeliveryReason | null {
   if (hasSources) return null;
   return deliveries.find(isUnprotected)?.reason ?? null;
@@ -96,6 +99,7 @@ export function isUnprotected({ delivery, reason }: SourceDelivery): boolean {
   return delivery === 'Live' && !['Unseen', 'Certificate', 'NotConfig'].includes(reason);
 }
 
+/** The gaps if all config is read live. A pod that is still pinned then gets no edit at all. */
 function findLiveGaps(pods: readonly TargetPod[], reason: DeliveryReason): readonly Gap[] {
   const readsLive: Gap = {
     reason: 'ReadsLive',
@@ -109,13 +113,15 @@ function findLiveGaps(pods: readonly TargetPod[], reason: DeliveryReason): reado
 
 function findMissingSidecars(situation: Situation, { whyLeftOut }: StatusInput): readonly Gap[] {
   const { pods } = situation;
-  const live = pods.filter((pod) => followsLiveSources(situation, pod));
-  if (live[0] === undefined) return [];
-  const why = live[0].managed
+  const affected = pods.filter((pod) => followsLiveSources(situation, pod));
+  const [first] = affected;
+  if (first === undefined) return [];
+  // A managed pod has the sidecar, but that sidecar is cut off. Any other pod has no sidecar.
+  const why = first.managed
     ? 'it does not reach the operator, so check the NetworkPolicies with kubectl reload doctor'
-    : (whyLeftOut(live[0]) ?? 'their successors will get it');
+    : (whyLeftOut(first) ?? 'their successors will get it');
   const problem = 'have no working sidecar, and get edits as without Fleet Reload';
-  return [{ reason: 'SidecarMissing', text: sayPods(live, pods, problem, why) }];
+  return [{ reason: 'SidecarMissing', text: sayPods(affected, pods, problem, why) }];
 }
 
 function findEmptySelector(pods: readonly TargetPod[], { jobs }: StatusInput): readonly Gap[] {
@@ -125,6 +131,7 @@ function findEmptySelector(pods: readonly TargetPod[], { jobs }: StatusInput): r
 }
 
 function findUnmanagedPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
+  // The gap `SidecarMissing` reports the pods with `readsLive`.
   const leftOut = pods.filter(({ managed, readsLive }) => !managed && !readsLive);
   if (leftOut.length === 0) return [];
   const text = sayPods(leftOut, pods, 'take no part', explainLeftOut(leftOut, input));
@@ -154,6 +161,7 @@ function findOlderPods(pods: readonly TargetPod[], input: StatusInput): readonly
 }
 
 function findUnpinnedPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
+  // `findOlderPods` reports the pods with `mayBeOlder`.
   const unpinned = pods.filter(
     ({ uid, managed, pin }) => managed && !input.guarded.has(uid) && !pin?.mayBeOlder,
   );

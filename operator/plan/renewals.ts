@@ -29,9 +29,9 @@ export function isRenewal({ source }: Facts): boolean {
 export function waitsForEdit(snapshot: Snapshot): boolean {
   const { rollout, driver } = snapshot;
   const { renews, restart } = currentCause(rollout);
-  const isEditMoving =
-    isActive(rollout) && rollout.pace === 'Moving' && !renews && restart === null;
-  return driver.replacesPods && isEditMoving && isEditHidden(snapshot) && !cannotWait(snapshot);
+  const isRolloutOfEdit = !renews && restart === null;
+  const isEditMoving = isActive(rollout) && rollout.pace === 'Moving' && isRolloutOfEdit;
+  return driver.replacesPods && isEditMoving && isEditHidden(snapshot) && !isNeededNow(snapshot);
 }
 
 /** The time from which `trigger.renewalInterval` lets a renewal begin. Null if it need not wait. */
@@ -43,7 +43,7 @@ export function nextRenewalAt(snapshot: Snapshot): Millis | null {
   // look like a mere renewal. If that waited, the reverted edit would go on to all pods.
   const endsOtherRollout = isActive(rollout) && !currentCause(rollout).renews;
   if (joinsRunningRenewal(snapshot) || endsOtherRollout) return null;
-  if (holdsUntriedEdit(snapshot) || cannotWait(snapshot)) return null;
+  if (delaysUntriedEdit(snapshot) || isNeededNow(snapshot)) return null;
   return renewedAt + policy.trigger.renewalIntervalMs;
 }
 
@@ -53,12 +53,15 @@ export function joinsRunningRenewal({ state, rollout, now }: Snapshot): boolean 
 }
 
 /** A person's edit comes after the renewal, and must not wait for the interval. */
-function holdsUntriedEdit({ source, rollout }: Snapshot): boolean {
+function delaysUntriedEdit({ source, rollout }: Snapshot): boolean {
   return source.kind === 'present' && source.hidesEdit === 'untried' && !isActive(rollout);
 }
 
-/** The renewal may be the fix for pods that fail, or a new template may be waiting for it. */
-function cannotWait(snapshot: Snapshot): boolean {
+/**
+ * The renewal cannot wait: stable's certificate has expired, a new template may be waiting for the
+ * renewal, or the renewal may be the fix for pods that fail.
+ */
+function isNeededNow(snapshot: Snapshot): boolean {
   if (hasExpiredCertificate(snapshot, snapshot.stable)) return true;
   const hasNewTemplate = waitingReleases(snapshot).some(({ triedWith }) => triedWith === null);
   return hasNewTemplate || snapshot.pods.some((pod) => isFailing(pod, snapshot));
@@ -69,7 +72,10 @@ export function isEditHidden({ source }: Facts): boolean {
   return source.kind === 'present' && source.hidesEdit !== undefined;
 }
 
-/** Whether the template rolls out with the revision. Only a renewal leaves templates out. */
+/**
+ * Whether the template joins the rollout of `revision`. It always does, unless that revision is a
+ * renewal. Then it depends on the edit that the renewal hides.
+ */
 export function rollsOutWith(
   { source }: Facts,
   revision: Revision,
@@ -77,17 +83,17 @@ export function rollsOutWith(
 ): boolean {
   const isOfRenewal = source.kind === 'present' && source.isRenewal && source.revision === revision;
   if (!isOfRenewal) return true;
-  const hasFailed = stage === 'waiting' && triedWith !== null;
+  const hasTemplateFailed = stage === 'waiting' && triedWith !== null;
   const hiddenEdit = source.hidesEdit ?? 'none';
   switch (hiddenEdit) {
     case 'none':
-      // There is no edit. A pod spec that has failed would take the new certificate down with it.
-      return isSameSpec || !hasFailed;
+      // The template joins, unless it has a new pod spec that failed and would fail the renewal.
+      return isSameSpec || !hasTemplateFailed;
     case 'untried':
       // The template belongs to the edit, and rolls out with it afterwards.
       return false;
     case 'failed':
-      // Only a later `kubectl rollout restart` is independent of that edit.
-      return isSameSpec && !hasFailed;
+      // Only a later `kubectl rollout restart` joins. Other templates may need the failed edit.
+      return isSameSpec && !hasTemplateFailed;
   }
 }

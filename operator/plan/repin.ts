@@ -19,10 +19,10 @@ const CALM_MS: Millis = 120_000;
  * long after the policy cause no restart.
  */
 const FIRST_PODS_MS: Millis = 60_000;
-/** No watch tells a policy that the turn is free. */
+/** A policy that is waiting for its turn checks this often, because no watch tells it. */
 const TURN_POLL_MS: Millis = 15_000;
 
-/** After a restart was given up, only pods that miss the webhook this much later begin another. */
+/** After a restart was given up, only a pod that misses the webhook a day later causes another. */
 const GIVEN_UP_MS: Millis = 86_400_000;
 
 type RepinFacts = Pick<Situation, 'pods' | 'workloads' | 'leaderSince' | 'harm' | 'isWebhookAway'>;
@@ -35,21 +35,21 @@ export function repinFrom(facts: RepinFacts, since: Millis): Millis | null {
   const { pods, workloads, leaderSince, harm, isWebhookAway } = facts;
   const missedWebhook = (pod: TargetPod) => missedItsPin(pod) && pod.bornAt > since + FIRST_PODS_MS;
   if (harm !== undefined || isWebhookAway || !pods.some(missedWebhook)) return null;
-  // Without a surge, a serving pod would have to stop first. A StatefulSet's pod may have data,
-  // too.
+  // Without a surge, as in a StatefulSet, a pod that serves and may have data has to stop first.
   if (workloads.some(({ surge }) => surge === 0)) return null;
   // An only pod may keep data in its memory.
   if (workloads.some(({ wanted, canRunTwice }) => wanted === 1 && !canRunTwice)) return null;
   const areAllReplicasReady =
     workloads.every(({ missing }) => missing === 0) && pods.every(({ ready }) => ready);
   if (!areAllReplicasReady) return null;
-  return pods.reduce((last, { pin }) => Math.max(last, pin?.readyAt ?? 0), leaderSince) + CALM_MS;
+  const allUpSince = pods.reduce((last, { pin }) => Math.max(last, pin?.readyAt ?? 0), leaderSince);
+  return allUpSince + CALM_MS;
 }
 
 /** Whether the restart begins, or goes on. */
 export function wantsRepin(snapshot: Snapshot, isLatestRolloutRepin: boolean): boolean {
   const { repin, rollout, now, source, stable, releases, policy, freeze, window } = snapshot;
-  if (repin === undefined) return false;
+  if (repin === undefined) return false; // `spec.repin` does not apply.
   if (isLatestRolloutRepin && isActive(rollout)) return canSucceed(snapshot, rollout);
   // If policies began their restarts during a hold, they would all replace pods when it ends.
   const isHeld = policy.paused || freeze !== null || !window.open;
@@ -59,20 +59,23 @@ export function wantsRepin(snapshot: Snapshot, isLatestRolloutRepin: boolean): b
 
   const hasFailedBefore = isLatestRolloutRepin && wasGivenUp(rollout);
   const since = hasFailedBefore ? (rollout.startedAt ?? 0) + GIVEN_UP_MS : repin.since;
-  const from = repinFrom(snapshot, since);
-  return from !== null && now >= from;
+  const dueAt = repinFrom(snapshot, since);
+  return dueAt !== null && now >= dueAt;
 }
 
-/** Successors find room, and get their pins. */
+/** A running restart goes on only while its new pods find room, and get their pins. */
 function canSucceed({ pods, workloads }: Snapshot, { noRoom, startedAt }: ActiveRollout): boolean {
   const hasRoom = noRoom === null && workloads.every(({ stuck }) => stuck === null);
-  return hasRoom && unpinnedSince(pods, startedAt ?? 0) === null;
+  if (!hasRoom) return false;
+  const areNewPodsPinned = unpinnedSince(pods, startedAt ?? 0) === null;
+  return areNewPodsPinned;
 }
 
 /** When to ask `wantsRepin` again. */
 export function nextRepinAt(snapshot: Snapshot): Millis | null {
   const { repin, now } = snapshot;
-  const from = repin === undefined ? null : repinFrom(snapshot, repin.since);
-  if (from === null || now < from) return from;
+  const dueAt = repin === undefined ? null : repinFrom(snapshot, repin.since);
+  if (dueAt === null || now < dueAt) return dueAt;
+  // The restart is due, but may be waiting for a window or for its turn.
   return repin?.hasTurn ? snapshot.window.changesAt : now + TURN_POLL_MS;
 }

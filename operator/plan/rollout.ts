@@ -102,7 +102,7 @@ export function wasGivenUp(rollout: Rollout): boolean {
 
 /** Moves an active rollout to another stage, without the fields of the stage that it leaves. */
 export function enter(rollout: ActiveRollout, stage: ActiveStage): ActiveRollout {
-  // Drops `since`. Not every stage has that field, so the compiler needs the placeholder.
+  // Drops `since`. Some stages lack that field, so `since: null` is there only for the compiler.
   const { since: _, ...shared } = { since: null, ...rollout };
   return { ...shared, ...stage };
 }
@@ -126,7 +126,7 @@ export function lastFailure({
   return quarantined.findLast((it) => it.rollout === rollout.number);
 }
 
-/** In place of the number of a rollout, where there was none. Rollouts are numbered from 1. */
+/** The rollout number that means "no rollout". Real rollouts are numbered from 1. */
 export const NO_ROLLOUT = 0;
 
 /** The last wave is open, and an earlier one has passed its gates. */

@@ -1,6 +1,9 @@
 /**
- * What the steps and the drivers look at and return. Their input grows in layers, each of which
- * adds to the one before: `PlanInput`, `Facts`, `Snapshot`, `View`. view.ts builds them.
+ * The inputs and results of steps and drivers. view.ts builds the input in four layers:
+ * 1. `PlanInput`: the observed situation, and the drivers.
+ * 2. `Facts` adds the planner's state.
+ * 3. `Snapshot` adds the releases, and the roles of the pods.
+ * 4. `View` adds the pods of the open wave, and their answers.
  */
 
 import { isQuarantined } from '../../lib/model/progress.ts';
@@ -53,9 +56,7 @@ export type Snapshot = Facts & {
 export type View = Snapshot & {
   /** The planner's input, with all pods and workloads, and with the policy's own waves. */
   readonly situation: PlanInput;
-  /**
-   * All started pods in the order of the rollout. Empty without a candidate, as are the next two.
-   */
+  /** All started pods, in the order of the rollout. Empty without a candidate. */
   readonly order: readonly TargetPod[];
   /** The pods that the open wave reaches, in that order. */
   readonly reached: readonly TargetPod[];
@@ -120,17 +121,15 @@ export type Release = {
   readonly triedWith: Revision | null;
 };
 
-/** `until`: the time when the wait becomes a failure. */
+/** How a pod is doing with a revision: it runs it, we are still waiting, or it has failed. */
 export type PodAnswer =
   | { readonly kind: 'applied' }
-  /**
-   * `isOutside`: the pod has a problem that the revision cannot have caused, such as a missing
-   * node.
-   */
   | {
       readonly kind: 'awaited';
+      /** When the wait becomes a failure. Null if there is no deadline. */
       readonly until: Millis | null;
       readonly message: string;
+      /** The pod has a problem that the revision cannot have caused, such as a missing node. */
       readonly isOutside?: true;
     }
   | { readonly kind: 'failed'; readonly failure: Failure };
@@ -141,9 +140,10 @@ export type AnsweredPod = { readonly pod: TargetPod; readonly answer: PodAnswer 
 /** The state of a trial, and its next step: see pods/trial.ts. */
 export type Trial = {
   /**
-   * `keep`: the new pod on the candidate is healthy. `refuse`: that pod is unhealthy, and the pod
-   * on stable is healthy. `undecided`: all pods are back on stable, and fail there too. `wait`:
-   * there is no result yet.
+   * - `keep`: the new pod on the candidate is healthy.
+   * - `refuse`: that pod is unhealthy, and the pod on stable is healthy.
+   * - `undecided`: all pods are back on stable, and fail there too.
+   * - `wait`: there is no result yet.
    */
   readonly verdict: 'keep' | 'refuse' | 'undecided' | 'wait';
   /** Pods that the trial puts on stable, or has put there. */

@@ -14,25 +14,32 @@ import { findGaps, type StatusInput, whyAllLive } from './protection-gaps.ts';
 
 export function judgeStatus(situation: Situation, progress: Progress, input: StatusInput): Verdict {
   const { pods, now } = situation;
-  // The input also has detached and terminating pods. Their health does not count.
+  // `input.serving` also has detached and terminating pods. Their health does not count.
   const selected = new Set(pods.map(({ uid }) => uid));
   const vitals = input.serving.filter(({ uid }) => selected.has(uid));
   const health = judgeHealth(vitals, now);
   const { failing, changesAt } = health;
-  const inactive = whyInactive(progress);
-  const isInForce = inactive.length === 0;
+
+  // A policy is not in force if, for example, it only observes, is leaving, or lacks a right.
+  const inactiveReasons = whyInactive(progress);
+  const isInForce = inactiveReasons.length === 0;
+  // A "gap" is a weakness in the protection, such as a pod without a pin.
   const gaps = isInForce ? findGaps(situation, input) : [];
 
   const ownSummary = checkPhase(situation, progress, health, gaps, input.lastRead);
   const summary = withOtherVerdict(withDeliveryNote(ownSummary, situation, input), input);
-  const protection = isInForce ? sayProtection(gaps, input) : sayInactive(inactive);
+  const protection = isInForce ? sayProtection(gaps, input) : sayInactive(inactiveReasons);
   const conditions = [...conditionsOfPhase(summary), protection];
-  // Pods with a pin or a sidecar (`guarded`) count as protected only if edits really go through us:
-  // the operator can see all sources, and the pods do not read them live.
-  const followsSources = isInForce && input.unseen.length === 0 && whyAllLive(input) === null;
-  const protectedCount = followsSources ? input.guarded.size : 0;
+  const protectedCount = isInForce ? countProtectedPods(input) : 0;
   const { phase, findings, message } = summary;
   return { phase, findings, message, conditions, failing, protectedCount, changesAt };
+}
+
+/** Pods with a pin or a sidecar (`guarded`) count only if edits really go through us. */
+function countProtectedPods(input: StatusInput): number {
+  const seesAllSources = input.unseen.length === 0;
+  const readsAllConfigLive = whyAllLive(input) !== null;
+  return seesAllSources && !readsAllConfigLive ? input.guarded.size : 0;
 }
 
 /**
@@ -64,12 +71,12 @@ function withOtherVerdict(summary: Summary, { otherVerdict }: StatusInput): Summ
   return otherVerdict ? { ...summary, message: `${summary.message}; ${otherVerdict}` } : summary;
 }
 
-/** kstatus reads these three. Reconciling and Stalled have a message only while they are True. */
+/** The conditions that tools such as Flux read, through the library kstatus. */
 function conditionsOfPhase({ phase, findings, reason, message }: Summary): readonly Condition[] {
   const statusIf = (isTrue: boolean) =>
     ({ status: isTrue ? 'True' : 'False', reason, message: isTrue ? message : '' }) as const;
-  // Findings come from looking at the pods. They pause a policy only if we cannot know what pods
-  // run.
+  // Findings are what check-phase.ts saw in the pods. They pause a policy only if we cannot
+  // know what the pods run.
   const isInDoubt = phase === 'Paused' && findings.length > 0;
   const notReady = isInDoubt ? 'Unknown' : 'False';
   return [

@@ -1,4 +1,9 @@
-/** Converts between the planner's `State` and the flat `Progress` that the status stores. */
+/**
+ * Converts between the planner's `State` and the flat `Progress` that the status stores.
+ * `Progress` has no field for the rollout's `kind`, so that follows from other fields:
+ * - With a `candidate`, the rollout is active. `loadStage` finds its stage.
+ * - Without one, it is Returning until it has an `outcome`, and then Idle.
+ */
 
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import { phaseOf } from '../../lib/model/reasons.ts';
@@ -49,7 +54,8 @@ function loadRollout(progress: Progress): Rollout {
     const target = { revision: candidate, specs: progress.candidateSpecs ?? undefined };
     return { ...record, candidate: target, ...candidacyIn(progress), ...loadStage(progress) };
   }
-  const isReturning = stable !== null && number > 0 && outcome === null;
+  const hasHadRollout = number > 0;
+  const isReturning = stable !== null && hasHadRollout && outcome === null;
   return isReturning ? { ...record, kind: 'Returning' } : { ...record, kind: 'Idle', outcome };
 }
 
@@ -75,6 +81,7 @@ export function storeState({ stable, rollout, ...unchanged }: State): Progress {
 }
 
 function storeStage(rollout: Rollout): Partial<Progress> {
+  // The defaults already mean Returning: no candidate, and no outcome.
   if (rollout.kind === 'Returning') return {};
   if (!isActive(rollout)) return { outcome: rollout.outcome, hasLeft: rollout.kind === 'Left' };
   return {
@@ -86,7 +93,7 @@ function storeStage(rollout: Rollout): Partial<Progress> {
   };
 }
 
-/** Picks the fields of an active rollout that are the same in both forms. */
+/** Picks the fields that only an active rollout has, and that `Progress` stores unchanged. */
 export function candidacyIn(from: Omit<Candidacy, 'candidate'>): Omit<Candidacy, 'candidate'> {
   const { undone, pace, progressedAt, failed, forgiven } = from;
   const { canaries, unhealthy, isCure, isUrgent, isAtZero, noRoom } = from;

@@ -8,7 +8,8 @@
  * | r3, an edit alone           | r2, with `templates: null`, because B has stayed   |
  * | r2 again, a revert          | nothing, and it loses r2                           |
  *
- * `templates` is a digest of the templates' names, by which `kubectl rollout undo` is recognized.
+ * `templates` is a digest of the templates' names. If the workloads get these templates again, that
+ * counts as `kubectl rollout undo`, and the entry's revision returns too. Null prevents that.
  */
 
 import type { EarlierTarget, Revision } from '../../lib/model/situation.ts';
@@ -20,8 +21,8 @@ import { digestNames, isSameTarget, targetOf } from './targets.ts';
 const MAX_EARLIER = 10;
 
 /**
- * The history after the pods have moved on to `revision`, and have left the old templates of
- * `releases`. A template that is still waiting was never a part of the target that they have left.
+ * Adds an entry for the old stable target. The pods have left it for `revision`, and for the new
+ * templates of `releases`.
  */
 export function historyAfterAdvance(
   snapshot: Snapshot,
@@ -32,22 +33,22 @@ export function historyAfterAdvance(
   const hasEdit = revision !== stable;
   const isUnchanged = !hasEdit && releases.length === 0;
   if (stable === null || isUnchanged) return state.earlier;
-  // The entry describes the time before the releases, so their workloads count with the old
-  // templates.
-  const heldBack = [...releases, ...snapshot.releases.filter(({ stage }) => stage === 'waiting')];
-  // An undo takes back only `releases`, so other workloads count with their newest templates here.
+  // The old target had neither the new templates of `releases`, nor those that are still waiting.
+  const waiting = snapshot.releases.filter(({ stage }) => stage === 'waiting');
+  const oldTarget = targetOf(snapshot, stable, [...releases, ...waiting]);
+  // The templates after a `kubectl rollout undo` of `releases`. Other workloads keep their newest.
   const templates = canBeUndone(snapshot, releases, hasEdit)
     ? digestNames(workloads, releases)
     : null;
-  const left = { ...targetOf(snapshot, stable, heldBack), templates, leftAt: now };
-  return [left, ...state.earlier].slice(0, MAX_EARLIER);
+  return [{ ...oldTarget, templates, leftAt: now }, ...state.earlier].slice(0, MAX_EARLIER);
 }
 
 /**
- * Whether a later return to the old templates counts as `kubectl rollout undo`, which brings their
- * content back. An edit has to stay in two cases:
- * - It served before its template came, so it was a change of its own.
- * - It came with a return from B to the older template A. If B comes again, a pipeline applied it.
+ * Whether a later return to the old templates should bring the old content back. It usually should,
+ * but the edit stays in two cases:
+ * - The edit served before its template came, so it was a change of its own.
+ * - The edit came with a move from B to the older template A. If B comes again, that is no undo: a
+ *   pipeline has applied it.
  */
 function canBeUndone(facts: Facts, releases: readonly Release[], hasEdit: boolean): boolean {
   const keepsEdit = (it: Release) => hasEditServedAlone(facts, it) || goesToOlderTemplate(it);

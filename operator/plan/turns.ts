@@ -1,7 +1,7 @@
 /**
  * Policies that read the same source take turns with an edit of it. One begins, and the others
- * follow when its first wave has passed. If it refused the edit, they wait for another edit.
- * Otherwise an edit of a ConfigMap that 50 apps read would begin 50 canaries at once.
+ * follow when its first wave has passed. If the edit fails there, they wait for another edit.
+ * Without turns, an edit of a ConfigMap that 50 apps read would begin 50 canaries at once.
  */
 
 import { isUnproved } from '../../lib/model/reasons.ts';
@@ -36,6 +36,7 @@ type EditState =
 
 /** Returns the policy to wait for, or null if this policy may begin. */
 export function whoseTurn(others: Iterable<OtherPolicy>, now: Millis): Situation['turn'] {
+  // The name of the first policy in each state.
   const first: Partial<Record<EditState | 'claimed', string>> = {};
   for (const other of others) {
     const state = editState(other, now);
@@ -53,6 +54,7 @@ function editState(other: OtherPolicy, now: Millis): EditState {
   if (hasPods && containsEdit(progress.stable)) return 'passed';
   if (containsEdit(progress.candidate)) return stateInRollout(other, now);
   const failures = failuresOfEdit(other);
+  // An "unproved" failure, such as `Suspected`, gets a second try. Any other refuses the edit.
   if (failures.some(({ reason }) => !isUnproved(reason))) return 'refused';
   const awaitsSecondTry = failures.some(({ at }) => now < at + KEEPS_TURN_MS);
   return awaitsSecondTry ? 'begun' : 'away';
@@ -64,13 +66,18 @@ function stateInRollout({ progress, hasPods }: OtherPolicy, now: Millis): EditSt
   const [firstWave] = progress.waves;
   if (firstWave?.passedAt != null) return 'passed';
 
+  // Its pods get the edit only when they next start, which may take any time.
   if (progress.reasons.some(({ reason }) => reason === 'AwaitingNextStart')) return 'away';
-  // A held pod that has the edit may still start, for example when a node becomes available.
-  const isRecent = firstWave !== undefined && now < firstWave.openedAt + KEEPS_TURN_MS;
-  return hasPods && (progress.phase === 'Progressing' || isRecent) ? 'begun' : 'away';
+  // A held rollout keeps its turn for a while. Its canary may still start, as when a node is added.
+  const hasBegunRecently = firstWave !== undefined && now < firstWave.openedAt + KEEPS_TURN_MS;
+  const keepsTurn = progress.phase === 'Progressing' || hasBegunRecently;
+  return hasPods && keepsTurn ? 'begun' : 'away';
 }
 
-/** An undo says nothing against the edit. Nor does a template that failed with stable's content. */
+/**
+ * The entries of the policy's quarantine that count against the edit. An undo does not count. Nor
+ * does an entry with the stable revision, because only a template has failed there.
+ */
 function failuresOfEdit({ progress, containsEdit }: OtherPolicy): Progress['quarantined'] {
   return progress.quarantined
     .filter(({ reason }) => reason !== 'Undone' && reason !== 'ReleaseUndone')

@@ -24,6 +24,7 @@ export function createView(situation: PlanInput, state: State, before?: View): V
   return { ...snapshot, situation, order, reached, answers, trial: judgeTrial(snapshot, answers) };
 }
 
+/** Adds the releases. `selectParticipants` then narrows `pods`, and fills in `owners`. */
 export function createSnapshot(situation: PlanInput, state: State): Snapshot {
   const facts = withState(situation, state);
   const releases = findReleases(facts);
@@ -41,11 +42,13 @@ export function withRollout(view: ActiveView, rollout: ActiveRollout): ActiveVie
   return { ...view, rollout, state: { ...view.state, rollout } };
 }
 
+/** A rollout without waves runs as if its policy had one wave for all pods, and no gates. */
 function effectivePolicy({ policy, rollout }: Facts): Policy {
   const goesAtOnce = isActive(rollout) && rollout.noWaves !== null;
   return goesAtOnce ? { ...policy, waves: [ALL_AT_ONCE], gates: [] } : policy;
 }
 
+/** Whether `before.order` is still valid, because the pods and the rollout are the same. */
 function hasSameOrder({ pods, candidate, stable, rollout }: Snapshot, before: View): boolean {
   const hasSameTargets = candidate === before.candidate && stable === before.stable;
   return pods === before.pods && hasSameTargets && rollout.startedAt === before.rollout.startedAt;

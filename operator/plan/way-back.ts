@@ -22,9 +22,9 @@ import { hasExpiredCertificate, type Release, type Snapshot } from './snapshot.t
 import { digestSpecs } from './targets.ts';
 
 /**
- * Why a rollout, or the release of one workload, has no waves: they could only hurt. All pods then
- * move at the workload's own pace. `goesBack`: a failure is rolled back. Otherwise the pods stay,
- * as they would without us.
+ * The reasons why a rollout, or the release of one workload, has no waves. All pods then move at
+ * the workload's own pace. `goesBack` says whether a failure is rolled back. `words` gives the
+ * reason in messages.
  */
 export const NO_WAVES = {
   GoingBack: { goesBack: false, words: 'it was stable before' },
@@ -62,14 +62,14 @@ export function canRestoreStable(snapshot: Snapshot): boolean {
   if (hasExpiredCertificate(snapshot, snapshot.stable)) return false;
   if (isOldSpecLost(snapshot) && servesOnlyOnNewSpec(snapshot)) return false;
   const open = releases.filter(({ stage }) => stage === 'open');
-  if (open.some((release) => wouldLookFinished(snapshot, release))) return false;
-  return goesBack(rollout.noWaves) && open.every(canReleaseGoBack);
+  if (open.some((release) => wouldMisleadHelm(snapshot, release))) return false;
+  return allowsRollback(rollout.noWaves) && open.every(canReleaseGoBack);
 }
 
 /**
- * Kubernetes cannot make pods of the stable spec any more. A rollback could only try the old
- * content in the new spec, a pair that nobody has delivered. Known only for a policy with one
- * workload.
+ * The rollout changes both content and pod spec, and Kubernetes can no longer create pods of the
+ * stable spec. A rollback could only put the old content into the new spec, which nobody has asked
+ * for. Always false with several workloads, because they share one digest of their specs.
  */
 export function isOldSpecLost({
   state: { stable },
@@ -84,11 +84,11 @@ export function isOldSpecLost({
   const hasOldTemplate = releases.some(
     ({ driver, from, template }) => driver.keepsOldTemplate && from !== template,
   );
-  const isUndone = digestSpecs(workloads) === stable.specs;
-  return changesBoth && !hasOldTemplate && !isUndone;
+  const hasStableSpecAgain = digestSpecs(workloads) === stable.specs;
+  return changesBoth && !hasOldTemplate && !hasStableSpecAgain;
 }
 
-/** Trying the old content would risk all the pods that still serve. */
+/** All serving pods have the newest template, so trying the old content would risk them all. */
 function servesOnlyOnNewSpec({ pods, workloads: [owner] }: Snapshot): boolean {
   const servesOnOldSpec = (pod: TargetPod) =>
     isServing(pod) && pod.template !== owner?.templates[0]?.name;
@@ -96,11 +96,11 @@ function servesOnlyOnNewSpec({ pods, workloads: [owner] }: Snapshot): boolean {
 }
 
 /**
- * The only pod of a StatefulSet or DaemonSet would become Ready on the new template, with the old
- * config. Helm would then report success for a release that has failed. A generated policy must
- * not cause that.
+ * A StatefulSet or DaemonSet keeps its new template in a rollback. Its only pod would become Ready
+ * on that template with the old config, and Helm would report success for a failed release. A
+ * generated policy must not cause that.
  */
-function wouldLookFinished({ isGenerated }: Snapshot, { driver, owner }: Release): boolean {
+function wouldMisleadHelm({ isGenerated }: Snapshot, { driver, owner }: Release): boolean {
   return isGenerated === true && !driver.keepsOldTemplate && owner.wanted === 1;
 }
 
@@ -108,10 +108,11 @@ function wouldLookFinished({ isGenerated }: Snapshot, { driver, owner }: Release
  * Recreate goes back only to the same pod spec, because a new version may have changed the data.
  */
 function canReleaseGoBack({ noWaves, isSameSpec }: Release): boolean {
-  return noWaves === 'Recreate' ? isSameSpec : goesBack(noWaves);
+  return noWaves === 'Recreate' ? isSameSpec : allowsRollback(noWaves);
 }
 
-function goesBack(noWaves: NoWaves | null): boolean {
+/** Null stands for the usual waves, which always allow a rollback. */
+function allowsRollback(noWaves: NoWaves | null): boolean {
   return noWaves === null || NO_WAVES[noWaves].goesBack;
 }
 
@@ -124,7 +125,7 @@ function wouldCrashAllPods(snapshot: Snapshot): boolean {
   if (driver.replacesPods || !pods.some(isServing)) return false;
   const onStable = startedPods(pods).filter((pod) => runsStable(pod, snapshot));
   if (onStable.some(isServing)) return false;
-  // A pod that is away, or that the candidate has not cured, may have a problem of its own.
+  // A disconnected or uncured pod may have a problem of its own, so it is no evidence.
   return onStable
     .filter(({ link, isUncured }) => link.kind === 'connected' && !isUncured)
     .some((pod) => isFailing(pod, snapshot) && wasUnhealthyBefore(pod, rollout.startedAt ?? 0));
@@ -134,7 +135,8 @@ function wouldCrashAllPods(snapshot: Snapshot): boolean {
 function isRollbackRisky({ driver, releases, workloads, harm }: Snapshot): boolean {
   const open = releases.filter(({ stage }) => stage === 'open');
   const replacesPods = driver.replacesPods || open.length > 0;
-  // We use a surge if there is one. In a release, the controller also uses `maxUnavailable`.
+  // Without a surge, the only pod stops before its successor starts. In a release, the controller
+  // may also stop it first if `maxUnavailable` allows that.
   const stopsOnlyPod =
     workloads.some(({ wanted, surge }) => wanted === 1 && surge === 0) ||
     open.some(({ owner }) => owner.wanted === 1 && owner.unavailable > 0);

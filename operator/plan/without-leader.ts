@@ -10,7 +10,7 @@ export type LastKnown = {
   readonly isLiveRefused: boolean;
   /** We replace no pod of this workload, so a pod that misses an edit now keeps the old content. */
   readonly isNeverReplaced?: boolean;
-  /** The digests of the pod specs that the leader has decided about. Undefined if they were too many. */
+  /** Digests of the pod specs that the leader has decided about. Undefined if too many to store. */
   readonly podSpecs: readonly string[] | undefined;
 };
 
@@ -18,24 +18,30 @@ export type LastKnown = {
 export type NewPod = { readonly template: string | null; readonly spec: string | null };
 
 /**
- * A new pod starts on stable. But a new pod spec gets the content that came with it, unless
- * that content was refused, or we cannot tell that the spec is new.
+ * Chooses the content of a new pod, which is usually `stable`. But a new pod spec may need the
+ * content that came with it: the `candidate` if its release has begun, or else the `live` sources.
  */
 export function startWithoutLeader(
   { progress, isLiveRefused, isNeverReplaced, podSpecs }: LastKnown,
   { template, spec }: NewPod,
 ): 'stable' | 'candidate' | 'live' {
+  const isInRollout = isReleased(progress, template ?? undefined);
   // Without a wave, the release is still waiting for its approval.
-  const isOfOpenRelease = isReleased(progress, template ?? undefined) && progress.waves.length > 0;
-  if (isOfOpenRelease && progress.candidateSpecs !== progress.stableSpecs) return 'candidate';
+  const hasBegun = progress.waves.length > 0;
+  const changesPodSpec = progress.candidateSpecs !== progress.stableSpecs;
+  if (isInRollout && hasBegun && changesPodSpec) return 'candidate';
   if (isNeverReplaced && !isLiveRefused) return 'live';
 
+  // If `spec` or `podSpecs` is unknown, the spec does not count as new.
   const isNewSpec = spec !== null && podSpecs?.includes(spec) === false;
-  // No leader has made an immutable copy of the content that came with a new spec.
+  // The pod reads the live sources, because no leader has made an immutable copy of them for it.
   return isNewSpec && !isLiveRefused ? 'live' : 'stable';
 }
 
-/** The leader has seen these pod specs, but has yet to give them their content. */
+/**
+ * The new pod specs that are waiting for their first rollout. The leader leaves them out of
+ * `podSpecs`, so that they still count as new above.
+ */
 export function findUntriedSpecs({ releases }: Snapshot): readonly string[] {
   return releases
     .filter(({ stage, triedWith }) => stage === 'waiting' && triedWith === null)

@@ -54,7 +54,7 @@ export function findReleases(facts: Facts): readonly Release[] {
  * | ------------------------------------------ | ------------------------------------- |
  * | is not new, and the workload has no record | no release                            |
  * | is a part of the running rollout           | `open`                                |
- * | is undecided, and may need a rollout       | `waiting`                             |
+ * | has not passed, and may need a rollout     | `waiting`                             |
  * | is new, or older templates still have pods | `passed`                              |
  * | any other                                  | no release, and the record is dropped |
  */
@@ -69,10 +69,11 @@ function findRelease(facts: Facts, workload: Workload): Release | null {
   if (unfinished && isInRollout(unfinished, template, facts.rollout)) {
     return { ...release, stage: 'open', noWaves: unfinished.noWaves };
   }
-  const isDecided = isNew
+  // A template that is no longer new has passed, unless the record says otherwise.
+  const hasPassed = isNew
     ? staysPassed(facts.source, template, workload)
     : unfinished === undefined;
-  const canBeHeld = !isDecided && hasTwoTemplates(release);
+  const canBeHeld = !hasPassed && hasTwoTemplates(release);
   if (canBeHeld && needsRollout(facts, release, workload) !== 'no') {
     return { ...release, stage: 'waiting' };
   }
@@ -86,9 +87,11 @@ function findRelease(facts: Facts, workload: Workload): Release | null {
 function isNewTemplate(facts: Facts, workload: Workload, template: Template): boolean {
   if (isCapped(template)) return true;
   if (!hasOlderPods(workload.owner)) return false;
-  // The template may have been undone and applied again, before its pods were all gone.
+  // For example, v2 was undone to v1, and is applied again while some of its pods still serve.
+  // Those Ready pods must not let v2 through.
   const { record } = workload;
-  if (isRecordOfUndo(record) && record?.template !== template.name) return true;
+  const followsUndo = isRecordOfUndo(record) && record?.template !== template.name;
+  if (followsUndo) return true;
   const pods = workload.pods.filter((pod) => !runsUndoneRelease(pod, facts));
   return countReady(pods, template) === 0 || mayHavePodsFromDrain(facts, workload, template);
 }
@@ -149,7 +152,10 @@ function whyNoWaves(
   return whyNothingToProtect(facts, owner, pods) ?? (owner.surgesOnNodes ? 'NodeSurge' : null);
 }
 
-/** A StatefulSet or DaemonSet is rolled back to stable's content, but keeps its newest template. */
+/**
+ * A Ready pod of the stable template (`from`) serves on stable. A StatefulSet or DaemonSet keeps
+ * its newest template in a rollback, so there any Ready pod with stable's content counts, too.
+ */
 function servesOnStable(facts: Facts, { owner, pods }: Workload, from: Template): boolean {
   if (countReady(pods, from) > 0) return true;
   if (facts.driverOfRelease(owner).keepsOldTemplate) return false;
@@ -157,13 +163,15 @@ function servesOnStable(facts: Facts, { owner, pods }: Workload, from: Template)
 }
 
 /**
- * The template has passed. An edit of the sources reopens that decision, but only until the
- * template serves: it is still capped in the reconcile in which its rollout succeeds.
+ * Whether a template that still counts as new has passed. The record must say so. An edit of the
+ * sources since then reopens the decision, unless the template already has a Ready pod. Such a
+ * template is still capped, and so new, in the reconcile in which its rollout succeeds.
  */
 function staysPassed(source: Source, template: Template, { record, pods }: Workload): boolean {
   if (record?.template !== template.name || !record.isPassed) return false;
   if (countReady(pods, template) > 0) return true;
-  return source.kind !== 'present' || source.revision === record.revision;
+  const isEditedSince = source.kind === 'present' && source.revision !== record.revision;
+  return !isEditedSince;
 }
 
 function isInRollout(record: ReleaseRecord, { name }: Template, rollout: Rollout): boolean {
@@ -176,7 +184,8 @@ export function isUnbounded({ stage, noWaves, owner }: Release, rollout: Rollout
   const isNeverHeld = owner.ownPace === 'Driven' || owner.ownPace === 'Unbounded';
   if (stage === 'passed' || isNeverHeld) return true;
   const hasBegun = stage === 'open' && rollout.kind !== 'Pending';
-  return hasBegun && (noWaves ?? rollout.noWaves) !== null;
+  const skipsWaves = (noWaves ?? rollout.noWaves) !== null;
+  return hasBegun && skipsWaves;
 }
 
 export function waitingReleases({ releases }: Snapshot): readonly Release[] {
@@ -184,7 +193,8 @@ export function waitingReleases({ releases }: Snapshot): readonly Release[] {
 }
 
 /**
- * The waiting templates that keep us from replacing pods, whose successors would come back on them.
+ * The waiting releases that keep us from replacing pods. A StatefulSet or DaemonSet would create
+ * the successors from its new template, which has not passed.
  */
 export function blockingReleases(snapshot: Snapshot): readonly Release[] {
   const blocked = snapshot.pods.filter(({ pin }) => pin?.blocked != null);

@@ -17,7 +17,10 @@ import { isPinnedTo } from '../pods/pod-revision.ts';
 import type { Facts, Release } from '../snapshot.ts';
 import { isAwaitingEdit, isJustEdited } from './pairing.ts';
 
-/** With these faults we cannot know what the pods should get, so no workload waits for us. */
+/**
+ * With these faults we cannot know what the pods should get, so no workload waits for us. With any
+ * other fault, such as a missing source, the template waits.
+ */
 const OUR_FAULTS: readonly SourceFault[] = [
   'PolicyConflict',
   'RightMissing',
@@ -31,7 +34,7 @@ export type NewRelease = Omit<Release, 'stage'>;
 /** What is known about the release's workload. */
 export type WorkloadPast = {
   readonly pods: readonly TargetPod[];
-  /** The workload's last release, if that has not passed. */
+  /** The workload's last release, if that has not passed. It may be of an earlier template. */
   readonly unfinished: ReleaseRecord | undefined;
   /** The earlier target to which the workloads have gone back, if any. */
   readonly undoTarget: EarlierTarget | null;
@@ -54,10 +57,8 @@ export function needsRollout(facts: Facts, release: NewRelease, past: WorkloadPa
     case 'held':
       return OUR_FAULTS.includes(source.reason) ? 'no' : 'cannot tell yet';
     case 'present':
-      // This very template has had a rollout. `past.unfinished` may also be about the one before
-      // it.
-      if (release.triedWith !== null) return needsAnotherRollout(source, facts, release);
-      return needsFirstRollout(source, facts, release, past);
+      if (release.triedWith === null) return needsFirstRollout(source, facts, release, past);
+      return needsAnotherRollout(source, facts, release);
   }
 }
 
@@ -77,6 +78,7 @@ function needsFirstRollout(
   past: WorkloadPast,
 ): Need {
   const { policy, stable, now } = facts;
+  // The template's config may still follow within about 2 s: see pairing.ts.
   if (isAwaitingEdit(release, now)) return 'cannot tell yet';
 
   // A person may run `kubectl rollout restart` while the sources have a refused edit. The restart
@@ -93,7 +95,7 @@ function needsFirstRollout(
   return wantsWaves && canGoInWaves ? 'yes' : 'no';
 }
 
-/** With a new image, changed variables are usually a part of that version, and no config change. */
+/** `env` or `args` change, and no image. With a new image, they usually belong to that version. */
 function changesInlineConfig({ template, from }: NewRelease): boolean {
   return template.inlineConfig !== from.inlineConfig && template.images === from.images;
 }
@@ -103,7 +105,10 @@ function isRestart({ template, from, isSameSpec }: NewRelease): boolean {
   return isSameSpec && template.restartedAt !== from.restartedAt;
 }
 
-/** The pod spec has not passed its rollout. Another checksum or a restart does not change that. */
+/**
+ * The template repeats a pod spec that has not passed its rollout. For example, v2 fails, and v3 is
+ * v2 with another checksum annotation.
+ */
 function hasUnprovedSpec(
   { owner, template, isSameSpec }: NewRelease,
   unfinished: ReleaseRecord | undefined,
@@ -112,6 +117,7 @@ function hasUnprovedSpec(
   return !isSameSpec && tried?.spec === template.spec;
 }
 
+/** The sources have an edit that is not stable yet, and that may concern these pods. */
 function hasPendingEdit(
   { revision, hidesEdit }: PresentSource,
   stable: Revision | null,

@@ -31,6 +31,7 @@ type EditTimes = NonNullable<Situation['edited']>;
 
 /** Until when a new template waits for an edit. Null if it is not waiting. */
 export function awaitsEditUntil({ owner, template }: NewTemplate, now: Millis): Millis | null {
+  // A template that returns, as in an undo, does not wait. Nor does one that cannot go in waves.
   if (template.isBack || owner.ownPace !== undefined) return null;
   // The creation time is rounded down. Every release pays for this wait, so it allows only for the
   // average error.
@@ -45,15 +46,17 @@ export function isAwaitingEdit(release: NewTemplate, now: Millis): boolean {
 /** Until when an edit waits for a template. Null if it is not waiting. */
 export function awaitsTemplateUntil(snapshot: Snapshot): Millis | null {
   const { edited, now, isChanging } = snapshot;
-  if (edited === null || hasTemplateSince(snapshot, edited.first - TOGETHER_MS)) return null;
+  if (edited === null || hasTemplateArrived(snapshot, edited)) return null;
   // A workload was changed, and its controller has yet to create the template.
   if (isChanging) return now < edited.last + CONTROLLER_TIMEOUT_MS ? now + SECOND_MS : null;
   const until = pairingEndsAt(snapshot, edited);
   return until !== null && now < until ? until : null;
 }
 
-function hasTemplateSince({ releases }: Snapshot, time: Millis): boolean {
-  return releases.some(({ stage, template }) => stage !== 'passed' && template.since > time);
+/** The edit has its template: one that has not passed came just before the edit, or after it. */
+function hasTemplateArrived({ releases }: Snapshot, edited: EditTimes): boolean {
+  const earliest = edited.first - TOGETHER_MS;
+  return releases.some(({ stage, template }) => stage !== 'passed' && template.since > earliest);
 }
 
 /**
@@ -61,29 +64,31 @@ function hasTemplateSince({ releases }: Snapshot, time: Millis): boolean {
  *
  * | Case                                                       | The wait ends            |
  * | ---------------------------------------------------------- | ------------------------ |
- * | a template is likely, or an early start would cost a pod   | 2 s after the last edit  |
+ * | a template is likely, or an early start would replace pods | 2 s after the last edit  |
  * | one is only possible, so a busy writer must not prolong it | 2 s after the first edit |
  * | none can come                                              | there is no wait: null   |
  */
 function pairingEndsAt(snapshot: Snapshot, edited: EditTimes): Millis | null {
   const { driver, isReplacingNext, workloads } = snapshot;
-  const costsPod = driver.replacesPods || isReplacingNext;
+  const wouldReplacePods = driver.replacesPods || isReplacingNext;
   const isTemplateLikely = snapshot.releases.length > 0 || hasPairedBefore(snapshot);
-  if (costsPod || isTemplateLikely) return edited.last + PAIR_MS;
+  if (wouldReplacePods || isTemplateLikely) return edited.last + PAIR_MS;
 
-  const mayRelease = workloads.some(
+  const isTemplatePossible = workloads.some(
     ({ templates, ownPace }) => templates.length > 0 && ownPace === undefined,
   );
-  return mayRelease ? edited.first + PAIR_MS : null;
+  return isTemplatePossible ? edited.first + PAIR_MS : null;
 }
 
-/** Whether an earlier release changed the content, too. Walks back in time from stable. */
+/** Whether an earlier release came with an edit. `state.earlier` has the latest target first. */
 function hasPairedBefore({ stable, state }: Snapshot): boolean {
-  let successor = stable;
+  let nextRevision = stable;
   for (const { templates, revision } of state.earlier) {
+    // `templates` is null if an edit alone ended the target.
     const wasEndedByRelease = templates !== null;
-    if (wasEndedByRelease && revision !== successor) return true;
-    successor = revision;
+    const didContentChange = revision !== nextRevision;
+    if (wasEndedByRelease && didContentChange) return true;
+    nextRevision = revision;
   }
   return false;
 }

@@ -11,14 +11,14 @@ import { departsWithCandidate } from '../pods/pod-revision.ts';
 import { countReached } from '../pods/shares.ts';
 import { unreportedPods } from '../pods/sidecar-reports.ts';
 import { servingDetached } from '../pods/state.ts';
-import { isActive, isInProvedLastWave } from '../rollout.ts';
+import { isActive, isInProvedLastWave, type Rollout } from '../rollout.ts';
 import type { Release, Snapshot } from '../snapshot.ts';
 import { currentHold } from '../steps/holds.ts';
 import { isUnbounded } from './find-releases.ts';
 
 /**
  * How many pods of the workload the open wave reaches. Workloads whose templates change together
- * each have their own share.
+ * each have their own share. An unbounded release has no waves, so it reaches all pods.
  */
 export function reachOfRelease({ rollout }: Snapshot, release: Release): number {
   const upTo = rollout.waves.at(-1)?.upTo ?? 0;
@@ -43,15 +43,19 @@ export function allowedInRelease(snapshot: Snapshot, release: Release): number {
   const reach = reachOfRelease(snapshot, release);
   if (isUnbounded(release, rollout) || hasLeftOldTemplate(snapshot, release)) return reach;
   const released = releasedPods(snapshot, release);
-  // Pods that have not reported to a new leader may have the candidate.
-  if (currentHold(snapshot) !== null || unreportedPods(snapshot).length > 0)
-    return Math.min(reach, released.length);
-  // A wave that a person has promoted proves nothing, and gets no `passedAt`. If that promotion
-  // forgave failed pods, a later wave can pass with only failed pods, so it proves nothing either.
-  const isForgiven = isActive(rollout) && rollout.forgiven > 0;
-  const hasWavePassed = !isForgiven && rollout.waves.some(({ passedAt }) => passedAt !== null);
-  const isProved = hasWavePassed || released.some(wasEverReady);
+  // Pods that have not reported to a new leader may have the candidate, so we cannot count yet.
+  const mustNotGrow = currentHold(snapshot) !== null || unreportedPods(snapshot).length > 0;
+  if (mustNotGrow) return Math.min(reach, released.length);
+  // One pod goes first, until the new template has shown that it can become Ready.
+  const isProved = hasProvedWave(rollout) || released.some(wasEverReady);
   return isProved ? reach : Math.min(1, reach);
+}
+
+/** A wave has passed with healthy pods. A wave that a person has promoted gets no `passedAt`. */
+function hasProvedWave(rollout: Rollout): boolean {
+  // After a promotion has forgiven failed pods, a later wave can pass with only failed pods.
+  if (isActive(rollout) && rollout.forgiven > 0) return false;
+  return rollout.waves.some(({ passedAt }) => passedAt !== null);
 }
 
 /**
@@ -77,11 +81,12 @@ export function countOldCanaries(
   const { candidate, stable } = snapshot;
   if (candidate === null || candidate === stable) return 0;
   const isOfOldSet = (pod: TargetPod) => driver.keepsOldTemplate && pod.template !== template.name;
-  const attached = pods
-    .filter((pod) => pod.owner === owner.name && (pod.role === 'stable' || isOfOldSet(pod)))
-    .filter(
-      ({ running, asked }) => running?.revision === candidate || asked?.revision === candidate,
-    );
+  const belongsOnStable = (pod: TargetPod) => pod.role === 'stable' || isOfOldSet(pod);
+  const gotCandidate = ({ running, asked }: TargetPod) =>
+    running?.revision === candidate || asked?.revision === candidate;
+  const attached = pods.filter(
+    (pod) => pod.owner === owner.name && belongsOnStable(pod) && gotCandidate(pod),
+  );
   const detached = servingDetached(snapshot, owner).filter((pod) =>
     departsWithCandidate(pod, snapshot),
   );

@@ -19,8 +19,9 @@ import type { Facts, Release, Snapshot } from '../snapshot.ts';
 export const MAX_RELEASES = 50;
 
 /**
- * The records of the present releases. One that has just passed did so without a rollout, since
- * succeed.ts records the others. `revision` is the sources' revision.
+ * Keeps the records of the present releases, and drops all others. A release that has just passed
+ * gets a new record, with the sources' `revision`. That release needed no rollout: after a rollout,
+ * succeed.ts has already marked the record as passed.
  */
 export function refreshRecords(
   { state, releases }: Snapshot,
@@ -47,7 +48,7 @@ function findRecord(state: State, { owner }: Release): ReleaseRecord | undefined
   return state.releases.find((record) => record.owner === owner.name);
 }
 
-/** Returns the records after the releases have joined the rollout. `before` is the earlier state. */
+/** The records after the releases have joined the rollout. `before` is the earlier state. */
 export function recordOpened(
   before: State,
   { candidate, number, undone }: ActiveRollout,
@@ -64,15 +65,19 @@ export function recordOpened(
   const unfinished = others.filter(({ isPassed }) => !isPassed);
   // Passed records take the sources' revision. Otherwise, if this edit crashed all pods of a passed
   // template, find-releases.ts would assume that the edit belongs to that template.
-  const inSources = undone ?? candidate.revision;
+  // The sources have the candidate, except in an undo: then they still have `undone`.
+  const sourcesRevision = undone ?? candidate.revision;
   const passed = others
     .filter(({ isPassed }) => isPassed)
-    .map((it) => ({ ...it, revision: inSources }));
+    .map((it) => ({ ...it, revision: sourcesRevision }));
   // If there are too many, the passed ones are dropped: they hold nothing back.
   return [...unfinished, ...opened, ...passed].slice(0, MAX_RELEASES);
 }
 
-/** How far the edit had come alone when the template came. Undefined if they belong together. */
+/**
+ * A template may come while its edit is already rolling out alone. The edit has then `Served` if it
+ * has reached a bake, and has only `Begun` otherwise. Undefined if the two belong together.
+ */
 function findEarlierEdit(
   state: State,
   release: Release,
@@ -80,14 +85,15 @@ function findEarlierEdit(
 ): ReleaseRecord['earlierEdit'] {
   const { rollout, stable } = state;
   const record = findRecord(state, release);
-  // The template replaces one that was tried with the same content.
+  // The template replaces one that was tried with the same content, and inherits its answer.
   if (record?.revision === revision && !record.isPassed) return record.earlierEdit;
 
   if (!isActive(rollout) || rollout.noWaves === 'GoingBack') return undefined;
   const isEditRollingOut = revision === rollout.candidate.revision && revision !== stable?.revision;
   const cameLater = release.template.since >= (rollout.startedAt ?? 0);
+  if (!isEditRollingOut || !cameLater) return undefined;
   // An edit that has failed alone evidently needs its template.
-  if (!isEditRollingOut || !cameLater || rollout.failed !== null) return undefined;
+  if (rollout.failed !== null) return undefined;
   return hasServed(rollout) ? 'Served' : 'Begun';
 }
 

@@ -15,11 +15,11 @@ export function findStableTemplate(
   pods: readonly TargetPod[],
   record: ReleaseRecord | undefined,
 ): Template | undefined {
-  const recorded = owner.templates.find(({ name }) => name === record?.from);
+  const recordedFrom = owner.templates.find(({ name }) => name === record?.from);
   // The last release has not passed, so stable is still what it started from.
-  if (record?.isPassed === false) return recorded;
+  if (record?.isPassed === false) return recordedFrom;
   // An undone template never became stable, however many of its pods still serve.
-  if (recorded !== undefined && isRecordOfUndo(record)) return recorded;
+  if (recordedFrom !== undefined && isRecordOfUndo(record)) return recordedFrom;
   return busiestOlderTemplate(facts, owner, pods);
 }
 
@@ -29,8 +29,8 @@ export function isRecordOfUndo(record: ReleaseRecord | undefined): boolean {
 }
 
 /**
- * The older template with the most serving pods. In a tie, one without a cap wins, because we cap
- * only templates that have not passed.
+ * The older template with the most serving pods. (`owner.templates` has the newest first.) In a
+ * tie, one without a cap wins, because we cap only templates that have not passed.
  */
 function busiestOlderTemplate(
   facts: Facts,
@@ -38,7 +38,7 @@ function busiestOlderTemplate(
   pods: readonly TargetPod[],
 ): Template | undefined {
   const detached = servingDetached(facts, owner);
-  // An undo may still be under way when the next template comes.
+  // Pods of an undone release do not count. They may still serve when the next template comes.
   const notUndone = pods.filter((pod) => !runsUndoneRelease(pod, facts));
   const countServing = (template: Template) =>
     countReady(notUndone, template) +
@@ -52,7 +52,7 @@ export function countReady(pods: readonly TargetPod[], { name }: Template): numb
   return pods.filter((pod) => pod.ready && pod.template === name).length;
 }
 
-/** We have capped the template's ReplicaSet. */
+/** We limit the size of the template's ReplicaSet. Bounds with other roles are floors. */
 export function isCapped({ bound }: Template): boolean {
   return bound?.role === 'candidate' || bound?.role === 'refused';
 }

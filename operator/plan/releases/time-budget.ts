@@ -28,7 +28,8 @@ export function affordableBakeMs(snapshot: Snapshot): Millis {
 
   const bakeStart = bakingSince(rollout) ?? now;
   const startsMs = Math.max(...owners.map((it) => remainingStartsMs(snapshot, it, bakeStart)));
-  const leftMs = (rollout.startedAt ?? now) + policy.releaseBudgetMs - bakeStart - startsMs;
+  const budgetEndsAt = (rollout.startedAt ?? now) + policy.releaseBudgetMs;
+  const leftMs = budgetEndsAt - bakeStart - startsMs;
   return Math.max(Math.floor(leftMs), rollout.wave === 0 ? MIN_FIRST_BAKE_MS : 0);
 }
 
@@ -40,10 +41,11 @@ function remainingStartsMs({ policy, rollout }: Snapshot, owner: Owner, bakeStar
   const added = reach.map((pods, wave) => pods - (reach[wave - 1] ?? 0));
   const rounds = added.map((pods) => Math.ceil(pods / podsAtOnce));
 
-  // A wave that adds no pod continues the bake of the wave before it.
-  const measured = rounds.findLastIndex((count, wave) => count > 0 && wave <= rollout.wave);
-  const waveMs = Math.max(0, bakeStart - (rollout.waves[measured]?.openedAt ?? bakeStart));
-  const roundMs = waveMs / Math.max(1, rounds[measured] ?? 1);
+  // The latest wave that started pods shows how long a round takes. That is the open wave, unless
+  // it adds no pod and only continues an earlier wave's bake.
+  const timedWave = rounds.findLastIndex((count, wave) => count > 0 && wave <= rollout.wave);
+  const waveMs = Math.max(0, bakeStart - (rollout.waves[timedWave]?.openedAt ?? bakeStart));
+  const roundMs = waveMs / Math.max(1, rounds[timedWave] ?? 1);
   const roundsLeft = rounds.slice(rollout.wave + 1).reduce((sum, count) => sum + count, 0);
   return roundMs * roundsLeft;
 }

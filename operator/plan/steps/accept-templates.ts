@@ -19,18 +19,18 @@ import { inServingSpecs } from '../targets.ts';
 export function acceptPassedTemplates(snapshot: Snapshot): State | null {
   const { state } = snapshot;
   if (state.stable === null) return null;
-  // This accepts the templates: their records now say `isPassed`. Each record also gets the
-  // sources' revision, so that a later edit can be told from one that came with the template.
-  const releases = refreshRecords(snapshot, liveRevision(snapshot.source) ?? state.stable.revision);
+  // A template that has just passed gets a record with `isPassed`. That record has the sources'
+  // revision, so that a later edit can be told from one that came with the template.
+  const records = refreshRecords(snapshot, liveRevision(snapshot.source) ?? state.stable.revision);
   const stable = followServingSpecs(snapshot);
 
-  const hasSameRecords = isDeepStrictEqual(new Set(releases), new Set(state.releases));
+  const hasSameRecords = isDeepStrictEqual(new Set(records), new Set(state.releases));
   if (hasSameRecords && stable?.specs === state.stable.specs) return null;
   return {
     ...state,
     stable,
     earlier: historyAfterPassing(snapshot, state.stable.revision),
-    releases,
+    releases: records,
   };
 }
 
@@ -38,13 +38,14 @@ export function acceptPassedTemplates(snapshot: Snapshot): State | null {
 export function followServingSpecs(snapshot: Snapshot): State['stable'] {
   const { stable, rollout } = snapshot.state;
   if (stable === null || isActive(rollout)) return stable;
-  // Before a pod is Ready, the spec may still belong to the edit that is waiting.
+  // While an edit is waiting and no pod serves, the new spec may still belong to that edit.
   if (pendingEdit(snapshot) !== null && !snapshot.pods.some(isServing)) return stable;
   return { ...stable, ...inServingSpecs(snapshot, stable.revision) };
 }
 
+/** A new template adds the old target to the history. An undo removes the target that returns. */
 function historyAfterPassing(snapshot: Snapshot, stable: Revision): State['earlier'] {
-  // A workload that only went back to the template that serves has left no target.
+  // If v1 goes to v2 and back while v1 still serves, stable has not moved.
   const moved = findJustPassed(snapshot).filter(hasTwoTemplates);
   if (moved.length === 0) return snapshot.state.earlier;
   const isUndo = findUndoTarget(snapshot) !== null;

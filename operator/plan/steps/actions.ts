@@ -28,39 +28,40 @@ export function acknowledgeAction(view: View): State | null {
   const { actions, state, rollout, now } = view;
   if (actions === null) return null;
   for (const action of ACTIONS_BY_PRIORITY) {
-    const given = actions[action];
+    const requested = actions[action];
     const last = rollout.actions.findLast(({ verb }) => verb === action);
-    if (given === null && last !== undefined)
-      return { ...state, rollout: withdrawAction(rollout, last, now) };
-    if (given !== null && !isAlreadyRecorded(given, last)) return applyAction(view, action, given);
+    const isWithdrawn = requested === null && last !== undefined;
+    if (isWithdrawn) return { ...state, rollout: withdrawAction(rollout, last, now) };
+    const isNew = requested !== null && !isAlreadyRecorded(requested, last);
+    if (isNew) return applyAction(view, action, requested);
   }
   return null;
 }
 
 function isAlreadyRecorded(
-  given: Attribution & { readonly wave?: number | null },
+  requested: Attribution & { readonly wave?: number | null },
   last: Acknowledged | undefined,
 ): boolean {
   return (
     last !== undefined &&
-    last.id === given.id &&
-    isRecordedAs(last.by, given.by) &&
-    isRecordedAs(last.reason, given.reason) &&
-    last.wave === (given.wave ?? null)
+    last.id === requested.id &&
+    isRecordedAs(last.by, requested.by) &&
+    isRecordedAs(last.reason, requested.reason) &&
+    last.wave === (requested.wave ?? null)
   );
 }
 
 /** Status keeps only the beginning of a long text. */
-function isRecordedAs(recorded: string | null, given: string | null): boolean {
+function isRecordedAs(recorded: string | null, requested: string | null): boolean {
   return (
-    recorded === given ||
-    (recorded?.endsWith('…') === true && given?.startsWith(recorded.slice(0, -1)) === true)
+    recorded === requested ||
+    (recorded?.endsWith('…') === true && requested?.startsWith(recorded.slice(0, -1)) === true)
   );
 }
 
 /**
- * A withdrawn pause resumes the rollout. Withdrawing a promotion or an abort does not undo its
- * effects.
+ * Removes the action from the record. A withdrawn pause resumes the rollout, and its deadline
+ * counts from now. Withdrawing a promotion or an abort does not undo its effects.
  */
 function withdrawAction(rollout: Rollout, last: Acknowledged, now: number): Rollout {
   const actions = rollout.actions.filter(({ verb }) => verb !== last.verb);
@@ -71,13 +72,13 @@ function withdrawAction(rollout: Rollout, last: Acknowledged, now: number): Roll
 function applyAction(
   view: View,
   verb: Acknowledged['verb'],
-  given: NonNullable<Actions[typeof verb]>,
+  requested: NonNullable<Actions[typeof verb]>,
 ): State {
   const { state, rollout, now, answers } = view;
-  const { by, reason, id } = given;
-  const wave = 'wave' in given ? given.wave : null;
+  const { by, reason, id } = requested;
+  const wave = 'wave' in requested ? requested.wave : null;
   const refused = whyRefused(view, verb, wave);
-  // A refused action has no effect, so it does not replace an accepted one.
+  // The action replaces earlier ones with its verb. But if it is refused, an accepted one stays.
   const staysInForce = (it: Acknowledged) => refused !== null && it.refused === null;
   const others = rollout.actions.filter((it) => it.verb !== verb || staysInForce(it));
   const actions = [...others, { verb, by, reason, wave, at: now, refused, ...(id && { id }) }];
@@ -87,7 +88,7 @@ function applyAction(
     case 'abort':
       return failCandidate(view, acknowledged, {
         reason: 'Aborted',
-        message: sayAction('aborted', given),
+        message: sayAction('aborted', requested),
       });
     case 'promote': {
       // A promotion accepts the pods that have failed so far.
@@ -108,6 +109,7 @@ function applyAction(
     }
     case 'pause':
     case 'approve':
+      // Recording these is enough: later steps look them up.
       return acknowledged;
   }
 }

@@ -40,11 +40,11 @@ export function adoptUnheldRelease(view: View): State | null {
   const { stable } = view.state;
   const live = pendingEdit(view);
   if (live === null || stable?.specs === undefined) return null;
-  // `live` is only a renewal, but pods that started on the sources have an edit, too.
+  // If a renewal hides an edit (renewals.ts), `live` lacks that edit, but the pods have it.
   if (isEditHidden(view)) return null;
   const delivered = targetOf(view, live);
   const hasNewSpec = delivered.specs !== stable.specs;
-  // With the same spec, waves can still test the content. But they need pods that we may replace.
+  // With the same spec, waves can still test the content, unless we may not replace the pods.
   const isRolloutStuck = hasCandidate(view) && view.harm !== undefined;
   const cannotUseWaves = hasNewSpec || isRolloutStuck;
   if (!cannotUseWaves || !haveAllWorkloadsMoved(view)) return null;
@@ -61,15 +61,16 @@ export function adoptUnheldRelease(view: View): State | null {
 }
 
 /**
- * A policy that leaves lets a new pod spec through, so the content of its release has to follow.
- * Otherwise that spec would get older content if the policy returned. Null unless that spec serves.
+ * `mode: Leave` was set during a release with an edit. The new pod spec is let through, so the edit
+ * becomes stable with it. Otherwise that spec would get older content if the policy returned. Null
+ * unless the pods of that spec are healthy.
  */
 export function adoptBeforeLeaving(view: View): State | null {
   if (!hasCandidate(view) || view.rollout.failed !== null) return null;
   const { candidate, stable, source, state, rollout } = view;
-  const changesBoth = candidate !== stable && rollout.candidate.specs !== state.stable?.specs;
-  if (!changesBoth || candidate !== liveRevision(source)) return null;
-  // A restart during the release adds a template with the same spec.
+  const isReleaseWithEdit = candidate !== stable && rollout.candidate.specs !== state.stable?.specs;
+  if (!isReleaseWithEdit || candidate !== liveRevision(source)) return null;
+  // The newest template (the first) shares its spec with others after `kubectl rollout restart`.
   const templates = view.workloads.flatMap(({ templates: all }) =>
     all.filter(({ spec }) => spec === all[0]?.spec).map(({ name }) => name),
   );
@@ -130,6 +131,7 @@ function needsNewPods(view: View): boolean {
   return view.isReplacingNext === true && view.pods.some((pod) => isCutOff(view, pod));
 }
 
+/** All pods of the newest template follow the live sources, and no canary may be failing. */
 function doNewestPodsReadLive(view: View): boolean {
   const { situation } = view;
   // Only the pods of a generated policy follow the live sources, and it has one workload.
@@ -138,8 +140,8 @@ function doNewestPodsReadLive(view: View): boolean {
 
   // A canary that fails, or that has only missed the webhook, must not pass its release.
   const missedWebhook = ({ managed, readsLive }: TargetPod) => managed && readsLive;
-  const isUndecided = (pod: TargetPod) => !pod.ready || missedWebhook(pod);
-  if (view.candidate !== null && pods.some(isUndecided)) return false;
+  const blocksAdoption = (pod: TargetPod) => !pod.ready || missedWebhook(pod);
+  if (view.candidate !== null && pods.some(blocksAdoption)) return false;
   // If a canary's sidecar is disconnected, the candidate itself may be the cause.
   if (view.reached.some(({ link }) => link.kind === 'away')) return false;
   return pods.length > 0 && pods.every((pod) => followsLiveSources(view, pod));

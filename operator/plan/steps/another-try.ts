@@ -25,13 +25,15 @@ export function findAnotherTry(view: View, failure: Quarantined): StartCause | n
   const renewalAt = renewalRetryAt(view);
   if (renewalAt !== null && renewalAt <= now) return { kind: 'Renewal' };
   if (mayRescue(view, failure)) return { kind: 'Rescue' };
-  const dueAt = isUnproved(failure.reason) ? secondTryAt(view) : null;
-  return dueAt !== null && dueAt <= now ? { kind: 'SecondTry' } : null;
+  // A failure is "unproved" if pods on stable failed too, or the gate `errors` only suspected it.
+  const secondAt = isUnproved(failure.reason) ? secondTryAt(view) : null;
+  return secondAt !== null && secondAt <= now ? { kind: 'SecondTry' } : null;
 }
 
 /**
- * When a refused renewal is tried again, or null. Without us, each restart of a failing container
- * would read the new Secret. One try is not enough, because the database may have been restarting.
+ * When a refused renewal is tried again, or null. The tries repeat while stable is broken, unless a
+ * person has stopped the renewal. For example, a new password may have failed only because the
+ * database was restarting. Without us, each restart of a failing container would try it, too.
  */
 export function renewalRetryAt(view: View): Millis | null {
   const { quarantined, source, stable } = view;
@@ -48,14 +50,17 @@ export function renewalRetryAt(view: View): Millis | null {
  */
 function mayRescue(view: View, { revision, reason, isFinal }: Quarantined): boolean {
   const { rollout, stable } = view;
-  const followsRescue = causeOf(rollout).wasRefused;
+  const wasLastRolloutRescue = causeOf(rollout).wasRefused;
   // A failure `isFinal` if it ended a second try or a rescue.
-  if (followsRescue || isFinal) return false;
+  if (wasLastRolloutRescue || isFinal) return false;
   const isContentAlone = revision !== stable && waitingReleases(view).length === 0;
   return isContentAlone && isHealthFailure(reason) && isStableDown(view);
 }
 
-/** The quarantine holds targets, so content that failed in one pod spec is tried in another. */
+/**
+ * Whether a waiting template gives the failed content another try. The quarantine holds targets, so
+ * r2 that failed in the pod spec v1 may still roll out in v2.
+ */
 export function hasOtherTemplate(snapshot: Snapshot, failure: Quarantined): boolean {
   const { revision, reason } = failure;
   const untried = waitingReleases(snapshot).filter(({ triedWith }) => triedWith !== revision);
@@ -64,6 +69,6 @@ export function hasOtherTemplate(snapshot: Snapshot, failure: Quarantined): bool
   // again.
   if (isRenewal(snapshot))
     return untried.some((it) => it.triedWith === null && rollsOutWith(snapshot, revision, it));
-  // The content of a release that was undone has not failed.
+  // The content of an undone release has not failed, so it needs no other pod spec.
   return reason === 'ReleaseUndone' || !isSameTarget(failure, targetOf(snapshot, revision));
 }

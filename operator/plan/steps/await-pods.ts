@@ -33,17 +33,19 @@ export type Wait = {
   readonly reasons: readonly Reason[];
 };
 
+/** Describes the wait for the pods of the wave that have not applied the candidate yet. */
 export function waitForAnswers(view: ActiveView): Wait {
   const { rollout, answers } = view;
   const awaited = answers.flatMap(({ pod, answer }) =>
     answer.kind === 'awaited' ? [{ pod, ...answer }] : [],
   );
-  const stuck = findBlocker(view, awaited);
-  if (stuck !== null) return waitAndResetBake(stuck);
+  const blocker = findBlocker(view, awaited);
+  if (blocker !== null) return waitAndResetBake(blocker);
 
   const deadlines = awaited.map(({ until }) => until);
   if (rollout.kind === 'Baking' && keepsBaking(view, awaited))
     return waitAndKeepBake(view, sayBaking(view, awaited), earliest(deadlines));
+  // `settleDeadlines`: a pod that is unready right after its reload has a limited time to recover.
   const until = earliest([...deadlines, ...settleDeadlines(view)]);
   return waitAndResetBake(sayRolling(view, awaited), until);
 }
@@ -53,7 +55,7 @@ function keepsBaking(view: ActiveView, awaited: readonly AwaitedPod[]): boolean 
   const hasPodOnCandidate = view.answers.some(
     ({ pod, answer }) => answer.kind === 'applied' || appliedBeforeBake(pod, view),
   );
-  return hasPodOnCandidate && !awaited.some(({ pod }) => beginsBakeAgain(pod, view));
+  return hasPodOnCandidate && !awaited.some(({ pod }) => resetsBake(pod, view));
 }
 
 /** Waits for pods. The bake begins again when they all run the candidate. */
@@ -73,10 +75,12 @@ export function waitAndKeepBake(
 }
 
 /**
- * A pod that the bake did not include has taken a slot in the wave. New pods and pods of the last
- * wave join without restarting the bake.
+ * A pod that has yet to get the candidate was no part of the bake, so the bake begins again. New
+ * pods and pods of the last wave are exceptions: they join the running bake.
  */
-function beginsBakeAgain(pod: TargetPod, snapshot: Snapshot): boolean {
+function resetsBake(pod: TargetPod, snapshot: Snapshot): boolean {
   const { rollout } = snapshot;
-  return !isLastWave(rollout) && !runsCandidate(pod, snapshot) && !isLate(pod, rollout);
+  const isNewPod = isLate(pod, rollout);
+  if (isNewPod || isLastWave(rollout)) return false;
+  return !runsCandidate(pod, snapshot);
 }

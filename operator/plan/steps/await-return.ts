@@ -27,10 +27,12 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
   const answers = returning.map((pod) => readAnswerIgnoringHealth(view, pod, stable));
   const awaited = returning.filter((_, i) => answers[i]?.kind === 'awaited');
   const deadline = earliest(answers.map((it) => (it.kind === 'awaited' ? it.until : null)));
+  // A detached or terminating pod that still serves the candidate keeps the rollback open, too.
   const isWaiting = awaited.length > 0 || describeDepartedOffStable(view, stable).length > 0;
 
-  // A fault of the sources, such as a conflict, may explain a wait that has no deadline. It may also
-  // explain why no pod is left: another policy has taken them before they were back on stable.
+  // A fault of the sources, such as a conflict, is reported if it may explain one of two things:
+  // - The rollback is waiting without a deadline.
+  // - No pod is left, because another policy has taken them before they were back on stable.
   const mayBeBlockedBySources = isWaiting ? deadline === null : pods.length === 0;
   if (source.kind === 'held' && mayBeBlockedBySources)
     return withReasons(state, [{ reason: source.reason, text: source.message }]);
@@ -66,12 +68,13 @@ function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
   if (isBack(view, pod, stable) || isLeftToController(view, pod)) return false;
   switch (pod.link.kind) {
     case 'connected':
-      // A pod that only lags behind since an earlier rollout is no part of this rollback. Its
-      // retries wait for budget and for holds, so it counts only when it has used them all up.
+      // The rollback's own pods return at once. Any other pod only lags behind since an earlier
+      // rollout, and its retries wait for budget and holds. It counts when it has no retry left.
       return returnsAtOnce(pod, view) || isExhausted(view, pod, stable);
     case 'away':
       return wasReachedByRollout(view, pod);
     case 'unreported':
+      // `awaitReturn` has already waited for this sidecar until the deadline for reports.
       return false;
   }
 }

@@ -21,10 +21,13 @@ import { controlPods, lastComparison, MIN_JUDGED_BAKE_MS } from './measurements.
 
 /** The pods are measured for this long after they have gone back. */
 const RECHECK_MS: Millis = 70_000;
-/** This long after a failure, the pods say nothing about its cause any more. */
+/** A failure that is older than this is not rechecked: the pods no longer show its cause. */
 const FORGET_MS: Millis = 900_000;
 
-/** Null drops the baseline. A plan keeps it, and takes it from `pods` if there are any. */
+/**
+ * The gate keeps its baseline as long as this returns a plan, and drops it on null. `pods` lists
+ * the pods to measure for the baseline. It is empty until it is time for that.
+ */
 export function planBaseline(snapshot: Snapshot): BaselinePlan | null {
   const { rollout, stable } = snapshot;
   if (stable === null || !needsBaseline(snapshot)) return null;
@@ -34,13 +37,15 @@ export function planBaseline(snapshot: Snapshot): BaselinePlan | null {
 
 function needsBaseline(snapshot: Snapshot): boolean {
   const { rollout } = snapshot;
-  if (findErrorsGate(snapshot) === undefined || currentRestart(rollout) !== null) return false;
+  if (errorsGateName(snapshot) === undefined || currentRestart(rollout) !== null) return false;
+  // After the rollout, the baseline is kept for the recheck and for a second try.
   return isActive(rollout) || findDoubtfulFailure(snapshot) !== undefined;
 }
 
 /** The open wave is about to take the last pods off stable, and the gate will judge its bake. */
 function isTimeToTakeBaseline(snapshot: Snapshot): boolean {
   if (snapshot.rollout.kind !== 'Rolling') return false;
+  // A wave of 100% would add no pod to the open one.
   const reachesAllPods = !reachesFurther(snapshot, ALL_AT_ONCE);
   return reachesAllPods && openBakeMs(snapshot) >= MIN_JUDGED_BAKE_MS;
 }
@@ -58,7 +63,7 @@ export function planRecheck(snapshot: Snapshot): Measure | null {
     candidate: stable,
     canary: controlPods(snapshot),
     control: [],
-    // No other gate is measured.
+    // A `resting` gate is not measured.
     resting: policy.gates.filter(({ kind }) => kind !== 'errors').map(({ name }) => name),
     isAfterRollback: true,
   };
@@ -74,8 +79,10 @@ export function findPersistingFailure(snapshot: Snapshot): Failure | null {
   const isOfRecheck =
     measured?.rollout === rollout.number && measured.since === recheckBeginsAt(snapshot);
   if (!isOfRecheck) return null;
-  const last = lastComparison(measured.measurements.get(findErrorsGate(snapshot) ?? '') ?? []);
-  // The change keeps the blame, unless the pods are certainly worse than the baseline without it.
+  const gateName = errorsGateName(snapshot) ?? '';
+  const last = lastComparison(measured.measurements.get(gateName) ?? []);
+  // `certain`: even on stable, the pods are clearly worse than the baseline. With any weaker
+  // result, the change keeps the blame.
   if (last?.state !== 'certain') return null;
   return { reason: 'Undecided', message: `the rollback did not help: ${last.message}` };
 }
@@ -86,6 +93,7 @@ function recheckBeginsAt(snapshot: Snapshot): Millis | null {
   const failure = findDoubtfulFailure(snapshot);
   const isBack = rollout.kind === 'Idle' && rollout.outcome === 'RolledBack';
   if (!isBack || failure?.reason !== 'WorseThanBefore') return null;
+  // A replaced pod is back at `pin.readyAt`, and a pod that reloads at `running.at`.
   const returnTimes = startedPods(pods)
     .filter(isServing)
     .map(({ pin, running }) => Math.max(pin?.readyAt ?? 0, running?.at ?? 0));
@@ -96,11 +104,11 @@ function recheckBeginsAt(snapshot: Snapshot): Millis | null {
 function findDoubtfulFailure(snapshot: Snapshot) {
   const failure = lastFailure(snapshot);
   if (failure === undefined || causeOf(snapshot.rollout).isLastTry) return undefined;
-  // `Undecided` needs no further check, but its second try needs the same baseline.
+  // `WorseThanBefore` awaits its recheck. `Undecided` awaits a second try, with the same baseline.
   const isDoubtful = failure.reason === 'WorseThanBefore' || failure.reason === 'Undecided';
   return isDoubtful && snapshot.now < failure.at + FORGET_MS ? failure : undefined;
 }
 
-function findErrorsGate({ policy }: Snapshot): string | undefined {
+function errorsGateName({ policy }: Snapshot): string | undefined {
   return policy.gates.find(({ kind }) => kind === 'errors')?.name;
 }

@@ -26,26 +26,25 @@ export function reportIdle(view: View): StepResult {
     case 'held':
       return withPodsBehind(view, [{ reason: source.reason, text: source.message }]);
     case 'present': {
-      const isOnStable =
-        source.revision === view.stable && releases.every(({ stage }) => stage !== 'waiting');
-      return isOnStable
-        ? reportOnStable(view, source.revision)
-        : reportPendingRevision(view, source.revision);
+      const isTemplateWaiting = releases.some(({ stage }) => stage === 'waiting');
+      const hasPendingChange = source.revision !== view.stable || isTemplateWaiting;
+      return hasPendingChange
+        ? reportPendingChange(view, source.revision)
+        : reportOnStable(view, source.revision);
     }
   }
 }
 
-/**
- * The sources have another revision than stable, or a template waits: it failed before, or may not
- * begin yet.
- */
-function reportPendingRevision(view: View, revision: Revision): StepResult {
+/** An edit or a new template is not rolling out: it has failed before, or may not begin yet. */
+function reportPendingChange(view: View, revision: Revision): StepResult {
   const { state, stable, quarantined } = view;
+  // An earlier failure does not count if the revision now comes with another template.
   const failed = quarantined.find((it) => it.revision === revision && !hasOtherTemplate(view, it));
   if (failed !== undefined) return reportFailure(view, failed);
 
   const hold = holdBeforeStart(view);
-  // Without a hold, only missing reports can delay the first stable target: see first-stable.ts.
+  // A new policy gets its first stable target when the sidecars have reported: see first-stable.ts.
+  // If it has neither that target nor a hold, missing reports must be the cause.
   const awaitsFirstReports = stable === null && (hold === null || unreportedPods(view).length > 0);
   if (awaitsFirstReports)
     return withReasons(state, [{ reason: 'AwaitingReports' }], reportsDeadline(view));
@@ -61,17 +60,18 @@ function reportFailure(view: View, failed: Quarantined): StepResult {
   if (stable === null) return withReasons(state, [{ reason: 'NoStable', revision }, failure]);
   if (reason === 'Undone' || reason === 'ReleaseUndone')
     return withPodsBehind(view, [{ reason: 'HeldByUndo', revision, text }, ...howToRetry(failed)]);
-  if (!isUnproved(reason)) return withPodsBehind(view, quarantineReasons(state, failed));
-
-  // The failure proved nothing against the revision, so it gets a second try.
-  const hold = holdBeforeStart(view);
-  const retryAt = hold === null ? secondTryAt(view) : hold.until;
-  return withPodsBehind(view, [failure, { reason: 'AwaitingStablePods', revision }], retryAt);
+  if (isUnproved(reason)) {
+    // The failure proved nothing against the revision, so it gets a second try.
+    const hold = holdBeforeStart(view);
+    const retryAt = hold === null ? secondTryAt(view) : hold.until;
+    return withPodsBehind(view, [failure, { reason: 'AwaitingStablePods', revision }], retryAt);
+  }
+  return withPodsBehind(view, quarantineReasons(state, failed));
 }
 
 /**
- * Keeps the recorded reasons of the failure if they are still there, because they also name the
- * pods that are not back.
+ * Says that the revision is in quarantine, and why. If the status still has the reasons from the
+ * rollback, those stay instead, because they also name the pods that are not back.
  */
 function quarantineReasons(state: State, failed: Quarantined): readonly Reason[] {
   const { reasons } = state;
@@ -106,18 +106,23 @@ function reportOnStable(view: View, stable: Revision): StepResult {
     return withReasons(state, [
       { reason: 'PodRefused', revision: stable, text: sentence(refusals) },
     ]);
-  // No pod is managed, so the kubelets deliver every edit to all pods at once. A generated policy
-  // expects that of pods that are older than the label (`readsLive`), and adopts such edits.
-  if (areAllUnmanaged(pods) && !pods.every(({ readsLive }) => readsLive))
+
+  // If no pod is managed, the kubelets deliver every edit to all pods at once. That is reported,
+  // unless a generated policy expects it, as of pods that are older than the label `protect`.
+  const expectsUnmanaged = pods.every(({ readsLive }) => readsLive);
+  if (areAllUnmanaged(pods) && !expectsUnmanaged)
     return withReasons(state, [{ reason: 'Unmanaged' }]);
-  const isBehind = started.some(({ running }) => running !== null && running.revision !== stable);
-  // Keep the reason that tells how the revision became stable.
+
+  const isAnyPodBehind = started.some(
+    ({ running }) => running !== null && running.revision !== stable,
+  );
+  // Keep the reason that tells how the revision became stable, such as `Adopted`.
   const origin = state.reasons.find(
     (it) => phaseOf([it]) === 'Healthy' && 'revision' in it && it.revision === stable,
   );
   return withPodsBehind(
     view,
     [origin ?? { reason: 'UpToDate', revision: stable }],
-    isBehind ? earliest(settleDeadlines(view)) : null,
+    isAnyPodBehind ? earliest(settleDeadlines(view)) : null,
   );
 }

@@ -29,9 +29,7 @@ import { unjudged, verdictOf } from './create-verdict.ts';
 import { isOnAllPods, lastComparison, watchedSince } from './measurements.ts';
 import { wouldGetSecondTry } from './suspected-edits.ts';
 
-/**
- * Without a second try, a suspect canary gets this much more time to show that it only warms up.
- */
+/** Without a second try, a suspect canary gets two bakes plus this time to finish warming up. */
 const SUSPECT_MS = 90_000;
 
 /**
@@ -39,6 +37,7 @@ const SUSPECT_MS = 90_000;
  */
 const SCRAPE_LAG_MS = 180_000;
 
+/** Follows the table above. After a change of leader, a pass also waits for new measurements. */
 export function judgeComparison(
   view: View,
   gate: Gate,
@@ -49,8 +48,9 @@ export function judgeComparison(
   if (verdict.kind !== 'pass' || !mustMeasureAgain(view)) return verdict;
 
   // A comparison gathers its evidence over a whole bake, so the new leader needs that long.
-  const { isUnjudged: _, ...seen } = verdict;
-  const waiting = { ...seen, kind: 'wait', message: 'a new leader is measuring again' } as const;
+  // The pass becomes a wait, without `isUnjudged`, which only a pass may have.
+  const { isUnjudged: _, ...details } = verdict;
+  const waiting = { ...details, kind: 'wait', message: 'a new leader is measuring again' } as const;
   const until = leaderSince + openBakeMs(view);
   if (now < until) return { ...waiting, until };
   return measurements.length === 0 ? waiting : verdict;
@@ -72,6 +72,7 @@ function judgeLastComparison(
     const why = measurements.findLast((it) => it.kind === 'unknown')?.message;
     return unjudged(gate, `not judged: ${why ?? 'no pods were compared yet'}`);
   }
+  // `details` is the part that the verdict repeats, such as the message and the error rates.
   const { kind: _kind, at: _at, state, ...details } = last;
   if (state === 'not judged') return judgeWithoutData(view, gate, last.message);
 
@@ -82,7 +83,10 @@ function judgeLastComparison(
   return { gate: gate.name, kind: hasFailed ? 'fail' : 'pass', ...details };
 }
 
-/** A default gate must work for any app. But the author of a metrics gate expects it to judge. */
+/**
+ * The gate `errors` lets the wave go on, because it is a default and must work for any app. A
+ * metrics gate first waits for Prometheus, and then follows its `noData`.
+ */
 function judgeWithoutData(view: View, gate: Gate, message: string): GateVerdict {
   if (gate.kind !== 'values') return unjudged(gate, message);
   const until = watchedSince(view) + SCRAPE_LAG_MS;
@@ -99,15 +103,17 @@ function judgeWithoutData(view: View, gate: Gate, message: string): GateVerdict 
 
 /** Until when the gate may put its verdict off. Null if the comparison decides at once. */
 function gathersEvidenceUntil(view: View, gate: Gate, last: Comparison): Millis | null {
-  const since = watchedSince(view) + (gate.kind === 'values' ? SCRAPE_LAG_MS : 0);
+  const lagMs = gate.kind === 'values' ? SCRAPE_LAG_MS : 0;
+  const since = watchedSince(view) + lagMs;
   if (last.state === 'rising') return since + 2 * openBakeMs(view);
   const waitsForWarmUp = last.state === 'suspect' && !canSecondTryDecide(view, gate, last);
   return waitsForWarmUp ? since + longestComparisonMs(view) : null;
 }
 
 /**
- * A second try tells errors from a warm-up by reading a fresh pod on stable. A metrics gate reads
- * no pod directly, and a comparison with the time before the change has no pod on stable.
+ * Whether a second try, running or yet to come, can tell real errors from a warm-up. That takes a
+ * fresh pod on stable. A metrics gate reads no pod directly, and `isAgainstBefore` means that no
+ * pod is left on stable (see before-and-after.ts).
  */
 function canSecondTryDecide(view: View, gate: Gate, { isAgainstBefore }: Comparison): boolean {
   if (gate.kind === 'values' || isAgainstBefore) return false;

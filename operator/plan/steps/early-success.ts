@@ -3,16 +3,17 @@
  * The candidate then becomes stable before its bake ends. Going back first would replace
  * every pod, and start old code, for nothing.
  *
- * | Case                      | The pods of the old target are gone, because     | Gates          |
- * | ------------------------- | ------------------------------------------------ | -------------- |
- * | `isNearlyDone`            | the last wave has replaced them                  | have passed    |
- * | `isCompleteAndOvertaken`  | the same, and the next template is there already | may be waiting |
- * | `hasCompletedDeployments` | their ReplicaSet is empty, and an edit has come  | may be waiting |
- * | `hasOutlivedOldTemplate`  | Kubernetes has deleted their ReplicaSet          | may be waiting |
- * | `isRolledOutByKubernetes` | the controller did not wait for waves            | have passed    |
+ * | Case                      | The next change arrives when              | It is      | Gates   |
+ * | ------------------------- | ----------------------------------------- | ---------- | ------- |
+ * | `isNearlyDone`            | the last wave is baking                   | any change | strict  |
+ * | `isCompleteAndOvertaken`  | the old ReplicaSet is empty               | a template | lenient |
+ * | `hasCompletedDeployments` | the old ReplicaSet is empty               | an edit    | lenient |
+ * | `hasOutlivedOldTemplate`  | Kubernetes has deleted the old ReplicaSet | any change | lenient |
+ * | `isRolledOutByKubernetes` | the controller has not waited for waves   | an edit    | strict  |
  *
- * A gate may be waiting only if it has passed an earlier wave, and only in the cases where
- * superseding would start old code or give new code the old config. A failing gate always counts.
+ * Strict: all gates pass now. Lenient: a gate may still be waiting for its result, if the target
+ * is "proved" (see `isProved`). The lenient cases are those in which superseding would start old
+ * code, or give new code the old config.
  */
 
 import type { GateVerdict, TargetPod } from '../../../lib/model/situation.ts';
@@ -32,7 +33,7 @@ import { isOnAllPods } from './measurements.ts';
 
 /** An earlier wave has passed, and the last one is baking. */
 export function isNearlyDone(view: ActiveView): boolean {
-  return isInProvedLastWave(view.rollout) && isWaveHealthy(view) && passesGates(view);
+  return isInProvedLastWave(view.rollout) && isWaveHealthy(view) && passesGatesStrictly(view);
 }
 
 /**
@@ -42,24 +43,25 @@ export function isNearlyDone(view: ActiveView): boolean {
  * 3. The pipeline applies C. That release is waiting, and its `from` is still the empty set A.
  *
  * B has to become stable now, or the pods would wait for C on A. `isNearlyDone` cannot tell that,
- * because the pods of B have left the wave when C came.
+ * because the pods of B stopped counting in the wave when C came.
  */
 export function isCompleteAndOvertaken(view: ActiveView): boolean {
-  const hasMovedOn = waitingReleases(view).some((release) => hasEmptiedOldSet(view, release));
-  if (!hasMovedOn || currentRestart(view.rollout) !== null) return false;
-  return servesOnlyCandidate(view) && passesOrHasPassedGates(view);
+  const isOvertaken = waitingReleases(view).some((release) => hasEmptiedOldSet(view, release));
+  if (!isOvertaken || currentRestart(view.rollout) !== null) return false;
+  return servesOnlyCandidate(view) && passesGatesLeniently(view);
 }
 
-/** The same situation, but step 3 is an edit of the sources. The rollout must have a release. */
+/** As above, but step 3 is an edit of the sources. Call this only if a release is open. */
 export function hasCompletedDeployments(view: ActiveView): boolean {
   const open = view.releases.filter(({ stage }) => stage === 'open');
+  // A release of the same pod spec does not count, because superseding it starts no old code.
   const isComplete = ({ isSameSpec, from }: Release) => !isSameSpec && from.size === 0;
   if (!isProved(view) || !open.every(isComplete)) return false;
   if (view.answers.some(({ answer }) => answer.kind === 'failed')) return false;
-  return servesOnlyCandidate(view) && passesOrHasPassedGates(view);
+  return servesOnlyCandidate(view) && passesGatesLeniently(view);
 }
 
-/** The rollout is in its last wave, and its target has passed an earlier wave or an earlier rollout. */
+/** The target has passed a wave and is now in the last one, or it was stable before. */
 function isProved({ rollout }: ActiveView): boolean {
   return isInProvedLastWave(rollout) || rollout.noWaves === 'GoingBack';
 }
@@ -68,6 +70,7 @@ function isProved({ rollout }: ActiveView): boolean {
 function servesOnlyCandidate(view: ActiveView): boolean {
   const { situation, candidate, rollout } = view;
   const { pods } = situation;
+  // With no pod to look at, a running bake shows that the wave's pods had the candidate.
   if (pods.length === 0) return rollout.kind === 'Baking';
   const templates = recordsOfRollout(view).map(({ template }) => template);
   // A sidecar may still be waiting for its first files, or have yet to report to a new leader.
@@ -75,6 +78,7 @@ function servesOnlyCandidate(view: ActiveView): boolean {
     isPinnedTo(pod, candidate) || pod.phase === 'booting' || hasUnknownFiles(pod);
   const hasTarget = (pod: TargetPod) =>
     templates.includes(pod.template ?? '') && mayHaveContent(pod);
+  // For a pod that is replaced, `startedAt` lists only the restarts.
   const isStartingWell = (pod: TargetPod) =>
     isYetToServe(pod) && !isFailing(pod, view) && pod.startedAt.length === 0;
   const isHealthy = (pod: TargetPod) => isServing(pod) || isStartingWell(pod);
@@ -100,22 +104,23 @@ function hasEmptiedOldSet(view: ActiveView, { owner, from }: Release): boolean {
 export function hasOutlivedOldTemplate(view: ActiveView): boolean {
   const { state, rollout, workloads } = view;
   const hasNewSpec = workloads.length === 1 && rollout.candidate.specs !== state.stable?.specs;
-  // The same pod spec could still take the old config, so such a release needs a passed wave.
+  // A release of the same pod spec could take the old config, so it counts only after a wave has
+  // passed.
   const isProvedRelease = causeOf(rollout).isStartedByTemplate && isInProvedLastWave(rollout);
   const isRelease = hasNewSpec || isProvedRelease;
-  const hasLostItsRecord = isRelease && recordsOfRollout(view).length === 0;
-  if (!hasLostItsRecord) return false;
-  return isOnAllPods(view) && isWaveHealthy(view) && passesOrHasPassedGates(view);
+  const isOldTemplateGone = isRelease && recordsOfRollout(view).length === 0;
+  if (!isOldTemplateGone) return false;
+  return isOnAllPods(view) && isWaveHealthy(view) && passesGatesLeniently(view);
 }
 
-/** With `releases: None`, the controller has not waited for the waves. */
+/** With `releases: None`, the controller ignores the waves. It has reached all Ready pods. */
 export function isRolledOutByKubernetes(view: ActiveView): boolean {
   const { situation, candidate } = view;
   const wasLeftToKubernetes = recordsOfRollout(view).some(({ noWaves }) => noWaves === 'Unbounded');
   const hasContent = (pod: TargetPod) =>
     pod.running?.revision === candidate || isPinnedTo(pod, candidate);
   const isOnAllReadyPods = situation.pods.filter(({ ready }) => ready).every(hasContent);
-  return wasLeftToKubernetes && isOnAllReadyPods && passesGates(view);
+  return wasLeftToKubernetes && isOnAllReadyPods && passesGatesStrictly(view);
 }
 
 function isWaveHealthy(view: ActiveView): boolean {
@@ -123,14 +128,14 @@ function isWaveHealthy(view: ActiveView): boolean {
   return hasAllPods && view.answers.every(({ answer }) => answer.kind === 'applied');
 }
 
-function passesGates(view: ActiveView): boolean {
+function passesGatesStrictly(view: ActiveView): boolean {
   return isBakingWithVerdicts(view, ['pass']);
 }
 
-/** Gates that have passed an earlier wave need not have measured the last one yet. */
-function passesOrHasPassedGates(view: ActiveView): boolean {
+/** The gates need not have measured a proved target in this wave yet. They must not have failed. */
+function passesGatesLeniently(view: ActiveView): boolean {
   const { rollout } = view;
-  if (!isProved(view)) return passesGates(view);
+  if (!isProved(view)) return passesGatesStrictly(view);
   // The next change may come between the last pod's start and the beginning of the bake.
   if (rollout.kind === 'Rolling') return rollout.failed === null;
   return isBakingWithVerdicts(view, ['pass', 'wait']);

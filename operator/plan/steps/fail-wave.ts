@@ -45,16 +45,16 @@ function awaitRecovery(view: ActiveView, latest: Failure): StepResult {
   // gates are measured only during a bake, so the gate could not recover otherwise.
   const waiting = isGateFailure(failure) ? view : withRollout(view, withoutBake(rollout));
   const pollAt = now + RECOVERY_POLL_MS;
-  if (rollout.noWaves !== 'GoingBack')
-    return keepWaiting(withFailure(waiting, failure), { until: pollAt });
-  // This rollout goes back to an earlier stable target, and a failure must not hold it. So the
-  // failure is only reported, and is not recorded in `rollout.failed`.
-  return keepWaiting(waiting, { waitsFor: sayNoWayBack(candidate, failure), until: pollAt });
+  // A failure must not hold a rollout that goes back to an earlier stable target. So there it is
+  // only reported, and is not recorded in `rollout.failed`.
+  if (rollout.noWaves === 'GoingBack')
+    return keepWaiting(waiting, { waitsFor: sayNoWayBack(candidate, failure), until: pollAt });
+  return keepWaiting(withFailure(waiting, failure), { until: pollAt });
 }
 
-/** A gate's counts change in each round. Its first message stays, so that there is only one Event. */
+/** A gate's message changes with each measurement. The first one stays, to make only one Event. */
 function keepFirstGateMessage({ situation }: ActiveView, latest: Failure): Failure {
-  // wave.ts has cleared `rollout.failed` for the new verdict, but the status still has the failure.
+  // `progress` is the recorded status. `rollout.failed` is of no use here: wave.ts has cleared it.
   const first = situation.progress?.failed;
   return isGateFailure(latest) && first?.reason === latest.reason ? first : latest;
 }
@@ -64,23 +64,25 @@ function isGateFailure({ reason }: Failure): boolean {
 }
 
 /**
- * Pods on stable are unhealthy, too. The pods go back, and the candidate is tried once more later.
- * With `onFailure: Pause` they stay, and the wave is judged when the pods on stable have recovered.
- * If these do not recover by the deadline, a person decides.
+ * The wave has failed, but pods on stable are unhealthy too, so the candidate may not be at fault.
+ * - `onFailure: Rollback`: the canaries go back. The reason `Undecided` earns a second try.
+ * - `onFailure: Pause`: the canaries stay. The wave fails only if they are still unhealthy when the
+ *   pods on stable have recovered, or at the deadline.
  */
 export function handleUndecided(view: ActiveView, failure: Failure): StepResult {
   if (!hasWayBack(view)) return failWave(view, failure);
   if (view.policy.onFailure === 'Rollback')
     return failWave(view, { ...failure, reason: 'Undecided' });
-  const judgedAt = stableRecoveredAt(view) ?? outageDeadline(view);
-  if (judgedAt !== null && view.now >= judgedAt) return failWave(view, failure);
+  const failsAt = stableRecoveredAt(view) ?? outageDeadline(view);
+  if (failsAt !== null && view.now >= failsAt) return failWave(view, failure);
   // What gates measure during an outage says nothing about the candidate, so the bake ends.
   return keepWaiting(withRollout(view, withoutBake(view.rollout)), {
     waitsFor: [{ reason: 'PodsWait', text: failure.message }],
-    until: judgedAt,
+    until: failsAt,
   });
 }
 
+/** Fails a wave that made no progress in time. Without a way back, it waits on as `Overdue`. */
 export function missDeadline(view: ActiveView, { until, reasons }: Wait): StepResult {
   const { rollout, policy, candidate } = view;
   const message = `no progress for ${formatDuration(policy.deadlineMs)} (deadline): ${sayReasons(reasons)}`;
@@ -90,11 +92,12 @@ export function missDeadline(view: ActiveView, { until, reasons }: Wait): StepRe
     waitsFor: sayNoWayBack(candidate, failure),
     until,
   });
-  // `Held` would stop the deadline, and the next reconcile would forget that it was missed.
+  // The pace `Held` from `keepWaiting` would stop the deadline, and the next reconcile would
+  // forget that it was missed.
   return { state: { ...state, rollout: { ...rollout, pace: 'Overdue' } }, wakeAt };
 }
 
-/** Rolling or Baking → Comparing. */
+/** Pods fail, and none is left on stable to compare with. A trial decides: see pods/trial.ts. */
 export function beginTrial(view: ActiveView, failure: Failure): StepResult {
   const { rollout, candidate, now } = view;
   if (!hasWayBack(view)) return failWave(view, failure);

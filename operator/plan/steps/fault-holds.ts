@@ -19,7 +19,10 @@ export function holdByConflict({ source }: Snapshot): Hold | null {
   return holdIndefinitely({ reason: source.reason, text: source.message });
 }
 
-/** A fault of the sources holds each rollout that needs their content. */
+/**
+ * A fault of the sources holds each rollout that needs their content. A restart does not need it.
+ * An undo (`bypassesSources`) is held only by a fault that concerns more than the edit.
+ */
 export function holdBySources(
   { source }: Snapshot,
   { restart, bypassesSources }: Cause,
@@ -29,10 +32,7 @@ export function holdBySources(
   return holdIndefinitely({ reason: source.reason, text: source.message });
 }
 
-/**
- * These reasons hold an edit. They do not hold an undo, which goes to a revision that the pods have
- * run before.
- */
+/** These reasons hold an edit, but not an undo, whose revision the pods have run before. */
 export function holdsOnlyTheEdit({
   reason,
 }: Situation['source'] & { readonly kind: 'held' }): boolean {
@@ -51,8 +51,8 @@ export function holdByNoRoom(snapshot: Snapshot): Hold | null {
 }
 
 /**
- * The webhook did not pin a new pod. Each further replacement would create another pod that reads
- * the live objects.
+ * A pod was created without a pin during the rollout: the webhook could not pin it (`unpinnable`),
+ * or did not answer. Each further replacement would create another pod that reads the live objects.
  */
 export function holdByUnpinnedPods({ pods, now, candidate, rollout }: Snapshot): Hold | null {
   const { startedAt } = rollout;
@@ -64,11 +64,15 @@ export function holdByUnpinnedPods({ pods, now, candidate, rollout }: Snapshot):
   }
   const unpinned = unpinnedSince(pods, startedAt);
   if (unpinned === null) return null;
+  // At `nextTestAt`, one pod is replaced to test the webhook. The hold lasts until a pin appears.
   const { reason, nextTestAt } = unpinned;
   return now < nextTestAt ? holdUntil(reason, nextTestAt) : holdIndefinitely(reason);
 }
 
-/** Only in a workload with managed pods can a new pod be the successor of one that we replaced. */
+/**
+ * A new unpinnable pod that may be the successor of one that we replaced. We replace only managed
+ * pods, so its workload must have some.
+ */
 function findUnpinnableSuccessor(pods: readonly TargetPod[], since: Millis): TargetPod | undefined {
   const unpinnable = pods.filter(
     (pod) => pod.pin?.unpinnable != null && isSince(pod.bornAt, since),
@@ -79,10 +83,12 @@ function findUnpinnableSuccessor(pods: readonly TargetPod[], since: Millis): Tar
 }
 
 /**
- * The same hold, for the next change. A new template is not held, because its owner has asked for new
- * pods, and the first one tests the webhook. Where we may replace no pod (`harm`), no test would come.
+ * `holdByUnpinnedPods` also keeps the next rollout from starting, with two exceptions:
+ * - A new template asks for new pods anyway, and the first one tests the webhook.
+ * - Where we may replace no pod (`harm`), no test would ever end the hold.
  */
 export function holdStartByUnpinnedPods(snapshot: Snapshot): Hold | null {
   const hasNewTemplate = waitingReleases(snapshot).some(({ triedWith }) => triedWith === null);
-  return hasNewTemplate || snapshot.harm !== undefined ? null : holdByUnpinnedPods(snapshot);
+  if (hasNewTemplate || snapshot.harm !== undefined) return null;
+  return holdByUnpinnedPods(snapshot);
 }

@@ -15,25 +15,29 @@ import { adopt } from './adopt.ts';
 import { startIfAllowed } from './start-from-sources.ts';
 
 /**
- * A policy without a stable target takes the sources' revision if no pod runs another one.
- * Otherwise it takes `bootable`: the stable revision that an earlier policy left behind.
+ * `live` is the sources' revision. `bootable` is the stable revision that an earlier policy left
+ * behind, if any. That becomes stable again, unless the pods show that `live` has taken over.
+ * Null if the policy has to wait, for example for the sidecars' reports.
  */
 export function findFirstStable(view: View, live: Revision): State | null {
   const { bootable, situation } = view;
   if (unreportedPods(view).length > 0) return null;
-  if (bootable === null || servesOnly(view, live)) {
-    const needsRollout = runsOtherThan(view, live) || isQuarantined(view, live);
-    // Adopting changes no pod, so it is safe to recreate a policy, or to add one to running pods.
-    return needsRollout ? startIfAllowed(view, live) : adopt(view, live, 'Adopted');
-  }
-  // `bootable` becomes stable first. Otherwise all new pods would start on the sources' content.
+  if (bootable === null || hasTakenOver(view, live)) return adoptOrRollOut(view, live);
+  // `bootable` becomes stable before `live` rolls out. Otherwise all new pods would get `live`.
   const restored = adopt(view, bootable, 'AdoptedAgain');
   if (live === bootable) return restored;
   return startIfAllowed(createView(situation, restored), live) ?? restored;
 }
 
+function adoptOrRollOut(view: View, live: Revision): State | null {
+  const needsRollout = runsOtherThan(view, live) || isQuarantined(view, live);
+  // Adopting changes no pod, so it is safe to recreate a policy, or to add one to running pods.
+  return needsRollout ? startIfAllowed(view, live) : adopt(view, live, 'Adopted');
+}
+
 /**
- * No started pod is left to test the first candidate, and new pods are waiting for a stable target.
+ * Ends the first rollout, and makes its candidate stable untested. No started pod is left to test
+ * it, and new pods are waiting for a stable target.
  */
 export function adoptCandidate(view: ActiveView): State {
   const rollout = endAs(view.rollout, { kind: 'Idle', outcome: 'Aborted' });
@@ -41,16 +45,15 @@ export function adoptCandidate(view: ActiveView): State {
 }
 
 /** The revision has served on some pod, and no pod runs another one. */
-function servesOnly(view: View, revision: Revision): boolean {
+function hasTakenOver(view: View, revision: Revision): boolean {
   const { pods, departed } = view;
-  // An only pod may be the canary of a rollout that was forgotten. If it never served, it proves
-  // nothing.
   const onRevision = startedPods(pods).filter(({ running }) => running?.revision === revision);
+  // A pod that never served proves nothing: it may be a canary that the earlier policy left behind.
   const hasServed = onRevision.some((pod) => isServing(pod) || hasLostReadiness(pod));
-  const isOtherDeparting = departed.some(
-    ({ state, on }) => state === 'serving' && !on.includes(revision),
+  const departedPodServesOther = departed.some(
+    ({ state, on: revisions }) => state === 'serving' && !revisions.includes(revision),
   );
-  return hasServed && !runsOtherThan(view, revision) && !isOtherDeparting;
+  return hasServed && !runsOtherThan(view, revision) && !departedPodServesOther;
 }
 
 function runsOtherThan({ pods }: View, revision: Revision): boolean {

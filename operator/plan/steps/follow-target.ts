@@ -1,13 +1,6 @@
 /**
- * Begins, supersedes or cancels a rollout. The first of these that applies decides:
- * 1. `kubectl rollout undo` has taken a workload back, during its release or after it
- *    (rollout-undo.ts).
- * 2. Kubernetes has delivered a change without us, so it becomes stable (adopt.ts).
- * 3. The sources have changed, or a new template is waiting.
- * 4. The edit was marked as urgent (urgency.ts).
- * 5. Pods are due for a restart (restarts.ts).
- *
- * Each step returns the new state, or null for no change.
+ * Begins, supersedes or cancels a rollout. Each step returns the new state, or null for no change.
+ * The first step that returns a state decides.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
@@ -34,16 +27,23 @@ import { followDuringRollout } from './supersede.ts';
 import { followUrgentMark } from './urgency.ts';
 
 export function followTarget(view: View): State | null {
-  // Pods that leave read the live objects, so an edit needs no rollout of its own.
+  // With `mode: Leave`, new pods read the live objects, so an edit needs no rollout of its own.
   if (view.isLeaving === true) return adoptBeforeLeaving(view) ?? followRestarts(view);
   return (
+    // `kubectl rollout undo` came during a release, so the release is rolled back.
     cancelUndoneRelease(view) ??
+    // It came after a failure. An edit that began before the undone template leaves quarantine.
     pardonEditOfLateTemplate(view) ??
+    // It came after a finished release, so the old template gets its old content back.
     followRolloutUndo(view) ??
+    // Kubernetes has delivered a release or an edit without us, so that becomes stable.
     adoptUnheldRelease(view) ??
     adoptLiveEdit(view) ??
+    // The usual case: the sources have changed, or a new template is waiting.
     followSources(view) ??
+    // A person has marked the edit as urgent.
     followUrgentMark(view) ??
+    // Pods are due for a restart, for example to get a pin.
     followRestarts(view)
   );
 }
@@ -54,6 +54,7 @@ function followSources(view: View): State | null {
   // A read error is never a change. A source that is gone or unusable never rolls out.
   if (source.kind !== 'present') return null;
   const { revision } = source;
+  // A restart keeps the target, so a change treats it like no rollout at all.
   if (hasCandidate(view) && currentRestart(rollout) === null)
     return followDuringRollout(view, revision);
 
@@ -63,10 +64,11 @@ function followSources(view: View): State | null {
   return isUpToDate ? null : startIfAllowed(view, revision);
 }
 
+/** A change usually waits for the end of a rollback. These are the exceptions. */
 function mayInterruptRollback(view: View, revision: Revision): boolean {
   // A new template may be the fix.
   const hasUntriedTemplate = waitingReleases(view).some(({ triedWith }) => triedWith !== revision);
-  // The rollback's new pods may be unable to start on the old password.
+  // A renewal may have replaced a password that the rollback's new pods need in order to start.
   const hasUntriedRenewal =
     isRenewal(view) && view.driver.replacesPods && !isQuarantined(view, revision);
   // Where we may not replace pods, the rollback lasts until a person deletes them.
@@ -79,7 +81,7 @@ function mayCureStable(view: View): boolean {
   return pendingEdit(view) !== null && mayRollbackHang(view);
 }
 
-/** A pod that fails on stable can block a rollback for ever, if that needs new pods. */
+/** A rollback that needs new pods may never end if pods fail on stable. */
 export function mayRollbackHang(view: View): boolean {
   // Even where pods reload, those of a release go back by being replaced.
   const needsNewPods = view.driver.replacesPods || view.releases.length > 0;

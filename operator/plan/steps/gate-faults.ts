@@ -19,7 +19,7 @@ import type { View } from '../snapshot.ts';
 import { unjudged, verdictOf } from './create-verdict.ts';
 import { canaryPods, hasNoValues } from './measurements.ts';
 
-/** In a larger wave, a sample of this many pods is enough. */
+/** An HTTP gate has to ask every canary. In a larger wave, a sample of this many is enough. */
 const SAMPLE_SIZE = 256;
 
 export function judgeFaults(
@@ -28,7 +28,7 @@ export function judgeFaults(
   measurements: readonly Measurement[],
   last: Measurement,
 ): GateVerdict {
-  // An unknown measurement does not end a row of failures.
+  // One entry for each known measurement, oldest first: its fault, or null if it was good.
   const faults = measurements
     .filter(({ kind }) => kind !== 'unknown')
     .map((measurement) => faultIn(gate, measurement, view));
@@ -36,7 +36,7 @@ export function judgeFaults(
   if (fault === null) return judgeWithoutFault(view, gate, last);
   if (gate.kind === 'values' && gate.noData === 'Pause' && hasNoValues(last))
     return verdictOf(gate, 'pause', `${fault}: fix the gate, promote or abort`);
-  // Counts the faults after the last good measurement, which is null in `faults`.
+  // Counts the faults after the last good measurement: 2 for [bad, null, bad, bad].
   const consecutiveFaults = faults.length - 1 - faults.lastIndexOf(null);
   const faultsToFail = gate.kind === 'job' ? 1 : gate.failures;
   return consecutiveFaults >= faultsToFail
@@ -65,12 +65,10 @@ export function faultIn(
       return measurement.state === 'failed' ? `its Job failed: ${measurement.words}` : null;
     case 'answers': {
       const { wrong, asked } = measurement;
-      // `maxFailures` allows some wrong answers. If all are wrong, nothing is proved.
-      const max = Math.min(
-        allowedFailures(policy.maxFailures, asked.length),
-        Math.max(0, asked.length - 1),
-      );
-      return wrong.length > max ? sentence(wrong.map(({ message }) => message)) : null;
+      // `maxFailures` allows some wrong answers, but at least one answer has to be right.
+      const allButOne = Math.max(0, asked.length - 1);
+      const allowed = Math.min(allowedFailures(policy.maxFailures, asked.length), allButOne);
+      return wrong.length > allowed ? sentence(wrong.map(({ message }) => message)) : null;
     }
     case 'values':
       return gate.kind === 'values' ? faultInValues(gate, measurement.values) : null;
@@ -95,7 +93,7 @@ function faultInValues(
 function whyIncomplete(last: Measurement, canary: readonly TargetPod[]): string | null {
   if (last.kind === 'job') return last.state === 'succeeded' ? null : 'its Job is running';
   if (last.kind !== 'answers') return null;
-  if (last.asked.length + canary.length === 0) return 'no pod runs the candidate';
+  if (last.asked.length === 0 && canary.length === 0) return 'no pod runs the candidate';
   const asked = new Set(last.asked);
   const isSample = asked.size < canary.length && asked.size >= SAMPLE_SIZE;
   const unasked = canary.filter(({ uid }) => !asked.has(uid));

@@ -28,14 +28,17 @@ function explainShortBake(view: View, verdict: GateVerdict): GateVerdict {
     : verdict;
 }
 
-/** A later wave may have measured nothing, or only have continued the bake of the wave before. */
+/**
+ * Whether the gates have results that belong to this wave. A later wave may have measured nothing.
+ * Or it added no pod, and only continued the bake of the wave before.
+ */
 function hadOwnBake(view: View): boolean {
   const { policy, rollout, now } = view;
   if (rollout.wave === 0) return true;
   const wasMeasured = policy.gates.some(({ name }) => measurementsOf(view, name).length > 0);
   const openedAt = rollout.waves.at(-1)?.openedAt ?? 0;
+  const bakeBeganInThisWave = (bakingSince(rollout) ?? now) >= openedAt;
   // A wave that stays open for long enough gets results of its own, even in a continued bake.
-  const continuesBake =
-    (bakingSince(rollout) ?? now) < openedAt && now < openedAt + MIN_JUDGED_BAKE_MS;
-  return wasMeasured && !continuesBake;
+  const wasOpenLongEnough = now >= openedAt + MIN_JUDGED_BAKE_MS;
+  return wasMeasured && (bakeBeganInThisWave || wasOpenLongEnough);
 }

@@ -5,7 +5,8 @@
  * - `holdBeforeStart` keeps a new revision from beginning its rollout.
  * - `currentStop` is a part of both: a pause, a freeze or a closed window.
  *
- * Each asks its questions in order, and returns the first hold that applies.
+ * Each returns the first hold that applies. fault-holds.ts has the holds for faults outside the
+ * rollout, and pacing.ts has those that space rollouts out.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -37,7 +38,7 @@ import { recallFailure } from './quarantine.ts';
 /** The hold of the current rollout, or null. */
 export function currentHold(snapshot: Snapshot): Hold | null {
   const { rollout } = snapshot;
-  if (isActive(rollout) && rollout.noWaves === 'GoingBack') return holdOfWayBack(snapshot);
+  if (isActive(rollout) && rollout.noWaves === 'GoingBack') return holdWhileGoingBack(snapshot);
   return (
     holdByConflict(snapshot) ??
     holdBySources(snapshot, currentCause(rollout)) ??
@@ -51,7 +52,7 @@ export function currentHold(snapshot: Snapshot): Hold | null {
 }
 
 /** Going back to an earlier stable target is urgent, so most holds do not apply. */
-function holdOfWayBack(snapshot: Snapshot): Hold | null {
+function holdWhileGoingBack(snapshot: Snapshot): Hold | null {
   return (
     holdByConflict(snapshot) ??
     pauseOfRollout(snapshot) ??
@@ -66,6 +67,7 @@ function holdOfWayBack(snapshot: Snapshot): Hold | null {
  */
 export function holdBeforeStart(snapshot: Snapshot): Hold | null {
   const { source } = snapshot;
+  // A revert is urgent. It only waits a moment for a template that may come with it.
   if (source.kind === 'present' && isRevert(snapshot, source.revision))
     return holdForPair(snapshot);
   const cause = isRenewal(snapshot) ? CAUSES.Renewal : CAUSES.Edit;
@@ -75,6 +77,7 @@ export function holdBeforeStart(snapshot: Snapshot): Hold | null {
     currentStop(snapshot, cause) ??
     holdByEditRate(snapshot);
   if (hold !== null) return hold;
+  // A renewal has its own limit. An edit waits for `minInterval`, and for its turn among policies.
   if (cause.renews) return holdOfRenewal(snapshot);
   return holdByInterval(snapshot) ?? holdByOtherPolicy(snapshot);
 }
@@ -93,6 +96,7 @@ export function currentStop(
   if (pause !== null) return pause;
   if (freeze !== null) return holdIndefinitely({ reason: 'Frozen', text: freeze });
   if (window.open || !cause.waitsForWindow) return null;
+  // A closed window has no opening time only if the policy's windows cannot be read.
   if (window.changesAt === null)
     return holdIndefinitely({ reason: 'WindowInvalid', text: window.mistake });
   return holdUntil({ reason: 'WindowClosed', at: formatTime(window.changesAt) }, window.changesAt);
@@ -126,11 +130,14 @@ export function queuedRevision(snapshot: ActiveSnapshot, hold: Hold | null): Hol
   if (finishesFirst(snapshot)) return holdIndefinitely({ reason: 'RevisionComesAfter', revision });
   const startHold = holdBeforeStart(snapshot);
   if (startHold === null) return null;
-  const unsaid = isDeepStrictEqual(startHold.reasons, hold?.reasons) ? [] : startHold.reasons;
-  return { ...startHold, reasons: [{ reason: 'RevisionComesNext', revision }, ...unsaid] };
+  const newReasons = isDeepStrictEqual(startHold.reasons, hold?.reasons) ? [] : startHold.reasons;
+  return { ...startHold, reasons: [{ reason: 'RevisionComesNext', revision }, ...newReasons] };
 }
 
-/** Another rollout begins in a moment, so no more pods get this candidate. */
+/**
+ * A newer edit is about to supersede the candidate, after the short wait of `holdByEditRate`. No
+ * more pods get this candidate meanwhile.
+ */
 function holdByNextRevision(snapshot: Snapshot): Hold | null {
   if (!hasCandidate(snapshot) || currentRestart(snapshot.rollout) !== null) return null;
   const revision = newerRevision(snapshot);
@@ -146,8 +153,9 @@ function holdByNextRevision(snapshot: Snapshot): Hold | null {
 function holdByNextTemplate(snapshot: Snapshot): Hold | null {
   if (!hasCandidate(snapshot) || !hasWorkloadMovedOn(snapshot)) return null;
   const { rollout, candidate } = snapshot;
-  // The next template may be waiting for the end of an undo or a renewal.
-  if (rollout.undone !== null || currentCause(rollout).renews) return null;
+  // An undo or a renewal has to go on, because the next template may be waiting for its end.
+  const isUndo = rollout.undone !== null;
+  if (isUndo || currentCause(rollout).renews) return null;
   const revision = newerRevision(snapshot) ?? candidate;
   const { reasons = [], until = null } = holdBeforeStart(snapshot) ?? {};
   return { reasons: [{ reason: 'RevisionComesNext', revision }, ...reasons], until };

@@ -19,6 +19,7 @@ export function judgeBake(
   const { policy, now, rollout, candidate } = view;
   // If the clock was ahead when the bake began, the bake does not get longer.
   const since = Math.min(bakingSince(rollout) ?? now, now);
+  // The time budget of a release may shorten the bake.
   const endsAt = since + Math.min(openBakeMs(view), affordableBakeMs(view));
   const wait = {
     kind: 'wait',
@@ -28,8 +29,8 @@ export function judgeBake(
   } as const;
   if (now < endsAt) return { ...wait, until: endsAt };
 
-  // Gates are measured only during a bake, so even a bake of 0 s has to begin. The gate `errors` is
-  // left out, because it has no result in so short a time.
+  // A bake of 0 s is over before it has begun. But gates are measured only in the state Baking, so
+  // one more wait enters it. The gate `errors` needs none: it has no result in so short a time.
   const needsMeasurement =
     !isPromoted(rollout) && policy.gates.some(({ kind }) => kind !== 'errors');
   if (needsMeasurement && rollout.kind !== 'Baking') return { ...wait, until: now };

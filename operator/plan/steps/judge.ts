@@ -39,10 +39,12 @@ export function judgeWave(view: ActiveView): WaveVerdict {
   if (evicted !== null) return { kind: 'fail', failure: evicted };
   if (hasTooManyFailures(view)) return judgeFailures(view);
   if (view.trial?.verdict === 'undecided') return endUndecidedTrial(view);
-  const unreleased = countUnreleased(view);
-  const isWaveEmpty = answers.length === 0 && unreleased === 0;
+
+  // In a release, the wave also waits for pods of the new template that it does not have yet.
+  const lacksReleasePods = countUnreleased(view) > 0;
+  const isWaveEmpty = answers.length === 0 && !lacksReleasePods;
   if (isWaveEmpty) {
-    const reason = findObstacles(view, { outside: sayLostPods(view) }) ?? nobodyReached(pods);
+    const reason = findObstacles(view, { outside: sayLostPods(view) }) ?? whyWaveIsEmpty(pods);
     return waitAndResetBake(reason, earliest(startDeadlines(view)));
   }
 
@@ -54,10 +56,11 @@ export function judgeWave(view: ActiveView): WaveVerdict {
     return { kind: 'fail', failure: { reason: reasonOfFailedGates(view, failedGates), message } };
   }
 
-  // The last bake does not begin while pods are missing. Once it runs, they do not stop it.
+  // The last bake begins only when the workloads have created all their pods. Pods that go missing
+  // later do not stop it.
   const arePodsMissing = isLastWave(rollout) && !isBaking && countMissing(view) > 0;
   const isAnyAwaited = answers.some(({ answer }) => answer.kind === 'awaited');
-  if (arePodsMissing || unreleased > 0 || isAnyAwaited) return waitForAnswers(view);
+  if (arePodsMissing || lacksReleasePods || isAnyAwaited) return waitForAnswers(view);
   return judgeBake(view, gates);
 }
 
@@ -65,11 +68,13 @@ export function judgeWave(view: ActiveView): WaveVerdict {
 function hasTooManyFailures({ policy, pods, rollout, answers }: ActiveView): boolean {
   const failures = answers.filter(({ answer }) => answer.kind === 'failed').length;
   const allowed = allowedFailures(policy.maxFailures, startedPods(pods).length) + rollout.forgiven;
-  // `maxFailures` may allow all pods of a small wave to fail. But then the wave proves nothing.
+  if (failures > allowed) return true;
+
+  // A wave in which all pods fail proves nothing, so it fails even within `maxFailures`.
   const haveAllFailed = failures > 0 && failures === answers.length;
-  // Forgiven pods let the next wave open. But a target on which no pod works never becomes stable.
+  // A promotion can forgive that, except in the last wave: no pod would work on the new stable.
   const isForgiven = failures <= rollout.forgiven && !isLastWave(rollout);
-  return failures > allowed || (haveAllFailed && !isForgiven);
+  return haveAllFailed && !isForgiven;
 }
 
 /**
@@ -84,6 +89,7 @@ function judgeFailures(view: ActiveView): WaveVerdict {
   return waitAndResetBake({ reason: 'ComparingPods', revision: candidate, text: failure.message });
 }
 
+/** The pods fail on stable too, which proves nothing. Only a last try fails for good. */
 function endUndecidedTrial({ rollout, candidate }: ActiveView): Evidence {
   const message = `pods failed on ${candidate}, and all fail on stable too`;
   return {
@@ -96,7 +102,7 @@ function endUndecidedTrial({ rollout, candidate }: ActiveView): Evidence {
  * Why the wave reaches no pod. `Unmanaged` is what most new users meet first: pods that were made
  * before their policy.
  */
-function nobodyReached(pods: readonly TargetPod[]): Reason {
+function whyWaveIsEmpty(pods: readonly TargetPod[]): Reason {
   if (startedPods(pods).length > 0) return { reason: 'NoPodReady' };
   return { reason: areAllUnmanaged(pods) ? 'Unmanaged' : 'AwaitingFirstPod' };
 }

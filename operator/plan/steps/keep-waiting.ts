@@ -22,8 +22,8 @@ export function keepWaiting(
   const hold = currentHold(view);
   const next = queuedRevision(view, hold);
   const reasons = joinReasons(hold?.reasons, waitsFor, next?.reasons);
-  // A Held rollout stays Held under any hold, even one with the phase Progressing. For example, a
-  // pause ends while a newer edit is waiting 2 s for its template: the rollout still cannot move.
+  // A hold with the phase Progressing does not make a rollout Held, but it keeps one Held. For
+  // example, a pause ends while a newer edit is waiting 2 s for its template.
   const staysHeld = view.rollout.pace === 'Held' && hold !== null;
   const pace = isHeldBy(reasons) || staysHeld ? 'Held' : 'Moving';
   return {
@@ -32,6 +32,7 @@ export function keepWaiting(
   };
 }
 
+/** Whether the reasons stop the deadline. A wait that is Progressing, such as a bake, does not. */
 export function isHeldBy(reasons: readonly Reason[]): boolean {
   return phaseOf(reasons) !== 'Progressing';
 }

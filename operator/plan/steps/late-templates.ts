@@ -5,13 +5,13 @@
  * | The template                                   | The rollout                               |
  * | ---------------------------------------------- | ----------------------------------------- |
  * | comes in the last bake                         | succeeds at once: see early-success.ts    |
- * | comes after the old ReplicaSet was deleted     | the same                                  |
- * | comes in the first wave, or keeps the pod spec | takes it in, and begins its bake again    |
+ * | comes after the old ReplicaSet was deleted     | succeeds at once, too                     |
+ * | comes in the first wave, or keeps the pod spec | lets it join, and begins its bake again   |
  * | brings a new pod spec in a later wave          | begins again with it, at the first wave   |
  * | comes during an undo                           | ends first, unless the template blocks it |
  *
- * The rollout also begins again if it has failed, or if the template changes whether it is a
- * revert.
+ * A template never joins a rollout that has failed. Nor does it join if it turns an edit into a
+ * revert, or a revert into an edit. The rollout then begins again.
  */
 
 import { openedWaves } from '../../../lib/model/progress.ts';
@@ -43,6 +43,7 @@ export function addTemplates(view: ActiveView): State | null {
   return startRollout(view, view.state, describeStart(view, view.candidate));
 }
 
+/** The waiting templates that can roll out with the candidate. A renewal may leave some out. */
 function findAddedTemplates(view: ActiveView): readonly Release[] {
   const records = view.state.releases;
   // A template for which the status has no room waits for the next rollout.
@@ -73,16 +74,18 @@ function mayJoin(view: ActiveView, added: readonly Release[]): boolean {
   const hasNewSpec = added.some(({ isSameSpec }) => !isSameSpec);
   if (hasNewSpec && openedWaves(rollout) > 1) return false;
 
-  // A revert has no waves. In a slow `helm rollback`, the old content looks like an edit until its
-  // template comes. Old content with a new image looks like a revert until the image comes.
+  // A revert has no waves and an edit has, so the template must not turn one into the other:
+  // - In a slow `helm rollback`, the old content looks like an edit until its template comes.
+  // - Old content with a new image looks like a revert until the image comes.
   const beganAsRevert = rollout.noWaves === 'GoingBack';
   const isRevertNow = wasStable(view, candidate);
   return beganAsRevert === isRevertNow;
 }
 
 /**
- * A new template waits for the end of an undo, unless it blocks that undo: the pods of a
- * StatefulSet or DaemonSet would come back on it. Then the template gets its try now.
+ * A new template usually waits for the end of an undo. But it blocks the undo in a StatefulSet or
+ * DaemonSet, whose replaced pods would come back on it. The template may then begin now, with
+ * `live`: the undone content, which the sources still have.
  */
 export function followTemplateInUndo(view: ActiveView, live: Revision): State | null {
   const blocking = blockingReleases(view);

@@ -1,10 +1,10 @@
 /**
- * Judges the measurements of a wave's gates. A gate is a check that has to pass during the bake: a
- * metrics query, HTTP requests to the pods, a Job, or a comparison (see comparing-gates.ts).
+ * Judges the measurements of a wave's gates. A gate is a check that has to pass during the bake.
+ * Its kind is `values` (a metrics query), `answers` (HTTP requests to the pods), `job`, or `errors`
+ * (a comparison of the canaries with the pods on stable).
  *
- * A gate that cannot be measured is `unknown`, or `pause` if a person has to fix it.
- *
- * The kinds are named for what they measure: `values` is a metrics query, and `answers` is HTTP.
+ * The verdict is `pass`, `fail` or `wait`. If the gate cannot be measured, the verdict is
+ * `unknown`, or `pause` if a person has to fix the policy. `unjudged` is a `pass` without evidence.
  */
 
 import type { Gate, GateVerdict, Measurement } from '../../../lib/model/situation.ts';
@@ -30,13 +30,16 @@ function isDryRun(gate: Gate): boolean {
 }
 
 function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[]): GateVerdict {
-  // This gate is on by default, so it must never pause an app that it cannot measure.
+  // `errors` is on by default, so it must never pause an app that it cannot measure. It skips the
+  // checks below.
   if (gate.kind === 'errors') return judgeComparison(view, gate, measurements);
+
   const needsStablePods = gate.kind === 'values' && gate.comparesControl;
   if (needsStablePods && controlPods(view).length === 0)
     return isOnAllPods(view)
       ? unjudged(gate, 'not judged: no pod is left to compare with')
       : verdictOf(gate, 'unknown', 'no pod is known to run stable');
+
   const last = measurements.at(-1);
   if (last === undefined)
     return verdictOf(
@@ -46,8 +49,8 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
     );
   if (last.kind === 'unknown')
     return verdictOf(gate, last.mistake ? 'pause' : 'unknown', last.message);
-  // A metrics gate may compare error rates, too.
+  // A metrics gate may compare error rates, as `errors` does.
   if (last.kind === 'compared') return judgeComparison(view, gate, measurements);
-
+  // Any other measurement is checked against the gate's fixed limits.
   return judgeFaults(view, gate, measurements, last);
 }

@@ -40,7 +40,9 @@ export function watchedSince({ leaderSince, rollout }: Snapshot): Millis {
  */
 export function canaryPods(view: View): readonly TargetPod[] {
   const { reached } = view;
-  return reached.filter((pod) => runsCandidate(pod, view) && pod.pin?.firstReadyAt !== null);
+  // Only a pod that is replaced has a `pin`.
+  const isYetToBeReady = ({ pin }: TargetPod) => pin?.firstReadyAt === null;
+  return reached.filter((pod) => runsCandidate(pod, view) && !isYetToBeReady(pod));
 }
 
 /**
@@ -50,13 +52,14 @@ export function canaryPods(view: View): readonly TargetPod[] {
 export function controlPods(snapshot: Snapshot): readonly Uid[] {
   const { pods, stable } = snapshot;
   if (stable === null) return [];
+  const hasOpenAssignment = ({ asked }: TargetPod) => asked !== null;
   const onStable = startedPods(pods).filter(
-    (pod) => runsStable(pod, snapshot) && pod.asked === null,
+    (pod) => runsStable(pod, snapshot) && !hasOpenAssignment(pod),
   );
   return [...onStable.map(({ uid }) => uid), ...listSpares(snapshot)];
 }
 
-/** Every started pod has the candidate, or is being asked for it. */
+/** Every started pod has the candidate or is being asked for it, and no spare serves on stable. */
 export function isOnAllPods(snapshot: Snapshot): boolean {
   const { pods, candidate } = snapshot;
   if (listSpares(snapshot).length > 0) return false;

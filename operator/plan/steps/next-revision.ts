@@ -10,7 +10,10 @@ import { waitingReleases } from '../releases/find-releases.ts';
 import { recordsOfRollout } from '../releases/release-records.ts';
 import { type ActiveSnapshot, liveRevision } from '../snapshot.ts';
 
-/** The sources' revision, if it is neither a part of the rollout nor in quarantine. */
+/**
+ * The sources' revision, if it is a new edit. It is not new if it is in quarantine, is the
+ * candidate, or is the revision that this rollout undoes.
+ */
 export function newerRevision(snapshot: ActiveSnapshot): Revision | null {
   const live = liveRevision(snapshot.source);
   if (live === null || isQuarantined(snapshot, live)) return null;
@@ -26,24 +29,26 @@ export function finishesFirst(snapshot: ActiveSnapshot): boolean {
   if (hasWorkloadMovedOn(snapshot)) return false;
   // A restart tests no new content, and the edit would replace the same pods a second time.
   if (causeOf(rollout).restart !== null) return false;
-  if (wouldReverseUndo(snapshot) || isProvedTemplate(snapshot)) return true;
+  if (wouldReverseUndo(snapshot)) return true;
+  if (isTemplatePastFirstWave(snapshot)) return true;
   return policy.onNewRevision === 'Finish';
 }
 
 /** The rollout is an undo, and the new edit still has the change that is being undone. */
 function wouldReverseUndo({ rollout, broughtBack }: ActiveSnapshot): boolean {
-  return causeOf(rollout).bypassesSources && broughtBack !== undefined;
+  const isUndo = causeOf(rollout).bypassesSources;
+  return isUndo && broughtBack !== undefined;
 }
 
 /**
  * The rollout has a new template but no new config, and is past its first wave. If the edit joined
  * it now and failed, a template that works would be rolled back too.
  */
-function isProvedTemplate({ rollout, candidate, stable }: ActiveSnapshot): boolean {
+function isTemplatePastFirstWave({ rollout, candidate, stable }: ActiveSnapshot): boolean {
   return candidate === stable && openedWaves(rollout) > 1;
 }
 
-/** A workload has gone on to another template, so its release cannot finish. */
+/** A workload of this rollout has gone on to another template, so its release cannot finish. */
 export function hasWorkloadMovedOn(snapshot: ActiveSnapshot): boolean {
   const releasing = recordsOfRollout(snapshot).map(({ owner }) => owner);
   return waitingReleases(snapshot).some(({ owner }) => releasing.includes(owner.name));

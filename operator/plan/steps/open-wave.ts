@@ -1,4 +1,4 @@
-/** Opens the next wave of a rollout. */
+/** Opens the next wave of a rollout, and says whether that needs an approval. */
 
 import { openedWaves } from '../../../lib/model/progress.ts';
 import type { Reason } from '../../../lib/model/situation.ts';
@@ -10,13 +10,15 @@ import { enter, type State } from '../rollout.ts';
 import { type ActiveSnapshot, liveRevision, type Snapshot } from '../snapshot.ts';
 import { findApprover } from './accepted-actions.ts';
 
-/** Pending or Baking → Rolling. If the wave reaches no further, its pods do not bake twice. */
+/** Pending or Baking → Rolling. A wave that adds no pod stays Baking, so no pod bakes twice. */
 export function openWave(snapshot: ActiveSnapshot): State {
   const { state, rollout, candidate, policy, now } = snapshot;
   const { upTo } = nextWave(snapshot);
+  // Missing pods are yet to be created, so they have not baked either.
   const hasNewPods = reachesFurther(snapshot, { upTo }) || countMissing(snapshot) > 0;
   const keepsBaking = rollout.kind === 'Baking' && !hasNewPods;
-  const staged = keepsBaking ? rollout : enter(rollout, { kind: 'Rolling' });
+  const opened = keepsBaking ? rollout : enter(rollout, { kind: 'Rolling' });
+  // Waves count from 0, so this is the index of the new wave.
   const wave = openedWaves(rollout);
   const record = {
     upTo,
@@ -27,24 +29,29 @@ export function openWave(snapshot: ActiveSnapshot): State {
   };
   return {
     ...state,
-    rollout: { ...staged, wave, waves: [...rollout.waves, record], canaries: [], pace: 'Moving' },
+    rollout: { ...opened, wave, waves: [...rollout.waves, record], canaries: [], pace: 'Moving' },
     reasons: [awaitingPods(candidate, wave, policy)],
   };
 }
 
-/** Why the next wave may not open without a person; null where it may. */
+/**
+ * The status reasons if the next wave has to wait for an approval, or null. It waits if the policy
+ * says so, or if it would bring back a change that a person has undone.
+ */
 export function approvalNeeded(snapshot: Snapshot): readonly Reason[] | null {
   const { rollout, policy } = snapshot;
-  if (findApprover(rollout) !== null || !currentCause(rollout).waitsForApproval) return null;
+  const isApproved = findApprover(rollout) !== null;
+  if (isApproved || !currentCause(rollout).waitsForApproval) return null;
   const waits: Reason = { reason: 'AwaitingApproval', ...countWave(openedWaves(rollout), policy) };
-  const text = undoneInCandidate(snapshot);
-  if (text !== undefined) return [waits, { reason: 'BringsBackUndone', text }];
+  const undoneChange = undoneInCandidate(snapshot);
+  if (undoneChange !== undefined)
+    return [waits, { reason: 'BringsBackUndone', text: undoneChange }];
   return nextWave(snapshot).approval ? [waits] : null;
 }
 
 /**
- * The undone change that the first wave would bring back. A retry and an undo ask for their content
- * by name, so they need no approval for it.
+ * The keys or lines of an undone change that the first wave would bring back, if any. A retry and
+ * an undo ask for their content by name, so they need no approval for it.
  */
 export function undoneInCandidate({
   rollout,
@@ -53,5 +60,6 @@ export function undoneInCandidate({
   broughtBack,
 }: Snapshot): string | undefined {
   if (rollout.kind !== 'Pending' || causeOf(rollout).isNamedByPerson) return undefined;
+  // `broughtBack` describes the sources' revision, which may no longer be the candidate.
   return liveRevision(source) === candidate ? broughtBack : undefined;
 }

@@ -18,18 +18,18 @@ import { type Hold, holdIndefinitely, holdUntil } from './create-hold.ts';
 const SUPERSEDE_MS: Millis = 5_000;
 
 /**
- * Replaces `SUPERSEDE_MS` where a restart would do harm (see next-start.ts). A person may edit two
- * sources and delete the pod at once, and expects its successor to have both edits.
+ * Replaces `SUPERSEDE_MS` where we must not restart pods (`harm`). There, a person may edit two
+ * sources and delete a pod at once, and expects its successor to have both edits.
  */
 const QUICK_SUPERSEDE_MS: Millis = 500;
 
 /**
- * A policy "claims" the turn just before it begins with a shared edit: see turns.ts. A claim lasts
- * a few seconds, and no event reports its end.
+ * Policies that share a source take turns with an edit: see turns.ts. A policy "claims" the turn
+ * just before it begins. A claim lasts a few seconds, and no event reports its end, so we poll.
  */
 const CLAIM_POLL_MS: Millis = 3_000;
 
-/** The watch reports the other policy's result. This poll finds a turn that has expired. */
+/** The watch reports the other policy's result. This poll only finds a turn that has expired. */
 const TURN_POLL_MS: Millis = 30_000;
 
 /** Slows down a burst of edits, or a writer in a loop. */
@@ -37,10 +37,12 @@ export function holdByEditRate(snapshot: Snapshot): Hold | null {
   return holdByYoungRollout(snapshot) ?? holdForPair(snapshot) ?? holdForQuiet(snapshot);
 }
 
+/**
+ * A rollout that has just begun is not superseded yet. Each rollout stores a copy of its revision,
+ * and a writer in a loop must not fill the cluster with copies.
+ */
 function holdByYoungRollout(snapshot: Snapshot): Hold | null {
   const { now, rollout } = snapshot;
-  // Each rollout keeps its revision as an object. A writer in a loop must not fill the cluster with
-  // them.
   const minAgeMs = snapshot.harm ? QUICK_SUPERSEDE_MS : SUPERSEDE_MS;
   const supersedableAt = (rollout.startedAt ?? 0) + minAgeMs;
   if (isActive(rollout) && rollout.failed === null && now < supersedableAt)
@@ -48,6 +50,10 @@ function holdByYoungRollout(snapshot: Snapshot): Hold | null {
   return null;
 }
 
+/**
+ * Waits until no edit has come for `quietMs`, but at most `maxWaitMs` from the first edit. There is
+ * no wait if edits reach only new pods (`isNextStart`).
+ */
 function holdForQuiet(snapshot: Snapshot): Hold | null {
   const { policy, edited, now } = snapshot;
   const { quietMs, maxWaitMs } = policy.trigger;
@@ -59,13 +65,14 @@ function holdForQuiet(snapshot: Snapshot): Hold | null {
 /** An edit waits a moment for a template, and a template for an edit. */
 export function holdForPair(snapshot: Snapshot): Hold | null {
   const { source, now, stable } = snapshot;
-  // With NextStart, the edit touches no pod of the old template.
+  // An edit that reaches only new pods touches no pod of the old template, so it need not wait.
   const templateUntil = isNextStart(snapshot) ? null : awaitsTemplateUntil(snapshot);
   if (templateUntil !== null) return holdUntil({ reason: 'AwaitingTemplate' }, templateUntil);
+
   const isUnedited = source.kind === 'present' && source.revision === stable;
-  const waits = waitingReleases(snapshot).flatMap((it) => awaitsEditUntil(it, now) ?? []);
-  if (!isUnedited || waits.length === 0) return null;
-  return holdUntil({ reason: 'AwaitingEdit' }, Math.max(...waits));
+  const deadlines = waitingReleases(snapshot).flatMap((it) => awaitsEditUntil(it, now) ?? []);
+  if (!isUnedited || deadlines.length === 0) return null;
+  return holdUntil({ reason: 'AwaitingEdit' }, Math.max(...deadlines));
 }
 
 export function holdByInterval({ policy, now, rollout }: Snapshot): Hold | null {
@@ -75,7 +82,7 @@ export function holdByInterval({ policy, now, rollout }: Snapshot): Hold | null 
   return null;
 }
 
-/** Limits how often pods are replaced for what machines write. */
+/** A renewal waits for an edit that is rolling out, and for `trigger.renewalInterval`. */
 export function holdOfRenewal(snapshot: Snapshot): Hold | null {
   if (waitsForEdit(snapshot)) return holdIndefinitely({ reason: 'RenewalComesAfter' });
   const at = nextRenewalAt(snapshot);
@@ -83,7 +90,7 @@ export function holdOfRenewal(snapshot: Snapshot): Hold | null {
   return holdUntil({ reason: 'RenewalWaits', at: formatTime(at) }, at);
 }
 
-/** Waits for another policy that has the same edit first. */
+/** Waits while another policy tries the same edit first, or has refused it. */
 export function holdByOtherPolicy({ turn, harm, now }: Snapshot): Hold | null {
   if (turn === null) return null;
   const names = [turn.policy];

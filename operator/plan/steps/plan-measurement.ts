@@ -22,14 +22,13 @@ import { planSecondTry } from './suspected-edits.ts';
 export function planMeasurement(view: View, assignments: readonly Assignment[]): Measure | null {
   const { rollout, stable, policy } = view;
   if (policy.gates.length === 0) return null;
-  // After a rollback, the pods may be measured once more: see before-and-after.ts.
+  // Outside a bake, the only measurement is a recheck after a rollback: see before-and-after.ts.
   if (rollout.kind !== 'Baking') return planRecheck(view);
   const candidate = rollout.candidate.revision;
-  // Pods that this reconcile asks for the candidate run stable only for a moment longer.
-  // If only a template rolls out, the candidate's revision is stable's, so no pod is leaving.
-  const leaving = assignments.filter(
-    ({ revision }) => revision === candidate && revision !== stable,
-  );
+  // The canaries are compared with the `control`: the pods on stable. That leaves out the pods
+  // that this reconcile sends to the candidate. If only a template rolls out, no revision changes.
+  const changesRevision = candidate !== stable;
+  const leaving = assignments.filter(({ revision }) => changesRevision && revision === candidate);
   const leavingUids = new Set(leaving.map(({ uid }) => uid));
   return {
     rollout: rollout.number,
@@ -38,8 +37,10 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
     candidate,
     canary: canaryPods(view).map(({ uid }) => uid),
     control: controlPods(view).filter((uid) => !leavingUids.has(uid)),
+    // The gates are told if a failure would be final, or would not be rolled back.
     ...(causeOf(rollout).isLastTry && { isLastTry: true }),
     ...(isReportOnly(view) && { isReportOnly: true }),
+    // A second try names further pods, by which it tells errors from a warm-up.
     ...planSecondTry(view),
     ...gatesToStopMeasuring(view),
   };
@@ -54,8 +55,9 @@ function gatesToStopMeasuring(view: View): Pick<Measure, 'resting'> {
   if (now < watchedSince(view) + longestComparisonMs(view)) return {};
   const mayRest = (name: string) => {
     const measurements = measurementsOf(view, name);
-    const state = lastComparison(measurements)?.state ?? '';
-    return measurements.length > 0 && !['rising', 'suspect', 'certain'].includes(state);
+    const finding = lastComparison(measurements)?.state ?? '';
+    const hasSignOfErrors = ['rising', 'suspect', 'certain'].includes(finding);
+    return measurements.length > 0 && !hasSignOfErrors;
   };
   const resting = policy.gates.filter(({ kind, name }) => kind === 'errors' && mayRest(name));
   return { resting: resting.map(({ name }) => name) };

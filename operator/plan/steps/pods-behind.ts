@@ -19,7 +19,10 @@ import { reloadsInPlace, startedPods } from '../pods/state.ts';
 import { type StepResult, type View, withReasons } from '../snapshot.ts';
 import { currentStop } from './holds.ts';
 
-/** Adds the pods that have not caught up with stable, and what stops them. */
+/**
+ * Adds the pods that have not caught up with stable to `reasons`. It also adds the pause, freeze or
+ * closed window that stops them, if any. `until` is the caller's own time to wake up.
+ */
 export function withPodsBehind(
   view: View,
   reasons: readonly Reason[],
@@ -44,19 +47,22 @@ function describePodsBehind(view: View, stable: Revision): readonly string[] {
     ({ running }) => running !== null && running.revision !== stable,
   );
   const mayReload = currentStop(view) === null && whyReloadsWait(view, behind) === null;
-  const skipping = new Set(podsThatSkipStable(view));
+  const keptOffStable = new Set(podsThatSkipStable(view));
   const described = behind.flatMap((pod) =>
-    skipping.has(pod)
+    keptOffStable.has(pod)
       ? `${pod.name} is waiting because the pods on stable are crashing`
       : (whyBehind(view, pod, mayReload) ?? []),
   );
   return [...described, ...describeDepartedOffStable(view, stable)];
 }
 
-/** The pod's name, with its own problem if it has one. Null if it is about to catch up. */
+/**
+ * The pod's name, with its own problem if it has one. Null if the pod is not worth listing.
+ * `mayReload` is true if neither a hold nor unready pods keep the pods from reloading.
+ */
 function whyBehind(view: View, pod: TargetPod, mayReload: boolean): string | null {
   const { name, link, ready, role } = pod;
-  // A sidecar that cannot reach the operator copies the live sources by itself.
+  // A sidecar that is cut off from the operator copies the live sources by itself.
   // protection-gaps.ts reports that.
   if (isCutOff(view, pod)) return null;
   if (link.kind === 'away') return `${name} is away`;
@@ -68,18 +74,18 @@ function whyBehind(view: View, pod: TargetPod, mayReload: boolean): string | nul
 
 /**
  * Detached and terminating pods that still serve on another revision than stable, or on a template
- * that has not passed.
+ * of a Deployment that has not passed.
  */
 export function describeDepartedOffStable(
   { departed, releases }: View,
   stable: Revision,
 ): readonly string[] {
-  const refused = releases.flatMap(({ stage, driver, template }) =>
+  const unpassedTemplates = releases.flatMap(({ stage, driver, template }) =>
     stage === 'waiting' && driver.keepsOldTemplate ? template.name : [],
   );
-  const isOff = ({ on, template = '' }: DepartedPod) =>
-    !on.includes(stable) || refused.includes(template);
+  const isOffStable = ({ on: possibleRevisions, template = '' }: DepartedPod) =>
+    !possibleRevisions.includes(stable) || unpassedTemplates.includes(template);
   return departed.flatMap((pod) =>
-    pod.state === 'serving' && isOff(pod) ? `${pod.name} still serves` : [],
+    pod.state === 'serving' && isOffStable(pod) ? `${pod.name} still serves` : [],
   );
 }

@@ -15,17 +15,17 @@ import type { State } from '../rollout.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 /**
- * The maximum length of a failure's message in the status. The planner cuts it, because later
- * reconciles compare it with the record.
+ * The maximum length of a failure's message in the status. The planner cuts the message itself, so
+ * that it still equals the recorded one when a later reconcile compares the two.
  */
 export const MESSAGE_MAX = 512;
 
-/** The same limit for an entry of the quarantine. */
+/** The shorter limit for a message in a list, such as the quarantine. */
 export const LISTED_MESSAGE_MAX = 180;
 
 const MAX_QUARANTINED = 20;
 
-/** Puts the target last in the list, so that it is the last one to be forgotten. */
+/** Puts the target last, in place of any entry for its revision. A full list drops its oldest. */
 export function addToQuarantine(
   { now }: Pick<Snapshot, 'now'>,
   state: State,
@@ -51,8 +51,8 @@ export function reasonOfFailure(revision: Revision, { reason, message }: Failure
 }
 
 /**
- * Returns the failure with its full message if `reasons` still has it. The quarantine list keeps
- * only the beginning.
+ * The status reason for a failure. It prefers the reason that the status already has, because an
+ * entry of the quarantine keeps only the beginning of the message.
  */
 export function recallFailure(
   { reasons }: State,

@@ -16,10 +16,12 @@ import { holdsOnlyTheEdit } from './fault-holds.ts';
 
 export function whyRefused(view: View, request: RevisionRequest): string | null {
   const { source } = view;
+  // A fault of the sources refuses any request, unless it concerns only the edit, like a preflight.
   if (source.kind === 'held' && !holdsOnlyTheEdit(source)) return source.message;
   return request.kind === 'retry' ? whyNoRetry(view, request) : whyNoUndo(view, request);
 }
 
+/** A retry needs a failure of that rollout: one that waits for a person, or one in quarantine. */
 function whyNoRetry(view: View, request: RevisionRequest): string | null {
   const { quarantined, rollout } = view;
   if (waitsForDecision(view, request)) return whyStopped(view);
@@ -27,6 +29,7 @@ function whyNoRetry(view: View, request: RevisionRequest): string | null {
   return `nothing that failed in rollout ${request.rollout} is in quarantine; the present one is ${rollout.number}`;
 }
 
+/** `revision` is where the undo goes. `missing` says why its content is gone, if it is. */
 function whyNoUndo(view: View, { revision, missing }: RevisionRequest): string | null {
   const { stable, candidate, quarantined } = view;
   if (missing !== null) return missing;
@@ -49,8 +52,8 @@ function whyNoUndo(view: View, { revision, missing }: RevisionRequest): string |
 }
 
 /**
- * A request needs no open window. A paused policy or a freeze refuses it: a person has to lift
- * these.
+ * Refuses a request while the policy is paused or frozen. `freeze` is the freeze's message, or
+ * null. A closed window is no reason to refuse.
  */
 export function whyStopped({ policy, freeze }: View): string | null {
   return policy.paused ? sayReasons([{ reason: 'PolicyPaused' }]) : freeze;

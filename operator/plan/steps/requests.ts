@@ -1,6 +1,6 @@
 /**
- * Handles people's requests for a revision: retry one that is in
- * quarantine, or undo, which goes to an earlier one.
+ * Handles ReloadRequests. A retry tries a failed revision again. An undo (the kind `goTo`) goes to
+ * an earlier revision, and leaves the sources as they are.
  */
 
 import type {
@@ -34,23 +34,24 @@ export function takeRequest(view: View): RequestResult {
   const { requests, state, rollout, source } = view;
   const [request] = requests;
   if (request === undefined) return NO_ANSWER;
-  // `reload` identifies the ReloadRequest, by its name and uid.
-  const { reload, kind } = request;
-  const accepted = { reload, refused: null };
-  const refuse = (why: string) => ({ state: null, answer: { reload, refused: why } });
+  const { reload: requestId, kind } = request;
+  const accepted = { reload: requestId, refused: null };
+  const refuse = (why: string) => ({ state: null, answer: { reload: requestId, refused: why } });
 
-  // An earlier reconcile recorded the request, and ended before it wrote the answer.
-  if (state.request === reload) return { state: null, answer: accepted };
-  if (state.refusal?.reload === reload) return refuse(state.refusal.refused);
-  if (kind === 'goTo' && isRollbackOvertaken(view))
+  // An earlier reconcile may have recorded its decision, and ended before it wrote the answer.
+  if (state.request === requestId) return { state: null, answer: accepted };
+  if (state.refusal?.reload === requestId) return refuse(state.refusal.refused);
+
+  const isUndo = kind === 'goTo';
+  if (isUndo && isRollbackOvertaken(view))
     return refuse('a newer release came while this undo was waiting');
   // Pods on their way back to stable have to arrive first, unless they may never do so.
   const awaitsRollback = rollout.kind === 'Returning' && !mayRollbackHang(view);
   if (awaitsRollback || source.kind === 'unknown') return NO_ANSWER;
   const why = whyRefused(view, request);
   if (why !== null) return refuse(why);
-  const next = kind === 'retry' ? retry(view, request) : undoTo(view, request);
-  return { state: { ...next, request: reload }, answer: accepted };
+  const next = isUndo ? undoTo(view, request) : retry(view, request);
+  return { state: { ...next, request: requestId }, answer: accepted };
 }
 
 /** The value of `state.refusal` after this answer. */
@@ -60,8 +61,8 @@ export function recordRefusal(last: State['refusal'], answer: Plan['answer']): S
 }
 
 /**
- * Whether a new release is about to interrupt the rollback. An undo (`goTo`) that has waited for
- * the rollback is then refused: it would take back that release, which may be the fix.
+ * Whether a new release is about to interrupt the rollback. An undo that has waited for the
+ * rollback is then refused: it would take back that release, which may be the fix.
  */
 function isRollbackOvertaken(view: View): boolean {
   if (view.rollout.kind !== 'Returning') return false;
@@ -70,8 +71,8 @@ function isRollbackOvertaken(view: View): boolean {
 }
 
 /**
- * Takes what failed in that rollout out of quarantine. If the sources still have it, it begins
- * again.
+ * Takes the revisions that failed in the request's rollout out of quarantine. If the sources still
+ * have one of them, its rollout begins again.
  */
 function retry(view: View, request: RevisionRequest): State {
   const { state, source, rollout, stable, quarantined } = view;
@@ -86,7 +87,9 @@ function retry(view: View, request: RevisionRequest): State {
 
   const retried = quarantined.filter((it) => it.rollout === request.rollout);
   const pardoned = { ...state, quarantined: quarantined.filter((it) => !retried.includes(it)) };
-  // A "spent" edit has used up its tries: see choose-content.ts.
+  // An edit `isSpent` if it has used up its tries, and a Secret was renewed since. Its revision is
+  // that of the last try, with the old Secret, so it must not begin. The next reconcile chooses the
+  // content again, without the pardoned failure: see choose-content.ts.
   if (source.kind !== 'present' || source.isSpent) return pardoned;
   const { revision } = source;
   const isInSources = retried.some((it) => it.revision === revision);
@@ -97,32 +100,31 @@ function retry(view: View, request: RevisionRequest): State {
     : pardoned;
 }
 
-/** Goes to the requested revision. The sources' own revision is skipped until they change. */
+/**
+ * Goes to the requested revision. `undone` is the other revision that the sources still have, or
+ * null. It is skipped until the sources change.
+ */
 function undoTo(view: View, { revision, by, reason }: RevisionRequest): State {
   const live = liveRevision(view.source);
-  const undo = {
-    revision,
-    startedBy: { kind: 'Undo', by, reason },
-    undone: live === revision ? null : live,
-  } as const;
+  const undone = live === revision ? null : live;
+  const undo = { revision, startedBy: { kind: 'Undo', by, reason }, undone } as const;
   const failure: Failure = { reason: 'Undone', message: sayStart(undo.startedBy) };
   return revision === view.stable
-    ? stayOnStable(view, undo.undone, failure)
+    ? stayOnStable(view, undone, failure)
     : goToEarlier(view, undo, failure);
 }
 
-/** r1 is stable, r2 is rolling out, and the sources have r3. An undo to r1 quarantines both others. */
-function stayOnStable(view: View, inSources: Revision | null, failure: Failure): State {
+/** r1 is stable, r2 is rolling out, and r3 is `undone`. An undo to r1 quarantines r2 and r3. */
+function stayOnStable(view: View, undone: Revision | null, failure: Failure): State {
   let { state } = view;
-  const hasWaitingEdit = inSources !== null && inSources !== view.candidate;
-  if (hasWaitingEdit)
-    state = addToQuarantine(view, state, inServingSpecs(view, inSources), failure);
+  const hasWaitingEdit = undone !== null && undone !== view.candidate;
+  if (hasWaitingEdit) state = addToQuarantine(view, state, inServingSpecs(view, undone), failure);
   return isChangingTarget(view) ? failCandidate(view, state, failure) : state;
 }
 
 /**
- * In the same example, an undo to r0 begins a rollout. r2 is quarantined now, and r3 when that rollout
- * ends. What r1 had changed needs an approval if a later edit has it again: see undone-changes.ts.
+ * In the same example, an undo to r0 begins a rollout. r2 is quarantined now, and r3 when that
+ * rollout ends. A later edit that brings r1's change back needs an approval: see undone-changes.ts.
  */
 function goToEarlier(view: View, undo: Start, failure: Failure): State {
   let { state } = view;

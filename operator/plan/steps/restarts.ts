@@ -2,7 +2,8 @@
  * Begins and ends restarts: rollouts that replace pods although the target stays the same.
  * `mode: Pin` asks for one to pin all pods, and `mode: Leave` to remove our pins and sidecars.
  *
- * The cause Repin restores pins after a cold start: see repin.ts.
+ * The cause Repin restores pins after a cold start: see repin.ts. causes.ts has a `Restart` for
+ * each of the three, which says whether it is wanted and which pods it has yet to replace.
  */
 
 import type { Outcome } from '../../../lib/model/situation.ts';
@@ -11,11 +12,12 @@ import { endAs, isActive, type Rollout, type State } from '../rollout.ts';
 import type { View } from '../snapshot.ts';
 import { startRollout } from './start.ts';
 
-/** Begins a restart for which pods are due, or ends one that is no longer wanted: see causes.ts. */
+/** Ends a restart that is no longer wanted, or begins one that is due. Null for no change. */
 export function followRestarts(view: View): State | null {
   const { state, rollout, stable, driver } = view;
   if (stable === null || !driver.replacesPods) return null;
-  if (currentRestart(rollout)?.isWanted(view) === false) {
+  const running = currentRestart(rollout);
+  if (running !== null && !running.isWanted(view)) {
     const aborted = endAs({ ...rollout, uncured: [] }, { kind: 'Idle', outcome: 'Aborted' });
     return { ...state, rollout: aborted, reasons: [{ reason: 'UpToDate', revision: stable }] };
   }
@@ -27,6 +29,7 @@ export function followRestarts(view: View): State | null {
 function isDue(view: View, restart: Restart | null): boolean {
   const { rollout, situation } = view;
   if (restart === null || restart === currentRestart(rollout)) return false;
+  // Only Leave supersedes an active rollout. No restart interrupts a rollback.
   const mayBegin = isActive(rollout) ? restart.leaves : rollout.kind === 'Idle';
   return (
     mayBegin &&
@@ -55,7 +58,10 @@ export function completeLeave({
   };
 }
 
-/** Only the restart that leaves has succeeded. Any other rollout has lost its pods unfinished. */
+/**
+ * A rollout that has already ended keeps its outcome. The restart for Leave has succeeded. Any
+ * other rollout is aborted, because its pods left before it finished.
+ */
 function outcomeOnLeaving(rollout: Rollout): Outcome | null {
   if ('outcome' in rollout) return rollout.outcome;
   return currentRestart(rollout)?.leaves ? 'Succeeded' : 'Aborted';

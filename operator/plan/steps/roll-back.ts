@@ -20,18 +20,24 @@ export function failCandidate(view: ActiveView, before: State, fullFailure: Fail
   const failure = cutFailure(warnOfHalfRollback(view, fullFailure));
   let state = before;
 
-  // If an undo fails, the revision that it was undoing still goes into quarantine. That does not
-  // apply if this revision is stable, to which the pods are about to return.
-  if (rollout.undone !== stable) state = quarantineUndone(view, state);
+  // If the candidate is an undo, the revision that it was undoing goes into quarantine, too. The
+  // exception is stable, to which the pods are about to return.
+  const wasUndoingStable = rollout.undone === stable;
+  if (!wasUndoingStable) state = quarantineUndone(view, state);
   state = addToQuarantine(view, state, rollout.candidate, failure);
   if (isEditTakenBack(rollout, failure)) state = rememberTakenBack(state, candidate, stable);
   return beginRollback(state, reasonOfFailure(candidate, failure));
 }
 
-/** A person has stopped an edit after it reached pods. Aborting an undo takes no edit back. */
+/**
+ * A person has stopped an edit after it reached pods. A later edit that brings its change back
+ * needs an approval. Aborting an undo takes no edit back.
+ */
 function isEditTakenBack(rollout: ActiveRollout, { reason }: Failure): boolean {
   const isByCommand = reason === 'Aborted' || reason === 'Undone';
-  return isByCommand && rollout.kind !== 'Pending' && !causeOf(rollout).bypassesSources;
+  const hasReachedPods = rollout.kind !== 'Pending';
+  const isUndo = causeOf(rollout).bypassesSources;
+  return isByCommand && hasReachedPods && !isUndo;
 }
 
 /**
@@ -53,7 +59,7 @@ export function beginRollback(state: State, reason: Reason): State {
     state.stable === null
       ? endAs(record, { kind: 'Idle', outcome: 'Aborted' })
       : endAs(record, { kind: 'Returning' });
-  // The correction of a failed renewal does not wait for `trigger.renewalInterval`.
+  // A failed renewal clears `renewedAt`, so its fix need not wait for `trigger.renewalInterval`.
   const renewedAt = causeOf(rollout).renews ? null : state.renewedAt;
   return { ...state, rollout, renewedAt, reasons: [reason] };
 }

@@ -10,14 +10,17 @@ import { lastFailure, type State } from '../rollout.ts';
 import { pendingEdit, type View } from '../snapshot.ts';
 import { recallFailure } from './quarantine.ts';
 
-/** Each reconcile adds these reasons again while they apply. */
+/** These reasons are not carried over. `sayWaiting` adds them again while they apply. */
 const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set([
   'RevisionComesNext',
   'PodsWait',
   'BudgetExhausted',
 ]);
 
-/** Why the pods are going back, what stops them, and which revision begins afterwards. */
+/**
+ * Why the pods are going back, what stops them, and which revision begins afterwards. `awaited` has
+ * the pods that are not back on stable yet.
+ */
 export function sayWaiting(
   view: View,
   stable: Revision,
@@ -37,12 +40,12 @@ export function sayWaiting(
 }
 
 /**
- * A detached pod, or a pod of a template that was given up, serves until its successor is Ready. No
- * deadline ends that wait.
+ * One message for each failing pod on stable that blocks the rollback. A detached pod, or a pod of
+ * an abandoned template, serves until its successor is Ready. No deadline ends that wait.
  */
 function sayFailingSuccessors(view: View, awaited: readonly TargetPod[]): readonly string[] {
   const ofDetached = view.owners.flatMap((owner) => findAwaitedSuccessors(view, owner));
-  // A pod of a template that was given up is `ignored`. Any pod of its workload may be its successor.
+  // A pod of an abandoned template is `ignored`. Any pod of its workload may be its successor.
   const abandoned = awaited.filter(({ role }) => role === 'ignored');
   const owners = new Set(abandoned.map(({ owner }) => owner));
   const ofAbandoned = view.pods.filter(({ owner }) => owners.has(owner));
@@ -52,8 +55,8 @@ function sayFailingSuccessors(view: View, awaited: readonly TargetPod[]): readon
 }
 
 /**
- * The reasons with which the rollout ended. They are built again if a fault of the sources has
- * replaced them in the meantime.
+ * Why the rollout was given up. The status usually still has those reasons. They are built again
+ * if a fault of the sources, such as a missing ConfigMap, has replaced them in the meantime.
  */
 export function whyGoingBack(state: State, stable: Revision): readonly Reason[] {
   const reasons = state.reasons.filter(({ reason }) => !TRANSIENT_REASONS.has(reason));
@@ -69,8 +72,12 @@ export function sayLastFailure(state: State): readonly Reason[] | null {
   return last === undefined ? null : [recallFailure(state, last)];
 }
 
-/** Only a person can take a refused change of `env` or `args` out of a StatefulSet or DaemonSet. */
+/**
+ * Names the pods that keep a refused change of `env` or `args` ("inline config") after the
+ * rollback. In a StatefulSet or DaemonSet, only a person can take that change out.
+ */
 export function sayRefusedInlineConfig(view: View): readonly string[] {
+  // The failed target had stable's content, so only its template was new.
   const hasOnlyTemplateFailed = lastFailure(view)?.revision === view.stable;
   if (!hasOnlyTemplateFailed) return [];
   const refused = view.releases

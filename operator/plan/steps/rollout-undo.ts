@@ -6,13 +6,20 @@
  * - During the rollout, r1 is still stable. Giving r2 up is enough.
  * - Afterwards, r2 is stable. A new rollout goes to r1, and r2 stays behind in the sources.
  *
- * A "late" template came when r2 was already rolling out. Then r2 is a change of its own, and
- * stays. It gets its own waves in A, unless it has served there and has become stable with B.
+ * B is "late" if it came when r2 was already rolling out. Its record then has `earlierEdit`. Such
+ * an r2 is a change of its own, so it stays, and gets its own waves in A. It needs no waves if it
+ * has already served in A and has become stable with B.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import { isByPerson } from '../../../lib/model/reasons.ts';
-import type { Millis, ReleaseRecord, Revision, StartCause } from '../../../lib/model/situation.ts';
+import type {
+  Millis,
+  ReleaseRecord,
+  Revision,
+  StartCause,
+  Template,
+} from '../../../lib/model/situation.ts';
 import { sayStart } from '../../../lib/model/words.ts';
 import { causeOf } from '../causes.ts';
 import { findUndoTarget } from '../earlier-targets.ts';
@@ -27,17 +34,18 @@ import { startRollout } from './start.ts';
 /** `kubectl rollout undo` came during a release. The candidate's content goes back, too. */
 export function cancelUndoneRelease(view: View): State | null {
   if (!hasCandidate(view)) return null;
-  const undone = recordsOfRollout(view).find((record) => isUndone(view, record));
-  if (undone === undefined) return null;
-  if (completesRevert(view) || cameBackWithEdit(view, undone)) return null;
+  const release = recordsOfRollout(view).find((record) => isUndone(view, record));
+  if (release === undefined) return null;
+  // In these two cases, the old template is part of another change, and is no undo.
+  if (completesRevert(view) || cameBackWithEdit(view, release)) return null;
   // The edit is not quarantined, so it begins again in the old template when the pods are back.
-  if (mustEditStay(view, undone))
+  if (mustEditStay(view, release))
     return beginRollback(view.state, { reason: 'GoingBack', revision: view.stable ?? '' });
-  const message = sayStart(rollbackByWorkload(undone.owner, undone.from));
+  const message = sayStart(rollbackByWorkload(release.owner, release.from));
   return failCandidate(view, view.state, { reason: 'ReleaseUndone', message });
 }
 
-/** The edit came before its template, or the template went before any pod was made from it. */
+/** The undo spares the edit if the template was late, or was undone before it had any pod. */
 function mustEditStay(view: ActiveView, { earlierEdit, template }: ReleaseRecord): boolean {
   const { rollout, candidate, stable, workloads } = view;
   if (earlierEdit !== undefined) return true;
@@ -65,7 +73,7 @@ export function pardonEditOfLateTemplate(view: View): State | null {
   return { ...state, quarantined: state.quarantined.filter((it) => it !== failure) };
 }
 
-/** The release is unfinished, and its workload has the old template again. */
+/** The release is unfinished, and its workload's newest template is the old one (`from`) again. */
 function isUndone(
   { workloads }: View,
   { owner, template, from, isPassed }: ReleaseRecord,
@@ -82,7 +90,8 @@ function completesRevert({ rollout, source, candidate }: ActiveView): boolean {
 
 /**
  * Whether the old template came back together with the edit that is rolling out. That is no undo,
- * but a release of the old template with new config.
+ * but a release of the old template with new config. In the example, `returned` is A and
+ * `abandoned` is B. The edit belongs to the template that came at the same time.
  */
 function cameBackWithEdit(view: ActiveView, { owner, template }: ReleaseRecord): boolean {
   const { workloads, rollout, source, candidate, stable } = view;
@@ -91,21 +100,32 @@ function cameBackWithEdit(view: ActiveView, { owner, template }: ReleaseRecord):
   const isEdit = liveRevision(source) === candidate && candidate !== stable;
   if (!isEdit || returned === undefined) return false;
 
-  // The sources had moved on during the rollout, and have just come back to the candidate.
+  // The sources had moved on during the rollout, and came back to the candidate together with A.
   const wasEditedBack = (view.edited?.last ?? 0) > (rollout.startedAt ?? 0);
   if (wasEditedBack && cameWithLastEdit(view, returned)) return true;
 
-  // Otherwise the edit belongs to the template that came as the rollout began. If both came then,
-  // it belongs to the abandoned one. But that may itself have come by an undo, just before a
-  // revert.
+  // Otherwise the edit came as the rollout began.
   const abandoned = templates.find(({ name }) => name === template);
-  const followsUndo =
+  if (cameWithAbandoned(view, abandoned, returned)) return false;
+  if (isNearRolloutStart(view, returned.since)) return true;
+  // If Kubernetes has deleted the stable template, `returned` may be the template that began this
+  // release. It was then created as the rollout began.
+  return causeOf(rollout).isStartedByTemplate && isNearRolloutStart(view, returned.createdAt);
+}
+
+/**
+ * The edit belongs to B if B came as the rollout began, even if A came then too. The exception is
+ * a B that an undo had brought back, just before a revert to A. Then the closer template wins.
+ */
+function cameWithAbandoned(
+  view: ActiveView,
+  abandoned: Template | undefined,
+  returned: Template,
+): boolean {
+  const isRevertAfterUndo =
     abandoned?.isBack === true &&
     msFromRolloutStart(view, returned.since) < msFromRolloutStart(view, abandoned.since);
-  if (isNearRolloutStart(view, abandoned?.since) && !followsUndo) return false;
-  if (isNearRolloutStart(view, returned.since)) return true;
-  // If Kubernetes has deleted the stable template, the "old" one is the one that began this release.
-  return causeOf(rollout).isStartedByTemplate && isNearRolloutStart(view, returned.createdAt);
+  return isNearRolloutStart(view, abandoned?.since) && !isRevertAfterUndo;
 }
 
 function isNearRolloutStart(view: ActiveView, time: Millis = 0): boolean {

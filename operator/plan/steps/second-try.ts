@@ -21,8 +21,9 @@ import { addToQuarantine, cutFailure, reasonOfFailure } from './quarantine.ts';
 const MAX_WAIT_FOR_POD_MS: Millis = 600_000;
 
 /**
- * Changes the last failure to `Undecided` if pods on stable turn out to be unhealthy, too. The
- * target is then tried once more when they are healthy. Null for no change.
+ * Changes the last failure to `Undecided` if it may have another cause, so that the target gets a
+ * second try. Null for no change. The other causes are, in this order: pods on stable are unhealthy
+ * too, the rollback did not help, or a node was lost.
  */
 export function reconsiderFailure(snapshot: Snapshot): State | null {
   const otherCause =
@@ -31,17 +32,18 @@ export function reconsiderFailure(snapshot: Snapshot): State | null {
   if (otherCause === null || last === undefined) return null;
   const failure = cutFailure({ ...otherCause, reason: 'Undecided' });
   return {
+    // The new entry replaces the old one, and keeps its time.
     ...addToQuarantine({ now: last.at }, snapshot.state, last, failure),
     reasons: [reasonOfFailure(last.revision, failure)],
   };
 }
 
-/** When the pods will have been healthy for long enough. Null while half of them are not Ready. */
+/** When the second try is due. Null while at least half of the pods are not Ready. */
 export function secondTryAt(snapshot: Snapshot): Millis | null {
   const since = healthySince(snapshot);
   if (since === null) return null;
-  // The gate `errors` may have mistaken a warm-up for a fault. The second canary is compared with
-  // the first, which is now warming up on stable. So this try begins at once.
+  // `Suspected` means that the gate `errors` may have mistaken a warm-up for a fault. This try
+  // begins at once, to compare its canary with the first one while that warms up on stable.
   if (snapshot.quarantined.at(-1)?.reason === 'Suspected') return since;
   return since + Math.max(UNREADY_MS, snapshot.policy.waves[0]?.bakeMs ?? 0);
 }
@@ -56,12 +58,13 @@ function healthySince({ pods: allPods, rollout, quarantined }: Snapshot): Millis
   );
   const unhealthy = pods.filter((pod) => !isServing(pod));
   if (unhealthy.length > 0 && unhealthy.length >= pods.length / 2) return null;
-  const settledTimes = pods.map((pod) => {
+  // The wait for a pod ends when it is Ready, or has been unready for `MAX_WAIT_FOR_POD_MS`.
+  const waitEnds = pods.map((pod) => {
     const { pin, readySince = 0, unreadySince, bornAt } = pod;
     return unhealthy.includes(pod)
       ? (unreadySince ?? bornAt) + MAX_WAIT_FOR_POD_MS
       : (pin?.readyAt ?? readySince);
   });
   const failedAt = quarantined.at(-1)?.at ?? 0;
-  return settledTimes.reduce((last, at) => Math.max(last, at), failedAt);
+  return waitEnds.reduce((last, at) => Math.max(last, at), failedAt);
 }

@@ -12,7 +12,7 @@ import { findAnotherTry, hasOtherTemplate } from './another-try.ts';
 import { holdBeforeStart } from './holds.ts';
 import { type Start, startRollout } from './start.ts';
 
-/** Null if the revision may not be tried, or has to wait. */
+/** Begins the rollout. Null if the revision may not be tried, or has to wait. */
 export function startIfAllowed(view: View, revision: Revision): State | null {
   const start = findAllowedStart(view, revision);
   if (start === null || holdBeforeStart(view) !== null) return null;
@@ -21,13 +21,14 @@ export function startIfAllowed(view: View, revision: Revision): State | null {
 
 function findAllowedStart(view: View, revision: Revision): Start | null {
   const { quarantined, source } = view;
-  // A "spent" edit has used up its tries: see choose-content.ts.
+  // `isSpent`: the edit has failed with older Secrets, and gets no more tries (choose-content.ts).
   if (source.kind === 'present' && source.isSpent) return null;
 
   const failure = quarantined.find((entry) => entry.revision === revision);
   if (failure === undefined) return describeStart(view, revision);
 
-  // The revision has failed before. It needs a reason for another try, or another pod template.
+  // The revision has failed before. It rolls out again only if a try is due, such as a SecondTry,
+  // or if it comes with another pod template.
   const anotherTry = findAnotherTry(view, failure);
   if (anotherTry !== null) return { revision, startedBy: anotherTry };
   return hasOtherTemplate(view, failure) ? describeStart(view, revision) : null;
@@ -38,6 +39,6 @@ export function describeStart(view: View, revision: Revision): Start {
   if (isRenewal(view)) return { revision, startedBy: { kind: 'Renewal' } };
   if (isRevert(view, revision))
     return { revision, startedBy: { kind: 'Rollback', by: 'the sources', reason: null } };
-  const hasTemplate = view.releases.some(({ stage }) => stage !== 'passed');
-  return { revision, startedBy: { kind: hasTemplate ? 'Release' : 'Edit' } };
+  const bringsNewTemplate = view.releases.some(({ stage }) => stage !== 'passed');
+  return { revision, startedBy: { kind: bringsNewTemplate ? 'Release' : 'Edit' } };
 }

@@ -26,7 +26,7 @@ import { approvalNeeded, openWave } from './open-wave.ts';
 export type Start = {
   readonly revision: Revision;
   readonly startedBy: StartCause;
-  /** The sources' revision, if the rollout goes to another one. */
+  /** Set in an undo: if the rollout goes back to r1 and the sources keep r2, this is r2. */
   readonly undone?: Revision | null;
 };
 
@@ -62,9 +62,9 @@ function divideTemplates(view: View, start: Start) {
 }
 
 /**
- * A revision leaves the quarantine while it is tried again. But suppose that a new template has
- * failed with r1, and an undo goes to r1 in the old template. That entry stays, or the template
- * would return.
+ * A revision leaves the quarantine while it is tried again, unless the rollout takes no templates.
+ * For example, r1 has failed with the new template B, and an undo goes to r1 in the old template A.
+ * The entry for r1 stays, or B would roll out again.
  */
 function quarantineDuring(start: Start, { quarantined }: State): State['quarantined'] {
   if (!causeOf(start).takesTemplates) return quarantined;
@@ -95,7 +95,7 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
     actions: [],
     uncured: [],
     unhealthy: findUnhealthy(view),
-    // Without replicas a rollout passes at once. But a last try has to prove itself on a pod.
+    // Without replicas a rollout passes at once. A SecondTry or Rescue must prove itself on a pod.
     isAtZero: isScaledToZero(view) && !causeOf(start).isLastTry,
   };
 }
@@ -105,12 +105,12 @@ function whyNoWaves(view: View, start: Start, heldBack: readonly Release[]): NoW
   const { source } = view;
   const { revision } = start;
   const { restart, skipsWaves, wasRefused } = causeOf(start);
-  // A restart cures nothing, and content that was refused once has to prove itself on one pod.
+  // A restart always has waves. So does content that was refused once: one pod has to prove it.
   if (restart !== null || wasRefused) return null;
   if (skipsWaves === 'always') return 'GoingBack';
   if (skipsWaves === 'ifStableBefore' && wasStable(view, revision, heldBack)) return 'GoingBack';
-  // With `together: true`, pods must not differ in that source, as with a key that they share.
-  const isOfSources = source.kind === 'present' && source.revision === revision;
-  if (isOfSources && source.isTogether) return 'Together';
+  // All pods need the same content of a source with `together: true`, such as a shared key.
+  const isLiveRevision = source.kind === 'present' && source.revision === revision;
+  if (isLiveRevision && source.isTogether) return 'Together';
   return hasNeverServed(view) ? 'NeverReady' : null;
 }

@@ -11,6 +11,7 @@ import { quarantineUndone } from './undone-changes.ts';
 
 export function succeed(view: ActiveView): State {
   const { state, rollout, candidate, stable, now } = view;
+  // `since` is the time when the content became stable, so a rollout without an edit keeps it.
   const since = candidate === stable ? (state.stable?.since ?? null) : now;
   return quarantineUndone(view, {
     ...state,
@@ -24,8 +25,8 @@ export function succeed(view: ActiveView): State {
 }
 
 /**
- * The old stable revision is in quarantine only if a template has failed with it. Once another
- * revision is stable, that entry would wrongly forbid going back, so it is removed.
+ * Takes the old stable revision out of the quarantine. For example, r1 is there because a template
+ * failed with it while r1 was stable. Once r2 is stable, that entry would forbid going back to r1.
  */
 function quarantineAfterSuccess({ state, candidate, stable }: ActiveView): State['quarantined'] {
   if (candidate === stable) return state.quarantined;
@@ -33,8 +34,8 @@ function quarantineAfterSuccess({ state, candidate, stable }: ActiveView): State
 }
 
 function markReleasesPassed({ state, rollout, candidate }: ActiveView): State['releases'] {
-  // A record has the sources' revision, so that a later edit can be recognized. After an undo, that
-  // is the revision that was undone.
+  // A record keeps the sources' revision, so that a later edit can be recognized. After an undo,
+  // the sources still have the revision that was undone.
   const revision = rollout.undone ?? candidate;
   return state.releases.map((record) =>
     record.rollout === rollout.number ? { ...record, revision, isPassed: true } : record,
@@ -47,7 +48,8 @@ function historyAfterSuccess(view: ActiveView): State['earlier'] {
   // so that going back to one of them needs waves.
   if (causeOf(rollout).renews || hasRenewedSource(view.source)) return [];
   if (rollout.noWaves === 'GoingBack') return historyAfterReturn(view, candidate);
-  // A workload of this rollout may have its next template already, which is waiting.
+  // The stage `open` would miss a workload that has its next template already: its release is
+  // `waiting`. So the releases of this rollout are found by their workloads.
   const owners = recordsOfRollout(view).map(({ owner }) => owner);
   const moved = releases.filter((it) => it.stage !== 'passed' && owners.includes(it.owner.name));
   return historyAfterAdvance(view, candidate, moved);

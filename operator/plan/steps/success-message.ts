@@ -11,11 +11,11 @@ import { NO_WAVES } from '../way-back.ts';
 import { findPromoter } from './accepted-actions.ts';
 import { judgeGates } from './measured-gates.ts';
 
-/** Names what was checked, and no more. */
+/** Says what was checked or skipped, for example "3 pods stayed Ready for 30s". */
 export function sayChecked(view: ActiveView): string {
   const { rollout, answers, now } = view;
   const applied = answers.filter(({ answer }) => answer.kind === 'applied').length;
-  const count = applied + countOvertaken(view);
+  const count = applied + countPodsThatLeftWave(view);
   const pods = count === 1 ? '1 pod' : `${count} pods`;
   const promoter = findPromoter(rollout);
   if (rollout.isAtZero) return 'nothing was checked, since there are no replicas';
@@ -47,17 +47,20 @@ function sayUnfinishedGates(view: ActiveView): readonly string[] {
 }
 
 /**
- * Counts the pods that serve the candidate but are missing from `answers`: they left the wave when
- * their workload got its next template.
+ * Counts the pods that serve the candidate but are missing from `answers`. When a workload gets its
+ * next template, its pods of this rollout's template become `ignored`, and leave the wave.
  */
-function countOvertaken(view: ActiveView): number {
+function countPodsThatLeftWave(view: ActiveView): number {
   const templates = recordsOfRollout(view).map(({ template }) => template);
   return view.pods
     .filter(({ role, template }) => role === 'ignored' && templates.includes(template ?? ''))
     .filter((pod) => pod.ready && isPinnedTo(pod, view.candidate)).length;
 }
 
-/** Reports two waves at most: the first has the longest bake, and the last has all pods. */
+/**
+ * A wave's `gates` is the text about the gates that it passed. Two waves are reported at most: the
+ * first has the longest bake, and the last has all pods.
+ */
 function sayGatesOfWaves(waves: readonly WaveRecord[]): readonly string[] {
   const seen = waves.flatMap(({ gates }, i) => (gates === undefined ? [] : { gates, wave: i + 1 }));
   const [first, last] = [seen[0], seen.at(-1)];

@@ -4,7 +4,7 @@
  *
  * | What arrives                                   | The rollout                                  |
  * | ---------------------------------------------- | -------------------------------------------- |
- * | the sources go back to stable, or to a failure | is rolled back                               |
+ * | stable content, or content that failed before  | is rolled back                               |
  * | another edit                                   | is superseded, unless it has to finish first |
  * | another edit in the last bake of a release     | may succeed at once: see early-success.ts    |
  * | the template that it was for is withdrawn      | is rolled back                               |
@@ -50,25 +50,28 @@ export function followDuringRollout(view: ActiveView, live: Revision): State | n
 /** The rollout was only for a template, which is no longer wanted. */
 function isTemplateWithdrawn(view: ActiveView): boolean {
   const { candidate, stable, releases } = view;
-  // While the workload has our template, its release is `open`. So it has left that template if
-  // there is no release, or only one that needed no rollout.
+  // The rollout's template would be `open`. A `passed` one is another, which needed no rollout.
   const hasNoTemplateLeft = releases.every(({ stage }) => stage === 'passed');
+  // For example, r1 is returning for the old template A, and then B is applied again.
   if (followsRolloutUndo(view)) return hasNoTemplateLeft || hasWorkloadMovedOn(view);
+  // For example, B is rolling out without an edit. Then C replaces it, and needs no rollout.
   const isTemplateAlone = candidate === stable;
   return isTemplateAlone && hasNoTemplateLeft;
 }
 
 /** After `kubectl rollout undo`, the old content returns only for the sake of the old template. */
 function followsRolloutUndo({ rollout }: ActiveView): boolean {
-  return rollout.undone !== null && causeOf(rollout).undoesAs === 'ReleaseUndone';
+  // A revert has the cause Rollback too, but it leaves no undone revision in the sources.
+  // The other way to leave the sources' content behind is `kubectl reload undo`.
+  const isUndoByWorkload = causeOf(rollout).undoesAs === 'ReleaseUndone';
+  return rollout.undone !== null && isUndoByWorkload;
 }
 
 /** The sources have left the candidate for `revision`. */
 function followNewerEdit(view: ActiveView, revision: Revision): State | null {
   const { state, rollout, stable } = view;
   const { failed } = rollout;
-  // A candidate that failed and waited for a person is not tried again when the sources return to
-  // it.
+  // A failed candidate goes into quarantine, so it is not tried again if the sources return to it.
   const withFailureKept =
     failed === null ? state : addToQuarantine(view, state, rollout.candidate, failed);
   if (revision === stable)
@@ -84,18 +87,22 @@ function followNewerEdit(view: ActiveView, revision: Revision): State | null {
 }
 
 /**
- * Makes a release stable that serves on all pods, instead of superseding it. Null for any other.
+ * Lets a release that already serves on all pods succeed before the edit `next` rolls out. Null if
+ * the rollout has to be superseded instead.
  */
 function succeedBefore(view: ActiveView, next: Revision): State | null {
+  // The controller did not wait for waves, and all Ready pods have the candidate.
   if (isRolledOutByKubernetes(view)) {
     // The success and the next start are one step. Between two steps, the controller would make
     // pods of the next template on stable.
     const passed = createView(view.situation, succeed(view));
     return startRollout(passed, passed.state, describeStart(passed, next));
   }
-  const isRelease = view.releases.some(({ stage }) => stage === 'open');
-  const isDone = isRelease
-    ? isNearlyDone(view) || hasCompletedDeployments(view)
-    : hasOutlivedOldTemplate(view);
-  return isDone ? succeed(view) : null;
+  const hasOpenRelease = view.releases.some(({ stage }) => stage === 'open');
+  // A release disappears when Kubernetes deletes its old ReplicaSet, but its rollout goes on.
+  if (!hasOpenRelease) return hasOutlivedOldTemplate(view) ? succeed(view) : null;
+  // The last wave is healthy and passes its gates. Only the rest of its bake is left.
+  if (isNearlyDone(view)) return succeed(view);
+  // The old ReplicaSets are empty, so superseding would start old code again.
+  return hasCompletedDeployments(view) ? succeed(view) : null;
 }

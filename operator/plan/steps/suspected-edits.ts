@@ -13,21 +13,22 @@ import type { View } from '../snapshot.ts';
 import { hasWayBack } from '../way-back.ts';
 import { canaryPods } from './measurements.ts';
 
+/** `WorseThanBefore`: no pod is left on stable, so the pods were compared with their own past. */
 export function reasonOfFailedGates(
   view: View,
   failed: readonly GateVerdict[],
 ): 'WorseThanBefore' | 'Suspected' | 'GateFailed' {
   if (failed.every(({ isAgainstBefore }) => isAgainstBefore)) return 'WorseThanBefore';
-  // Any failure of the gate `errors` is only a suspicion: even a `certain` one may be a warm-up.
-  const isSuspicion = failed.every(({ gate }) =>
+  // However clear the errors are, a warm-up may be their cause.
+  const hasOnlyErrorsGateFailed = failed.every(({ gate }) =>
     view.policy.gates.some(({ kind, name }) => name === gate && kind === 'errors'),
   );
-  return isSuspicion && wouldGetSecondTry(view) ? 'Suspected' : 'GateFailed';
+  return hasOnlyErrorsGateFailed && wouldGetSecondTry(view) ? 'Suspected' : 'GateFailed';
 }
 
 /**
- * A release has no second try, because it gets no new pod on stable: a ReplicaSet deletes its
- * newest pod first, and a StatefulSet cannot create one.
+ * A second try needs a rollback first, which gives it a cold pod on stable. A release gets no such
+ * pod: a ReplicaSet deletes its newest pod first, and a StatefulSet cannot create one.
  */
 export function wouldGetSecondTry(view: View): boolean {
   const { policy, releases, rollout } = view;
@@ -41,8 +42,9 @@ export function wouldGetSecondTry(view: View): boolean {
 }
 
 /**
- * The pods by which a second try tells errors from a warm-up. Its first wave compares with `fresh`
- * pods on stable. Later waves look at the `warm` canaries of the first wave.
+ * Chooses the pods that help a second try to rule out a warm-up. Empty for any other rollout.
+ * - `fresh`, in the first wave: pods that have just got stable, and are as cold as the canary.
+ * - `warm`, in later waves: the canaries that got the candidate before the first wave passed.
  */
 export function planSecondTry(view: View): Pick<Measure, 'fresh' | 'warm'> {
   const { rollout } = view;

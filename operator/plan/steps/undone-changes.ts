@@ -25,7 +25,8 @@ export function quarantineUndone(view: ActiveView, state: State): State {
   if (undone === null || state.quarantined.some(({ revision }) => revision === undone))
     return state;
   const failure = { reason: causeOf(rollout).undoesAs, message: sayStart(startedBy) };
-  // The workloads have the candidate's pod specs now, so that is the target that must not roll out.
+  // The quarantine holds targets. The undone revision would roll out in the pod specs that the
+  // workloads have now, which are those of the candidate.
   return addToQuarantine(view, state, { ...candidate, revision: undone }, failure);
 }
 

@@ -1,6 +1,7 @@
 /**
- * An urgent edit skips its bakes. A person marks it with an annotation of the source. The
- * annotation usually stays there, so we remember each mark, and accept it only once.
+ * An urgent edit skips its bakes. A person asks for that with the annotation
+ * `fleetreload.dev/urgent` on the source. A "mark" is a digest of that annotation. The annotation
+ * usually stays there after the edit, so we remember each mark, and accept it only once.
  */
 
 import type { State } from '../rollout.ts';

@@ -16,13 +16,13 @@ import type { ActiveSnapshot, ActiveView } from '../snapshot.ts';
 import { watchedSince } from './measurements.ts';
 
 /**
- * A wave uses at most so many pods for each of its slots. Drains and scale-downs take canaries
- * away, and each successor is another risk.
+ * A wave stops when it has lost this many canaries per slot. Drains and scale-downs take canaries
+ * away, and each successor exposes one more pod to the candidate.
  */
-const PODS_PER_SLOT = 3;
+const LOSSES_PER_SLOT = 3;
 
 /** The pods of a larger wave are not recorded: that would be a write for each. */
-const MAX_RECORDED_REACH = 3;
+const MAX_RECORDED_WAVE_SIZE = 3;
 
 /**
  * The uids of the pods that have had the candidate in the open wave, including those that are gone.
@@ -33,13 +33,14 @@ export function recordCanaries(view: ActiveView): readonly Uid[] {
   // After a failure, a person or a trial deletes pods on purpose. A restart risks no new content.
   const expectsDeletions =
     failed !== null || kind === 'Comparing' || currentRestart(rollout) !== null;
-  if (reached.length > MAX_RECORDED_REACH || expectsDeletions) return canaries;
-  const present = reached.filter((pod) => runsCandidate(pod, view)).map(({ uid }) => uid);
-  // Each slot has the pods that are gone, and the present one.
-  const maxRecorded = (PODS_PER_SLOT + 1) * MAX_RECORDED_REACH;
+  if (reached.length > MAX_RECORDED_WAVE_SIZE || expectsDeletions) return canaries;
+  const current = reached.filter((pod) => runsCandidate(pod, view)).map(({ uid }) => uid);
   // An unschedulable pod has never run the candidate, so it does not count.
-  const pending = reached.filter(({ pin }) => pin?.trouble?.isUnschedulable).map(({ uid }) => uid);
-  return [...new Set([...canaries, ...present]).difference(new Set(pending))].slice(-maxRecorded);
+  const unschedulable = reached.filter(({ pin }) => pin?.trouble?.isUnschedulable);
+  const neverRan = new Set(unschedulable.map(({ uid }) => uid));
+  // Each slot has the pods that are gone, and the current one.
+  const maxRecorded = (LOSSES_PER_SLOT + 1) * MAX_RECORDED_WAVE_SIZE;
+  return [...new Set([...canaries, ...current]).difference(neverRan)].slice(-maxRecorded);
 }
 
 /**
@@ -53,17 +54,18 @@ export function judgeLostCanaries({
   reached,
 }: ActiveView): Failure | null {
   const isThere = (uid: Uid) => pods.some((pod) => pod.uid === uid && !pod.isLost);
-  const lost = rollout.canaries.filter((uid) => !isThere(uid)).length;
-  if (isLastWave(rollout) || lost < PODS_PER_SLOT * Math.max(1, reached.length)) return null;
+  const gone = rollout.canaries.filter((uid) => !isThere(uid)).length;
+  const limit = LOSSES_PER_SLOT * Math.max(1, reached.length);
+  if (isLastWave(rollout) || gone < limit) return null;
   return {
     reason: 'PodLost',
-    message: `${lost} pods on ${candidate} were deleted or evicted before wave ${rollout.wave + 1} had passed`,
+    message: `${gone} pods on ${candidate} were deleted or evicted before wave ${rollout.wave + 1} had passed`,
   };
 }
 
 /**
- * The deadline during an "outage", in which both the canaries and the pods on stable fail. It
- * counts at the earliest from the time when the first pod of the wave became unready.
+ * The deadline during an "outage", in which both the canaries and the pods on stable fail. It is
+ * the usual one, but at least `deadline` after the first pod of the wave became unready.
  */
 export function outageDeadline(view: ActiveView): Millis | null {
   const deadline = progressDeadline(view);
@@ -83,16 +85,16 @@ export function progressDeadline(snapshot: ActiveSnapshot): Millis | null {
   if (started.length === 0) return null;
   const bakeEndsAt = rollout.kind === 'Baking' ? watchedSince(snapshot) + openBakeMs(snapshot) : 0;
   const onCandidate = started.filter((pod) => runsCandidate(pod, snapshot));
-  const stepTimes = [
-    // The deadline does not count while there are no pods.
+  const progressTimes = [
+    // The birth of the oldest pod, so that time without any pod does not count.
     started.reduce((oldest, { bornAt }) => Math.min(oldest, bornAt), Infinity),
     rollout.startedAt ?? 0,
     rollout.waves.at(-1)?.openedAt ?? 0,
-    rollout.progressedAt ?? 0,
+    rollout.progressedAt ?? 0, // For example, the end of the last hold.
     bakeEndsAt,
-    ...onCandidate.map(({ running }) => running?.at ?? 0),
+    ...onCandidate.map(({ running }) => running?.at ?? 0), // When each pod got the candidate.
   ];
-  const latest = stepTimes.reduce((last, at) => Math.max(last, at), 0);
-  // If the clock was ahead when a step was recorded, that does not put the deadline off.
+  const latest = progressTimes.reduce((last, at) => Math.max(last, at), 0);
+  // Only the end of a bake may lie in the future. A later time came from a clock that was ahead.
   return Math.min(latest, Math.max(now, bakeEndsAt)) + policy.deadlineMs;
 }

@@ -17,19 +17,22 @@ import type { ActiveView, PodAnswer, Snapshot, View } from '../snapshot.ts';
 export type AwaitedPod = { readonly pod: TargetPod } & Extract<PodAnswer, { kind: 'awaited' }>;
 
 /**
- * A cause that has nothing to do with the candidate: a pod that only a person may restart, or
- * what stops the next pods of the edit or of a release. Null if there is none.
+ * Finds what blocks the wave and has nothing to do with the candidate. Null if there is nothing.
  */
 export function findBlocker(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {
   const pods = awaited.map(({ pod }) => pod);
   const outside = sayOutsideCauses(view, awaited);
   return (
+    // Only a person may restart these pods.
     sayNextStart(view, pods) ??
+    // The wave's pods cannot be replaced, for example because of a quota or a PodDisruptionBudget.
     whyReplacementsWait(view, { outside, next: withoutCandidate(view, awaited) }) ??
+    // The same for the next pods of a release, which ignores PodDisruptionBudgets.
     findObstacles(view, { next: nextInReleases(view) })
   );
 }
 
+/** Problems that the revision cannot have caused, such as a missing node or a paused workload. */
 function sayOutsideCauses(view: ActiveView, awaited: readonly AwaitedPod[]): readonly string[] {
   const ofPods = awaited.filter(({ isOutside }) => isOutside).map(({ message }) => message);
   const paused = view.releases
@@ -60,6 +63,7 @@ export function sayRolling(view: ActiveView, awaited: readonly AwaitedPod[]): Re
     return { reason: 'CanaryFailing', revision: candidate, text: sayAll(failing) };
 
   const next = withoutCandidate(view, awaited);
+  // These pods may be waiting because their workload is in a rolling update of its own.
   const rolling = next.length === 0 ? [] : rollingOwners(view).map(({ name }) => name);
   if (rolling.length > 0) return { reason: 'ReleaseInProgress', names: firstNames(rolling) };
   const yetToBeAsked = next.filter(({ asked }) => asked === null);
@@ -75,8 +79,8 @@ function sayAll(awaited: readonly AwaitedPod[]): string {
 }
 
 /**
- * The pod applied the candidate before the bake began. The wave waits only for a restart that the
- * policy allows.
+ * The pod applied the candidate before the bake began, and has no open assignment. If the wave is
+ * still waiting for such a pod, the pod is in a restart that the policy allows.
  */
 export function appliedBeforeBake(pod: TargetPod, snapshot: Snapshot): boolean {
   const { rollout } = snapshot;

@@ -36,14 +36,14 @@ export function rollForward(view: ActiveView): StepResult {
   const { now } = view;
   const { state, wakeAt } = moveWave(recordPods(view));
   const { rollout } = state;
-  const isResumed =
-    view.rollout.pace !== 'Moving' && isActive(rollout) && rollout.pace === 'Moving';
+  const wasMoving = view.rollout.pace === 'Moving';
+  const isResumed = !wasMoving && isActive(rollout) && rollout.pace === 'Moving';
   if (!isResumed) return { state, wakeAt };
-  // A hold has just ended. The deadline counts from now.
+  // The rollout moves again, for example after a hold. Its deadline counts from now.
   return { state: { ...state, rollout: { ...rollout, progressedAt: now } }, wakeAt: now };
 }
 
-/** Records what later reconciles could not tell from the pods any more. */
+/** Copies facts about the pods into the rollout, because the pods may change or go away. */
 function recordPods(view: ActiveView): ActiveView {
   const { rollout, pods, reached } = view;
   const uncured = pods.filter(({ isUncured }) => isUncured).map(({ name }) => name);
@@ -53,6 +53,7 @@ function recordPods(view: ActiveView): ActiveView {
     uncured: [...new Set([...rollout.uncured, ...uncured])],
     isAtZero: passesAtZero(view),
     noRoom: recordNoRoom(view),
+    // A "cure": pods on stable fail, and the canary does not. The remaining bakes are skipped.
     isCure: rollout.isCure || (rollout.kind === 'Baking' && isCure(view, judgeGates(view))),
   });
 }
@@ -60,6 +61,7 @@ function recordPods(view: ActiveView): ActiveView {
 function moveWave(view: ActiveView): StepResult {
   // No wave is open yet, so there is nothing to judge before the first one.
   if (view.rollout.kind === 'Pending') return moveOn(view, 'skipped');
+  // With zero replicas, there is no pod to judge.
   if (view.rollout.isAtZero) return moveOn(allowRecovery(view), 'skipped');
   const verdict = judgeWave(view);
   return followVerdict(allowRecovery(view), verdict);
@@ -92,26 +94,28 @@ function followVerdict(view: ActiveView, verdict: WaveVerdict): StepResult {
 }
 
 /**
- * The wave has no verdict yet. It waits, unless it was promoted or has used up its pods or its
- * time.
+ * The wave has neither passed nor failed yet. It waits, unless it was promoted, has lost too many
+ * canaries, or has missed its deadline.
  */
 function stayInWave(before: ActiveView, verdict: Wait): StepResult {
   const { until, reasons, stage } = verdict;
   const view = followBake(before, verdict);
   const { rollout, now } = view;
   // Even a promoted rollout succeeds only when its pods have the candidate.
-  const needsItsPods = stage === 'pods' && isLastWave(rollout);
-  if (isPromoted(rollout) && !needsItsPods) return moveOn(view, 'skipped');
+  const isLastWaveIncomplete = stage === 'pods' && isLastWave(rollout);
+  if (isPromoted(rollout) && !isLastWaveIncomplete) return moveOn(view, 'skipped');
+
+  // Lost canaries prove nothing against the candidate, as a drain may be the cause. But each new
+  // one is another risk, so the rollout is held, and a person decides.
   const limitsCanaries = hasWayBack(view) && rollout.failed === null;
   const tooManyLost = limitsCanaries ? judgeLostCanaries(view) : null;
-  // Lost canaries prove nothing against the candidate, as a drain may be the cause. But each new
-  // one is another risk, so a person decides.
   if (tooManyLost !== null) return keepWaiting(withFailure(view, tooManyLost));
 
-  // `pace` is from the last reconcile. So the deadline is still paused just after a hold has ended,
-  // until `rollForward` restarts it.
+  // A hold pauses the deadline. So does a hold that has just ended, until `rollForward` restarts
+  // the deadline: `pace` is from the last reconcile.
+  const wasHeld = rollout.pace === 'Held';
   const isDeadlinePaused =
-    rollout.pace === 'Held' || isHeldBy(reasons) || isHeldBy(currentHold(view)?.reasons ?? []);
+    wasHeld || isHeldBy(reasons) || isHeldBy(currentHold(view)?.reasons ?? []);
   const deadline = isDeadlinePaused ? null : progressDeadline(view);
   if (deadline === null || now < deadline)
     return keepWaiting(view, { waitsFor: reasons, until: earliest([until, deadline]) });
@@ -125,6 +129,7 @@ function followBake(view: ActiveView, { bake }: Wait): ActiveView {
   return withRollout(view, enter(rollout, { kind: 'Baking', since: bake.since }));
 }
 
+/** Comparing → Rolling. Any other state stays. */
 function endTrial(view: ActiveView): ActiveView {
   const { rollout } = view;
   return rollout.kind === 'Comparing'
@@ -133,8 +138,8 @@ function endTrial(view: ActiveView): ActiveView {
 }
 
 /**
- * Opens the next wave or succeeds. Under a hold the bake goes on, so that no time is lost
- * afterwards.
+ * Opens the next wave, or succeeds after the last one. A hold or a missing approval keeps the
+ * present wave open. Its bake goes on meanwhile, so that no time is lost afterwards.
  */
 function moveOn(view: ActiveView, how: 'passed' | 'skipped'): StepResult {
   const { rollout, now } = view;
@@ -143,11 +148,11 @@ function moveOn(view: ActiveView, how: 'passed' | 'skipped'): StepResult {
     const by = findPromoter(rollout);
     return keepWaiting(view, { waitsFor: by === null ? [] : [{ reason: 'PromotionHeld', by }] });
   }
-  const closed = how === 'passed' ? recordPass(view) : view;
-  if (isLastWave(rollout)) return { state: succeed(closed), wakeAt: now };
+  const recorded = how === 'passed' ? recordPass(view) : view;
+  if (isLastWave(rollout)) return { state: succeed(recorded), wakeAt: now };
   const approval = approvalNeeded(view);
   return approval === null
-    ? { state: openWave(closed), wakeAt: now }
+    ? { state: openWave(recorded), wakeAt: now }
     : keepWaiting(view, { waitsFor: approval });
 }
 
