@@ -5,8 +5,8 @@
  * A "slot" is the permission for one new pod to start on the candidate. A wave of 3 pods, of which
  * one is Ready on the candidate, has 2 slots left. The webhook hands them out as pods are created.
  *
- * This file counts the slots. Two kinds of pods need none: those of a release
- * (new-release-pods.ts), and those that we never replace (next-start.ts).
+ * This file counts the slots. Three kinds of pods need none: those of a release
+ * (new-release-pods.ts), those that we never replace (next-start.ts), and a policy's only pod.
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
@@ -57,16 +57,16 @@ function isUncuredPodGoingBack(view: View): boolean {
   const { pods, rollout } = view;
   // A restart leaves an uncured pod alone.
   if (currentRestart(rollout) !== null) return false;
+  // A StatefulSet's pod comes back under its old name.
   const isBack = (name: string) => pods.some((pod) => pod.name === name && runsStable(pod, view));
   if (rollout.uncured.every(isBack)) return false;
-  // The successor of a Deployment's pod has another name, so `isBack` never finds it. The slots
-  // then stay closed until all pods are Ready.
+  // In a Deployment, any unready pod may be the successor. So the slots wait until all are Ready.
   return pods.some(({ ready }) => !ready);
 }
 
 /**
  * A detached pod may have the candidate from an earlier rollout. It serves, so it counts in the
- * wave.
+ * wave. The last wave has no limit to exceed.
  */
 function countDetachedCanaries(view: View): number {
   const { owners, rollout } = view;

@@ -4,7 +4,8 @@
  *
  * floor = replicas - pods of other sets + extra pods
  *
- * For 10 replicas with a `maxSurge` of 2:
+ * A "spare" is one extra old pod. It keeps `kubectl rollout status` and Helm waiting until there is
+ * a verdict. For 10 replicas with a `maxSurge` of 2:
  *
  * | Situation                              | Other sets | Extra pods   | Floor |
  * | -------------------------------------- | ---------- | ------------ | ----- |
@@ -44,16 +45,13 @@ export function sizeStableSet(release: Release, counts: PodCounts): Sized {
   const { wanted, isPaused } = owner;
   const needed = wanted - counts.inOtherSets + countExtraPods(release, counts);
   const floor = Math.max(0, Math.min(wanted, needed));
-  // The controller of a paused Deployment fills the surge at each sync, so it would undo a lower
-  // size.
-  const lowered = isPaused ? sizeOf(from) : Math.min(wanted, sizeOf(from) - counts.evictable);
-  return {
-    set: from,
-    // The bound says how many replicas the set may lack: 2 for a floor of 8 in 10. So it still
-    // holds after the Deployment is scaled.
-    bound: { role: 'stable', pods: wanted - floor },
-    size: Math.max(floor, lowered),
-  };
+  // The bound is relative, so it still holds after a scaling: 2 for a floor of 8 in 10.
+  const mayLack = wanted - floor;
+
+  const afterEvictions = Math.min(wanted, sizeOf(from) - counts.evictable);
+  // The controller of a paused Deployment fills the surge at each sync, and would undo a lower size.
+  const size = isPaused ? sizeOf(from) : afterEvictions;
+  return { set: from, bound: { role: 'stable', pods: mayLack }, size: Math.max(floor, size) };
 }
 
 function countExtraPods(release: Release, counts: PodCounts): number {
@@ -63,9 +61,9 @@ function countExtraPods(release: Release, counts: PodCounts): number {
   return keepsSpare(release, counts) ? 1 : 0;
 }
 
-/** One old pod more keeps `kubectl rollout status` and Helm waiting until there is a verdict. */
 function keepsSpare({ owner, template, from }: Release, counts: PodCounts): boolean {
   if (counts.mayLookComplete || mustRunAlone(owner)) return false;
+  // A spare would take the room that we are making for a canary.
   const hasRoomForSpare = owner.surge > 0 && counts.evictable === 0;
   if (!hasRoomForSpare) return false;
   // Once there are canaries, a spare is only kept. If it has gone to make room, it stays away.
