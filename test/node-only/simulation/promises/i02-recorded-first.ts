@@ -66,7 +66,7 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
           isPromoted || accepted(acknowledged, 'approve')?.wave === opened + 1,
         );
       if ((isSuccess || (isOpening && opened > 0)) && !isPromoted)
-        checkWavePassed(operator, before, isSuccess);
+        checkWavePassed(operator, before, after, isSuccess);
       if (isSuccess)
         check(
           'rollouts and waves are not skipped',
@@ -100,6 +100,7 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
   function checkWavePassed(
     { observed }: Operator,
     before: ReloadPolicyStatus,
+    after: ReloadPolicyStatus,
     isSuccess: boolean,
   ): void {
     const { policy, pods, reports, at } = observed;
@@ -107,9 +108,17 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
       return broken('recorded before published (I2)', 'a wave passed without a policy');
     const { waves, maxFailures } = policy.spec;
     const upTo = before.waves?.at(-1)?.upTo;
-    const bakeMs = isGoingBack(before)
-      ? 0
-      : millis((waves.find((it) => String(it.upTo) === upTo) ?? waves.at(-1))?.bake ?? '0s');
+    const content = contentOf(before.candidateRevision) ?? '';
+    const live = pods.filter(isLive);
+    const asked = live.filter(({ uid }) => holds(reports.get(uid), content, before));
+    // A cure has no bakes (I20). It may begin only while most of the other pods are not Ready.
+    const others = live.filter((pod) => !asked.includes(pod));
+    const isStableDown = others.filter(isAllReady).length < others.length / 2;
+    const isCure = rememberedIn(before).isCure || (rememberedIn(after).isCure && isStableDown);
+    const bakeMs =
+      isGoingBack(before) || isCure
+        ? 0
+        : millis((waves.find((it) => String(it.upTo) === upTo) ?? waves.at(-1))?.bake ?? '0s');
     // The bake's start may be in the future if the clock was set back.
     const since =
       before.bakeStartTime === undefined ? at : Math.min(at, Date.parse(before.bakeStartTime));
@@ -119,9 +128,6 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
       () => `${at - since} ms of ${bakeMs}`,
     );
 
-    const content = contentOf(before.candidateRevision) ?? '';
-    const live = pods.filter(isLive);
-    const asked = live.filter(({ uid }) => holds(reports.get(uid), content, before));
     const good = asked.filter((pod) => {
       const report = reports.get(pod.uid);
       return (
