@@ -14,6 +14,14 @@ test('the cache returns the last written policy until the watch catches up', () 
   assert.equal(cache.newest(policy('1001')).metadata.resourceVersion, '1001');
 });
 
+test('an old spec from the watch keeps its generation, so that a write based on it fails', () => {
+  const at = (resourceVersion: string, generation: number) =>
+    ({ metadata: { uid: 'u', resourceVersion, generation } }) as ReloadPolicy;
+  const cache = createLeaderCache(Date.now);
+  cache.wrote(at('1000', 2), 0);
+  assert.deepEqual(cache.newest(at('990', 1)).metadata, at('1000', 1).metadata);
+});
+
 test('discovered sources are not cached as part of the spec', () => {
   const cache = createLeaderCache(Date.now);
   const withSources = (resourceVersion: string, sources: readonly object[]) =>

@@ -84,8 +84,12 @@ export function createLeaderCache(now: () => Millis) {
       if (lastWritten === undefined) return watched;
       // Since Kubernetes 1.35, the resourceVersions of one kind can be compared as numbers.
       // The spec comes from the watch: the written spec may contain discovered sources, which each reconcile must find again.
-      if (BigInt(watched.metadata.resourceVersion) < BigInt(lastWritten.metadata.resourceVersion))
-        return { ...lastWritten, spec: watched.spec };
+      // So does its generation, which lets the next write fail if that spec is old.
+      const { resourceVersion, generation } = watched.metadata;
+      if (BigInt(resourceVersion) < BigInt(lastWritten.metadata.resourceVersion)) {
+        const metadata = { ...lastWritten.metadata, generation };
+        return { ...lastWritten, metadata, spec: watched.spec };
+      }
       writtenPolicies.delete(watched.metadata.uid);
       return watched;
     },
