@@ -44,10 +44,11 @@ export function holdByEditRate(snapshot: Snapshot): Hold | null {
 function holdByYoungRollout(snapshot: Snapshot): Hold | null {
   const { now, rollout } = snapshot;
   const minAgeMs = snapshot.harm ? QUICK_SUPERSEDE_MS : SUPERSEDE_MS;
-  const supersedableAt = (rollout.startedAt ?? 0) + minAgeMs;
-  if (isActive(rollout) && rollout.failed === null && now < supersedableAt)
-    return holdUntil({ reason: 'JustBegun' }, supersedableAt);
-  return null;
+  const startedAt = rollout.startedAt ?? 0;
+  // If the clock was set back, the start is in the future. That must not hold a fix.
+  const isYoung = Math.abs(now - startedAt) < minAgeMs;
+  if (!isActive(rollout) || rollout.failed !== null || !isYoung) return null;
+  return holdUntil({ reason: 'JustBegun' }, startedAt + minAgeMs);
 }
 
 /**
@@ -76,10 +77,10 @@ export function holdForPair(snapshot: Snapshot): Hold | null {
 }
 
 export function holdByInterval({ policy, now, rollout }: Snapshot): Hold | null {
-  const next = (rollout.startedAt ?? 0) + policy.trigger.minIntervalMs;
-  if (rollout.startedAt !== null && now < next)
-    return holdUntil({ reason: 'AwaitingInterval', at: formatTime(next) }, next);
-  return null;
+  const { minIntervalMs } = policy.trigger;
+  if (minIntervalMs === 0 || rollout.startedAt === null) return null;
+  const next = rollout.startedAt + minIntervalMs;
+  return now < next ? holdUntil({ reason: 'AwaitingInterval', at: formatTime(next) }, next) : null;
 }
 
 /** A renewal waits for an edit that is rolling out, and for `trigger.renewalInterval`. */

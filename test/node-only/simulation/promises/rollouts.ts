@@ -54,7 +54,7 @@ export function rolloutsAreCounted({
         const sinceMs = Date.parse(after.startTime ?? '') - Date.parse(before.startTime ?? '');
         const isWithinMinInterval =
           before.startTime !== undefined &&
-          sinceMs < millis(observed.policy?.spec.trigger.minInterval ?? '0s');
+          Math.max(0, sinceMs) < millis(observed.policy?.spec.trigger.minInterval ?? '0s');
         check(
           'rollouts begin minInterval apart, but for a person and the way back',
           !isWithinMinInterval ||
