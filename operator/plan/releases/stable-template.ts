@@ -15,7 +15,7 @@ export function findStableTemplate(
   pods: readonly TargetPod[],
   record: ReleaseRecord | undefined,
 ): Template | undefined {
-  const recordedFrom = owner.templates.find(({ name }) => name === record?.from);
+  const recordedFrom = record && owner.templates.find(({ name }) => name === record.from);
   // The last release has not passed, so stable is still what it started from.
   if (record?.isPassed === false) return recordedFrom;
   // An undone template never became stable, however many of its pods still serve.
