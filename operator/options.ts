@@ -27,7 +27,7 @@ const FLAGS = {
     "that port's TLS groups, by OpenSSL's names; the preferred one first",
   ),
   slotPort: flag(
-    '--place-port',
+    '--slot-port',
     '9443',
     port,
     'the port on which the webhook requests the revision of a new pod (TLS)',

@@ -76,7 +76,7 @@ spec:
             - { name: link, containerPort: 8443 }
             - { name: http, containerPort: 9090 }
             - { name: probes, containerPort: 9091 }
-            - { name: places, containerPort: 9443 }
+            - { name: slots, containerPort: 9443 }
           readinessProbe:
             httpGet: { path: /readyz, port: probes }
             periodSeconds: 2

@@ -13,7 +13,7 @@ spec:
   ports:
     - { name: link, port: 8443, targetPort: link }
     # The webhook uses this port to ask the leader which revision a new pod should start with.
-    - { name: places, port: 9443, targetPort: places }
+    - { name: slots, port: 9443, targetPort: slots }
 ---
 # Exposes metrics from all operator and webhook replicas. The `leader` metric identifies the active one.
 apiVersion: v1

@@ -75,7 +75,7 @@ export const DeferQuestion = z.strictObject({
 const DeferAnswer = z.number();
 
 /** The paths on the leader's slot port. */
-export const SLOT_PATH = '/place';
+export const SLOT_PATH = '/slot';
 export const HOLD_PATH = '/hold';
 export const DEFER_PATH = '/defer';
 

@@ -560,7 +560,7 @@ spec:
   ports:
     - { name: link, port: 8443, targetPort: link }
     # The webhook uses this port to ask the leader which revision a new pod should start with.
-    - { name: places, port: 9443, targetPort: places }
+    - { name: slots, port: 9443, targetPort: slots }
 ---
 # Source: fleet-reload/templates/services.yaml
 # Exposes metrics from all operator and webhook replicas. The `leader` metric identifies the active one.
@@ -661,7 +661,7 @@ spec:
             - { name: link, containerPort: 8443 }
             - { name: http, containerPort: 9090 }
             - { name: probes, containerPort: 9091 }
-            - { name: places, containerPort: 9443 }
+            - { name: slots, containerPort: 9443 }
           readinessProbe:
             httpGet: { path: /readyz, port: probes }
             periodSeconds: 2
