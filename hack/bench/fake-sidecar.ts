@@ -27,6 +27,8 @@ export type Range = { readonly least: number; readonly most: number };
 
 /** Callbacks with which a benchmark counts events. */
 export type Watch = {
+  /** If this throws, the dial fails, and the sidecar backs off as usual. */
+  readonly dialling?: () => void;
   readonly connected: () => void;
   readonly lost: () => void;
   readonly assigned: () => void;
@@ -62,7 +64,10 @@ export function startFakeSidecar(
     operator,
     container: null,
     token: () => token,
-    ca: () => [ca],
+    ca: () => {
+      watch.dialling?.();
+      return [ca];
+    },
     hello: () => ({ ...hello(epoch, running, refused), trusts }),
     onFrame: handleFrame,
     onBytes: (piece) => {

@@ -9,6 +9,7 @@ import { type Dial, type Range, startFakeSidecar } from './fake-sidecar.ts';
 export type CrowdCommand =
   | { readonly kind: 'dial'; readonly dials: readonly Dial[]; readonly ackDelayMs: Range }
   | { readonly kind: 'count' }
+  | { readonly kind: 'endpoint'; readonly isPresent: boolean }
   /** Resets all counts except `connected`. */
   | { readonly kind: 'begin anew' };
 
@@ -33,6 +34,9 @@ const ZERO_COUNT: Count = {
   lastAckedAt: 0,
 };
 
+const NO_ENDPOINT = new Error('the Service has no endpoint');
+
+let hasEndpoint = true;
 const sessions: OperatorStream[] = [];
 let count: { -readonly [field in keyof Count]: Count[field] } = { ...ZERO_COUNT };
 
@@ -42,6 +46,9 @@ process.on('message', (command: CrowdCommand) => {
       return void dialAll(command.dials, command.ackDelayMs);
     case 'count':
       return void process.send?.(count);
+    case 'endpoint':
+      hasEndpoint = command.isPresent;
+      return;
     case 'begin anew':
       count = { ...ZERO_COUNT, connected: count.connected };
   }
@@ -67,6 +74,9 @@ function startCountedSidecar(dial: Dial, ackDelayMs: Range): OperatorStream {
   return startFakeSidecar(
     dial,
     {
+      dialling: () => {
+        if (!hasEndpoint) throw NO_ENDPOINT;
+      },
       connected: () => setConnected(true),
       lost: () => setConnected(false),
       assigned: () => {

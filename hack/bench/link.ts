@@ -80,9 +80,11 @@ async function measure(kube: Kube, size: number): Promise<readonly Figure[]> {
     });
   }
 
+  crowd.setEndpoint(false);
   await stop();
   crowd.resetCounts();
   const next = await startOperator(kube, ports);
+  crowd.setEndpoint(true);
   const readyAt = performance.now();
   await waitUntil('all are back', async () => (await crowd.count()).connected === size);
   const reconnectMs = performance.now() - readyAt;

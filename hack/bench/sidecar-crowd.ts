@@ -9,6 +9,11 @@ export type Crowd = {
   readonly count: () => Promise<Count>;
   /** Resets all counts except `connected`. */
   readonly resetCounts: () => void;
+  /**
+   * Stands for the leader's Service. Without an endpoint, a dial fails before it opens a socket.
+   * So no dial reaches an operator that is still starting, as in a real cluster.
+   */
+  readonly setEndpoint: (isPresent: boolean) => void;
   readonly close: () => void;
 };
 
@@ -37,6 +42,9 @@ export async function connectCrowd(dials: readonly Dial[], ackDelayMs: Range): P
     count,
     resetCounts: () => {
       for (const child of processes) send(child, { kind: 'begin anew' });
+    },
+    setEndpoint: (isPresent) => {
+      for (const child of processes) send(child, { kind: 'endpoint', isPresent });
     },
     close: () => {
       for (const child of processes) child.disconnect();
