@@ -197,7 +197,7 @@ export const ReloadStatus = z.object({
     .optional()
     .describe("The digest of the previous rollout's record, if that record existed."),
   actions: AcknowledgedActions.optional().describe(
-    'The results of abort, pause, promote and approve actions during the rollout.',
+    'The results of Abort, Pause, Promote and Approve actions during the rollout.',
   ),
   templates: z
     .array(Template)

@@ -13,8 +13,8 @@ export const WAVES_MAX = 16;
 export const waveNumber = () => z.int().min(1).max(WAVES_MAX);
 
 const Acknowledged = z.object({
-  action: z.enum(['abort', 'pause', 'promote', 'approve']).describe('The action.'),
-  wave: waveNumber().optional().describe('The wave, for promote and approve.'),
+  action: z.enum(['Abort', 'Pause', 'Promote', 'Approve']).describe('The action.'),
+  wave: waveNumber().optional().describe('The wave, for Promote and Approve.'),
   by: z
     .string()
     .max(BY_MAX)

@@ -1,7 +1,7 @@
 # Made by hack/generate/charts.ts from the scripts beside it: change those.
 data:
   resource.customizations.health.fleetreload.dev_Reload: |
-    -- The record of one rollout. What was aborted, or went back, stays Degraded: it did not arrive.
+    -- The record of one rollout. A rollout that was aborted or rolled back stays Degraded.
     local health = {Succeeded = "Healthy", Superseded = "Healthy", RolledBack = "Degraded", RollbackFailed = "Degraded", Aborted = "Degraded"}
     local status = obj.status or {}
     if status.outcome ~= nil then
@@ -9,7 +9,7 @@ data:
     end
 
     for _, entry in ipairs(status.actions or {}) do
-        if entry.action == "pause" and entry.refused == nil then
+        if entry.action == "Pause" and entry.refused == nil then
             return {status = "Suspended", message = "paused by " .. entry.by .. (entry.reason and ": " .. entry.reason or "")}
         end
     end
@@ -43,14 +43,14 @@ data:
     return {status = "Progressing", message = "waiting for the operator"}
   resource.customizations.actions.fleetreload.dev_Reload: |
     discovery.lua: |
-      -- A running rollout takes actions, and one that did not succeed takes retry.
+      -- Actions apply to a running rollout. Retry applies to any rollout that has not succeeded.
       local outcome = obj.status ~= nil and obj.status.outcome or nil
       local runs = outcome == nil
       local isPaused = false
       for _, entry in ipairs((obj.status or {}).actions or {}) do
-          if entry.action == "pause" and entry.refused == nil then isPaused = true end
+          if entry.action == "Pause" and entry.refused == nil then isPaused = true end
       end
-      -- Each table is its own: one that is there twice is refused as nested in itself.
+      -- Each action gets its own table, because Argo CD rejects a shared table as a cycle.
       local function ask(...)
           local params = {}
           for _, name in ipairs({...}) do table.insert(params, {name = name}) end

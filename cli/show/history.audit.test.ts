@@ -97,7 +97,7 @@ const cases: readonly [
     [
       first,
       changed(second, {
-        actions: [{ action: 'promote', by: 'mallory', time: '2026-11-02T10:42:30Z' }],
+        actions: [{ action: 'Promote', by: 'mallory', time: '2026-11-02T10:42:30Z' }],
       }),
       third,
       fourth,

@@ -451,7 +451,7 @@ spec:
                   type: string
                   maxLength: 64
                 actions:
-                  description: The results of abort, pause, promote and approve actions during the rollout.
+                  description: The results of Abort, Pause, Promote and Approve actions during the rollout.
                   type: array
                   maxItems: 8
                   items:
@@ -465,12 +465,12 @@ spec:
                         description: The action.
                         type: string
                         enum:
-                          - abort
-                          - pause
-                          - promote
-                          - approve
+                          - Abort
+                          - Pause
+                          - Promote
+                          - Approve
                       wave:
-                        description: The wave, for promote and approve.
+                        description: The wave, for Promote and Approve.
                         type: integer
                         format: int32
                         minimum: 1

@@ -165,7 +165,7 @@ test('a record is sealed with its actions and the history limit, and ignores lat
   const { status = {}, ...record } = shop.reloads.get('web-3') ?? aReload('none');
   assert.deepEqual(
     [status.actions?.map(({ action }) => action), status.historyLimit],
-    [['approve'], 10],
+    [['Approve'], 10],
   );
   assert.equal(status.digest, sealOf(record, status));
   assert.notEqual(status.digest, sealOf(record, { ...status, actions: [] }));
@@ -217,9 +217,9 @@ test('a record deleted during its rollout is recreated with its actions', async 
   assert.deepEqual(
     shop.reloads.get('web-3')?.status?.actions?.map(({ action, refused }) => [action, refused]),
     [
-      ['pause', undefined],
-      ['approve', undefined],
-      ['promote', 'no'],
+      ['Pause', undefined],
+      ['Approve', undefined],
+      ['Promote', 'no'],
     ],
   );
 });
@@ -250,9 +250,9 @@ test('accepted and refused actions stay on the record until they are withdrawn',
   };
   await shop.pass(policy, rolling, { progress: recorded });
   assert.deepEqual(shop.reloads.get('web-3')?.status?.actions, [
-    { action: 'pause', by: 'alice', time: '2026-02-01T00:00:00.000Z' },
+    { action: 'Pause', by: 'alice', time: '2026-02-01T00:00:00.000Z' },
     {
-      action: 'approve',
+      action: 'Approve',
       wave: 1,
       by: 'alice',
       time: '2026-02-01T00:00:00.000Z',

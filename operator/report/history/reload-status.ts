@@ -248,6 +248,14 @@ function releasedTemplates(
   return templates.length === 0 ? {} : { templates };
 }
 
+/** The API names an action as a ReloadRequest does. */
+const PUBLIC_ACTIONS = {
+  abort: 'Abort',
+  pause: 'Pause',
+  promote: 'Promote',
+  approve: 'Approve',
+} as const;
+
 function acknowledgedIn(
   rollout: number,
   currentStatus: ReloadStatus,
@@ -257,7 +265,7 @@ function acknowledgedIn(
   if (!progress || (progress.actions.length === 0 && (currentStatus.actions ?? []).length === 0))
     return {};
   const actions = progress.actions.map(({ verb, wave, by, reason, at, refused }) => ({
-    action: verb,
+    action: PUBLIC_ACTIONS[verb],
     ...(wave !== null && { wave }),
     by,
     ...(reason !== null && { reason }),

@@ -38,9 +38,9 @@ test('a Reload is a record: its status can be written, what it records cannot be
     waves: [{ upTo: '1', pods: 1, openTime: '2026-11-24T22:41:07.123Z', approvedBy: 'alice' }],
     podCounts: { assigned: 1, applied: 0, refused: 1 },
     actions: [
-      { action: 'approve', wave: 1, by: 'alice', time: '2026-11-24T22:41:07.123Z' },
+      { action: 'Approve', wave: 1, by: 'alice', time: '2026-11-24T22:41:07.123Z' },
       {
-        action: 'pause',
+        action: 'Pause',
         by: 'field manager kubectl-patch',
         reason: 'lunch',
         time: '2026-11-24T22:41:08.123Z',

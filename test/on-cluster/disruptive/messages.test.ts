@@ -159,7 +159,7 @@ story('two rollouts are announced, traced and audited', async (stage) => {
       assert.match(first?.changedBy ?? '', /^kubectl/);
       assert.deepEqual(
         [first?.approvals[0]?.by, first?.actions?.[0]?.action],
-        ['field manager kubectl-create', 'approve'],
+        ['field manager kubectl-create', 'Approve'],
       );
       assert.deepEqual(
         first?.pods?.applied,

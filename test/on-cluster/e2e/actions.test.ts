@@ -43,7 +43,7 @@ withFourPods(
       /spec\.by must be your own username \(alice\)/,
     );
     await request(fleet, { action: 'Approve', rollout, wave: 3, by: 'alice' }, AS_ALICE);
-    const refused = await acknowledged(fleet, rollout, 'approve', (it) => it.refused !== undefined);
+    const refused = await acknowledged(fleet, rollout, 'Approve', (it) => it.refused !== undefined);
     assert.equal(refused.refused, 'wave 2 comes before wave 3');
     assert.deepEqual(counts(fleet.told()), [0, 0, 0, 1]);
 
@@ -147,7 +147,7 @@ withFourPods(
     assert.deepEqual(counts(since(before, fleet.told())), [0, 0, 1, 1]);
     await request(fleet, { action: 'Promote', rollout, wave: 1 });
     assert.equal(
-      (await acknowledged(fleet, rollout, 'promote', ({ wave }) => wave === 1)).refused,
+      (await acknowledged(fleet, rollout, 'Promote', ({ wave }) => wave === 1)).refused,
       'wave 1 is already open',
     );
 
@@ -332,7 +332,7 @@ async function acknowledged(
     (await fleet.reload(rollout))?.status?.actions?.find(
       (it) => it.action === action && matches(it),
     );
-  await until(`${action} was heard on web-${rollout}`, async () => (await find()) !== undefined);
+  await until(`${action} is recorded in web-${rollout}`, async () => (await find()) !== undefined);
   return (await find()) as Acknowledged;
 }
 

@@ -1,4 +1,4 @@
--- The record of one rollout. What was aborted, or went back, stays Degraded: it did not arrive.
+-- The record of one rollout. A rollout that was aborted or rolled back stays Degraded.
 local health = {Succeeded = "Healthy", Superseded = "Healthy", RolledBack = "Degraded", RollbackFailed = "Degraded", Aborted = "Degraded"}
 local status = obj.status or {}
 if status.outcome ~= nil then
@@ -6,7 +6,7 @@ if status.outcome ~= nil then
 end
 
 for _, entry in ipairs(status.actions or {}) do
-    if entry.action == "pause" and entry.refused == nil then
+    if entry.action == "Pause" and entry.refused == nil then
         return {status = "Suspended", message = "paused by " .. entry.by .. (entry.reason and ": " .. entry.reason or "")}
     end
 end

@@ -1,11 +1,11 @@
--- A running rollout takes actions, and one that did not succeed takes retry.
+-- Actions apply to a running rollout. Retry applies to any rollout that has not succeeded.
 local outcome = obj.status ~= nil and obj.status.outcome or nil
 local runs = outcome == nil
 local isPaused = false
 for _, entry in ipairs((obj.status or {}).actions or {}) do
-    if entry.action == "pause" and entry.refused == nil then isPaused = true end
+    if entry.action == "Pause" and entry.refused == nil then isPaused = true end
 end
--- Each table is its own: one that is there twice is refused as nested in itself.
+-- Each action gets its own table, because Argo CD rejects a shared table as a cycle.
 local function ask(...)
     local params = {}
     for _, name in ipairs({...}) do table.insert(params, {name = name}) end
