@@ -1,6 +1,8 @@
 /** Writes Events, and reads FailedCreate Events to learn why a workload has too few pods. */
 
+import type { CoreV1Event, V1ObjectMeta } from '@kubernetes/client-node';
 import { createReadCache } from '../limits/limiters.ts';
+import type { ApiFields } from './api-types.ts';
 import { type Kube, pathIn } from './client.ts';
 import { KubeError } from './errors.ts';
 import type { Pod } from './pods.ts';
@@ -13,11 +15,7 @@ import { ownsPodsDirectly } from './workload-id.ts';
  */
 export type Refusals = ReturnType<typeof createRefusals>;
 
-type FailedCreateEvent = {
-  readonly message?: string;
-  readonly firstTimestamp?: string;
-  readonly lastTimestamp?: string;
-};
+type FailedCreateEvent = ApiFields<CoreV1Event, 'message' | 'firstTimestamp' | 'lastTimestamp'>;
 
 const EVENTS = { apiVersion: 'v1', plural: 'events' };
 
@@ -93,7 +91,7 @@ export type Event = {
 type InvolvedObject = {
   readonly apiVersion: string;
   readonly kind: string;
-  readonly metadata: { readonly name: string; readonly namespace: string; readonly uid: string };
+  readonly metadata: ApiFields<V1ObjectMeta, never, 'name' | 'namespace' | 'uid'>;
 };
 
 /** Writes an Event. Events are for people, so there are few: never one for each pod. */
