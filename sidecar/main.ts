@@ -225,7 +225,7 @@ function followLiveSources(
     setInterval(
       createLiveFollower({
         isConnected: stream.isConnected,
-        countHeard: stream.countHeard,
+        countSignsOfLife: stream.countSignsOfLife,
         readVersion,
         copy: copyLive,
         now: monotonic,

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { aBatch, aForgedBatch, aKafka } from '../testing/a-kafka.ts';
-import { ANSWERS, deliver, frame, header, heardOf } from '../testing/a-rabbit.ts';
+import { ANSWERS, deliver, frame, header, listenWith } from '../testing/a-rabbit.ts';
 import { aContext } from '../testing/a-context.ts';
 import { kafka } from './brokers.ts';
 
@@ -67,7 +67,7 @@ test('a message of RabbitMQ that comes in tiny frames between large ones takes l
     ...Array<Buffer>(1_000).fill(tinyAndLargeFrames),
   ]);
   const before = peakMb();
-  const { message } = await heardOf(t, { [BASIC_CONSUME]: flood });
+  const { message } = await listenWith(t, { [BASIC_CONSUME]: flood });
   assert.equal(message, 'a message has more than 512 KiB');
   assert.ok(peakMb() - before < MAX_GROWTH_MB, `${peakMb() - before} MB`);
 });

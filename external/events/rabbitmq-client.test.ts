@@ -1,5 +1,5 @@
 /**
- * Tests the RabbitMQ client against a fake server. `heardOf` replaces some of the server's replies,
+ * Tests the RabbitMQ client against a fake server. `listenWith` replaces some of the server's replies,
  * and listens until the connection ends. It returns the received messages as `heard`, where null
  * means "something may have changed", and the listener's error as `message`.
  */
@@ -15,7 +15,7 @@ import {
   deliver,
   frame,
   header,
-  heardOf,
+  listenWith,
   message,
   method,
   short,
@@ -45,7 +45,7 @@ test('once the queue exists, a listener triggers one poll and receives messages'
     message(''),
     close(CONNECTION_FORCED),
   ]);
-  const { heard, message: reason } = await heardOf(t, { [BASIC_CONSUME]: consuming });
+  const { heard, message: reason } = await listenWith(t, { [BASIC_CONSUME]: consuming });
   assert.deepEqual(heard, [null, '{"a":1}', '']);
   assert.equal(reason, 'RabbitMQ ended the connection with 320');
 });
@@ -57,11 +57,11 @@ test('a message of more than 512 KiB ends the listener, and many small ones do n
     header(3_000_000),
     ...Array.from({ length: 30 }, () => frame(BODY_FRAME, 1, Buffer.alloc(100_000))),
   ];
-  const { message: reason } = await heardOf(t, {
+  const { message: reason } = await listenWith(t, {
     [BASIC_CONSUME]: Buffer.concat([CONSUME_OK, ...long]),
   });
   assert.equal(reason, 'a message has more than 512 KiB');
-  const many = await heardOf(t, {
+  const many = await listenWith(t, {
     [BASIC_CONSUME]: Buffer.concat([CONSUME_OK, ...small, close(CONNECTION_FORCED)]),
   });
   assert.equal(many.message, 'RabbitMQ ended the connection with 320');
@@ -77,18 +77,18 @@ test('messages do not pile up while the program is busy: one null stands for the
   // The second report is the first message of the flood.
   const blockOnce = () =>
     void (++reports === 2 && Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_000));
-  const { heard } = await heardOf(t, { [BASIC_CONSUME]: flood }, blockOnce);
+  const { heard } = await listenWith(t, { [BASIC_CONSUME]: flood }, blockOnce);
   assert.ok(heard.length < 5_000, `${heard.length} messages`);
   assert.ok(heard.filter((text) => text === null).length > 1);
 });
 
 test('a wrong password is reported', async (t) => {
-  const { message } = await heardOf(t, { [CONNECTION_START_OK]: close(ACCESS_REFUSED) });
+  const { message } = await listenWith(t, { [CONNECTION_START_OK]: close(ACCESS_REFUSED) });
   assert.match(message, /refuses the login/);
 });
 
 test('a server may not begin a message before the last one has ended', async (t) => {
-  const { message } = await heardOf(t, {
+  const { message } = await listenWith(t, {
     [BASIC_CONSUME]: Buffer.concat([CONSUME_OK, header(9), header(9), close(CONNECTION_FORCED)]),
   });
   assert.equal(message, 'RabbitMQ ended the connection with 505');
@@ -111,7 +111,7 @@ for (const [code, status] of [
   });
 
 test('missed heartbeats end the connection', async (t) => {
-  const { message } = await heardOf(t, {
+  const { message } = await listenWith(t, {
     // Connection.Tune, with a heartbeat of 1 second.
     [CONNECTION_START_OK]: method(0, [10, 30], short(2047), int(131_072), short(1)),
   });
@@ -130,9 +130,9 @@ for (const request of Object.keys(ANSWERS))
   for (const [title, answer] of unexpectedReplies)
     test(`an unexpected reply ends only its own listener: ${title} after ${request}`, async (t) => {
       const listening = Promise.withResolvers<void>();
-      const otherListener = heardOf(t, {}, () => listening.resolve());
+      const otherListener = listenWith(t, {}, () => listening.resolve());
       await Promise.race([listening.promise, otherListener]);
-      const { message } = await heardOf(t, {
+      const { message } = await listenWith(t, {
         [request]: Buffer.concat([
           ANSWERS[request] ?? Buffer.alloc(0),
           answer,

@@ -116,7 +116,7 @@ export async function aRabbit(t: TestContext, answers: Readonly<Record<string, B
  * Runs the real listener against a fake server until the connection ends. Returns the received
  * messages as `heard`, and the listener's error as `message`.
  */
-export async function heardOf(
+export async function listenWith(
   t: TestContext,
   overrides: Readonly<Record<string, Buffer>>,
   onMessage = () => {},

@@ -224,7 +224,7 @@ export function watchMetrics(metered: Metered): (stores: Watched) => void {
     'gauge',
     'watch_last_response_timestamp_seconds',
     'When the API server last sent an event, a bookmark or a list. Each replica; under a minute old.',
-    ({ lastHeardAt }) => lastHeardAt && lastHeardAt / 1000,
+    ({ lastResponseAt }) => lastResponseAt && lastResponseAt / 1000,
   );
   register(
     'gauge',

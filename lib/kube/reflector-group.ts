@@ -140,13 +140,13 @@ export function joinCaches<T>(stores: readonly WatchCache<T>[]): WatchCache<T> {
   };
 }
 
-/** The health of all: the oldest `lastHeardAt`, the first failure, and sums of the counts. */
+/** The health of all: the oldest `lastResponseAt`, the first failure, and sums of the counts. */
 function joinHealth(healths: readonly Health[]): Health {
-  const times = healths.flatMap(({ lastHeardAt }) => lastHeardAt ?? []);
+  const times = healths.flatMap(({ lastResponseAt }) => lastResponseAt ?? []);
   const sum = (count: (health: Health) => number) =>
     healths.reduce((all, health) => all + count(health), 0);
   return {
-    lastHeardAt: times.length === 0 ? null : Math.min(...times),
+    lastResponseAt: times.length === 0 ? null : Math.min(...times),
     failing: healths.find(({ failing }) => failing !== null)?.failing ?? null,
     relists: sum(({ relists }) => relists),
     reconnects: sum(({ reconnects }) => reconnects),

@@ -385,7 +385,7 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
 }
 
 const HEALTHY: Health = {
-  lastHeardAt: 9,
+  lastResponseAt: 9,
   failing: null,
   relists: 0,
   reconnects: 0,
@@ -396,7 +396,7 @@ const HEALTHY: Health = {
 test('joining no caches gives an empty, synced cache', () => {
   const none = joinCaches([]);
   assert.deepEqual(
-    [none.isSynced(), none.list(), none.get('shop/a'), none.health().lastHeardAt],
+    [none.isSynced(), none.list(), none.get('shop/a'), none.health().lastResponseAt],
     [true, [], undefined, null],
   );
 });
@@ -411,13 +411,13 @@ test('a joined cache returns null values, such as that of an unfrozen Namespace'
 });
 
 test('joined health has the oldest contact time, the first failure, and the sum of the counters', () => {
-  const unreachable = { ...HEALTHY, lastHeardAt: 5, failing: 'no answer', stalls: 2 };
-  const neverConnected = { ...HEALTHY, lastHeardAt: null, reconnects: 1, stalls: 1 };
+  const unreachable = { ...HEALTHY, lastResponseAt: 5, failing: 'no answer', stalls: 2 };
+  const neverConnected = { ...HEALTHY, lastResponseAt: null, reconnects: 1, stalls: 1 };
   assert.deepEqual(
     joinCaches([aStore({}, HEALTHY), aStore({}, unreachable), aStore({}, neverConnected)]).health(),
     {
       ...HEALTHY,
-      lastHeardAt: 5,
+      lastResponseAt: 5,
       failing: 'no answer',
       reconnects: 1,
       stalls: 3,

@@ -75,7 +75,7 @@ export type Store<T> = {
 
 export type Health = {
   /** The time of the last event, bookmark or list, in ms since 1970. */
-  readonly lastHeardAt: number | null;
+  readonly lastResponseAt: number | null;
   /** Why the connection fails now; null while it works. */
   readonly failing: string | null;
   /** Lists after the first. */
@@ -95,7 +95,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
   /** The resourceVersion of the copy; null: a list is due. */
   let version: string | null = null;
   let failuresInARow = 0;
-  let lastHeardAt: number | null = null;
+  let lastResponseAt: number | null = null;
   let failing: string | null = null;
   const synced = Promise.withResolvers<void>();
   // Nobody has to await `synced`, so its rejection must not count as unhandled.
@@ -119,7 +119,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
     synced: synced.promise,
     isSynced: () => counts.lists > 0,
     resourceVersion: () => version,
-    health: () => ({ lastHeardAt, failing, ...counts, relists: Math.max(0, counts.lists - 1) }),
+    health: () => ({ lastResponseAt, failing, ...counts, relists: Math.max(0, counts.lists - 1) }),
     ended: begin.then(runUntilAborted).finally(() => synced.reject(signal.reason)),
   };
 
@@ -251,7 +251,7 @@ export function reflect<R extends KubeObject, T>(options: ReflectOptions<R, T>):
   }
 
   function recordResponse(): void {
-    lastHeardAt = Date.now();
+    lastResponseAt = Date.now();
     failing = null;
   }
 

@@ -159,7 +159,7 @@ export function createStream(options: StreamOptions) {
      * Counts the operator's signs of life: each ping, each frame, and each close of a working
      * stream that our silence timer did not cause.
      */
-    countHeard: (): number => signsOfLife,
+    countSignsOfLife: (): number => signsOfLife,
     close() {
       closed = true;
       clearTimeout(reconnectTimer);

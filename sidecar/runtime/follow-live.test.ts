@@ -10,7 +10,7 @@ function follow(
   const copied: string[] = [];
   const poll = createLiveFollower({
     isConnected: () => step.isConnected === true,
-    countHeard: () => step.signsOfLife ?? 0,
+    countSignsOfLife: () => step.signsOfLife ?? 0,
     readVersion: () => step.version,
     copy: () => copied.push(step.version) > 0,
     now: () => step.at,

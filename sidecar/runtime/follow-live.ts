@@ -19,7 +19,7 @@ export type LiveFollowerOptions = {
    * Counts the operator's signs of life, such as pings. `isConnected` is not enough: a stream still
    * looks open for a while after a firewall has cut it.
    */
-  readonly countHeard: () => number;
+  readonly countSignsOfLife: () => number;
   /** Changes whenever the kubelet updates a live source. */
   readonly readVersion: () => string;
   /** Puts the live files in place. Returns false if that has to be tried again. */
@@ -31,18 +31,18 @@ export type LiveFollowerOptions = {
 /** Returns the function to call every few seconds. */
 export function createLiveFollower({
   isConnected,
-  countHeard,
+  countSignsOfLife,
   readVersion,
   copy,
   now,
 }: LiveFollowerOptions): () => void {
   let connectedAt = now();
   let handledVersion = readVersion();
-  let lastPoll = { version: handledVersion, signsOfLife: countHeard() };
+  let lastPoll = { version: handledVersion, signsOfLife: countSignsOfLife() };
 
   return () => {
     const version = readVersion();
-    const signsOfLife = countHeard();
+    const signsOfLife = countSignsOfLife();
     // The operator was alive after the last poll, so it is responsible for the version seen then.
     if (signsOfLife !== lastPoll.signsOfLife) handledVersion = lastPoll.version;
     lastPoll = { version, signsOfLife };

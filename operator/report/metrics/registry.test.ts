@@ -145,7 +145,7 @@ test('reports of a higher epoch are counted by frame type', async () => {
 test('each watch reports its last contact with the API server and whether it is failing', async () => {
   const metrics = createMetrics();
   const health = {
-    lastHeardAt: 1_700_000_000_000,
+    lastResponseAt: 1_700_000_000_000,
     failing: null,
     relists: 2,
     reconnects: 9,
@@ -155,7 +155,7 @@ test('each watch reports its last contact with the API server and whether it is 
   metrics.watches({
     pods: { health: () => health },
     secrets: {
-      health: () => ({ ...health, lastHeardAt: null, failing: 'the connection was reset' }),
+      health: () => ({ ...health, lastResponseAt: null, failing: 'the connection was reset' }),
     },
   });
   await metrics.registry.metrics();
