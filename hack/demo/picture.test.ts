@@ -18,5 +18,5 @@ test('docs/operations/traces.md shows the spans that the operator sends', () => 
     tracePicture(),
     'make generate draws it again',
   );
-  assert.match(tracePicture(), /AwaitingApproval[^]*unknown key "timeot"[^]*way back/);
+  assert.match(tracePicture(), /AwaitingApproval[^]*unknown key "timeot"[^]*rollback/);
 });

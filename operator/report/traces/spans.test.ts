@@ -26,7 +26,7 @@ test('a rollout is one trace, with nested spans for waves and gates', () => {
 test('a refusal marks the wave as an error, and the rollback has its own span', () => {
   const fleet = editedFleet();
   const spans = trace(fleet, 60, refusing('unknown key "timeot"'));
-  assert.deepEqual(tree(spans), ['rollout shop/web', '  wave 1', '    AwaitingPods', '  way back']);
+  assert.deepEqual(tree(spans), ['rollout shop/web', '  wave 1', '    AwaitingPods', '  rollback']);
   assert.match(spans.find(({ name }) => name === 'wave 1')?.error ?? '', /unknown key "timeot"/);
   assert.equal(spans.at(-1)?.fields['fleetreload.outcome'], 'RolledBack');
 });

@@ -29,7 +29,7 @@ const NAMESPACE = 'k8s.namespace.name';
 type Rollout = { readonly uid: string; readonly rollout: number };
 
 /** Parts of a rollout that have spans below them. `way back` is the rollback. */
-type Part = 'rollout' | 'way back' | `wave ${number}`;
+type Part = 'rollout' | 'rollback' | `wave ${number}`;
 
 /**
  * The ids of a span. `part` names the span within its rollout, and `parent` names its parent.
@@ -116,8 +116,8 @@ function rollbackSpans(rolloutRef: Rollout, before: Progress, now: Millis): read
   if (before.candidate !== null || quarantineEntry === undefined) return [];
   return [
     {
-      ...idsOf(rolloutRef, 'way back', 'rollout'),
-      name: 'way back',
+      ...idsOf(rolloutRef, 'rollback', 'rollout'),
+      name: 'rollback',
       start: quarantineEntry.at,
       end: now,
       fields: {},
