@@ -145,7 +145,7 @@ const CASES: readonly (readonly [
   [
     'pin web --timeout 0s',
     atRest,
-    /^every pod of web .* has a pin|^web reloads pods while they run/,
+    /^all managed pods of web are pinned|^web reloads pods while they run/,
     /^web has pods without a pin after 0s: the operator has not seen|^web reloads pods while they run/,
   ],
   ['leave web --timeout 0s', atRest, /^web has left/, /^web has left/],

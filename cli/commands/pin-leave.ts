@@ -69,7 +69,7 @@ export const pin = clusterCommand<Options>(
       if (all) console.error(`pinning the pods of ${metadata.name}`);
       const problem = await pinPods(cluster, metadata.name, timeout);
       if (problem !== null) return { exitCode: 1, stdout, stderr: [problem, TIMEOUT_ADVICE] };
-      stdout += `every pod of ${metadata.name} that takes part has a pin\n`;
+      stdout += `all managed pods of ${metadata.name} are pinned\n`;
     }
     return done(stdout);
   },

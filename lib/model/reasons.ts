@@ -49,7 +49,7 @@ const HEALTHY = {
   AdoptedLive: reason(
     ['revision'],
     ({ revision }) =>
-      `${revision} arrives without waves, because no pod has a sidecar that reaches the operator`,
+      `${revision} is applied without waves, because no sidecar can reach the operator`,
   ),
   AdoptedAgain: reason(
     ['revision'],
@@ -58,12 +58,12 @@ const HEALTHY = {
   Observing: reason(
     [],
     () =>
-      'it only observes: pods get each edit as without Fleet Reload. kubectl reload history --observed lists what edits did',
+      'the policy is in Observe mode: edits reach pods as they would without Fleet Reload. To see their effects, run kubectl reload history --observed',
   ),
   Left: reason(
     [],
     () =>
-      'the policy has left: no pod has a sidecar or a pin any more, and what was kept for it is deleted. Delete the policy',
+      'the policy has left: no pod is pinned or has a sidecar, and its copies have been deleted. You can now delete the policy',
   ),
 } as const;
 
@@ -89,7 +89,7 @@ const PROGRESSING = {
   PodsNotReady: reason(
     ['limit', 'names'],
     ({ limit, names }) =>
-      `maxUnavailable is ${limit}, and these stopped being Ready: ${sayNames(names)}`,
+      `maxUnavailable is ${limit}, and these pods are no longer Ready: ${sayNames(names)}`,
   ),
   ReleaseInProgress: reason(
     ['names'],
@@ -99,12 +99,12 @@ const PROGRESSING = {
   AwaitingStablePods: reason(
     ['revision'],
     ({ revision }) =>
-      `${revision} is tried once more when the pods on stable have been healthy for a while`,
+      `${revision} will be tried again when the pods on stable have been healthy for a while`,
   ),
   PodsBehind: reason(
     ['revision', 'names'],
     ({ revision, names }) =>
-      `${revision} is stable, and these do not run it yet: ${sayNames(names)}`,
+      `${revision} is stable, but these pods are not running it yet: ${sayNames(names)}`,
   ),
   RevisionWaits: introduction(['revision'], ({ revision }) => `${revision} is waiting`),
   RevisionComesNext: introduction(['revision'], ({ revision }) => `${revision} comes next`),
@@ -125,7 +125,7 @@ const PROGRESSING = {
   AwaitingTurn: reason(
     ['names'],
     ({ names }) =>
-      `policy ${sayNames(names)} reads the same source and has the edit first: its first wave has to pass`,
+      `policy ${sayNames(names)} reads the same source and is rolling out this edit first: waiting for its first wave to pass`,
   ),
   PromotionHeld: reason(
     ['by'],
@@ -138,7 +138,7 @@ const PROGRESSING = {
   RenewalComesAfter: reason([], () => 'a renewal is waiting for an edit that is rolling out'),
   Pinning: reason(
     [],
-    () => 'pods that read the live objects are replaced in waves, by pods that have a pin',
+    () => 'pods that read the live objects are being replaced in waves by pinned pods',
   ),
   Leaving: reason(
     [],
@@ -178,7 +178,7 @@ const PROGRESSING = {
 const PAUSED = {
   Unmanaged: reason(
     [],
-    () => 'none of the pods takes part: kubectl reload doctor, with the name of a pod, says why',
+    () => 'no pods are managed: to find out why, run kubectl reload doctor with the name of a pod',
   ),
   BudgetExhausted: reason(
     ['names'],
@@ -187,7 +187,7 @@ const PAUSED = {
   RefusedElsewhere: reason(
     ['names'],
     ({ names }) =>
-      `policy ${sayNames(names)} reads the same source and refused the edit: another edit, or a retry there, lets it begin here`,
+      `policy ${sayNames(names)} reads the same source and refused the edit: to continue, edit the source again or retry that policy`,
   ),
   AwaitingNextStart: reason(
     ['revision', 'names'],
@@ -206,10 +206,10 @@ const PAUSED = {
   ),
   BringsBackUndone: reason(
     ['text'],
-    ({ text }) => `it brings back a change that was undone: ${text}`,
+    ({ text }) => `it reintroduces a change that was undone: ${text}`,
   ),
-  AwaitingDecision: reason([], () => 'it is waiting for a person to promote, abort or retry it'),
-  AwaitingGateFix: reason([], () => 'it is waiting for a person'),
+  AwaitingDecision: reason([], () => 'waiting for you to promote, abort or retry it'),
+  AwaitingGateFix: reason([], () => 'waiting for your decision'),
   WebhookUnreachable: reason(
     ['names', 'at'],
     ({ names, at }) =>
@@ -264,7 +264,7 @@ const DEGRADED = {
   ),
   PodsNotBack: reason(
     ['revision', 'text'],
-    ({ revision, text }) => `these are not back on ${revision}: ${text}`,
+    ({ revision, text }) => `these pods are not back on ${revision}: ${text}`,
   ),
   PreflightFailed: reason(['text'], ({ text }) => `preflight blocked the edit: ${text}`),
   WindowInvalid: reason(['text'], ({ text }) => text),
@@ -281,7 +281,7 @@ const DEGRADED = {
   InQuarantine: introduction(['revision'], ({ revision }) => `${revision} is in quarantine`),
   NoStable: introduction(
     ['revision'],
-    ({ revision }) => `${revision} failed, and there is no stable to return to`,
+    ({ revision }) => `${revision} failed, and there is no stable revision to roll back to`,
   ),
 } as const;
 

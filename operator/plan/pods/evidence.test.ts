@@ -53,7 +53,7 @@ test('if stable pods are unhealthy too, the canary rolls back and the edit is re
   assert.equal(fleet.with('good 2'), 0, timeline(fleet));
   assert.match(
     fleet.message,
-    /is not Ready any more; but only 0 of 5 pods on stable are healthy; .* is tried once more when the pods on stable have been healthy/,
+    /is not Ready any more; but only 0 of 5 pods on stable are healthy; .* will be tried again when the pods on stable have been healthy/,
   );
   assert.equal(fleet.progress?.phase, 'Progressing');
   const before = deletions(fleet);

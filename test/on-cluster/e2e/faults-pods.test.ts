@@ -55,7 +55,7 @@ story(
       await fleet.until(
         'it is named',
         ({ message }) =>
-          message?.endsWith(`and these do not run it yet: ${silent} is away`) ?? false,
+          message?.endsWith(`but these pods are not running it yet: ${silent} is away`) ?? false,
       );
     });
     await waitUntilAllServe(fleet, 'v2');

@@ -207,11 +207,7 @@ suite('restarts', { concurrency: 2 }, () => {
         ['pin', 'web', '-n', fleet.namespace, '--timeout=3m'],
         { maxMs: 200_000 },
       );
-      assert.deepEqual(
-        [status, stdout],
-        [0, 'every pod of web that takes part has a pin\n'],
-        stderr,
-      );
+      assert.deepEqual([status, stdout], [0, 'all managed pods of web are pinned\n'], stderr);
       await fleet.whole(2);
       for (const pod of fleet.pods())
         assert.match(
