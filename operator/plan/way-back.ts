@@ -16,7 +16,7 @@ import { currentRestart } from './causes.ts';
 import { wasUnhealthyBefore } from './pods/evidence.ts';
 import { isFailing, isServing } from './pods/pod-health.ts';
 import { runsStable } from './pods/pod-revision.ts';
-import { startedPods } from './pods/state.ts';
+import { isStarted } from './pods/state.ts';
 import { isActive } from './rollout.ts';
 import { hasExpiredCertificate, type Release, type Snapshot } from './snapshot.ts';
 import { digestSpecs } from './targets.ts';
@@ -123,10 +123,11 @@ function allowsRollback(noWaves: NoWaves | null): boolean {
 function wouldCrashAllPods(snapshot: Snapshot): boolean {
   const { driver, pods, rollout } = snapshot;
   if (driver.replacesPods || !pods.some(isServing)) return false;
-  const onStable = startedPods(pods).filter((pod) => runsStable(pod, snapshot));
-  if (onStable.some(isServing)) return false;
+  const isOnStable = (pod: TargetPod) => isStarted(pod) && runsStable(pod, snapshot);
+  if (pods.some((pod) => isOnStable(pod) && isServing(pod))) return false;
   // A disconnected or uncured pod may have a problem of its own, so it is no evidence.
-  return onStable
+  return pods
+    .filter(isOnStable)
     .filter(({ link, isUncured }) => link.kind === 'connected' && !isUncured)
     .some((pod) => isFailing(pod, snapshot) && wasUnhealthyBefore(pod, rollout.startedAt ?? 0));
 }

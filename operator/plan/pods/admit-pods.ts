@@ -19,7 +19,7 @@ import { isOnSuperseded, returnsAtOnce } from './pod-revision.ts';
 import { hasSlot } from './reached-pods.ts';
 import { createBudget, type ReloadBudget } from './reload-budget.ts';
 import { podsThatSkipStable } from './skip-stable.ts';
-import { startedPods } from './state.ts';
+import { isStarted } from './state.ts';
 
 export type Admission = {
   readonly admitted: ReadonlyMap<Uid, Attempt>;
@@ -51,13 +51,14 @@ export function admitPods(
   const budget = createBudget(view, { isHeld: currentHold(view) !== null, returning });
   const admitted = new Map<Uid, Attempt>();
   const waiting = new Set<Uid>();
+  const turnedAway: TargetPod[] = [];
   for (const pod of reached) {
     const attempt = tryToAdmit(view, pod, candidate, budget);
     if (attempt !== null) admitted.set(pod.uid, attempt);
     else if (mayStayOnSuperseded(view, pod) && budget.isFreedSoon()) waiting.add(pod.uid);
+    else turnedAway.push(pod);
   }
 
-  const turnedAway = reached.filter(({ uid }) => !admitted.has(uid) && !waiting.has(uid));
   const sentBack = new Set(returningPods(view, turnedAway));
   if (sentBack.size === 0) return { admitted, waiting, budget };
   // The pods that are sent back to stable use budget too. So count again, with those pods outside
@@ -95,13 +96,15 @@ function mayStayOnSuperseded(view: View, pod: TargetPod): boolean {
 function returningPods(view: View, pods: readonly TargetPod[]): readonly TargetPod[] {
   const { stable } = view;
   if (stable === null) return [];
-  const keptOffStable = new Set(podsThatSkipStable(view));
-  return startedPods(pods).filter(
+  const returning = pods.filter(
     (pod) =>
-      !keptOffStable.has(pod) &&
+      isStarted(pod) &&
       pod.link.kind === 'connected' &&
       pod.role !== 'ignored' &&
       returnsAtOnce(pod, view) &&
       needsSending(pod, createAssignment(view, pod, stable)),
   );
+  if (returning.length === 0) return [];
+  const keptOffStable = new Set(podsThatSkipStable(view));
+  return returning.filter((pod) => !keptOffStable.has(pod));
 }

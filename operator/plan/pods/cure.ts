@@ -72,6 +72,7 @@ function isStableFailing(view: View, gates: readonly GateVerdict[]): boolean {
 
 /** More than half of the pods on stable keep failing. Only pods that are replaced can count. */
 export function isStableDown(view: View): boolean {
+  if (!view.pods.some((pod) => isLastingFailure(pod, view.now))) return false;
   const onStable = startedPods(view.pods).filter((pod) => runsStable(pod, view));
   const down = onStable.filter((pod) => isLastingFailure(pod, view.now));
   // One pod that only stopped being Ready may be the leader from which the canary took over.
@@ -81,11 +82,11 @@ export function isStableDown(view: View): boolean {
 
 /** `isStableDown` for pods that reload. An unready one may be a standby, so only crashes count. */
 function isStableInCrashLoop(view: View): boolean {
+  const isLooping = (pod: TargetPod) =>
+    reloadsInPlace(pod) && isFailing(pod, view) && isLongUnready(pod, view.now);
+  if (!view.pods.some(isLooping)) return false;
   const onStable = startedPods(view.pods).filter((pod) => runsStable(pod, view));
-  const looping = onStable.filter(
-    (pod) => reloadsInPlace(pod) && isFailing(pod, view) && isLongUnready(pod, view.now),
-  );
-  return looping.length > onStable.length / 2;
+  return onStable.filter(isLooping).length > onStable.length / 2;
 }
 
 /** A crash loop, or a long time unready. One crash, such as a kill for memory, is no outage. */

@@ -53,6 +53,7 @@ function applyLimits(
   { budgets, isEarly }: Rules,
 ): readonly Replacement[] {
   const replaceable = due.filter(({ pin }) => pin?.blocked == null);
+  if (replaceable.length === 0) return [];
   const dueOf = byOwner(replaceable);
   const podsOf = byOwner(snapshot.pods);
   const releasesOf = Map.groupBy(snapshot.releases, ({ owner }) => owner.name);

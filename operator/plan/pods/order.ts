@@ -11,34 +11,35 @@ import { isCrashing, isFailing, isYetToServe } from './pod-health.ts';
 import { isOnSuperseded, runsStable } from './pod-revision.ts';
 import { reloadsInPlace, startedPods } from './state.ts';
 
-/** A pod's sort key is the digit of its group, followed by its rank. The lowest key goes first. */
+/** The lowest group goes first. */
 const GROUPS = {
   /** Changing a failing pod costs no availability, and may cure it. */
-  failing: '0',
+  failing: 0,
   /** The pod got the candidate before its template came. Any other pod would be a second canary. */
-  lacksTemplate: '1',
+  lacksTemplate: 1,
   /** The pod has an earlier edit. Taking it again lets a burst of edits use one canary. */
-  offStable: '2',
-  usual: '3',
+  offStable: 2,
+  usual: 3,
   /** The pod was created during the rollout, or a gate needs it on stable: see `freshPods`. */
-  late: '4',
+  late: 4,
   /** The pod must not be replaced. */
-  blocked: '5',
+  blocked: 5,
 };
 
 export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
   const fresh = freshPods(snapshot);
   return startedPods(snapshot.pods)
     .map((pod) => {
-      const key = groupOf(snapshot, pod, fresh) + rankInGroup(snapshot, pod);
+      const rank = rankInGroup(snapshot, pod);
       // Numbers compare faster than strings, and the first digits nearly always decide.
-      return { pod, key, prefix: Number.parseInt(key.slice(0, 7), 16) };
+      const prefix = Number.parseInt(rank.slice(0, 6), 16);
+      return { pod, group: groupOf(snapshot, pod, fresh), prefix, rank };
     })
-    .toSorted((a, b) => a.prefix - b.prefix || (a.key < b.key ? -1 : 1))
+    .toSorted((a, b) => a.group - b.group || a.prefix - b.prefix || (a.rank < b.rank ? -1 : 1))
     .map(({ pod }) => pod);
 }
 
-function groupOf(snapshot: Snapshot, pod: TargetPod, fresh: readonly TargetPod[]): string {
+function groupOf(snapshot: Snapshot, pod: TargetPod, fresh: readonly TargetPod[]): number {
   if (pod.pin?.blocked != null) return GROUPS.blocked;
   if (goesFirst(snapshot, pod)) return GROUPS.failing;
   const revision = pod.running?.revision;

@@ -19,14 +19,22 @@ import { findOpenWave, waveSize } from './waves.ts';
  * goes to the next pod.
  */
 export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): readonly TargetPod[] {
-  const inWaves = order.filter(isInWaves);
-  const slotHolders = inWaves.filter((pod) => hasSlot(snapshot, pod));
-  const others = inWaves.filter((pod) => !hasSlot(snapshot, pod));
+  const released: TargetPod[] = [];
+  const slotHolders: TargetPod[] = [];
+  const others: TargetPod[] = [];
+  // One loop, because each pass over 10,000 pods in this order misses the CPU's cache.
+  for (const pod of order) {
+    if (pod.role === 'released') released.push(pod);
+    if (!isInWaves(pod)) continue;
+    if (hasSlot(snapshot, pod)) slotHolders.push(pod);
+    else others.push(pod);
+  }
   const freeSlots = waveSize(snapshot) - slotHolders.length;
-  const next = pickNext(snapshot, slotHolders, eligiblePods(snapshot, others), freeSlots);
+  const waiting = freeSlots > 0 ? eligiblePods(snapshot, others) : [];
+  const next = pickNext(snapshot, slotHolders, waiting, freeSlots);
   // The pods of a release are judged with the wave, but have their own share: see
   // releases/reach.ts.
-  return [...order.filter(({ role }) => role === 'released'), ...slotHolders, ...next];
+  return [...released, ...slotHolders, ...next];
 }
 
 /** A wave skips disconnected pods, and usually those that are merely unready. */

@@ -44,7 +44,11 @@ export function timeoutMs(policy: Policy, pin?: Pick<Pin, 'startupMs'>): Millis 
 
 /** The managed pods whose app has started, and whose node answers. Shares refer to these pods. */
 export function startedPods(pods: readonly TargetPod[]): readonly TargetPod[] {
-  return pods.filter(({ managed, phase, isLost }) => managed && phase === 'running' && !isLost);
+  return pods.filter(isStarted);
+}
+
+export function isStarted({ managed, phase, isLost }: TargetPod): boolean {
+  return managed && phase === 'running' && !isLost;
 }
 
 export function areAllUnmanaged(pods: readonly TargetPod[]): boolean {
@@ -57,12 +61,9 @@ export function areAllUnmanaged(pods: readonly TargetPod[]): boolean {
  * config.
  */
 export function areAllPodsDown(situation: PodsAndClock): boolean {
-  const started = startedPods(situation.pods);
-  return (
-    started.length > 0 &&
-    started.every(({ ready }) => !ready) &&
-    startDeadlines(situation).length === 0
-  );
+  const { pods } = situation;
+  if (pods.some((pod) => isStarted(pod) && pod.ready)) return false;
+  return pods.some(isStarted) && startDeadlines(situation).length === 0;
 }
 
 /**
@@ -91,8 +92,12 @@ export function isSince(at: Millis, since: Millis): boolean {
 export function byOwner<T extends TargetPod>(
   candidates: readonly T[],
 ): (owner: Pick<Owner, 'name'>) => readonly T[] {
-  const groups = Map.groupBy(candidates, ({ owner }) => owner);
-  return ({ name }) => groups.get(name) ?? [];
+  // The groups are built at the first lookup, because many callers have no workload to look up.
+  let groups: Map<T['owner'], T[]> | undefined;
+  return ({ name }) => {
+    groups ??= Map.groupBy(candidates, ({ owner }) => owner);
+    return groups.get(name) ?? [];
+  };
 }
 
 /** The workload's detached pods that are still Ready. */
