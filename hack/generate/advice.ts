@@ -4,7 +4,7 @@ import type { ReasonCode } from '../../lib/model/reasons.ts';
 import type { FINDINGS } from '../../lib/model/verdict.ts';
 
 const FIX_OR_RETRY = '[Fix the edit, or retry it](#an-edit-failed).';
-const SEE_NEXT = 'The rest of the message says why.';
+const SEE_NEXT = 'The rest of the message explains why.';
 
 export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   PodRefused: `The app rejected the edit, or the sidecar could not confirm the reload. The message has [the error](#a-reload-fails). ${FIX_OR_RETRY}`,
@@ -13,26 +13,28 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   PodRestarted: `A container restarted with the edit. Read \`kubectl logs POD --previous\`. ${FIX_OR_RETRY}`,
   PodNotReady: `A pod with the edit is not Ready. Read its log, and check its readiness probe. ${FIX_OR_RETRY}`,
   GateFailed: `The message names the gate and its result. If the gate is wrong, correct the policy. ${FIX_OR_RETRY}`,
-  WorseThanBefore: `The pods have done far worse since the change, and no pod was left on stable to compare with. They go back, unless that would stop an only pod or start an old image. If they stay, revert the change, or accept it with \`kubectl reload promote\`. If going back does not help, the change is tried once more.`,
+  WorseThanBefore: `The pods have been performing much worse since the change, and no stable pod was left for comparison. They are rolled back, unless that would stop a single replica or start an old image. In that case, revert the change or accept it with \`kubectl reload promote\`. If the rollback does not help, the change is tried once more.`,
   DeadlineExceeded:
-    'The rollout made no progress within `spec.deadline`. The message says what it waited for. Fix that, then [retry the edit](#an-edit-failed).',
-  Aborted: 'A person aborted the rollout. The source still has the edit: revert it.',
-  Undone: 'A person went back to an earlier revision. The source still has the edit: revert it.',
+    'The rollout made no progress within `spec.deadline`. The message says what it was waiting for. Fix that, then [retry the edit](#an-edit-failed).',
+  Aborted: 'Someone aborted the rollout. Revert the edit, which is still in the source.',
+  Undone:
+    'Someone rolled back to an earlier revision. Revert the edit, which is still in the source.',
   ReleaseUndone:
-    'The workload went back to an earlier template, so its config went back, too. Revert the source if its content is wrong. If you meant to revert only the image, run the `kubectl reload retry` command that the status shows.',
+    'The workload was rolled back to an earlier template, and its config was rolled back with it. Revert the source if its content is wrong. If you meant to revert only the image, run the `kubectl reload retry` command that the status shows.',
   ComparingPods:
     'Wait: the edit is refused only if its pod alone fails. If both pods fail, look for a shared cause, such as a database.',
   PodsNotBack:
-    'These pods may still run the bad edit. Follow [FleetReloadRollbackFailed](#fleetreloadrollbackfailed).',
+    'These pods may still be running the bad edit. Follow [FleetReloadRollbackFailed](#fleetreloadrollbackfailed).',
   PreflightFailed:
-    'No pod got the edit. Fix the source, or `spec.preflight`. `kubectl logs job/POLICY-preflight` has the output of a command; delete that Job to check again.',
+    'The edit did not reach any pod. Fix the source or `spec.preflight`. `kubectl logs job/POLICY-preflight` has the output of a command; delete that Job to check again.',
   WindowInvalid:
-    'An entry of `spec.windows` has a mistake, so no edit rolls out. Correct it. `kubectl reload lint` finds such mistakes.',
+    'An entry in `spec.windows` is invalid, which blocks all edits. Run `kubectl reload lint` to find it.',
   RefusedEditLive: 'Follow [FleetReloadRefusedEditLive](#fleetreloadrefusededitlive).',
   TemplateRefused:
-    'A [release](../guides/releases.md) failed, and the old pods serve. `kubectl reload get NAME` shows the command that rolls it back. **Do not delete the policy first: Kubernetes would roll the template out.**',
-  InQuarantine: `The source still has content that failed. ${FIX_OR_RETRY}`,
-  NoStable: 'The first config of this policy failed, so nothing is rolled back. Fix the source.',
+    'A [release](../guides/releases.md) failed, and the old pods are still serving. `kubectl reload get NAME` shows the command that rolls it back. **Do not delete the policy first: Kubernetes would roll the template out.**',
+  InQuarantine: `The source still contains content that failed. ${FIX_OR_RETRY}`,
+  NoStable:
+    'The first config of this policy failed, so there is nothing to roll back to. Fix the source.',
 
   Unmanaged:
     'These pods get each edit directly. Follow [FleetReloadUnmanagedPods](#fleetreloadunmanagedpods).',
@@ -40,31 +42,31 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'Repair pods that are not Ready, add a replica, or relax the budget. One replica with `minAvailable: 1` never allows an eviction.',
   RefusedElsewhere: 'Fix the source, or retry the edit in the other policy.',
   AwaitingNextStart:
-    'Nothing, if the edit can wait. Otherwise delete the pod when a restart is safe. The phase is Healthy meanwhile.',
+    'No action is needed if the edit can wait. Otherwise, delete the pod when a restart is safe. The phase remains Healthy in the meantime.',
   AdoptedLive:
-    'Nothing. If new pods have the sidecar, check that a NetworkPolicy lets them reach the operator.',
+    'No action is needed. If new pods have the sidecar, check that a NetworkPolicy lets them reach the operator.',
   PolicyPaused: 'To continue, remove `spec.paused`.',
-  RolloutPaused: 'Ask that person, then run `kubectl reload resume POLICY`.',
+  RolloutPaused: 'Check with the person who paused it, then run `kubectl reload resume POLICY`.',
   Frozen:
-    "Somebody froze the namespace. `kubectl reload unfreeze NAMESPACE` ends that. A freeze of the cluster is on the operator's namespace.",
+    "The namespace is frozen. To lift the freeze, run `kubectl reload unfreeze NAMESPACE`. A cluster-wide freeze is set on the operator's namespace.",
   WindowClosed: 'Wait, or change `spec.windows`. `undo` and `retry` do not wait for a window.',
   AwaitingApproval:
     'Check the pods that have the edit. Then run `kubectl reload approve POLICY`, or `abort`.',
   NoWayBack:
-    'No earlier state is known to be better. Read the log of a failing pod, and fix the cause. If the pods on the stable revision were already crashing, the rollback waits until one of them is Ready. `kubectl reload abort` goes back at once.',
+    'No earlier state is known to be better. Read the log of a failing pod, and fix the cause. If the pods on the stable revision were already crashing, the rollback waits until one of them is Ready. `kubectl reload abort` rolls back immediately.',
   BringsBackUndone:
     'Remove that change from the source. If you want the change, run `kubectl reload approve POLICY`.',
   AwaitingDecision:
-    'The rollout failed with `onFailure: Pause`, so its pods keep the edit. `abort` rolls back. **`promote` gives the failed edit to more pods.**',
+    'The rollout failed with `onFailure: Pause`, so its pods keep the edit. `abort` rolls back. **`promote` rolls the failed edit out to more pods.**',
   AwaitingGateFix:
     'A gate cannot be measured. Correct the gate, or the Secret that the message names.',
   WebhookUnreachable: 'Repair the webhook. The rollout continues when a new pod gets a pin.',
   PodUnpinnable:
     'The webhook cannot pin a new pod, for the reason in the message. Often the pod reads keys that `spec.sources[].keys` leaves out. Fix that, and delete the pod.',
   NoRoom:
-    'The nodes or a quota have no room for an extra pod, and the Deployment may not lose one. The old pods keep serving. Add a node, raise the quota, or set `maxUnavailable: 1` in its strategy. For a single replica under a generated policy, then run `kubectl rollout restart`. See [nodes](../operations/nodes.md).',
+    'The nodes or a quota have no room for an extra pod, and the Deployment is not allowed to lose one. The old pods keep serving. Add a node, raise the quota, or set `maxUnavailable: 1` in its strategy. For a single replica under a generated policy, then run `kubectl rollout restart`. See [nodes](../operations/nodes.md).',
   PodsWait:
-    'A pod cannot be created, started or replaced. Run `kubectl describe` on the pod or workload in the message. Usual causes are a quota, a missing image, a dead node, and the strategy `OnDelete`.',
+    'A pod cannot be created, started or replaced. Run `kubectl describe` on the pod or workload in the message. Common causes are a quota, a missing image, a dead node, and the strategy `OnDelete`.',
   SourceMissing:
     'A source does not exist, and pods keep their config. Create it, correct its name in `spec.sources`, or mark it `optional`.',
   SourceTooLarge:
@@ -72,71 +74,72 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   RevisionsTooLarge:
     'The revisions of this namespace exceed [their memory](limits.md#size-limits). Abort paused rollouts, and revert refused edits.',
   RightMissing:
-    'The namespace lacks [the label](../guides/protect.md#the-label). Or the operator may not read [Secrets](install.md#secrets) here, or the [Nodes](install.md#some-namespaces-only) for `waves[].spread`. Grant the right, or change the policy.',
+    'The namespace lacks [the label](../guides/protect.md#the-label). Alternatively, the operator is not allowed to read [Secrets](install.md#secrets) here, or the [Nodes](install.md#some-namespaces-only) for `waves[].spread`. Grant the permission, or change the policy.',
   ClassUnusable:
     "The policy's class is missing or wrong, or the policy differs from [a binding class](../guides/protect.md#make-a-class-binding). No edit rolls out. See `kubectl get reloadclasses`.",
   PolicyTooLarge: 'The spec or its selector exceeds [a limit](limits.md#size-limits). Shorten it.',
   StateUnreadable:
-    'A newer operator wrote the status, or somebody edited it. Rollouts stand still, new pods start on stable, and a new pod template gets no waves. Install the newer version again. Or remove the memory: `kubectl patch rp POLICY --subresource=status --type=merge -p \'{"status":{"memory":null}}\'`. Stable and the quarantine are kept, but the operator forgets which pod templates have failed, so revert those first.',
+    'A newer operator wrote the status, or someone edited it. Rollouts are halted, new pods start on stable, and a new pod template gets no waves. Install the newer version again. Or remove the memory: `kubectl patch rp POLICY --subresource=status --type=merge -p \'{"status":{"memory":null}}\'`. Stable and the quarantine are kept, but the operator forgets which pod templates have failed, so revert those first.',
   RevisionGone:
     'A copy of a revision was deleted or changed, so a rollback may fail. [Restore the copy](#a-copy-is-gone).',
   RevisionNotKept:
-    'The operator cannot create its copy of a revision. Fix the quota or admission rule in the message. The Helm value `copyLabels` adds labels that a rule demands.',
+    'The operator cannot create its copy of a revision. Fix the quota or admission rule in the message. The Helm value `copyLabels` adds any labels that a rule requires.',
   PolicyConflict:
     'An older policy manages the same pods or volume, so this policy does nothing. Merge the two, or give each app its own volume.',
   HeldByUndo:
-    'A person undid this content. Revert it in the source, or [retry it](#an-edit-failed).',
+    'Someone undid this content. Revert it in the source, or [retry it](#an-edit-failed).',
   AwaitingRetry: 'Retry only if the edit was not the cause of the failure.',
 
   AwaitingSources:
-    "The policy is new. If this stays, read [the operator's log](#the-operator-logs-an-error).",
+    "The policy is new. If this persists, read [the operator's log](#the-operator-logs-an-error).",
   AwaitingReports:
     'The leader has changed. If this lasts over a minute, see [FleetReloadNoLeader](#fleetreloadnoleader).',
   AwaitingPods: 'Wait. `kubectl reload get POLICY` lists the pods.',
   AwaitingFirstPod: 'Start the app, or correct `spec.targets`.',
   NoPodReady:
     'Run `kubectl describe pod POD`. If pods are Ready, [their sidecars are not connected](#a-sidecar-is-not-connected).',
-  Baking: 'Wait. `kubectl reload promote POLICY` skips this bake and its gates.',
+  Baking: 'Wait, or run `kubectl reload promote POLICY` to skip this bake and its gates.',
   PodRestarting: 'The policy allows this restart. The pod fails if it does not become Ready again.',
   PodsNotReady: 'Repair these pods, and the rollout continues.',
-  ReleaseInProgress: 'Wait. If this stays, run `kubectl describe` on the workload.',
-  AwaitingStablePods: 'The second try starts by itself. Repair pods that are not Ready.',
+  ReleaseInProgress: 'Wait. If this persists, run `kubectl describe` on the workload.',
+  AwaitingStablePods: 'The second try starts automatically. Repair pods that are not Ready.',
   PodsBehind:
     'These pods missed the rollout. They catch up when they are Ready and connected, and nothing holds the policy. Run `kubectl reload doctor POD`.',
   RevisionWaits: SEE_NEXT,
   RevisionComesNext: SEE_NEXT,
-  RevisionComesAfter: 'With `onNewRevision: Finish`, the running rollout ends first.',
-  JustBegun: 'The newer edit follows in a few seconds.',
+  RevisionComesAfter: 'With `onNewRevision: Finish`, the current rollout finishes first.',
+  JustBegun: 'The newer edit will start in a few seconds.',
   AwaitingTemplate: 'This takes two seconds.',
   AwaitingEdit: 'This takes under three seconds.',
   AwaitingQuiet: 'The wait ends after `trigger.maxWait` at the latest.',
   AwaitingInterval: 'Wait, or lower that interval.',
-  AwaitingTurn: 'If this stays, look at the other policy.',
+  AwaitingTurn: 'If this persists, check the other policy.',
   PromotionHeld: 'Promote does not skip a pause, a freeze or a closed window.',
   RenewalComesAfter: 'Wait. See [renewed Secrets](../guides/renewed-secrets.md).',
   RenewalWaits: '`trigger.renewalInterval` sets this wait.',
   Pinning:
-    'Somebody ran `kubectl reload pin`, or pods started while the webhook was unavailable. Wait.',
+    'Someone ran `kubectl reload pin`, or pods started while the webhook was unavailable. Wait.',
   Leaving: 'Wait. See [leaving](../guides/leaving.md).',
-  PreflightRunning: 'Preflight checks the edit. Its Job is created only while the app has a pod.',
+  PreflightRunning:
+    'Preflight is checking the edit. Its Job is created only while the app has a pod.',
   GateUnknown:
-    "A gate has no result yet. If this stays, try its query or URL yourself. A NetworkPolicy or a mesh may keep the operator from the gate's port.",
-  SourcesWentBack: 'Somebody reverted the edit, which ended its rollout.',
+    "A gate has no result yet. If this persists, try its query or URL yourself. A NetworkPolicy or a mesh may be blocking the operator's access to the gate's port.",
+  SourcesWentBack: 'Someone reverted the edit, which ended its rollout.',
   SourcesFailedBefore: `The rollout has ended. ${FIX_OR_RETRY}`,
   GoingBack: 'The rollback is running. `kubectl reload get POLICY` shows which pods are back.',
   Suspected:
-    'A pod with the edit had more [errors](../concepts/errors.md), and went back. Another pod tries the edit by itself.',
+    'A pod with the edit had more [errors](../concepts/errors.md), and was rolled back. The edit is automatically tried on another pod.',
   Undecided:
     'A pod failed, but the edit may not be the cause. The edit gets a second try. Look for a cause that all pods share.',
   CanaryFailing: 'Read `kubectl logs POD --previous` now: a rollback deletes the pod.',
   NoWaves:
-    'All pods change at the pace of their workload, and a failure may not be rolled back. Watch the app.',
+    'All pods change at the pace of their workload, and a failure may not be rolled back. Monitor the app.',
   Unclassified: 'Another version of the operator wrote this reason. Read the message.',
 
   UpToDate: 'Nothing to do.',
   Succeeded: 'The message says what the last wave checked.',
-  Adopted: 'A new policy took the present content as stable.',
-  AdoptedUnproved: 'A new policy took the present content as stable.',
+  Adopted: 'A new policy adopted the current content as stable.',
+  AdoptedUnproved: 'A new policy adopted the current content as stable.',
   AdoptedRelease:
     'Check the app yourself, because no gate has judged this release. `kubectl reload pin` protects its pods again.',
   AdoptedAgain: 'The policy was restored or created again, and found its stable revision.',
@@ -149,16 +152,17 @@ export const ADVICE_ON_PODS: Readonly<
   Record<Exclude<(typeof FINDINGS)[number], ReasonCode> | 'Protected', string>
 > = {
   PodsFailing:
-    'At least a tenth of the pods crash again and again, or stopped being Ready. The operator does not act on this. During the first minute of new pods, the phase is `Progressing`. If the last edit is the cause, run `kubectl reload undo POLICY`.',
-  Outage: 'Pods on stable fail a gate, too. Repair the app or its dependency, or correct the gate.',
+    'At least a tenth of the pods are crashing repeatedly or are no longer Ready. The operator does not act on this. During the first minute of new pods, the phase is `Progressing`. If the last edit is the cause, run `kubectl reload undo POLICY`.',
+  Outage:
+    'Pods on stable are also failing a gate. Repair the app or its dependency, or correct the gate.',
   PodsMayBeOlder:
     'Pods without a pin started before the last edit. `kubectl reload pin POLICY` replaces them in waves.',
   SecretsUnseen:
-    'Pods read Secrets that the operator may not see. [Grant the right](install.md#secrets), or list the other sources in `spec.sources`.',
+    'Pods read Secrets that the operator is not allowed to read. [Grant the permission](install.md#secrets), or list the other sources in `spec.sources`.',
   PodsUnpinned:
     'Pods read the live sources, so a bad edit reaches them. Run `kubectl reload pin POLICY` before the next edit.',
   ReadsLive:
-    'Edits arrive as without Fleet Reload. `kubectl reload status` gives the reason for each source.',
+    'Edits arrive as they would without Fleet Reload. `kubectl reload status` gives the reason for each source.',
   InvalidDelivery:
     'Correct the annotation that the message names. No serving pod is replaced until then.',
   SidecarMissing:
@@ -166,7 +170,7 @@ export const ADVICE_ON_PODS: Readonly<
   Delivered:
     'The pods have the new files. If the app does not reread them, restart it when that is safe.',
   PinLeftOver:
-    'The delivery has changed to Live. Pods from before still have a pin or the sidecar, and get no edits. Delete them when a restart is safe.',
+    'The delivery has changed to Live. Older pods still have a pin or the sidecar, and do not receive edits. Delete them when a restart is safe.',
   NoPods: 'The selector matches no pod. Correct `spec.targets`, unless the app is scaled to zero.',
   Protected: 'Every pod is pinned or has the sidecar, and the operator sees the sources.',
 };
