@@ -49,7 +49,7 @@ const HEALTHY = {
   AdoptedLive: reason(
     ['revision'],
     ({ revision }) =>
-      `${revision} is applied without waves, because no sidecar can reach the operator`,
+      `${revision} is applied without waves, because no pod has a sidecar that can reach the operator`,
   ),
   AdoptedAgain: reason(
     ['revision'],

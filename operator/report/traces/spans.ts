@@ -28,7 +28,7 @@ const NAMESPACE = 'k8s.namespace.name';
 /** A rollout, by the policy's uid and the rollout's number. */
 type Rollout = { readonly uid: string; readonly rollout: number };
 
-/** Parts of a rollout that have spans below them. `way back` is the rollback. */
+/** Parts of a rollout that have spans below them. */
 type Part = 'rollout' | 'rollback' | `wave ${number}`;
 
 /**

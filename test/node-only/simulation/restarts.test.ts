@@ -398,7 +398,7 @@ async function checkRecovery(
   if (
     fleet.progress?.candidate != null &&
     fleet.progress.phase === 'Degraded' &&
-    /waiting for a person|after a fix/.test(fleet.message)
+    /waiting for you|after a fix/.test(fleet.message)
   ) {
     fleet.text = 'good again';
     await settle(fleet);
