@@ -157,9 +157,10 @@ export function sharedWithOlder(
 }
 
 /**
- * Returns a function that names the `<source>-stable` object on which a new sidecar starts, until the operator answers it.
- * A policy without a stable revision has written no object of its own, and may be waiting for these very pods. They start on the older
- * policy's object.
+ * Returns a function that names the object from which a new sidecar takes its first files, before
+ * it is connected. That is `<source>-stable`. If an older policy shares the source, the name also
+ * contains this policy's name. A policy writes that object only when it has a stable revision, and
+ * may need running pods to get one. Until then, its pods use the older policy's object.
  */
 export function startsOn(
   policy: ReloadPolicy,
@@ -199,10 +200,9 @@ export function sidecarOf({ metadata, spec }: Pick<ReloadPolicy, 'metadata' | 's
     if (!hasUnnamedSidecar) return null;
     const stableReferences = refersTo.filter((ref) => ref.endsWith('-stable'));
     // A sidecar that was written by hand may have no source to start on.
-    return stableReferences.length === 0 ||
-      sources.some(indexReferences(stableReferences).hasStable)
-      ? SIDECAR_CONTAINER
-      : null;
+    if (stableReferences.length === 0) return SIDECAR_CONTAINER;
+    const startsOnOurSource = sources.some(indexReferences(stableReferences).hasStable);
+    return startsOnOurSource ? SIDECAR_CONTAINER : null;
   };
 }
 
@@ -215,9 +215,9 @@ export function conflictWith(
   policy: ReloadPolicy,
   pods: readonly Pod[],
 ): string | null {
-  const { metadata, spec } = older;
-  if (metadata.deletionTimestamp !== undefined || takesNoPods(older)) return null;
-  const sharedPods = pods.filter((pod) => selects(spec.targets, pod));
+  const olderName = older.metadata.name;
+  if (older.metadata.deletionTimestamp !== undefined || takesNoPods(older)) return null;
+  const sharedPods = pods.filter((pod) => selects(older.spec.targets, pod));
   const [first] = sharedPods;
   if (first === undefined) return null;
   const message = (pod: Pod, what: string) =>
@@ -225,14 +225,14 @@ export function conflictWith(
   if (alwaysReplacesPods(older) && alwaysReplacesPods(policy))
     return message(
       first,
-      `is replaced by the older policy ${metadata.name}, which rolls out the sources of both`,
+      `is replaced by the older policy ${olderName}, which rolls out the sources of both`,
     );
   if (mayReplacePods(older) && mayReplacePods(policy))
-    return message(first, `is replaced by the older policy ${metadata.name} too`);
+    return message(first, `is replaced by the older policy ${olderName} too`);
 
   const [sidecarOfOlder, sidecarOfPolicy] = [sidecarOf(older), sidecarOf(policy)];
   const sources = sourcesOf(policy.spec.sources);
-  const sharedSources = sourcesOf(spec.sources).filter(({ kind, name }) =>
+  const sharedSources = sourcesOf(older.spec.sources).filter(({ kind, name }) =>
     sources.some((it) => it.kind === kind && it.name === name),
   );
   for (const pod of sharedPods) {
@@ -240,17 +240,17 @@ export function conflictWith(
     const sharesSidecar =
       container !== null && !alwaysReplacesPods(older) && container === sidecarOfOlder(pod);
     // A policy with its own sidecar has its own volumes too.
-    const source =
-      container === null || sharesSidecar ? sharedSources.find(isUsedBy(pod)) : undefined;
+    const hasOwnSidecar = container !== null && !sharesSidecar;
+    const source = hasOwnSidecar ? undefined : sharedSources.find(isUsedBy(pod));
     if (source !== undefined)
       return message(
         pod,
-        `has ${source.kind} ${source.name} in a volume that belongs to the older policy ${metadata.name}`,
+        `has ${source.kind} ${source.name} in a volume that belongs to the older policy ${olderName}`,
       );
     if (sharesSidecar)
       return message(
         pod,
-        `has one sidecar, and it belongs to the older policy ${metadata.name}: recreate the pod`,
+        `has one sidecar, and it belongs to the older policy ${olderName}: recreate the pod`,
       );
   }
   return null;

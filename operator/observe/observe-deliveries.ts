@@ -1,7 +1,8 @@
 /**
  * Collects the input for lib/delivery/choose-deliveries.ts. A "delivery" is the way in which an
  * edit of one source reaches the pods of a generated policy, such as Watch or Restart. This file
- * also adapts pods that were created under an earlier delivery.
+ * also adapts pods that were created under an earlier delivery, and finds a profile's counters.
+ * A workload's "shape" is the part of its pod template that says how it uses its sources.
  */
 
 import type { Profile } from '../../crds/profile.ts';
@@ -69,12 +70,13 @@ export async function observeDeliveries(
   if (workload === undefined || shape === undefined) return null;
 
   const followed = sourcesOf(policy?.spec.sources ?? []).map(keyOfSource);
-  const categories = new Map<string, SourceState>();
+  const sourceStates = new Map<string, SourceState>();
   for (const { source } of shape.uses) {
     const state = await context.discovery.stateOf(source, workload);
-    // A source keeps its delivery while it is deleted and created again.
+    // A source keeps its delivery while it is deleted and created again. The policy lists it
+    // without the hash that kustomize appends to its name.
     const isAwaited = state === 'missing' && followed.includes(withoutHash(source));
-    if (!isAwaited) categories.set(source, state);
+    if (!isAwaited) sourceStates.set(source, state);
   }
 
   const profiles = profilesOfClass(context.classOf(className));
@@ -83,7 +85,7 @@ export async function observeDeliveries(
     workload: { ...workload, wanted },
     shape,
     profiles,
-    categories,
+    categories: sourceStates,
   });
   return { ...deliveries, canRunTwice: canRunTwice(deliveries, shape) };
 }
@@ -104,7 +106,8 @@ function expectedPods(
 
   // A single-pod workload that is scaled to zero for maintenance keeps its delivery.
   const harm = policy?.status?.memory?.harm;
-  return harm === 'OnlyPodStops' || harm === 'OnlyPodHoldsState' ? 1 : 0;
+  const hadOnePod = harm === 'OnlyPodStops' || harm === 'OnlyPodHoldsState';
+  return hadOnePod ? 1 : 0;
 }
 
 /** The pod has a pin and no sidecar, so it gets an edit only by being replaced. */
@@ -114,9 +117,10 @@ export function isOnlyPinned(pod: Pod): boolean {
 
 /**
  * After a change from Watch to Restart, running pods still have the sidecar. They count as pods
- * without a pin: they run stable, and the next edit replaces them.
+ * without a pin: they run stable, and the next edit replaces them. So the returned copy has no
+ * slot, and refers to the live sources of its template instead of our copies.
  */
-export function withoutIdleSidecar(pod: Pod, template: Template | undefined): Pod {
+export function asUnpinnedPod(pod: Pod, template: Template | undefined): Pod {
   if (template?.usages === undefined) return pod;
   const { slot: _, ...unpinned } = pod;
   return { ...unpinned, refersTo: Object.keys(template.usages) };

@@ -13,7 +13,7 @@ import { type Template, templateName } from '../../lib/kube/templates.ts';
 import {
   deliveriesOfPolicy,
   type ObservedDeliveries,
-  withoutIdleSidecar,
+  asUnpinnedPod,
 } from './observe-deliveries.ts';
 import { selectedPods, withOtherWorkloads } from './selected-pods.ts';
 import type { Millis, Owner } from '../../lib/model/situation.ts';
@@ -88,7 +88,7 @@ export async function observeWorkloads(
   const specs = digestSpecs(owners);
   const hasIdleSidecars = deliveries !== null && alwaysReplacesPods(policy);
   return {
-    selected: hasIdleSidecars ? withoutIdleSidecars(present.pods, templates) : present.pods,
+    selected: hasIdleSidecars ? asUnpinnedPods(present.pods, templates) : present.pods,
     otherWorkloads: [...found.workloads.keys()],
     workloadOf,
     templates,
@@ -127,11 +127,11 @@ function createBoundTest(
   };
 }
 
-function withoutIdleSidecars(pods: readonly Pod[], templates: readonly Template[]): readonly Pod[] {
+function asUnpinnedPods(pods: readonly Pod[], templates: readonly Template[]): readonly Pod[] {
   return pods.map((pod) => {
     if (!pod.managed) return pod;
     const template = templates.find(({ name }) => name === templateOfPod(pod));
-    return withoutIdleSidecar(pod, template);
+    return asUnpinnedPod(pod, template);
   });
 }
 

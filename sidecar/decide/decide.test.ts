@@ -3,7 +3,8 @@
  * reload) and verify. These tests interrupt it at each step.
  * `fleet` is one simulated pod: see ../testing/fleet-of-one.ts. `assigned('r2', '2.1')` assigns
  * revision r2 as attempt 2.1, and `fleet.fires` lists the app's reloads. The entry `r1 after bad
- * 2.1` is the reload that went back to r1 after that attempt failed.
+ * 2.1` is the reload that went back to r1 after that attempt failed. `2.r1` is the first attempt of
+ * a rollback. For the proofs, such as `Booted`, see `Proof` in lib/protocol/protocol.ts.
  */
 
 import assert from 'node:assert/strict';
@@ -218,7 +219,11 @@ describe('a refusal', () => {
     fleet.crash();
     assert.equal(fleet.journal().refused?.message, 'it kept its workers; back on r1');
     fleet.post(assigned('r1', '2.r1'));
-    assert.equal(fleet.journal().refused?.attempt, '2.1', 'to run what runs is no try');
+    assert.equal(
+      fleet.journal().refused?.attempt,
+      '2.1',
+      'the running revision is not a new attempt',
+    );
     fleet.post(assigned('r2', '3.1'));
     fleet.settle();
     assert.equal(fleet.journal().refused, null);

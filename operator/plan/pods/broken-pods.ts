@@ -19,6 +19,7 @@ export function countTolerated(
   owner: Owner,
   unready: readonly TargetPod[],
 ): number {
+  // A pod that has reported no revision has not received the candidate.
   const isOnStable = (pod: TargetPod) => pod.running === null || runsStable(pod, snapshot);
   const broken = unready.filter((pod) => isOnStable(pod) && isDown(pod, snapshot));
   return snapshot.candidate === null
@@ -42,21 +43,22 @@ function toleratedInRollout(
 
 /**
  * A rollback has to end, so it tolerates every broken pod, except one successor for each detached
- * pod. With 3 new pods that never became Ready and 1 detached pod, it tolerates 2.
+ * pod: that replacement is still under way, and so uses the budget. With 3 new pods that never
+ * became Ready and 1 detached pod, it tolerates 2.
  */
 function toleratedInRollback(
   snapshot: Snapshot,
   owner: Owner,
   broken: readonly TargetPod[],
 ): number {
-  // A pod is new if it was not yet unready when the rollout began. The youngest pods are new too,
-  // because a successor seems older than the rollout if the cluster's clocks are behind ours.
-  const youngest = findAwaitedSuccessors(snapshot, owner);
+  // A pod is new if it was created or became unready during the rollout. Known successors always
+  // count as new, because they seem older than the rollout if the cluster's clocks are behind ours.
+  const knownSuccessors = findAwaitedSuccessors(snapshot, owner);
   const isNew = (pod: TargetPod) =>
-    youngest.includes(pod) || !wasUnreadyBefore(snapshot.rollout, pod);
+    !wasUnreadyBefore(snapshot.rollout, pod) || knownSuccessors.includes(pod);
   const possibleSuccessors = broken.filter((pod) => isNew(pod) && isYetToServe(pod));
-  const awaitedSuccessors = Math.min(possibleSuccessors.length, owner.detached.length);
-  return broken.length - awaitedSuccessors;
+  const replacementsUnderWay = Math.min(possibleSuccessors.length, owner.detached.length);
+  return broken.length - replacementsUnderWay;
 }
 
 function wasUnreadyBefore({ startedAt }: Rollout, { unreadySince, bornAt }: TargetPod): boolean {

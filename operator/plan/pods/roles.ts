@@ -9,12 +9,12 @@
  * fails with and without the candidate (uncured.ts), or if its node is lost (lost.ts).
  *
  * The pods are copies, and `view.situation.pods` keeps the originals. Three more fields may change:
- * - `managed`, for the new pods of a policy that leaves.
+ * - `managed`, for the new pods of a policy with `mode: Leave`.
  * - `running`, for a pod that has no sidecar to report it.
  * - `isBehind`, for a pod that lacks the candidate's template or pin, whatever content it has.
  */
 
-import type { TargetPod } from '../../../lib/model/situation.ts';
+import type { Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { currentRestart } from '../causes.ts';
 import type { Release, Snapshot } from '../snapshot.ts';
 import { isPinnedTo } from './pod-revision.ts';
@@ -37,13 +37,17 @@ export function assignRoles(snapshot: Snapshot): readonly TargetPod[] {
 function withPinnedRevision({ candidate, stable }: Snapshot, pod: TargetPod): TargetPod {
   const { pin, bornAt } = pod;
   if (pin === undefined) return pod;
-  // A pin fits several revisions if they differ only in sources that the pod does not read.
-  const candidateOrStable = [candidate, stable].find((revision) => isPinnedTo(pod, revision));
-  const pinned = candidateOrStable ?? pin.on?.[0] ?? OTHER_REVISION;
+  // The proof `Booted` says that the app had the revision from its start, without a reload.
+  const withRevision = (revision: Revision | null): TargetPod => ({
+    ...pod,
+    running: { revision, at: bornAt, proof: 'Booted' },
+  });
+  const matchingRevisions = pin.on;
   // A pod with unknown content counts as running stable, so a wave replaces it like the others.
-  const isContentUnknown = pin.on === null;
-  const revision = isContentUnknown ? stable : pinned;
-  return { ...pod, running: { revision, at: bornAt, proof: 'Booted' } };
+  if (matchingRevisions === null) return withRevision(stable);
+  // A pin matches several revisions if they differ only in sources that the pod does not read.
+  const candidateOrStable = [candidate, stable].find((revision) => isPinnedTo(pod, revision));
+  return withRevision(candidateOrStable ?? matchingRevisions[0] ?? OTHER_REVISION);
 }
 
 /**
@@ -59,8 +63,8 @@ function markIfBehind(snapshot: Snapshot, pod: TargetPod, release: Release | und
   }
   // In a release without an edit, the pods of other workloads must not count as canaries.
   const isReleaseWithoutEdit = candidate !== null && candidate === stable;
-  const isOfOtherWorkload = release?.stage !== 'open';
-  if (isReleaseWithoutEdit && isOfOtherWorkload)
+  const hasOpenRelease = release?.stage === 'open';
+  if (isReleaseWithoutEdit && !hasOpenRelease)
     return { ...pod, role: pod.role ?? 'stable', isBehind: true };
   return pod;
 }

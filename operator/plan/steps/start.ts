@@ -31,14 +31,15 @@ export type Start = {
 };
 
 /**
- * The result is built on `state`. That is `view.state`, unless the caller has just changed the
- * quarantine or `takenBack`.
+ * Starts a rollout, and opens its first wave unless that needs an approval. The result is built on
+ * `state`: usually `view.state`, or a copy in which the caller has recorded a failure or an undo.
  */
 export function startRollout(view: View, state: State, start: Start): State {
   const { taken, heldBack } = divideTemplates(view, start);
   const rollout = createRollout(view, start, heldBack);
   const pending: State = {
     ...state,
+    // Stable takes over the pod specs that serve now, so that a rollback returns to those.
     stable: followServingSpecs(view),
     rollout,
     quarantined: quarantineDuring(start, state),
@@ -95,7 +96,7 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
     actions: [],
     uncured: [],
     unhealthy: findUnhealthy(view),
-    // Without replicas a rollout passes at once. A SecondTry or Rescue must prove itself on a pod.
+    // Without replicas a rollout passes at once. A last try of failed content needs a pod.
     isAtZero: isScaledToZero(view) && !causeOf(start).isLastTry,
   };
 }
