@@ -115,11 +115,13 @@ function findUndocumentedWrites(all: readonly Managed[]): readonly string[] {
 }
 
 /**
- * The documented writes: a policy's status, detaching a pod, bounding a ReplicaSet, and a freeze
- * through the plugin.
+ * The documented writes: the status of a policy or a request, detaching a pod, bounding a
+ * ReplicaSet, and a freeze through the plugin.
  */
 function isDocumented(kind: string, { manager, subresource, fieldsV1 = {} }: Manager): boolean {
   if (kind === 'ReloadPolicy') return subresource === 'status';
+  // The plugin creates requests, and the operator only answers them.
+  if (kind === 'ReloadRequest') return manager === 'kubectl-reload' || subresource === 'status';
   if (kind === 'Pod')
     return (
       manager === 'fleet-reload' &&
