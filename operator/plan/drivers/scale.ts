@@ -24,7 +24,7 @@ export const scaleDriver: Driver = {
   keepsOldTemplate: true,
   move: (view) => ({ sets: sizeSets(view) }),
   wakeTimes: (view) => {
-    const podsOf = byOwner(view.releases.length === 0 ? [] : view.pods);
+    const podsOf = byOwner(view.pods);
     return view.releases.map((release) => leftAloneUntil(view, release, podsOf(release.owner)));
   },
 };
