@@ -19,7 +19,7 @@ export function countTolerated(
   owner: Owner,
   unready: readonly TargetPod[],
 ): number {
-  // A pod that has reported no revision has not received the candidate.
+  // A pod that has reported no revision counts as being on stable.
   const isOnStable = (pod: TargetPod) => pod.running === null || runsStable(pod, snapshot);
   const broken = unready.filter((pod) => isOnStable(pod) && isDown(pod, snapshot));
   return snapshot.candidate === null

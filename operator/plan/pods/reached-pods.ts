@@ -22,7 +22,7 @@ export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): re
   const released: TargetPod[] = [];
   const slotHolders: TargetPod[] = [];
   const others: TargetPod[] = [];
-  // One loop, because each pass over 10,000 pods in this order misses the CPU's cache.
+  // One loop is faster than several filters, and a policy may have 10,000 pods.
   for (const pod of order) {
     if (pod.role === 'released') released.push(pod);
     if (!isInWaves(pod)) continue;
