@@ -22,11 +22,17 @@ export type TargetPod = {
   readonly isLost?: true;
   /** `booting`: the app has not started yet. Percentages of pods leave such a pod out. */
   readonly phase: 'booting' | 'running';
-  /** Every app container is ready. Our own sidecar does not count. This is not the pod's Ready condition, which the next two fields follow. */
+  /**
+   * The meaning depends on how the pod gets new config:
+   * - If it reloads: every app container is ready. Our own sidecar does not count.
+   * - If it is replaced: the pod has been Ready for its workload's `minReadySeconds`.
+   *
+   * In contrast, `unreadySince` and `readySince` follow the pod's Ready condition.
+   */
   readonly ready: boolean;
   /** When the pod stopped being Ready, to the second. Null while it is Ready, or where Kubernetes does not say. */
   readonly unreadySince: Millis | null;
-  /** Since when the pod is Ready. Absent while it is not. */
+  /** When the pod last became Ready. Absent while it is not Ready. */
   readonly readySince?: Millis | undefined;
   /** The observed start times of the app's containers. For a pod that is replaced, the first start is left out. */
   readonly startedAt: readonly Millis[];
@@ -83,11 +89,17 @@ export type Pin = {
   readonly isPinned: boolean;
   /** Why the webhook could not pin the pod. Such a pod is unmanaged. Null if the webhook pinned it, or did not try. */
   readonly unpinnable: string | null;
-  /** The known revisions whose objects the pod refers to. Several, where they differ only in what the pod does not read. Null: unknown. */
+  /**
+   * The known revisions that match the pod's config, or null if that config is unknown. For
+   * example, if r1 and r2 differ only in a source that the pod does not read, both are listed.
+   */
   readonly on: readonly Revision[] | null;
   /** The pod reads a live object, and started before the object's last edit. The content that the pod has is unknown. */
   readonly mayBeOlder?: boolean;
-  /** The workload reads its sources live by now, so no edit reaches this pinned pod. */
+  /**
+   * The pod is still pinned, but its workload has since switched to reading the live sources. No
+   * edit reaches this pod.
+   */
   readonly isLeftover?: boolean;
   /** Present if a sidecar delivers the files that the app starts with. `starting`: it is still waiting for them. */
   readonly sidecar?: 'starting' | 'running';
@@ -97,13 +109,21 @@ export type Pin = {
   readonly startupMs: Millis;
   /** When the pod was Ready for the first time. Null where it never was, as far as this leader saw. */
   readonly firstReadyAt: Millis | null;
-  /** When the pod has been Ready for the owner's `minReadySeconds`. Null while it is not Ready. */
+  /**
+   * The time when the pod became Ready, plus its workload's `minReadySeconds`. This can be in the
+   * future. Null while the pod is not Ready.
+   */
   readonly readyAt: Millis | null;
   /** Why the pod must not be replaced, for example because its successor would have another template. Otherwise null. */
   readonly blocked: string | null;
   /** Why the API server refused to replace the pod, or null. */
   readonly unreplaced: string | null;
-  /** Why the pod does not run. `ended`: a container ended. `config`: one cannot start. `outside`: the pod's config cannot be the cause. */
+  /**
+   * Why the pod is not running, or null if no problem is known. The causes are:
+   * - `ended`: a container has exited.
+   * - `config`: a container cannot start.
+   * - `outside`: the config cannot be at fault, as when the pod cannot be scheduled.
+   */
   readonly trouble: {
     readonly cause: 'ended' | 'config' | 'outside';
     readonly message: string;
@@ -111,12 +131,16 @@ export type Pin = {
   } | null;
 };
 
-/** The state of the sidecar's stream. `unreported`: the sidecar has not reported to this leader yet. */
+/**
+ * The state of the sidecar's connection to the operator. `unreported` means that the sidecar has
+ * not reported to this leader yet, and `away` that it has disconnected.
+ */
 export type Link =
   | { readonly kind: 'unreported' }
   | { readonly kind: 'connected' }
   | { readonly kind: 'away'; readonly since: Millis };
 
+/** The revision that a pod is running. `at` is the time when the pod got it. */
 export type Running = {
   /** The name of a known revision, or `other`. Null if the pod has no files yet. */
   readonly revision: Revision | null;

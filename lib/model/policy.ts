@@ -1,6 +1,6 @@
 /** A ReloadPolicy's spec as the planner reads it: defaults are filled in, and durations are in milliseconds. */
 
-/** 16 hex digits that name a revision. Equal content is an equal revision. */
+/** 16 hex digits that name a revision. Identical content has the same revision. */
 export type Revision = string;
 
 /** Names one try to give a pod a revision, as `<rollout>.<try>`: `7.1`. */
@@ -63,7 +63,15 @@ export type Wave = {
 /** A number of pods, or a percentage of all pods. */
 export type Share = number | `${number}%`;
 
-/** A gate that lib/gates/ measures and the planner judges. `kind` is the kind of its measurements. `failures`: how many bad measurements in a row fail the gate. */
+/**
+ * A check that lib/gates/ measures and the planner judges. `kind` says what is measured:
+ * - `values`: the results of a metrics query.
+ * - `answers`: the responses to HTTP requests to the pods.
+ * - `errors`: the errors of the canaries, compared with those of the pods on stable.
+ * - `job`: the result of a Job.
+ *
+ * `failures` is the number of consecutive bad measurements that fail the gate.
+ */
 export type Gate =
   | {
       readonly kind: 'values';
@@ -73,7 +81,7 @@ export type Gate =
       readonly failures: number;
       readonly noData: 'Pause' | 'Fail' | 'Pass';
       readonly dryRun: boolean;
-      /** The query names {{control}}: without any pod on stable there is nothing to compare with. */
+      /** The query uses `{{control}}`, the pods on stable, so it needs at least one such pod. */
       readonly comparesControl: boolean;
     }
   | { readonly kind: 'answers'; readonly name: string; readonly failures: number }

@@ -20,7 +20,10 @@ export type Target = {
  * has no other durable state. The planner itself works on `State`, in operator/plan/rollout.ts.
  */
 export type Progress = {
-  /** Rollouts of this policy so far; the present one is `<policy>-<n>`. Recorded before the Reload is made. */
+  /**
+   * The number of the latest rollout, or 0 before the first one. It is recorded before the
+   * rollout's Reload, `<policy>-<number>`, is created.
+   */
   readonly rollout: number;
   /** The last revision that passed its last gate. */
   readonly stable: Revision | null;
@@ -44,7 +47,10 @@ export type Progress = {
   readonly progressedAt: Millis | null;
   /** The start of the trial, which replaces two failed pods, one on stable and one on the candidate, to see whether the candidate is at fault. Null without a trial. */
   readonly trialStartedAt: Millis | null;
-  /** Why a gate failed, where `onFailure: Pause` leaves the decision to a person. */
+  /**
+   * A failure that has not been rolled back. The rollout is waiting for a person, as with
+   * `onFailure: Pause`, or for its pods to recover.
+   */
   readonly failed: Failure | null;
   /** The number of pod failures that a person accepted by `promote`. */
   readonly forgiven: number;
@@ -91,7 +97,10 @@ export type Progress = {
   readonly edits: readonly ObservedEdit[];
   /** The name of the last accepted request, so that it is not applied twice. */
   readonly request: string | null;
-  /** The last refused request. The refusal is recorded first, so that no other leader accepts it. */
+  /**
+   * The last refused request: `reload` identifies it, and `refused` says why. This is recorded
+   * before the request is answered, so that a later leader cannot accept it.
+   */
   readonly refusal: { readonly reload: string; readonly refused: string } | null;
   /** How the last rollout ended; null while it runs, and while its pods return to stable. */
   readonly outcome: Outcome | null;
@@ -126,8 +135,8 @@ export type ReleaseRecord = {
   /** The template has passed, or needed no rollout. The record stays until the pods of older templates are gone. */
   readonly isPassed: boolean;
   /**
-   * Set for a "late" template, which came when its edit was already rolling out. The edit had only
-   * `Begun`, or had `Served` in the old template.
+   * Set if the template arrived while its edit was already rolling out. `Served` means that the
+   * edit had reached a bake in the old template, and `Begun` that it had not.
    */
   readonly earlierEdit?: 'Begun' | 'Served' | undefined;
 };
@@ -172,7 +181,10 @@ export type StartCause =
     }
   | ({ readonly kind: 'Retry' | 'Undo' | 'Rollback' } & Attribution);
 
-/** Why a rollout, or the release of one workload, has no waves: way-back.ts describes each. */
+/**
+ * Why a rollout, or the release of one workload, has no waves. `NO_WAVES` in
+ * operator/plan/way-back.ts describes each value.
+ */
 export type NoWaves =
   | 'GoingBack'
   | 'NeverReady'
@@ -186,7 +198,7 @@ export type NoWaves =
 
 export type Outcome = 'Succeeded' | 'RolledBack' | 'RollbackFailed' | 'Superseded' | 'Aborted';
 
-/** `pods`: how many the wave reached. */
+/** The record of a wave that was opened. `pods` is the number of pods that it reached. */
 export type WaveRecord = {
   readonly upTo: Share;
   readonly openedAt: Millis;

@@ -1,4 +1,8 @@
-/** The reasons of a policy's conditions. They are API. The detail codes that they group can change in any version. */
+/**
+ * The values of `reason` in a policy's conditions. Each one groups detailed codes from reasons.ts
+ * and verdict.ts: for example, `WindowClosed` is shown as `Frozen`. The public reasons are part of
+ * the API, whereas the detailed codes can change in any version.
+ */
 
 import type { ReasonCode } from './reasons.ts';
 import type { Finding } from './verdict.ts';

@@ -424,19 +424,23 @@ export function listReasons(): readonly {
     .map((it) => ({ code: it.reason, phase: phaseOf([it]), words: say(it) }));
 }
 
-/** The main code of the reasons, for conditions, Events and metrics. */
+/**
+ * The main code of the reasons, for conditions, Events and metrics. It is the first code that
+ * belongs to the overall phase, skipping introductions such as "r3 is waiting".
+ */
 export function codeOf(reasons: readonly Reason[]): ReasonCode {
   const plain = reasons.filter((it) => !REASONS[it.reason].introduces);
   const first = plain.find((it) => phaseOf([it]) === phaseOf(reasons)) ?? plain[0] ?? reasons[0];
   return first?.reason ?? 'Unclassified';
 }
 
-function say(it: Reason): string {
+function say(item: Reason): string {
   // The compiler cannot see that the code and the fields belong to the same entry.
-  const { say: words } = REASONS[it.reason] as unknown as Entry<keyof Details>;
-  return words(it as unknown as Details);
+  const { say: render } = REASONS[item.reason] as unknown as Entry<keyof Details>;
+  return render(item as unknown as Details);
 }
 
+/** Creates a table entry from the fields that a reason needs, and a function for its message. */
 function reason<const Field extends keyof Details = never>(
   fields: readonly Field[],
   say: Entry<Field>['say'],
@@ -444,6 +448,7 @@ function reason<const Field extends keyof Details = never>(
   return { fields, say, introduces: false };
 }
 
+/** Like `reason`, for a message that the next reason completes: see `Entry.introduces`. */
 function introduction<const Field extends keyof Details>(
   fields: readonly Field[],
   say: Entry<Field>['say'],

@@ -63,7 +63,10 @@ export type Situation = {
   readonly budgets: readonly Budget[];
   /** The measurements of the open wave's bake. Null before the first one. */
   readonly measured: Measured | null;
-  /** The revision in `<source>-stable`, for a policy that knows no stable. Null where there is none, or where it does not matter. */
+  /**
+   * For a policy that has no stable revision yet: the revision that was left in the
+   * `<source>-stable` objects, for example by an earlier policy. Otherwise null.
+   */
   readonly bootable: Revision | null;
   /** Set while all workloads are new and no pod has config: digests of their pod specs, and of their predecessors'. */
   readonly newWorkload?: { readonly specs: string; readonly formerSpecs: string | undefined };
@@ -73,6 +76,7 @@ export type Situation = {
   readonly workloads: readonly Owner[];
   /** Pods reload now, but the sources' revision has changes that need a replacement. */
   readonly isReplacingNext?: boolean;
+  /** Shows whether our sidecar or pin is keeping pods from starting: see starts.ts. */
   readonly starts?: Starts;
   /** The pods that their StatefulSet or DaemonSet may want to delete. */
   readonly unwanted?: readonly UnwantedPod[];
@@ -88,7 +92,7 @@ export type Situation = {
   readonly isLeaving?: boolean;
   /** `mode: Pin`: pods that read the live objects are replaced, though there is no other revision. */
   readonly isPinning?: boolean;
-  /** Absent unless `spec.repin` applies. `since`: the policy's creation. `hasTurn`: no other policy repins. */
+  /** The input of operator/plan/repin.ts. Absent unless `spec.repin` applies. */
   readonly repin?: Repin | undefined;
 };
 
@@ -98,13 +102,21 @@ export type Owner = {
   readonly kind: string;
   /** The newest template comes first. Empty where a person updates the pods one by one (`partition`, `OnDelete`). */
   readonly templates: readonly Template[];
-  /** Why the workload's releases cannot go in waves. `Unbounded`: another policy holds them to waves, or none does. */
+  /**
+   * Why this policy cannot roll the workload's releases out in waves:
+   * - `Recreate`: the workload has that strategy.
+   * - `Driven`: Flagger or Kruise controls the workload.
+   * - `Unbounded`: the releases are left to another policy, or to Kubernetes.
+   */
   readonly ownPace?: 'Recreate' | 'Driven' | 'Unbounded' | undefined;
   /** A DaemonSet with `maxSurge`. It starts new pods beside the old ones, so refused deletes do not pace it. */
   readonly surgesOnNodes?: true | undefined;
   readonly isPaused?: boolean | undefined;
   readonly createdAt?: Millis;
-  /** Its author allows two pods side by side, even if it wants only one. */
+  /**
+   * Two pods may run side by side, even if the workload has only one replica. We know this from an
+   * annotation, an autoscaler, or the profiles of its programs.
+   */
   readonly canRunTwice?: boolean | undefined;
   /** The operator has seen only the workload's pods, so `wanted` is 0 instead of the real count. */
   readonly isUnseen?: boolean;
@@ -162,7 +174,7 @@ export type Window =
   | { readonly open: false; readonly changesAt: Millis }
   | { readonly open: false; readonly changesAt: null; readonly mistake: string };
 
-/** `left`: how many of its pods may be disrupted now. */
+/** A PodDisruptionBudget. It covers the pods in `uids`, and allows `left` more disruptions. */
 export type Budget = {
   readonly name: string;
   readonly left: number;
@@ -227,6 +239,10 @@ export type Plan = {
   readonly exempted: Omit<ExemptionPlan, 'wakeAt'>;
 };
 
+/**
+ * Policies take turns replacing pods that missed their pin. `hasTurn` is true if no other policy is
+ * doing so. `since` is the policy's creation time.
+ */
 export type Repin = { readonly since: Millis; readonly hasTurn: boolean };
 
 export type UnwantedPod = {
@@ -245,10 +261,13 @@ export type UnwantedPod = {
 export type Deletion = 'allowed' | 'surplus' | 'deciding' | 'refused';
 
 /**
- * The label `fleetreload.dev/bound: <role>.<pods>` on a ReplicaSet. The webhook keeps the set's size within it.
+ * The label `fleetreload.dev/bound: <role>.<pods>` on a ReplicaSet. The webhook keeps the set's
+ * size within this bound.
  * - `candidate`, `refused`: at most `pods`.
- * - `stable`: at least the Deployment's replicas minus `pods`.
- * - `rest`: like `stable`, between rollouts. A Deployment without surge would lower the set before anybody has decided.
+ * - `stable`: at least the Deployment's replicas minus `pods`. With 10 replicas, `stable.2` keeps
+ *   at least 8 pods.
+ * - `rest`: like `stable`, but between rollouts. Without it, a Deployment that has no surge would
+ *   remove pods as soon as a new template arrives, before the planner has seen that template.
  */
 export type Bound = {
   readonly role: 'candidate' | 'refused' | 'stable' | 'rest';
@@ -351,7 +370,10 @@ export type Measure = {
   readonly isAfterRollback?: true;
 };
 
-/** The gate `errors` keeps what it has read of `stable`. Once in a rollout, it reads the recent past of `pods`. */
+/**
+ * Asks the gate `errors` to keep a baseline: how the app behaved on `stable`. The gate reads the
+ * recent past of `pods` once per rollout. See operator/plan/steps/before-and-after.ts.
+ */
 export type BaselinePlan = {
   readonly stable: Revision;
   readonly rollout: number;
@@ -395,7 +417,11 @@ export type Measurement =
       readonly isOutage?: boolean;
     };
 
-/** The errors of the canary beside those of pods on stable, over the whole bake so far. As the evidence grows, the state is `rising`, `suspect`, `certain`. */
+/**
+ * Compares the errors of the canaries with those of the pods on stable, over the bake so far. As
+ * evidence against the canaries grows, the state goes from `alike` to `rising`, `suspect` and
+ * `certain`.
+ */
 export type Comparison = {
   readonly kind: 'compared';
   /** Most work fails on stable, and succeeds on the canary. */

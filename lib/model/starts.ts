@@ -23,7 +23,10 @@ export type Starts = {
 export type Exemption = {
   /** The ReplicaSet or ControllerRevision, such as `web-5d9c7b`. */
   readonly template: string;
-  /** A digest of the policy's handle. Another handle ends the exemption, because pods may start with it. */
+  /**
+   * A digest of the policy's handle. Changing the handle ends the exemption, because pods may be
+   * able to start with the new one.
+   */
   readonly handle: string;
   readonly at: Millis;
   /**

@@ -1,4 +1,9 @@
-/** The public status of a policy: the planner's phase, checked against the pods. */
+/**
+ * The public status of a policy: the planner's phase, checked against the pods.
+ *
+ * operator/plan/status.ts computes it. This `Verdict` is unrelated to the verdict of a gate or
+ * wave.
+ */
 
 import type { Millis } from './policy.ts';
 import type { Progress } from './progress.ts';

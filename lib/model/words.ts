@@ -32,7 +32,11 @@ export function baking(revision: Revision, wave: number, policy: Policy): Reason
   };
 }
 
-/** `wave` counts from 0, people count from 1. If the policy was edited, more waves may be open than it has now. */
+/**
+ * The numbers for a message such as "wave 2 of 3". The parameter `wave` counts from 0, and the
+ * result from 1. If waves were removed from the policy during the rollout, the total is raised, so
+ * that the message never says "wave 3 of 2".
+ */
 export function countWave(
   wave: number,
   { waves }: Policy,

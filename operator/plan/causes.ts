@@ -90,7 +90,10 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   Release: { ...USUAL, isStartedByTemplate: true },
   /** A machine renewed a source, such as a certificate: see renewals.ts. */
   Renewal: { ...WITHOUT_WAITING, renews: true },
-  /** The first try proved nothing: pods on stable were unhealthy too, or the canary was cold. */
+  /**
+   * The first try was inconclusive: pods on stable were unhealthy too, or the canary may only have
+   * been warming up.
+   */
   SecondTry: { ...USUAL, waitsForWindow: false, isLastTry: true, comparesFreshPods: true },
   /** Stable has stopped working, and the refused content may be the password that is valid now. */
   Rescue: { ...WITHOUT_WAITING, waitsForApproval: true, isLastTry: true, wasRefused: true },
@@ -155,12 +158,12 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
   },
 };
 
-/** The row of a rollout, also after it has ended. */
+/** Looks up the rollout's entry in `CAUSES`. This also works after the rollout has ended. */
 export function causeOf({ startedBy }: Pick<Rollout, 'startedBy'>): Cause {
   return CAUSES[startedBy?.kind ?? 'Edit'];
 }
 
-/** The row of the active rollout. Between rollouts it is that of an edit. */
+/** The active rollout's entry in `CAUSES`. Between rollouts, this is the entry for an edit. */
 export function currentCause(rollout: Rollout): Cause {
   return isActive(rollout) ? causeOf(rollout) : CAUSES.Edit;
 }

@@ -40,8 +40,8 @@ export function wasStable(
 
 /**
  * Whether an edit of the sources is a return to a recent target. Old content that comes with its
- * template is one, as after `helm rollback`. Old content alone is one only for a day. Later it is
- * more likely an ordinary edit, such as a flag that is switched again.
+ * template counts as a return, as after `helm rollback`. Old content alone counts only for a day.
+ * Later it is more likely an ordinary edit, such as a flag that is switched again.
  */
 export function isRevert(snapshot: Snapshot, revision: Revision): boolean {
   const { state, releases, now } = snapshot;

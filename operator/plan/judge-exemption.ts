@@ -1,6 +1,9 @@
 /**
  * Finds out whether our sidecar or pin keeps a workload's pods from starting. During an exemption
  * (see exemptions.ts), new pods are "unmanaged": they get neither. This file watches how they do.
+ *
+ * An exemption begins as `Trying`. It becomes `Proved` if our change to the pods was the cause, and
+ * new pods then stay unmanaged. Otherwise it becomes `Cleared`, and they are managed again.
  */
 
 import type { Millis } from '../../lib/model/situation.ts';

@@ -1,7 +1,8 @@
 /**
  * Handles a workload that was deleted and created again under the same policy. Stable belonged to
  * the old workload. The new one has no pod to protect, so it starts on the present content. Only a
- * target that was refused stays refused. See ADR 0081.
+ * target that was refused stays refused. See
+ * docs/design/decisions/0081-stable-belongs-to-one-workload.md.
  */
 
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';

@@ -1,7 +1,9 @@
 /**
- * Where a restart would do harm, only a person or Kubernetes starts a new pod. That person expects
- * the pod to have the last edit, as it would without us. So each new pod starts on the candidate,
- * whatever the wave. With the delivery NextStart, that is the only way in which an edit arrives.
+ * The rules for workloads whose serving pods we do not replace, because a restart would do harm. A
+ * new pod appears only when a person or Kubernetes causes it. A person who deletes a pod expects
+ * its successor to have the latest edit, as it would without us. So each new pod starts on the
+ * candidate, whatever the wave. With the delivery NextStart, that is the only way in which an edit
+ * arrives.
  *
  * `harm` says why a restart would do harm, such as the strategy OnDelete. It is undefined if we may
  * replace pods.

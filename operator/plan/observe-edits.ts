@@ -28,6 +28,7 @@ const MAX_EDITS = 30;
 /** Stands for the unknown revision that pods had before the edit. */
 const REVISION_BEFORE_EDIT = 'before';
 
+/** The whole plan in `mode: Observe`. plan.ts calls this instead of taking a step. */
 export function observeEdits(situation: PlanInput, before: Progress): Plan {
   const { edits, wakeAt } = judgeLastEdit(situation, withNewEdit(situation, before.edits));
   const [request] = situation.requests;

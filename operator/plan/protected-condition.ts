@@ -21,7 +21,7 @@ export function sayProtection(gaps: readonly Gap[], input: StatusInput): Conditi
   return { type: 'Protected', status: 'True', reason: 'Protected', message };
 }
 
-/** What is worth saying, although it is no gap. */
+/** Remarks that are added to the condition's message, but do not make it False. */
 function sideNotes({
   jobs,
   restless: oftenChanged,

@@ -15,7 +15,7 @@ import { waitingReleases } from './releases/find-releases.ts';
 import { isActive } from './rollout.ts';
 import { type Facts, hasExpiredCertificate, type Release, type Snapshot } from './snapshot.ts';
 
-/** Machines renew several objects one after another. Within this time they form one renewal. */
+/** Several objects may be renewed one after another. Within this time they form one renewal. */
 const JOIN_MS: Millis = 60_000;
 
 export function isRenewal({ source }: Facts): boolean {

@@ -1,7 +1,7 @@
 /**
  * After a cold start of the cluster, pods have no pins, because they started before the webhook.
- * This file says when a restart brings the pins back. Nobody asked for it, so any doubt prevents
- * it.
+ * This file decides when to replace them with pinned pods, in a restart with the cause Repin. No
+ * user has asked for that restart, so it runs only when it is clearly safe.
  *
  * Policies take turns with this restart (`repin.hasTurn`), so that the cluster does not replace all
  * its pods at once.

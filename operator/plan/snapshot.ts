@@ -166,7 +166,8 @@ export function pendingEdit(facts: Facts): Revision | null {
 }
 
 /**
- * The revision has an expired certificate, which the sources have replaced. It is never a way back.
+ * The revision has an expired certificate, which the sources have replaced. A failed rollout is not
+ * rolled back to such a revision.
  */
 export function hasExpiredCertificate(
   { expiries, now }: Facts,

@@ -36,7 +36,10 @@ export function loadState(progress: Progress): State {
   };
 }
 
-/** `Left` is loaded as `Idle`, because each plan looks at the pods again. */
+/**
+ * `Left` is loaded as `Idle`, because `completeLeave` checks again in each reconcile whether the
+ * policy has left all its pods.
+ */
 function loadRollout(progress: Progress): Rollout {
   const {
     rollout: number,

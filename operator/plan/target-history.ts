@@ -37,7 +37,7 @@ export function historyAfterAdvance(
   const waiting = snapshot.releases.filter(({ stage }) => stage === 'waiting');
   const oldTarget = targetOf(snapshot, stable, [...releases, ...waiting]);
   // The templates after a `kubectl rollout undo` of `releases`. Other workloads keep their newest.
-  const templates = canBeUndone(snapshot, releases, hasEdit)
+  const templates = shouldUndoRestoreContent(snapshot, releases, hasEdit)
     ? digestNames(workloads, releases)
     : null;
   return [{ ...oldTarget, templates, leftAt: now }, ...state.earlier].slice(0, MAX_EARLIER);
@@ -50,7 +50,11 @@ export function historyAfterAdvance(
  * - The edit came with a move from B to the older template A. If B comes again, that is no undo: a
  *   pipeline has applied it.
  */
-function canBeUndone(facts: Facts, releases: readonly Release[], hasEdit: boolean): boolean {
+function shouldUndoRestoreContent(
+  facts: Facts,
+  releases: readonly Release[],
+  hasEdit: boolean,
+): boolean {
   const keepsEdit = (it: Release) => hasEditServedAlone(facts, it) || goesToOlderTemplate(it);
   const mustEditStay = hasEdit && releases.every(keepsEdit);
   return releases.length > 0 && !mustEditStay;

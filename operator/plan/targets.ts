@@ -10,7 +10,7 @@ import { hash } from 'node:crypto';
 import type { Owner, Revision, Target, Template } from '../../lib/model/situation.ts';
 import type { Facts, Release, Snapshot } from './snapshot.ts';
 
-/** The revision in the pod specs that the workloads have now. */
+/** The target that combines the revision with the workloads' current pod specs. */
 export function targetOf(
   { workloads }: Pick<Facts, 'workloads'>,
   revision: Revision,
@@ -19,7 +19,7 @@ export function targetOf(
   return { revision, specs: digestSpecs(workloads, heldBack) };
 }
 
-/** The revision in the pod specs that serve: those that need no rollout, or have passed it. */
+/** Like `targetOf`, but a workload whose release has not passed counts with its old pod spec. */
 export function inServingSpecs(snapshot: Snapshot, revision: Revision): Target {
   return targetOf(
     snapshot,

@@ -2,6 +2,9 @@
  * Policies that read the same source take turns with an edit of it. One begins, and the others
  * follow when its first wave has passed. If the edit fails there, they wait for another edit.
  * Without turns, an edit of a ConfigMap that 50 apps read would begin 50 canaries at once.
+ *
+ * operator/observe/other-policies.ts calls this before the plan is made, and steps/pacing.ts turns
+ * the result into a hold.
  */
 
 import { isUnproved } from '../../lib/model/reasons.ts';

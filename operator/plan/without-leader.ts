@@ -1,4 +1,7 @@
-/** What the webhook decides from the policy's status alone, while no leader answers. */
+/**
+ * The webhook normally asks the operator's leader which revision a new pod gets. If no leader
+ * answers, operator/webhook/pinning.ts uses this file to decide from the policy's status alone.
+ */
 
 import type { Progress } from '../../lib/model/situation.ts';
 import { isReleased } from './releases/release-records.ts';

@@ -1,7 +1,7 @@
 /**
- * Caps each ReplicaSet ("set") of a release but the stable one. The newest set may have the pods
- * that the wave reaches. Sets of superseded releases go to zero, unless `maxUnavailable` still
- * needs their pods.
+ * Computes the maximum size ("cap") of each ReplicaSet ("set") during a Deployment's release, for
+ * set-sizes.ts. Only the stable set has no cap. The newest set may have the pods that the wave
+ * reaches. Sets of superseded releases go to zero, unless `maxUnavailable` still needs their pods.
  *
  * The "shortfall" is the number of Ready pods that the Deployment needs beyond the sets seen so
  * far. For example, 8 of 10 replicas must stay Ready, and C has just superseded the release of B:

@@ -1,4 +1,10 @@
-/** Chooses between reloading and replacing, for an app that can reload only some of its keys. */
+/**
+ * Chooses between reloading and replacing, for an app that can reload only some of its keys.
+ *
+ * For example, `handle.restartOn` lists a key with the app's port. An edit of that "startup key"
+ * replaces the pods, and an edit of any other key reloads them. operator/observe/startup-keys.ts
+ * calls this before the plan is made.
+ */
 
 import type { Progress, Revision } from '../../../lib/model/situation.ts';
 
@@ -20,10 +26,12 @@ type RevisionsInUse = {
  * read only at startup. Otherwise they reload.
  */
 export function replacesNow({ startOf, progress, running, hasDetached }: RevisionsInUse): boolean {
-  // A replacement is under way, and only the replace driver can finish it.
+  // A replacement is under way, and only the replace driver can finish revision.
   if (hasDetached) return true;
   const inUse = [...new Set([progress?.stable, progress?.candidate, ...running])];
-  // An unknown revision has its own name as its value, so it differs from all others.
-  const startupValues = inUse.filter((it) => it != null).map((it) => startOf(it) ?? it);
+  // An unknown revision has its own name as its value, so revision differs from all others.
+  const startupValues = inUse
+    .filter((revision) => revision != null)
+    .map((revision) => startOf(revision) ?? revision);
   return new Set(startupValues).size > 1;
 }

@@ -15,7 +15,7 @@ import { replaceForReleases } from './release.ts';
 
 export const reloadDriver: Driver = {
   replacesPods: false,
-  // Only the driver of a release is asked this, and a reload brings no template.
+  // Unused here: the field matters only for the driver of a release, which this one never is.
   keepsOldTemplate: true,
   move: (view, assignments) => ({ forSidecars: sidecarAssignments(view, assignments) }),
   wakeTimes: sidecarTimes,

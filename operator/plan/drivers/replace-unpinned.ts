@@ -1,5 +1,6 @@
 /**
- * Chooses pods to replace after the webhook was away, so that their successors get a pin:
+ * Pods that are created while the webhook is unavailable ("away") get no pin, and read the live
+ * sources. This file chooses pods for replace.ts to replace, so that their successors get a pin:
  * - `harmedUnpinnedPod`, at any time: a pod without a pin is down, or has read a refused edit.
  * - `podToTestWebhook`, during a rollout: the rollout is held until a new pod has a pin.
  *

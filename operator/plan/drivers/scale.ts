@@ -79,8 +79,8 @@ function leftAloneUntil(view: View, release: Release, pods: readonly TargetPod[]
 
 /**
  * A Deployment without pods has a new template, which will pass in a moment. Until then we do not
- * raise the old set, because old code must not start after a migration. The wait has a limit, so
- * that a hold does not keep the app down.
+ * raise the old set, because the new version may have migrated the app's data, and old code must
+ * not start on that. The wait has a limit, so that a hold does not keep the app down.
  */
 function staysEmptyUntil({ owner, template, triedWith }: Release): Millis | null {
   const isUntried = triedWith === null;
@@ -113,7 +113,7 @@ const WEBHOOK_DOUBT_MS: Millis = 20_000;
 
 /**
  * If the newest pod came without a pin, the webhook is probably away and enforces no bounds. The
- * controller would undo each of our writes, and each turn costs pods. So we wait for
+ * controller would undo each of our writes, and each such round would delete pods. So we wait for
  * `WEBHOOK_DOUBT_MS` after that pod's creation. Null if there is no such pod.
  */
 function webhookInDoubtUntil(

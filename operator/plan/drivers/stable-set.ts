@@ -66,7 +66,8 @@ function keepsSpare({ owner, template, from }: Release, counts: PodCounts): bool
   // A spare would take the room that we are making for a canary.
   const hasRoomForSpare = owner.surge > 0 && counts.evictable === 0;
   if (!hasRoomForSpare) return false;
-  // Once there are canaries, a spare is only kept. If it has gone to make room, it stays away.
+  // Once there are canaries, an existing spare is kept, but no new one is added. So a spare that
+  // was removed to make room is not created again.
   const hasCanaries = sizeOf(template) > 0;
   const isSpareStillThere = sizeOf(from) + counts.inOtherSets > owner.wanted;
   return !hasCanaries || isSpareStillThere;

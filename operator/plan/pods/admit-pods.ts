@@ -2,6 +2,9 @@
  * Decides which pods of the open wave get the candidate now. A pod is "reached" if the wave
  * includes it, and "admitted" if the budget (`maxUnavailable`) also lets it change. For example, a
  * wave that reaches 10 pods with a budget of 2 admits two more whenever two have finished.
+ *
+ * assign.ts turns the result into assignments. A pod is on a "superseded" revision if it has
+ * neither stable nor the candidate, for example because a newer edit interrupted its rollout.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';

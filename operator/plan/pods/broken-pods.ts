@@ -1,7 +1,10 @@
 /**
- * A pod is "broken" if it is down on stable. Where a workload has a surge, replacing other pods
- * takes no capacity away. So broken pods are mostly "tolerated": they do not use up the budget. The
- * caller checks that there is a surge.
+ * Keeps pods that are down on stable ("broken") from blocking the replacement of other pods.
+ *
+ * An unready pod normally uses up one of the replacements that may run at once: see
+ * replacement-budget.ts. But if the workload has a `maxSurge`, an old pod serves until its
+ * successor is Ready, so a replacement takes no capacity away. Most broken pods can then be
+ * "tolerated", which means that they are not counted. Checking for a surge is left to the caller.
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';

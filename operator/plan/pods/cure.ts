@@ -44,7 +44,8 @@ export function cureProvedAt(view: View, gates: readonly GateVerdict[]): Millis 
     (last, { pod }) => Math.max(last, pod.pin?.readyAt ?? pod.readySince ?? 0),
     bakeStartedAt,
   );
-  // The proof takes `CURE_MS`. If every pod on stable has always crashed, waiting protects none.
+  // The proof takes `CURE_MS`. That wait is skipped if every pod on stable is crashing and has
+  // never served, because there is no working pod to protect.
   const hasAlwaysCrashed = (pod: TargetPod) => isCrashing(pod) && isYetToServe(pod);
   const onStable = view.pods.filter((pod) => runsStable(pod, view));
   return onStable.every(hasAlwaysCrashed) ? allReadySince : allReadySince + CURE_MS;

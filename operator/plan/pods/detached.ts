@@ -26,7 +26,7 @@ export function endDetachedPods(
   const podsByOwner = byOwner(snapshot.pods);
   const ended = snapshot.owners
     .filter(({ detached }) => detached.length > 0)
-    .map((owner) => endDetachedOf(snapshot, owner, podsByOwner(owner)));
+    .map((owner) => decideForWorkload(snapshot, owner, podsByOwner(owner)));
   return {
     deleteDetached: ended.flatMap(({ deleted }) => deleted),
     evictDetached: ended.flatMap(({ evicted }) => evicted),
@@ -35,10 +35,11 @@ export function endDetachedPods(
 }
 
 /**
- * Each pod takes the first way that applies. The counts apply from the front of the list: with a
- * `replacedCount` of 1 and an `inTheWayCount` of 2, the first pod is deleted, the second evicted.
+ * Decides what happens to each detached pod of one workload. The first matching rule wins. Both
+ * counts start at the first pod of `unreadyFirst`: with a `replacedCount` of 1 and an
+ * `inTheWayCount` of 2, the first pod is deleted, the second evicted.
  */
-function endDetachedOf(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]) {
+function decideForWorkload(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]) {
   const surplus = countSurplus(snapshot, owner, pods);
   // One detached pod may go for each pod that serves beyond the replicas. But the old pod of a
   // single replica may stay through the bakes, as a spare: see spare.ts.

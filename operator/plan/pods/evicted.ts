@@ -1,6 +1,7 @@
 /**
- * A canary that the kubelet has evicted for exceeding its own limits has failed, although its
- * successor may look healthy. A drain is no such failure.
+ * Counts a canary as failed if the kubelet evicted it for exceeding its own resource limits.
+ * steps/judge.ts needs this separate check because an evicted pod is no longer in the wave, and its
+ * successor may look healthy. An eviction by a node drain does not count.
  */
 
 import type { DepartedPod, Failure } from '../../../lib/model/situation.ts';

@@ -107,7 +107,7 @@ function differsOnlyInContent(
   failed: readonly TargetPod[],
 ): boolean {
   const hasNewContent = candidate !== stable;
-  // The pods of a new template have a role, so they are not in the waves.
+  // `isInWaves` is false for a pod of a new template, which has the role `released`: see roles.ts.
   return hasNewContent && failed.every(isInWaves);
 }
 

@@ -22,7 +22,10 @@ import { byOwner } from './state.ts';
 /** By default, Kubernetes notices a dead node after 50 s, and looks every 5 s. */
 const NOTICE_MS: Millis = 60_000;
 
-/** With so many lost nodes, the edit may be what kills them, or the control plane is cut off. */
+/**
+ * Lost pods are not deleted once this many nodes are lost. The edit itself may be bringing nodes
+ * down, or the control plane may be cut off from them.
+ */
 const MANY_LOST_NODES = 3;
 
 /** A rollout deletes the lost pods of a Deployment a few at a time, as a rolling update does. */

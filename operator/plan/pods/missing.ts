@@ -16,7 +16,10 @@ export function countMissing({ driver, pods }: Snapshot): number {
  */
 export const MAX_MISSING = 10_000;
 
-/** A placeholder is `running`, so shares count it. Its link is `away`, so no wave picks it. */
+/**
+ * Creates one placeholder for each missing pod. The phase `running` includes it in the total that
+ * percentages refer to. The link `away` makes it look disconnected, so no wave picks it.
+ */
 export function missingPods(owners: readonly Owner[], now: number): readonly TargetPod[] {
   const missing: TargetPod[] = [];
   for (const owner of owners)

@@ -109,7 +109,8 @@ export function hasNeverServed(view: View): boolean {
 /**
  * Whether the waves pass at once, because the workloads are scaled to zero. They do in two cases:
  * - The rollout began at zero (`isAtZero`). If it began with pods, its canary may have failed.
- * - It has a new pod spec, because old code must not start again after a migration.
+ * - It has a new pod spec, and the new version may have migrated the app's data. The next pods must
+ *   not start on the old code.
  */
 export function passesAtZero(view: ActiveView): boolean {
   const hasNewSpec = view.releases.some(({ stage, isSameSpec }) => stage === 'open' && !isSameSpec);

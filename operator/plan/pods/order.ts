@@ -15,7 +15,10 @@ import { reloadsInPlace, startedPods } from './state.ts';
 const GROUPS = {
   /** Changing a failing pod costs no availability, and may cure it. */
   failing: 0,
-  /** The pod got the candidate before its template came. Any other pod would be a second canary. */
+  /**
+   * The pod got the edit before the new template arrived. Picking another pod first would expose
+   * two pods to the edit instead of one.
+   */
   lacksTemplate: 1,
   /** The pod has an earlier edit. Taking it again lets a burst of edits use one canary. */
   offStable: 2,
@@ -50,6 +53,7 @@ function groupOf(snapshot: Snapshot, pod: TargetPod, fresh: readonly TargetPod[]
   return isOnSuperseded(pod, snapshot) ? GROUPS.offStable : GROUPS.usual;
 }
 
+/** A sort key, lowest first: a hex digest, or a zero-padded number for a StatefulSet's pod. */
 function rankInGroup(snapshot: Snapshot, pod: TargetPod): string {
   const { uid, ordinal } = pod;
   // Each revision gets different canaries, and a restarted operator picks the same ones again.

@@ -14,7 +14,10 @@ export function runsCandidate({ running, isBehind }: TargetPod, { candidate }: S
   return candidate !== null && running?.revision === candidate && isBehind !== true;
 }
 
-/** Stable and the candidate may be the same revision. Then the pods that are behind run stable. */
+/**
+ * Whether the pod runs the stable target. In a restart, or a release without an edit, stable and
+ * the candidate have the same revision. Then only a pod with `isBehind` counts as running stable.
+ */
 export function runsStable(pod: TargetPod, snapshot: Snapshot): boolean {
   const { stable } = snapshot;
   return pod.running?.revision === stable && !runsCandidate(pod, snapshot);

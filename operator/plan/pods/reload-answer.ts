@@ -1,6 +1,7 @@
 /**
- * Reads the answer of a pod that reloads in place. Its sidecar has to acknowledge the revision (the
- * "ack") and stay connected. Then the app has to be Ready, without too many restarts.
+ * Judges a pod that reloads in place, for answer.ts. The result is the pod's "answer": it has
+ * `applied` the revision, is still `awaited`, or has `failed`. The sidecar has to acknowledge the
+ * revision (the "ack") and stay connected. Then the app has to be Ready, without too many restarts.
  */
 
 import type {

@@ -56,7 +56,10 @@ export function hasReported(pod: TargetPod): boolean {
   return pod.link.kind !== 'unreported' && !hasUnknownFiles(pod);
 }
 
-/** Since when the pod's sidecar is not connected; null while it is. */
+/**
+ * When the pod's sidecar disconnected, or null while it is connected. A sidecar that has never
+ * reported to this leader counts as disconnected since the leader took over.
+ */
 export function awaySince({ link }: TargetPod, leaderSince: Millis): Millis | null {
   switch (link.kind) {
     case 'connected':

@@ -24,7 +24,7 @@ export function podsThatSkipStable(view: View): readonly TargetPod[] {
   if (serving.length === 0) return [];
   return seemsStableBroken(view)
     ? keepOffBrokenStable(view, serving)
-    : keepOffOlderStable(view, serving);
+    : keepNewerSpecsOffStable(view, serving);
 }
 
 /**
@@ -39,7 +39,7 @@ function keepOffBrokenStable(view: View, serving: readonly TargetPod[]): readonl
 }
 
 /** A newer pod spec may not work with stable's content, so such a pod waits for the candidate. */
-function keepOffOlderStable(view: View, serving: readonly TargetPod[]): readonly TargetPod[] {
+function keepNewerSpecsOffStable(view: View, serving: readonly TargetPod[]): readonly TargetPod[] {
   if (view.candidate === null) return [];
   const newerTemplates = new Set(view.releases.flatMap(findNewerTemplates));
   return serving

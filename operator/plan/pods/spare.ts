@@ -1,6 +1,7 @@
 /**
- * A workload of one replica that can run twice keeps its old pod through the bakes of an edit. This
- * "spare" is a detached pod. Gates compare the canary with it, and it serves during a rollback.
+ * Replacing a workload's only pod would leave no pod on stable. So if the app can run in two pods
+ * at once (`canRunTwice`), the old pod is detached and kept through the bakes of an edit. Gates
+ * compare the canary with this "spare", and it serves during a rollback.
  */
 
 import type { TargetPod } from '../../../lib/model/pod.ts';
@@ -31,7 +32,10 @@ export function listSpares(snapshot: Snapshot): readonly Uid[] {
   return snapshot.owners.flatMap((owner) => findSpare(snapshot, owner) ?? []);
 }
 
-/** One replica may be a database, so its pods overlap no longer than Kubernetes would let them. */
+/**
+ * Whether the workload has one replica, and is not known to tolerate a second. It could be a
+ * database, so its old and new pods must not overlap for longer than in a normal rolling update.
+ */
 export function mustRunAlone({ wanted, canRunTwice }: Owner): boolean {
   return wanted === 1 && canRunTwice !== true;
 }

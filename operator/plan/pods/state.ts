@@ -29,7 +29,10 @@ export const ACK_GRACE_MS: Millis = 5_000;
 export type Clock = Pick<Situation, 'policy' | 'leaderSince' | 'now'>;
 export type PodsAndClock = Pick<Situation, 'pods'> & Clock;
 
-/** Also true of the placeholder for a pod that does not exist yet: see missing.ts. */
+/**
+ * Whether the pod gets new config from its sidecar, instead of being replaced. This is also true of
+ * the placeholder for a pod that does not exist yet: see missing.ts.
+ */
 export function reloadsInPlace({ pin }: TargetPod): boolean {
   return pin === undefined;
 }
@@ -42,7 +45,10 @@ export function timeoutMs(policy: Policy, pin?: Pick<Pin, 'startupMs'>): Millis 
   return Math.max(policy.timeoutMs, pin?.startupMs ?? 0) + ACK_GRACE_MS;
 }
 
-/** The managed pods whose app has started, and whose node answers. Shares refer to these pods. */
+/**
+ * The managed pods whose app has started, and whose node answers. Percentages, such as the size of
+ * a wave, refer to these pods.
+ */
 export function startedPods(pods: readonly TargetPod[]): readonly TargetPod[] {
   return pods.filter(isStarted);
 }

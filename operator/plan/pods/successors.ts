@@ -1,4 +1,9 @@
-/** A "successor" is the pod that a ReplicaSet creates after we have detached one of its pods. */
+/**
+ * A "successor" is the pod that a ReplicaSet creates after we have detached one of its pods.
+ *
+ * We do not track which pod succeeds which, so this file infers the successors from the pods' ages.
+ * A rollback uses the result to tell which new pods it is still waiting for.
+ */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
 import type { Snapshot } from '../snapshot.ts';

@@ -1,6 +1,7 @@
 /**
- * Counts how many more pods serve than a workload wants. That many detached pods may be deleted.
- * With 4 replicas, 3 Ready pods and 2 detached ones, the surplus is 1.
+ * Counts how many more pods serve than a workload wants. detached.ts may delete that many detached
+ * pods, which are old pods that serve until their successors are Ready. With 4 replicas, 3 Ready
+ * pods and 2 detached ones, the surplus is 1.
  */
 
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';

@@ -1,6 +1,6 @@
 /**
- * Finds pods that were created without a pin, because the webhook was away. They read the live
- * objects, so they may have an edit that no wave has tested.
+ * Finds pods that were created without a pin, because the webhook was unavailable. They read the
+ * live objects, so they may have an edit that no wave has tested.
  *
  * We replace one of them from time to time, to test whether the webhook is back. If a rollout's
  * first pod misses its pin, the tests come after about 1, 2, 4 and 8 minutes: see

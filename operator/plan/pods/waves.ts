@@ -20,8 +20,9 @@ export function waveSize(snapshot: Snapshot): number {
 }
 
 /**
- * The waves pick only pods without a role: see roles.ts. A controller's surge does not enlarge a
- * share, so 50% of 4 replicas is 2 pods even while 6 are running. Only 100% reaches all 6.
+ * How many pods a wave of size `upTo` picks. Only pods without a role count: see roles.ts. The
+ * extra pods of a rolling update are left out, so 50% of 4 replicas is 2 pods even while 6 are
+ * running. Only 100% reaches all 6.
  */
 function countPicked({ pods, workloads }: Snapshot, upTo: Share): number {
   const inWaves = startedPods(pods).filter(isInWaves);

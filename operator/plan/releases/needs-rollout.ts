@@ -18,8 +18,8 @@ import type { Facts, Release } from '../snapshot.ts';
 import { isAwaitingEdit, isJustEdited } from './pairing.ts';
 
 /**
- * With these faults we cannot know what the pods should get, so no workload waits for us. With any
- * other fault, such as a missing source, the template waits.
+ * With these faults we cannot know which config the pods should get, so a new template is left to
+ * its controller. With any other fault, such as a missing source, the template waits.
  */
 const OUR_FAULTS: readonly SourceFault[] = [
   'PolicyConflict',
@@ -63,7 +63,8 @@ export function needsRollout(facts: Facts, release: NewRelease, past: WorkloadPa
 }
 
 /**
- * A template that was tried and has not passed gets through only if it changes nothing any more.
+ * A template that was tried and has not passed needs another rollout, unless both its pod spec and
+ * the sources now match stable.
  */
 function needsAnotherRollout(source: PresentSource, facts: Facts, release: NewRelease): Need {
   const changesTarget = !release.isSameSpec || source.revision !== facts.stable;

@@ -33,8 +33,8 @@ type EditTimes = NonNullable<Situation['edited']>;
 export function awaitsEditUntil({ owner, template }: NewTemplate, now: Millis): Millis | null {
   // A template that returns, as in an undo, does not wait. Nor does one that cannot go in waves.
   if (template.isBack || owner.ownPace !== undefined) return null;
-  // The creation time is rounded down. Every release pays for this wait, so it allows only for the
-  // average error.
+  // The API server rounds the creation time down to the second. This wait delays every release, so
+  // it adds only the average rounding error, which is half a second.
   const until = template.since + PAIR_MS + SECOND_MS / 2;
   return now < until ? until : null;
 }

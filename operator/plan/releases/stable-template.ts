@@ -1,4 +1,9 @@
-/** Finds the template that a release starts from: the one that serves on stable. */
+/**
+ * Finds the template that a release starts from: the one that serves on stable.
+ *
+ * This is not always the previous template. If A is stable, B fails, and then C is applied, the
+ * release of C starts from A. find-releases.ts stores the result as `release.from`.
+ */
 
 import type { Owner, ReleaseRecord, TargetPod, Template } from '../../../lib/model/situation.ts';
 import { runsUndoneRelease } from '../pods/pod-revision.ts';

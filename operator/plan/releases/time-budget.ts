@@ -1,6 +1,8 @@
 /**
- * Fits a release into its pipeline's timeout. The time that pods took to start in this wave tells
- * how long the remaining pods will take. The bake gets what is left.
+ * Shortens bakes so that a release completes within `policy.releaseBudgetMs`. Otherwise a pipeline
+ * that waits for the workload, as `helm upgrade --wait` does, could time out. The time that pods
+ * took to start in this wave tells how long the remaining pods will take. The bake gets what is
+ * left.
  *
  * For example, the budget is 270 s, and the canary took 60 s. Three more pods start in two rounds,
  * which is 120 s. So the canary bakes for 90 s.

@@ -20,7 +20,7 @@ export function acceptPassedTemplates(snapshot: Snapshot): State | null {
   const { state } = snapshot;
   if (state.stable === null) return null;
   // A template that has just passed gets a record with `isPassed`. That record has the sources'
-  // revision, so that a later edit can be told from one that came with the template.
+  // revision, so that a later edit can be distinguished from one that came with the template.
   const records = refreshRecords(snapshot, liveRevision(snapshot.source) ?? state.stable.revision);
   const stable = followServingSpecs(snapshot);
 

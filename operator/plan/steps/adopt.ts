@@ -32,9 +32,9 @@ import { withMarksUsed } from './urgency.ts';
 type AdoptionReason = Extract<ReasonCode, `Adopted${string}`>;
 
 /**
- * Kubernetes rolled a new pod spec out on the live content, while the leader or the webhook was
- * away. Waves would now give that spec older content, or start old code again. Null if that is not
- * the case.
+ * Adopts a release that Kubernetes rolled out with the live content while the leader or the webhook
+ * was unavailable. It is too late for waves: they would give the new pod spec older content, or
+ * start old code again. Returns null if there is no such release.
  */
 export function adoptUnheldRelease(view: View): State | null {
   const { stable } = view.state;
@@ -62,8 +62,8 @@ export function adoptUnheldRelease(view: View): State | null {
 
 /**
  * `mode: Leave` was set during a release with an edit. The new pod spec is let through, so the edit
- * becomes stable with it. Otherwise that spec would get older content if the policy returned. Null
- * unless the pods of that spec are healthy.
+ * becomes stable with it. Otherwise that spec would get older content if `mode: Leave` were removed
+ * later. Null unless the pods of that spec are healthy.
  */
 export function adoptBeforeLeaving(view: View): State | null {
   if (!hasCandidate(view) || view.rollout.failed !== null) return null;

@@ -65,8 +65,8 @@ export function hasOtherTemplate(snapshot: Snapshot, failure: Quarantined): bool
   const { revision, reason } = failure;
   const untried = waitingReleases(snapshot).filter(({ triedWith }) => triedWith !== revision);
   if (untried.length === 0) return false;
-  // A refused password may be valid by now, so a template that never had a rollout asks for it
-  // again.
+  // A refused password may be valid by now. So a template that has had no rollout yet, such as one
+  // from `kubectl rollout restart`, gives the renewal another try.
   if (isRenewal(snapshot))
     return untried.some((it) => it.triedWith === null && rollsOutWith(snapshot, revision, it));
   // The content of an undone release has not failed, so it needs no other pod spec.

@@ -68,8 +68,10 @@ function hasToReturn(view: View, pod: TargetPod, stable: Revision): boolean {
   if (isBack(view, pod, stable) || isLeftToController(view, pod)) return false;
   switch (pod.link.kind) {
     case 'connected':
-      // The rollback's own pods return at once. Any other pod only lags behind since an earlier
-      // rollout, and its retries wait for budget and holds. It counts when it has no retry left.
+      // The rollback waits for the pods that it sends back at once. Any other pod is only catching
+      // up after an earlier rollout, and may be delayed by the budget or a hold. Such a pod is
+      // included only if it has refused stable and has no retries left, so that its failure is
+      // reported.
       return returnsAtOnce(pod, view) || isExhausted(view, pod, stable);
     case 'away':
       return wasReachedByRollout(view, pod);

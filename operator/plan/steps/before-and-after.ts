@@ -1,8 +1,8 @@
 /**
- * An only pod, or the last wave, leaves no pod on stable. The gate `errors` then compares the pods
- * with a "baseline": what they showed just before the change. Something else may have broken at the
- * same time, so the pods are measured again after the rollback. If they still fail, the change is
- * not blamed.
+ * The gate `errors` normally compares canaries with pods on stable. With a single replica, or in
+ * the last wave, no such pod is left. The gate then compares the pods with a "baseline": what they
+ * showed just before the change. Something else may have broken at the same time, so the pods are
+ * measured again after the rollback. If they still fail, the change is not blamed.
  *
  * 1. `planBaseline` measures the pods before they get the candidate.
  * 2. The gate fails with the reason `WorseThanBefore`, and the pods go back.

@@ -6,7 +6,7 @@ export function verdictOf({ name }: Gate, kind: GateVerdict['kind'], message: st
   return { gate: name, kind, message };
 }
 
-/** The gate lets the wave go on, although it has not found it good. */
+/** A pass without evidence: the gate could not judge the wave, and does not block it. */
 export function unjudged({ name }: Gate, message: string): GateVerdict {
   return { gate: name, kind: 'pass', message, isUnjudged: true };
 }

@@ -51,7 +51,10 @@ export function isCompleteAndOvertaken(view: ActiveView): boolean {
   return servesOnlyCandidate(view) && passesGatesLeniently(view);
 }
 
-/** As above, but step 3 is an edit of the sources. Call this only if a release is open. */
+/**
+ * Like `isCompleteAndOvertaken`, but the next change is an edit of the sources instead of a
+ * template. Call this only if a release is open.
+ */
 export function hasCompletedDeployments(view: ActiveView): boolean {
   const open = view.releases.filter(({ stage }) => stage === 'open');
   // A release of the same pod spec does not count, because superseding it starts no old code.

@@ -1,6 +1,7 @@
 /**
- * Begins, supersedes or cancels a rollout. Each step returns the new state, or null for no change.
- * The first step that returns a state decides.
+ * Reacts to changes of the sources and pod templates, for plan.ts: it begins, supersedes or cancels
+ * a rollout. Each step returns the new state, or null for no change. The first step that returns a
+ * state decides.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
@@ -32,9 +33,10 @@ export function followTarget(view: View): State | null {
   return (
     // `kubectl rollout undo` came during a release, so the release is rolled back.
     cancelUndoneRelease(view) ??
-    // It came after a failure. An edit that began before the undone template leaves quarantine.
+    // The undo came after a failure. An edit that was already rolling out before the undone
+    // template arrived is taken out of quarantine.
     pardonEditOfLateTemplate(view) ??
-    // It came after a finished release, so the old template gets its old content back.
+    // The undo came after a finished release, so the old template gets its old content back.
     followRolloutUndo(view) ??
     // Kubernetes has delivered a release or an edit without us, so that becomes stable.
     adoptUnheldRelease(view) ??

@@ -18,6 +18,7 @@ export function sayGates(view: View): string | undefined {
   return cut(verdicts.map(sayVerdict).join('; '), LISTED_MESSAGE_MAX);
 }
 
+/** If the bake is too short for the gate `errors` to have a result, the message says so. */
 function explainShortBake(view: View, verdict: GateVerdict): GateVerdict {
   const isErrorsGate = view.policy.gates.some(
     ({ kind, name }) => kind === 'errors' && name === verdict.gate,

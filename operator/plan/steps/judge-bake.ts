@@ -29,8 +29,9 @@ export function judgeBake(
   } as const;
   if (now < endsAt) return { ...wait, until: endsAt };
 
-  // A bake of 0 s is over before it has begun. But gates are measured only in the state Baking, so
-  // one more wait enters it. The gate `errors` needs none: it has no result in so short a time.
+  // Gates are measured only in the state Baking, which a bake of 0 s would never enter. Returning
+  // one more wait makes the rollout enter that state. This is not done for the gate `errors` alone,
+  // because it cannot get a result in so short a time.
   const needsMeasurement =
     !isPromoted(rollout) && policy.gates.some(({ kind }) => kind !== 'errors');
   if (needsMeasurement && rollout.kind !== 'Baking') return { ...wait, until: now };

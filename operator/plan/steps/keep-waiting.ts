@@ -22,8 +22,9 @@ export function keepWaiting(
   const hold = currentHold(view);
   const next = queuedRevision(view, hold);
   const reasons = joinReasons(hold?.reasons, waitsFor, next?.reasons);
-  // A hold with the phase Progressing does not make a rollout Held, but it keeps one Held. For
-  // example, a pause ends while a newer edit is waiting 2 s for its template.
+  // A routine hold (one with the phase Progressing) does not stop the deadline. But a deadline that
+  // is already stopped stays so until no hold is left. For example, a pause ends while a newer edit
+  // is waiting 2 s for its template: the rollout stays Held during that wait.
   const staysHeld = view.rollout.pace === 'Held' && hold !== null;
   const pace = isHeldBy(reasons) || staysHeld ? 'Held' : 'Moving';
   return {

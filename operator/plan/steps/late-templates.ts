@@ -74,7 +74,7 @@ function mayJoin(view: ActiveView, added: readonly Release[]): boolean {
   const hasNewSpec = added.some(({ isSameSpec }) => !isSameSpec);
   if (hasNewSpec && openedWaves(rollout) > 1) return false;
 
-  // A revert has no waves and an edit has, so the template must not turn one into the other:
+  // An edit has waves and a revert does not, so the template must not turn one into the other:
   // - In a slow `helm rollback`, the old content looks like an edit until its template comes.
   // - Old content with a new image looks like a revert until the image comes.
   const beganAsRevert = rollout.noWaves === 'GoingBack';

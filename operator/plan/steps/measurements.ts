@@ -29,7 +29,7 @@ export function hasNoValues(measurement: Measurement): boolean {
   return measurement.kind === 'values' && measurement.values.length === 0;
 }
 
-/** Since when this leader has watched the bake. The measurements of an earlier leader are lost. */
+/** When this leader began to watch the bake. The measurements of an earlier leader are lost. */
 export function watchedSince({ leaderSince, rollout }: Snapshot): Millis {
   return Math.max(bakingSince(rollout) ?? 0, leaderSince);
 }

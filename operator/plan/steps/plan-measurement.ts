@@ -40,7 +40,7 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
     // The gates are told if a failure would be final, or would not be rolled back.
     ...(causeOf(rollout).isLastTry && { isLastTry: true }),
     ...(isReportOnly(view) && { isReportOnly: true }),
-    // A second try names further pods, by which it tells errors from a warm-up.
+    // A second try adds reference pods, to distinguish real errors from those of a warm-up.
     ...planSecondTry(view),
     ...gatesToStopMeasuring(view),
   };

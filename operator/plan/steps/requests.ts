@@ -114,7 +114,10 @@ function undoTo(view: View, { revision, by, reason }: RevisionRequest): State {
     : goToEarlier(view, undo, failure);
 }
 
-/** r1 is stable, r2 is rolling out, and r3 is `undone`. An undo to r1 quarantines r2 and r3. */
+/**
+ * Handles an undo to the stable revision. For example, r1 is stable, r2 is rolling out, and the
+ * sources already have r3 (`undone`). An undo to r1 quarantines both r2 and r3.
+ */
 function stayOnStable(view: View, undone: Revision | null, failure: Failure): State {
   let { state } = view;
   const hasWaitingEdit = undone !== null && undone !== view.candidate;
@@ -123,8 +126,9 @@ function stayOnStable(view: View, undone: Revision | null, failure: Failure): St
 }
 
 /**
- * In the same example, an undo to r0 begins a rollout. r2 is quarantined now, and r3 when that
- * rollout ends. A later edit that brings r1's change back needs an approval: see undone-changes.ts.
+ * Handles an undo to any other revision. In the example of `stayOnStable`, an undo to r0 begins a
+ * rollout. r2 is quarantined now, and r3 when that rollout ends. A later edit that brings r1's
+ * change back needs an approval: see undone-changes.ts.
  */
 function goToEarlier(view: View, undo: Start, failure: Failure): State {
   let { state } = view;

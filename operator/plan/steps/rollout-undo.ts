@@ -6,9 +6,9 @@
  * - During the rollout, r1 is still stable. Giving r2 up is enough.
  * - Afterwards, r2 is stable. A new rollout goes to r1, and r2 stays behind in the sources.
  *
- * B is "late" if it came when r2 was already rolling out. Its record then has `earlierEdit`. Such
- * an r2 is a change of its own, so it stays, and gets its own waves in A. It needs no waves if it
- * has already served in A and has become stable with B.
+ * B is "late" if it arrived when r2 was already rolling out. B's record then has `earlierEdit`. In
+ * that case r2 is a separate change, so undoing B does not undo r2: it rolls out again, in pods of
+ * A. That rollout is not needed if r2 had already served in A and then became stable with B.
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
@@ -114,8 +114,10 @@ function cameBackWithEdit(view: ActiveView, { owner, template }: ReleaseRecord):
 }
 
 /**
- * The edit belongs to B if B came as the rollout began, even if A came then too. The exception is
- * a B that an undo had brought back, just before a revert to A. Then the closer template wins.
+ * Whether the edit belongs to the `abandoned` template. It does if that template arrived as the
+ * rollout began, even if `returned` arrived then too. The exception is an undo to `abandoned` that
+ * was followed at once by a revert to `returned`. The edit then belongs to whichever template
+ * arrived closer to the start of the rollout.
  */
 function cameWithAbandoned(
   view: ActiveView,

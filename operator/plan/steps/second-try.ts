@@ -1,6 +1,8 @@
 /**
  * A failure may prove nothing against the edit, for example if a database was down. The edit then
- * gets a second try. With a first bake of 60 s, that begins when the pods have been Ready for 60 s.
+ * gets a second try. This file recognizes such failures after the fact, and says when the try is
+ * due: usually once the pods have been Ready for as long as the first wave bakes, and for at least
+ * 30 s.
  */
 
 import type { Millis } from '../../../lib/model/situation.ts';
@@ -43,7 +45,8 @@ export function secondTryAt(snapshot: Snapshot): Millis | null {
   const since = healthySince(snapshot);
   if (since === null) return null;
   // `Suspected` means that the gate `errors` may have mistaken a warm-up for a fault. This try
-  // begins at once, to compare its canary with the first one while that warms up on stable.
+  // begins at once, while the pod that was just rolled back is still warming up on stable. The gate
+  // can then compare two pods that are both warming up: see suspected-edits.ts.
   if (snapshot.quarantined.at(-1)?.reason === 'Suspected') return since;
   return since + Math.max(UNREADY_MS, snapshot.policy.waves[0]?.bakeMs ?? 0);
 }

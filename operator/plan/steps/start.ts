@@ -96,7 +96,8 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
     actions: [],
     uncured: [],
     unhealthy: findUnhealthy(view),
-    // Without replicas a rollout passes at once. A last try of failed content needs a pod.
+    // Without replicas, a rollout passes at once. The exception is the last try of content that has
+    // failed before, which has to be tested on a real pod.
     isAtZero: isScaledToZero(view) && !causeOf(start).isLastTry,
   };
 }

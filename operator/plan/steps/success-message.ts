@@ -62,8 +62,10 @@ function countPodsThatLeftWave(view: ActiveView): number {
  * first has the longest bake, and the last has all pods.
  */
 function sayGatesOfWaves(waves: readonly WaveRecord[]): readonly string[] {
-  const seen = waves.flatMap(({ gates }, i) => (gates === undefined ? [] : { gates, wave: i + 1 }));
-  const [first, last] = [seen[0], seen.at(-1)];
+  const summaries = waves.flatMap(({ gates }, i) =>
+    gates === undefined ? [] : { gates, wave: i + 1 },
+  );
+  const [first, last] = [summaries[0], summaries.at(-1)];
   if (first === undefined || last === undefined) return [];
   if (first.gates === last.gates) return [first.gates];
   return [first, last].map(({ gates, wave }) => `in wave ${wave}, ${gates}`);

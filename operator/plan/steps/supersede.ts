@@ -50,9 +50,11 @@ export function followDuringRollout(view: ActiveView, live: Revision): State | n
 /** The rollout was only for a template, which is no longer wanted. */
 function isTemplateWithdrawn(view: ActiveView): boolean {
   const { candidate, stable, releases } = view;
-  // The rollout's template would be `open`. A `passed` one is another, which needed no rollout.
+  // The template of a running rollout has the stage `open`. So a `passed` release is about some
+  // other template, which needs no rollout.
   const hasNoTemplateLeft = releases.every(({ stage }) => stage === 'passed');
-  // For example, r1 is returning for the old template A, and then B is applied again.
+  // For example, `kubectl rollout undo` went from template B back to A, and this rollout is
+  // restoring A's config. Then B is applied again.
   if (followsRolloutUndo(view)) return hasNoTemplateLeft || hasWorkloadMovedOn(view);
   // For example, B is rolling out without an edit. Then C replaces it, and needs no rollout.
   const isTemplateAlone = candidate === stable;
@@ -61,8 +63,8 @@ function isTemplateWithdrawn(view: ActiveView): boolean {
 
 /** After `kubectl rollout undo`, the old content returns only for the sake of the old template. */
 function followsRolloutUndo({ rollout }: ActiveView): boolean {
-  // A revert has the cause Rollback too, but it leaves no undone revision in the sources.
-  // The other way to leave the sources' content behind is `kubectl reload undo`.
+  // Both conditions are needed. `undoesAs` identifies the cause Rollback, which a revert of the
+  // sources has too. `undone` is null for a revert, but is also set by `kubectl reload undo`.
   const isUndoByWorkload = causeOf(rollout).undoesAs === 'ReleaseUndone';
   return rollout.undone !== null && isUndoByWorkload;
 }

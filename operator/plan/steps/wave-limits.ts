@@ -1,5 +1,6 @@
 /**
- * A wave without a verdict cannot wait for ever. It has a deadline.
+ * The limits that wave.ts applies to a wave that has neither passed nor failed. The first is the
+ * progress deadline.
  *
  * A wave of up to three pods also has a limited number of canaries. For example, if the only canary
  * is deleted three times before its bake ends, no fourth pod gets the candidate.
@@ -21,7 +22,7 @@ import { watchedSince } from './measurements.ts';
  */
 const LOSSES_PER_SLOT = 3;
 
-/** The pods of a larger wave are not recorded: that would be a write for each. */
+/** The canaries of a larger wave are not recorded, because each would cost a status write. */
 const MAX_RECORDED_WAVE_SIZE = 3;
 
 /**
