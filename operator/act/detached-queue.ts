@@ -1,4 +1,8 @@
-/** Looks after detached pods between reconciles. A detached pod was taken out of its ReplicaSet, and serves until its successor is Ready. */
+/**
+ * Makes sure that no detached pod is left behind. A detached pod is one that restart.ts took out of
+ * its ReplicaSet, so that it keeps serving until its successor is Ready. No ReplicaSet will delete
+ * such a pod, so the leader tracks it in this queue, independently of any policy.
+ */
 
 import { pathOf, PODS, findByName, pathIn } from '../../lib/kube/client.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
@@ -18,7 +22,10 @@ import {
   returnToReplicaSet,
 } from './restart.ts';
 
-/** `kubectl drain` refuses a node with a pod that has no controller, and a cluster autoscaler keeps it. So the Deployment itself controls the pod now. */
+/**
+ * Makes the Deployment itself the pod's controller. A pod without a controller would block
+ * `kubectl drain`, and keep a cluster autoscaler from removing its node.
+ */
 async function adopt(
   { namespace, name, uid, owner, templateHash }: Pod,
   ownerUid: string,
@@ -45,8 +52,9 @@ export type DetachedContext = Pick<
 const POLL_MS = 10_000;
 
 /**
- * Polls each detached pod until it is gone, and gives it a controller. Normally the pod's policy ends it. This queue ends it if the policy was deleted, has
- * another handle or selector, or conflicts with an older policy.
+ * Gives each detached pod a controller, and polls the pod until it is gone. Normally the reconcile
+ * of its policy deletes or reattaches the pod. This queue does that instead if the policy was
+ * deleted, has changed its handle or selector, or conflicts with an older policy.
  */
 export function createDetached(context: DetachedContext, time?: Time) {
   const { pods, log, lead } = context;
@@ -97,7 +105,7 @@ function isActiveDetached(pod: Pod): boolean {
   return pod.isDetached === true && isAlive(pod);
 }
 
-/** A policy's reconcile will end this detached pod. */
+/** Whether a policy's reconcile will delete or reattach this detached pod. */
 function isReplacedByPolicy(pod: Pod, { policies }: DetachedContext): boolean {
   const all = policiesIn(policies.list(pod.namespace));
   if (all.some((policy) => isLeaving(policy) && selects(policy.spec.targets, pod))) return true;
@@ -105,7 +113,10 @@ function isReplacedByPolicy(pod: Pod, { policies }: DetachedContext): boolean {
   return policy !== null && !hasReason(policy, 'PolicyConflict');
 }
 
-/** Collects the facts about a detached pod that no policy handles. The pod leaves if its Deployment is gone. */
+/**
+ * Asks the planner what to do with a detached pod that no policy handles. If its Deployment is
+ * gone, the pod is deleted.
+ */
 async function nextAction(
   { namespace, owner, templateHash }: Pod,
   { kube, pods, workloadOf, now }: DetachedContext,
@@ -113,7 +124,8 @@ async function nextAction(
   if (owner === null) return 'wait';
   const workload = workloadOf(namespace, owner);
   if (workload === undefined) {
-    // Without a right to see Deployments, this list is refused too, and the pod stays.
+    // The cache also lacks the Deployment if we may not list Deployments, so ask the API server.
+    // Without that permission this request throws, and the pod stays.
     const deployments = pathIn({ apiVersion: 'apps/v1', plural: 'deployments' }, namespace);
     return (await findByName(kube, deployments, owner.name)) === undefined ? 'delete' : 'wait';
   }

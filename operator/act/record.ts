@@ -56,8 +56,9 @@ export async function record(
 ): Promise<Recorded | null> {
   const { policy, situation, contents, reading } = observed;
   const before = policy.status;
-  // The epoch is the Lease's count of leader changes. A higher one means that a newer leader wrote the status, or that the Lease was recreated.
-  // Only the holder of the Lease can raise its count, so a deposed leader stops here.
+  // The epoch is the Lease's count of leader changes. A higher epoch in the status means that a
+  // newer leader wrote it, or that the Lease was recreated. Only the holder of the Lease can raise
+  // the count, so `raiseAbove` throws in a replica that is no longer the leader.
   const epoch = before?.memory?.epoch ?? 0;
   if (epoch > context.lead.transitions()) await context.lead.raiseAbove(epoch);
 
@@ -66,7 +67,7 @@ export async function record(
     contents.find((it) => it.name === name) ?? before?.revisions?.find((it) => it.name === name);
   const input = collectStatusInput(observed, context);
 
-  // A failed read is never a change.
+  // If the sources could not be read, the status keeps the revision that was read last.
   const lastReadRevision = reading.kind === 'unknown' ? before?.sourceRevision : undefined;
   const verdict = judgeStatus(situation, progress, { ...input, lastRead: lastReadRevision });
   const facts: StatusFacts = {
@@ -93,7 +94,8 @@ export async function record(
     const due = (context.cache.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_INTERVAL_MS;
     if (situation.now < due) return { policy, status, requeueAt: earliest([due, changesAt]) };
   }
-  // Deleting a workload starts a reconcile, and also deletes its generated policy.
+  // NotFound is expected: deleting a workload starts a reconcile, and also deletes its generated
+  // policy.
   const updated = await writeStatus(status, observed, context).catch(nullIf('NotFound'));
   return updated && { policy: updated, status, requeueAt: changesAt };
 }
@@ -133,7 +135,8 @@ async function writeStatus(
   context: ActContext,
 ): Promise<ReloadPolicy> {
   const { policy } = observed;
-  // A failed reconcile is tried again. A stored fault would stop the policy until a person acts.
+  // Check that the memory can be read back. Throwing only causes a retry, while storing invalid
+  // memory would stop the policy until a person repairs it.
   const { fault } = readMemory(next.memory ?? {});
   if (fault !== null) throw new Error(`the new status.memory is not valid: ${fault}`);
   const { metadata } = policy;
@@ -145,8 +148,8 @@ async function writeStatus(
   };
   const tests = Object.entries(expected).map(([path, value]) => ({ op: 'test', path, value }));
   const writes = (observed.statusRead?.memory?.writes ?? 0) + 1;
-  const counted = { ...next, memory: { ...next.memory, writes } };
-  const operations = [...tests, { op: 'add', path: '/status', value: counted }];
+  const statusToWrite = { ...next, memory: { ...next.memory, writes } };
+  const operations = [...tests, { op: 'add', path: '/status', value: statusToWrite }];
   const answer = await context.kube.patch<PatchedPolicy>(
     policiesAt(namespace, name, 'status'),
     operations,
@@ -269,7 +272,7 @@ function urgentFields(status: ReloadPolicyStatus | undefined) {
     reasons.map((it) => FINDINGS.find((code) => code === it.reason) ?? it),
     conditions.map(({ message: _text, ...condition }) => condition),
     otherProgress,
-    // A gate that compares errors has new rates every 10 s.
+    // Only gates that compare error rates cause a write. Their rates change every 10 s.
     gates.filter(({ rates }) => rates !== undefined),
     waves.map(({ pods: _reached, ...wave }) => wave),
     edits.map(({ pods: _started, ready: _ready, ...edit }) => edit),
@@ -277,7 +280,11 @@ function urgentFields(status: ReloadPolicyStatus | undefined) {
   ];
 }
 
-/** The renewed sources that pods may read live. While the sources cannot be read, the last list stays. */
+/**
+ * The sources that machines renew, such as certificates. While no leader answers, new pods read
+ * them live, because our copies may expire. The list is empty if the live renewal has failed its
+ * rollout. While the sources cannot be read, the previous list stays.
+ */
 function renewedSources(
   { reading, policy, situation: { source } }: Observed,
   progress: Progress,
@@ -288,7 +295,11 @@ function renewedSources(
   return isRefused ? [] : (reading.renewed ?? []);
 }
 
-/** Empty if there are too many: the webhook would take each spec that is missing for a new one. */
+/**
+ * The digests of the workloads' pod specs, by which the webhook recognizes a new spec while no
+ * leader answers. If there are too many, none is stored: with a partial list, the webhook would
+ * mistake the omitted specs for new ones.
+ */
 function knownPodSpecs({ policy, templates }: Observed): readonly string[] {
   const specs = alwaysReplacesPods(policy) ? [...new Set(templates.map(({ spec }) => spec))] : [];
   return specs.length <= POD_SPECS_MAX ? specs.toSorted() : [];

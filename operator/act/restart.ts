@@ -37,6 +37,8 @@ function isAboutToChange(
 ): boolean {
   const isBriefWait = ({ reason }: (typeof reasons)[number]) =>
     reason === 'JustBegun' || reason === 'PreflightRunning';
+  // With `harm`, we replace no serving pods. A pod that started now would miss the waiting edit
+  // until its next start.
   if (situation.harm !== undefined && reasons.some(isBriefWait)) return true;
   return candidate !== null && isCatchingUp(situation);
 }
@@ -86,9 +88,9 @@ export async function restart(
     const pod = selected.find(({ uid }) => uid === step.uid);
     if (!context.lead.isLeading()) return null;
     if (pod === undefined) continue;
-    const tried = await tryTo(step.what, pod, () => step.run(pod), context);
-    if (tried.kind !== 'done') isDone = false;
-    if (tried.kind === 'refused') refused.set(step.uid, tried.message);
+    const result = await tryTo(step.what, pod, () => step.run(pod), context);
+    if (result.kind !== 'done') isDone = false;
+    if (result.kind === 'refused') refused.set(step.uid, result.message);
   }
   context.cache.unreplaced.set(policy.metadata.uid, refused);
   return isDone ? null : context.now() + RETRY_MS;
@@ -97,8 +99,9 @@ export async function restart(
 /**
  * The planned operations on pods, in the order in which they run. `what` is for the log.
  *
- * Detached pods go before the next ones are detached, because the watch keeps that order. Otherwise
- * a reconcile could see both as detached, and delete the second one for the same successor.
+ * Pods that are already detached are deleted before further pods are detached, and the watch
+ * reports the changes in that order. Otherwise a reconcile could see two detached pods, and delete
+ * the second because the successor of the first is Ready.
  */
 function listSteps(
   { replace, deleteDetached, evictDetached, reattach }: Restarts,
@@ -141,9 +144,12 @@ export async function deletePod(
 }
 
 /**
- * Changes the label by which the ReplicaSet selects the pod, so that the ReplicaSet creates another pod. Services and budgets still see the pod. The owner
- * reference is left for the ReplicaSet to remove. The ReplicaSet may be deleting this very pod, and then waits to see its own pod go. If the pod had another owner
- * by then, the ReplicaSet would create and delete no pod for at least five minutes.
+ * Changes the label by which the ReplicaSet selects the pod, so that the ReplicaSet creates a
+ * successor. Services and PodDisruptionBudgets still select the pod.
+ *
+ * Unless `controller` is given, the owner reference is left for the ReplicaSet to remove. The
+ * ReplicaSet may be deleting this very pod, and then waits to observe that deletion. It would miss
+ * the deletion of a pod with another owner, and create or delete no pods for at least five minutes.
  */
 export async function detachPod(
   { namespace, name, uid, templateHash, hadSafeToEvict }: Pod,
@@ -161,9 +167,9 @@ export async function detachPod(
 }
 
 /**
- * A DaemonSet whose selector fits would adopt the detached pod, and delete its own pod on that node.
- * That is worse than the rare wait of a ReplicaSet, so the Deployment then takes the pod at once.
- * Returns that owner reference, or null.
+ * Returns an owner reference to the Deployment if the pod must not be an orphan even briefly, or
+ * else null. A DaemonSet with a matching selector would adopt the orphan, and delete its own pod on
+ * that node. That is worse than the rare stall of a ReplicaSet that `detachPod` describes.
  */
 function guardAgainstAdoption(
   { namespace, owner, labels }: Pod,
@@ -234,7 +240,7 @@ async function evictPod(
 }
 
 /** `not yet`: the pod is gone, another one has its name, or a PodDisruptionBudget forbids it now. `refused`: a person has to fix something. */
-type Tried =
+type OperationResult =
   | { readonly kind: 'done' | 'not yet' }
   | { readonly kind: 'refused'; readonly message: string };
 
@@ -244,7 +250,7 @@ export async function tryTo(
   { namespace, name }: Pod,
   run: () => Promise<void>,
   { log }: Pick<ActContext, 'log'>,
-): Promise<Tried> {
+): Promise<OperationResult> {
   const fields = { namespace, pod: name, what };
   try {
     await run();
@@ -274,7 +280,11 @@ export async function returnToReplicaSet(
   await kube.patch(pathOf(PODS, { namespace, name }), { metadata }, 'merge');
 }
 
-/** Deletes pods that do not start, so that their workload creates new ones. The status must have the exemptions by then, because the webhook reads them. */
+/**
+ * Deletes pods that fail to start, so that their workload creates new ones. An exemption lets the
+ * new pods start without our sidecar or pin: see plan/exemptions.ts. Call this after the status is
+ * written, because the webhook reads the exemptions from it.
+ */
 export async function removeFailed(
   { selected }: Observed,
   { remove }: Plan['exempted'],

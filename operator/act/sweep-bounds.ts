@@ -65,7 +65,10 @@ export function sweepBounds(
     }
   }
 
-  /** The pods of a StatefulSet or DaemonSet have annotations in place of a bound. */
+  /**
+   * Removes the shields that no policy maintains. A shield is an annotation that keeps a
+   * StatefulSet or DaemonSet from deleting a pod: see shield-pods.ts.
+   */
   async function sweepShields(): Promise<void> {
     const shielded = context.pods.list().filter((pod) => pod.refusedGeneration !== undefined);
     for (const [namespace, pods] of Map.groupBy(shielded, (pod) => pod.namespace)) {

@@ -26,11 +26,17 @@ import { createBaselineKeeper } from './baseline-keeper.ts';
 type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod' | 'countersOf'> &
   Omit<MeasuringOptions, 'gatesOf'>;
 
-/** The most measurements in flight. Each may keep 4 MB. There is no total: a measurement of silent pods holds its slot for a minute. */
+/**
+ * Limits concurrent measurements, because each may hold 4 MB. There is no limit across namespaces,
+ * because a measurement of unresponsive pods can take a minute, and would block other namespaces.
+ */
 const MEASUREMENTS = { perNamespace: 16, total: Infinity };
 /** The most HTTP requests in flight. Pods that never answer can block only the share of their namespace. */
 const REQUESTS = { perNamespace: 32, total: 128 };
-/** The size cap for a login or CA, in bytes by `sizeOfJson`. The largest ConfigMap with few keys fits. */
+/**
+ * The size limit for an object from which a gate reads credentials or a CA, in bytes as
+ * `sizeOfJson` counts them. A ConfigMap of the maximum size fits if it has few keys.
+ */
 const MAX_OBJECT_SIZE = 2 << 20;
 
 /** Runs the measurements of gates for one leadership. Only plan/ judges them. The next leader measures from the start. */
@@ -213,6 +219,7 @@ function measureInRounds(gate: Gate, bakeOf: () => Bake, clock: Clock, onNews: (
   };
 
   function runRound(): void {
+    // The planner has suspended this gate's measurements. Its earlier results still count.
     if (bakeOf().measure.resting?.includes(gate.name)) {
       cancel = clock.after(gate.everyMs, runRound);
       return;

@@ -79,7 +79,10 @@ const MAX_EPOCH = 1_000_000_000;
 /** An honest sidecar is never far ahead, because the leader also raises its Lease above the epochs in the policies' status. */
 const MAX_ABOVE_OURS = 100;
 
-/** A sidecar that lies must not push the Lease's transitions to the end of their int32.  */
+/**
+ * Whether a reported epoch is plausible. Without this check, a malicious sidecar could make us
+ * raise `leaseTransitions` to the maximum of an int32.
+ */
 export function isBelievable(seen: Epoch | null, ours: Epoch | null): boolean {
   return seen === null || seen[0] <= Math.min(MAX_EPOCH, (ours?.[0] ?? 0) + MAX_ABOVE_OURS);
 }

@@ -228,8 +228,8 @@ function assignPod(pod: PodState, epochs: SeenEpochs, now: number): boolean {
 }
 
 /**
- * The pod already runs the content that this stream sent.
- * A new attempt with that content is not sent, so only canaries notice a rollout's start.
+ * Whether the pod already runs the assignment's content, and got it on this stream. A new attempt
+ * with the same content is not sent, so the start of a rollout sends frames only to the canaries.
  */
 function alreadyRunsContent(
   { running, asked, refused }: Report,

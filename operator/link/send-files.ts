@@ -141,6 +141,7 @@ export type TransferTurn = (pod: {
  * that stall do not hold up other namespaces.
  */
 export function createTransferTurns(limit: Limit): TransferTurn {
+  // The first limiter is keyed by the pod's uid, so its `perNamespace` is a limit for each pod.
   const [pods, namespaces] = [
     createLimiter({ perNamespace: 1, total: Infinity }),
     createLimiter(limit),

@@ -45,6 +45,8 @@ export async function loadContents(
     context,
   );
 
+  // A policy that was recreated or restored has no stable revision in its status. Its former stable
+  // content may still be in the cluster. That content is `bootable`: new pods can start on it.
   const stable = loaded.find(({ name }) => name === status?.stableRevision);
   const found = await findEarlierStable(policy, read, stable, context);
   const earlier = found instanceof Problem ? null : found;
@@ -165,8 +167,11 @@ async function loadRevision(
   if (content instanceof Problem) {
     // Somebody deleted a copy. If `<source>-stable` has the same content, the reconcile stores the copy again.
     const optionalSources = sources.map((it) => ({ ...it, keys: null, optional: true }));
-    const spare = await context.revisions.loadStable(ownerOf(policy, context), optionalSources);
-    return spare?.content.name === name ? spare.content : content;
+    const stableCopy = await context.revisions.loadStable(
+      ownerOf(policy, context),
+      optionalSources,
+    );
+    return stableCopy?.content.name === name ? stableCopy.content : content;
   }
   // The operator wrote the names in the status. A name from a Reload may be forged, so it is verified.
   if (recorded === undefined && content.name !== name)
@@ -224,7 +229,12 @@ export function wantedByWorkloads(
   return new Map([...kept].filter(([name]) => names.has(name)));
 }
 
-/** The revision of a template that a workload goes back to. An edit is also compared with the changes that people have undone. */
+/**
+ * The revisions that are needed to recognize a rollback, or an edit that reverses one:
+ * - If a workload returns to an earlier template: the revision that ran with that template.
+ * - If the sources are edited: the revisions before and after each change that a person has undone.
+ *   `findBroughtBack` in edits.ts compares the edit with them.
+ */
 function listRollbackRevisions(
   policy: ReloadPolicy,
   { owners }: Workloads,
@@ -252,8 +262,9 @@ function listRunningRevisions(
 }
 
 /**
- * The memory limits for all revisions of a namespace. A policy usually has up to three revisions: stable, the candidate, and the newest edit.
- * An earlier revision has a reserve, so that people can still go back when edits wait.
+ * The memory limits for all revisions of a namespace. A policy usually has up to three revisions:
+ * stable, the candidate, and the newest edit. Loading an earlier revision has a higher limit, so
+ * that an undo still works when new edits no longer fit.
  */
 const MAX_BYTES = { edit: 3 * MAX_NAMESPACE_BYTES, earlier: 4 * MAX_NAMESPACE_BYTES };
 

@@ -1,4 +1,8 @@
-/** Rebuilds revisions after the policy's list of sources has changed, or after a restore. */
+/**
+ * A revision's name is a digest of all its sources. The name can therefore change without an edit:
+ * when a source is added to the policy or removed, or when a restore brings another digest key.
+ * This file translates old names into new ones, so that such a change replaces no pods.
+ */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import {
@@ -18,8 +22,10 @@ import type { ObserveContext } from './observe-context.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 
 /**
- * Rebuilds stable and the candidate after the list of sources changed, for a policy that replaces pods. Such a change is not an edit and replaces no pod, but the
- * revisions get new names. An added source is taken with its `earlier` content, or else with its live content, because pods read it live. Null if the list is unchanged.
+ * Rebuilds stable and the candidate with the current list of sources, for a policy that replaces
+ * pods. For example, if stable has only source A and the policy gains B, the new stable has A's
+ * stable content plus B. B has its `earlier` content if that is known, or else its live content,
+ * which pods have been reading so far. Returns null if the list is unchanged.
  */
 export function regroup(
   policy: ReloadPolicy,
@@ -81,7 +87,11 @@ export function withKnownContent(
   return sources.map((source) => findSource(known, source) ?? source);
 }
 
-/** Restored pods may be pinned to copies that another digest key named. With our names for the same content, they count as up to date and are not replaced. */
+/**
+ * Rewrites the pods' references to copies, in memory only, with our own digests. A digest depends
+ * on a secret key of the installation, so pods that were restored from another installation use
+ * other names for the same content. They would otherwise look outdated, and be replaced.
+ */
 export async function withOwnDigests(
   namespace: string,
   pods: readonly Pod[],

@@ -113,7 +113,10 @@ export function createDiscovery(
       return sources;
     },
 
-    /** `source` is an object that the workload's pods read, such as `ConfigMap/web`. */
+    /**
+     * Classifies an object that the workload's pods read, such as `ConfigMap/web`, so that its
+     * delivery can be chosen. `unseen` means that the operator may not read it.
+     */
     stateOf: async (
       source: string,
       { namespace, uid, controller }: Workload,
@@ -227,9 +230,10 @@ async function collectReferences(
 }
 
 /**
- * The kubelet updates a mounted directory in running pods, and apps may count on that for content
- * that expires. So a `certificate` is a source only if an app reads it at startup. The same goes for
- * a `renewed` object, unless a person has asked for restarts by writing a policy.
+ * Whether an object of this category becomes a source. The kubelet updates a mounted directory in
+ * running pods, and apps may rely on that for content that expires. A pin would stop those updates.
+ * So a `certificate` is a source only if an app reads it at startup. The same goes for an object
+ * that a machine has `renewed`, unless a person has asked for restarts by writing a policy.
  */
 function isConfig(category: Category, isReadAtStartup: boolean, policy: ReloadPolicy): boolean {
   switch (category) {

@@ -90,6 +90,9 @@ async function loadRecorded(
   const { content, hold, hasOtherKey } = stored;
   const live = read.kind === 'present' ? read.revision.sources : [];
   const isUnedited = await matchesRecord(policy.metadata.namespace, live, stored, context);
+  // The sources have changed since the record was written, so its `hold` is about other content.
+  // The record still counts if pods depend on it, or if it was restored from another installation
+  // (`hasOtherKey`). Otherwise it is the leftover of a deleted app.
   if (!isUnedited) return isInUse || hasOtherKey ? { content, hold: null } : null;
   // Another cluster may give the same pod spec other defaults, and so another digest.
   const hasForeignSpecs = hasOtherKey && hold?.kind === 'refused';
@@ -115,7 +118,11 @@ export function withEarlierRefusal(
   return { ...before, quarantined: [...before.quarantined, entry] };
 }
 
-/** Whether the sources have the content that they had when `<source>-stable` was written. Digests of another key are compared through their copies. */
+/**
+ * Whether the sources have the content that they had when `<source>-stable` was written. Another
+ * installation computes digests with another secret key. To compare such a digest, we read the copy
+ * that it names, and compute our own digest of that copy.
+ */
 async function matchesRecord(
   namespace: string,
   live: readonly SourceContent[],

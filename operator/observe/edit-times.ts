@@ -44,7 +44,11 @@ export function burstOf(
 /** If an edit is applied together with a pod template, the template arrives within this time. */
 const TEMPLATE_LAG_MS: Millis = 5_000;
 
-/** An edit back to the candidate is remembered briefly, because it may be the first half of a revert. */
+/**
+ * Handles sources that were edited during a rollout, and then edited back to the candidate. That
+ * needs no new rollout, but the time of the edit is kept briefly. If an old pod template returns at
+ * about the same time, the planner can tell that the two were applied together, as one revert.
+ */
 function returnToCandidate(
   before: Burst | null,
   revision: Revision,

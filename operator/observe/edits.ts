@@ -28,8 +28,12 @@ export function isNewChange({ spec, status }: ReloadPolicy): boolean {
 }
 
 /**
- * Argo CD, Flux and Helm trust a status whose observedGeneration is the policy's generation. Rollouts do not depend on this field.
- * So after a new `spec.change`, the old values stay while the sources cannot be read, or one is annotated with another change.
+ * Chooses the `observedGeneration` and `change` for the status. Rollouts depend on neither.
+ *
+ * `spec.change` is the user's name for an edit of the sources, such as a commit. Argo CD, Flux and
+ * Helm trust the status as soon as its observedGeneration is current, so it must not be current
+ * before we have seen that edit. The old values therefore stay while the sources cannot be read, or
+ * while one of them is annotated with another change.
  */
 export function judgedSpec(policy: ReloadPolicy, reading: Reading): Judged {
   const { metadata, spec, status } = policy;
@@ -41,7 +45,7 @@ export function judgedSpec(policy: ReloadPolicy, reading: Reading): Judged {
     : { generation: metadata.generation ?? 0, change: spec.change };
 }
 
-/** Whether a source with `together: true` differs from stable. */
+/** Whether a source with `together: true` differs from stable. Such an edit has no waves. */
 export function changesTogether({ spec, status }: ReloadPolicy, reading: Reading): boolean {
   const stable = stableIn(status);
   if (reading.kind !== 'present' || stable === undefined) return false;
@@ -54,7 +58,10 @@ export function changesTogether({ spec, status }: ReloadPolicy, reading: Reading
   );
 }
 
-/** Returns sources that are held: a problem keeps their content from rolling out. Null if `message` is null. */
+/**
+ * Builds the `held` state of sources that cannot roll out. Returns null if `message` is null, so
+ * that callers can chain several checks with `??`.
+ */
 export function heldBy(reason: SourceFault, message: string | null) {
   return message === null ? null : ({ kind: 'held', reason, message } as const);
 }
@@ -94,7 +101,10 @@ export function heldByPreflight(
   );
 }
 
-/** Names the keys or lines of a change that a person undid, if the live sources would bring that change back to the pods. */
+/**
+ * An undo leaves the sources unchanged, so the next edit may still contain the undone change.
+ * Returns the keys or lines of such a change, if the live sources would bring it back to the pods.
+ */
 export function findBroughtBack(
   progress: Progress | null,
   reading: Reading,

@@ -1,4 +1,7 @@
-/** Finds out when the certificates in kept revisions expire. */
+/**
+ * A stored revision may contain a certificate that has since been renewed in the live Secret. This
+ * file tells the planner when such old certificates expire.
+ */
 
 import { X509Certificate } from 'node:crypto';
 import type { Millis, Revision } from '../../lib/model/situation.ts';

@@ -110,7 +110,8 @@ async function withDiscoveredSources(
       Object.keys(usages).map((it) => sourceFor(names, it)),
     ),
   );
-  // Other webhooks add sources to pods. With NextStart these stay live, because the app may reread them.
+  // A source that another webhook adds to the pods has no delivery of its own. We roll it out,
+  // unless `harm` forbids replacing pods. Then it stays live, because the app may reread it.
   const followsInjected = deliveries?.harm == null;
   // Deliveries come from the workload, which may name a renamed object before any template does.
   // Dropping the source for that moment would lose its stable content.

@@ -1,4 +1,8 @@
-/** Finds a policy's workloads and its sources, which are ConfigMaps and Secrets, and reads the sources. */
+/**
+ * The first two steps of observe.ts: finding a policy's workloads and sources, and reading the
+ * sources. `names` maps a source to the objects that stand for it, because a tool such as kustomize
+ * renames the object with each edit: see lib/sources/names.ts.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -33,7 +37,10 @@ export async function listWorkloadsAndSources(ownPolicy: ReloadPolicy, context: 
   return { policy, workloads, sources, names, found, tooManyMessage };
 }
 
-/** Reads the sources, unless a problem prevents it. `refusal`: why the spec is not served. */
+/**
+ * Reads the sources, unless a problem prevents it. `refusal` is a message if the operator has
+ * rejected the policy's spec as too large.
+ */
 export async function readLiveContent(
   key: string,
   listed: Listed,
@@ -56,7 +63,10 @@ export async function readLiveContent(
   return { read, holdBeforeRead, lastObserved, hasNewTemplate };
 }
 
-/** Config is applied just before the change that needs it. The watch of the sources may not have it yet. */
+/**
+ * Whether to read the sources from the API server, regardless of the watch. Tools apply config just
+ * before the workload or policy that needs it, so the watch may not show that edit yet.
+ */
 function needsFreshRead({ policy, workloads, names }: Listed, now: Millis): boolean {
   const hasNewWorkload = workloads.succession.newWorkload !== undefined;
   const hasRenamedSource = !isDeepStrictEqual(names, policy.status?.memory?.names ?? {});

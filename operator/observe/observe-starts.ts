@@ -36,7 +36,8 @@ export function observeStarts(
     ([, { owner, name: template, labels }]): readonly StartingWorkload[] => {
       if (owner === null || !hasOptedIn(labels, isNamespaceLabelled)) return [];
       const ownerPods = podsByOwner.get(owner.key) ?? [];
-      // The sidecar depends on the template. A pin is the same for all.
+      // The injected sidecar differs between templates, so only pods of the newest template show
+      // whether it works. A pin is the same for all templates, so all pods count.
       const isOfTemplate = (pod: Pod) =>
         templateName(owner, pod.templateHash ?? '') === template && !pod.isDetached;
       const pods = usesPins ? ownerPods : ownerPods.filter(isOfTemplate);

@@ -38,6 +38,7 @@ export type Workloads = {
   readonly isChanging: boolean;
   /** How edits of each source reach the pods. Null for a policy that a person wrote. */
   readonly deliveries: ObservedDeliveries | null;
+  /** Whether the workloads were deleted and created again under the same names. */
   readonly succession: Succession;
 };
 
@@ -86,6 +87,8 @@ export async function observeWorkloads(
   });
   const isChanging = owners.some(({ name }) => workloadOf(name)?.isChanging === true);
   const specs = digestSpecs(owners);
+  // A generated policy that now replaces pods may still have pods with the sidecar of an earlier
+  // delivery. See `asUnpinnedPod`.
   const hasIdleSidecars = deliveries !== null && alwaysReplacesPods(policy);
   return {
     selected: hasIdleSidecars ? asUnpinnedPods(present.pods, templates) : present.pods,
@@ -113,7 +116,10 @@ function* findShortOfPods(
   }
 }
 
-/** Several policies may select a workload. Returns a test of whether this policy is the one that holds it to waves. */
+/**
+ * Several policies may select a workload, but only one rolls out its new templates in waves.
+ * Returns a test of whether this policy is that one.
+ */
 function createBoundTest(
   { metadata: { namespace, uid } }: ReloadPolicy,
   context: ObserveContext,
@@ -143,7 +149,7 @@ export function templateOfPod({
   return owner === null || templateHash === null ? undefined : templateName(owner, templateHash);
 }
 
-/** `isBounded`: this policy is the one that holds the workload of that newest template to waves. */
+/** `isBounded`: whether this policy rolls out the workload's newest template in waves. */
 type OwnerInput = Pick<Workloads, 'workloadOf'> & {
   readonly isBounded: (newest: Template) => boolean;
   readonly now: Millis;
@@ -232,7 +238,8 @@ function describeLosses(workload: Workload | undefined, pods: readonly Pod[]): P
   const lostNodes = new Set(lost.map(({ node }) => node)).size;
   if (workload?.owner.kind !== 'DaemonSet') return { lastLossAt, lostNodes };
 
-  // A DaemonSet stops counting a lost node, unless it tolerates every taint. We never count it.
+  // Exclude lost nodes from `wanted`. The DaemonSet usually does so itself, and reports their pods
+  // as `misscheduled`. But it still counts these nodes if it tolerates every taint.
   const stillCounted = Math.max(0, lost.length - (workload.misscheduled ?? 0));
   const wanted = Math.max(0, workload.wanted - stillCounted);
   const present = pods.filter((pod) => pod.lostAt === undefined && !pod.terminating);
@@ -245,7 +252,7 @@ function describeLosses(workload: Workload | undefined, pods: readonly Pod[]): P
   };
 }
 
-/** A kubelet that works has removed a pod this long after the end of its grace period. */
+/** A healthy kubelet removes a pod within this time after the end of its grace period. */
 const TERMINATION_MS: Millis = 60_000;
 
 /**

@@ -189,7 +189,7 @@ function describePolicy(
   };
 }
 
-/** What the sources say, and whether it may roll out. */
+/** The state of the sources, and whether their content may roll out. */
 function describeSources(
   { listed: { policy }, stored, now }: Readings,
   held: ReturnType<typeof findHold>['held'],
@@ -209,7 +209,7 @@ function describeSources(
   };
 }
 
-/** Since when this leader watches the policy, and whether the webhook is there. */
+/** Since when this leader has been watching the policy, and whether the webhook is down. */
 function describeOperator(
   { metadata: { namespace, creationTimestamp } }: ReloadPolicy,
   now: Millis,

@@ -53,7 +53,7 @@ export function sourcesOfYounger(
   pods: readonly Pod[],
   context: Policies,
 ): Promise<readonly Source[]> {
-  return sourcesOver(
+  return sourcesOfSelectingPolicies(
     pods,
     policy.metadata.namespace,
     (other) => alwaysReplacesPods(other) && isOlder(policy, other),
@@ -69,11 +69,13 @@ export async function reloadedIn(
 ): Promise<ReadonlySet<string>> {
   const reloads = (other: ReloadPolicy) =>
     !alwaysReplacesPods(other) && other.metadata.deletionTimestamp === undefined;
-  return new Set((await sourcesOver(pods, namespace, reloads, context)).map(keyOfSource));
+  return new Set(
+    (await sourcesOfSelectingPolicies(pods, namespace, reloads, context)).map(keyOfSource),
+  );
 }
 
 /** The sources of the policies that `isWanted` accepts, and that select one of the pods. */
-async function sourcesOver(
+async function sourcesOfSelectingPolicies(
   pods: readonly Pod[],
   namespace: string,
   isWanted: (other: ReloadPolicy) => boolean,

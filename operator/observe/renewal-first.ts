@@ -42,6 +42,9 @@ export function renewalFirst(
   if (progress === null || stable === undefined) return { revision: live };
   if (renewed.length === 0 || live.name === stable.name) return { revision: live };
 
+  // Each revision is split into two digests: one of the sources that people write, and one of those
+  // that machines renew. So a failed edit is still recognized after a renewal has changed the
+  // revision's name.
   const isWrittenByPeople = (source: SourceRef) => findSource(renewed, source) === undefined;
   const split = (sources: readonly SourceRef[]): ContentParts => ({
     written: revisionName(sources.filter(isWrittenByPeople)),

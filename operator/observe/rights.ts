@@ -56,7 +56,10 @@ export function missingRight(
   return null;
 }
 
-/** Returns a message with advice if the policy needs its namespace to opt in. Observing and leaving do not, and a generated policy leaves by itself. */
+/**
+ * Returns a message with advice if the namespace lacks the opt-in label. `mode: Observe` and
+ * `mode: Leave` work without it, and a generated policy leaves automatically when it is removed.
+ */
 export function missingOptIn(
   policy: ReloadPolicy,
   isLabelled: (namespace: string) => boolean,

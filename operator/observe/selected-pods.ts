@@ -111,7 +111,7 @@ export function sidecarPod(
 /** The operator may notice a silent sidecar this long after Kubernetes has noticed its node. */
 const LINK_LAG_MS = 60_000;
 
-/** The pod's node is back, and its sidecar has yet to reconnect. */
+/** Whether the sidecar disconnected when its node was lost, and has not reconnected since. */
 function isAwaySinceLoss({ wasLostAt }: Pod, report: Report | undefined): boolean {
   if (wasLostAt === undefined || report?.link.kind !== 'away') return false;
   return report.link.since <= wasLostAt + LINK_LAG_MS;

@@ -22,9 +22,10 @@ import { sourcePath } from '../../lib/sources/source-kinds.ts';
 import { editedSources } from '../observe/edits.ts';
 
 /**
- * The most important change of one reconcile, as a list of at most one Event.
- * An undisturbed rollout has one Event for each wave, and two more.
- * `changedBy` is the editor of the candidate's sources.
+ * The most important change of one reconcile, as a list of at most one Event. A normal rollout has
+ * an Event for its start, one for each wave, and one for its end. `answer` is the planner's answer
+ * to a Retry or Undo, in which `reload` names the ReloadRequest. `changedBy` is the editor of the
+ * candidate's sources.
  */
 export function transitionsOf(
   before: Progress | null,

@@ -23,8 +23,9 @@ export async function keepRevisions(
   // `mode: Leave` must still be able to finish there.
   if (!context.isLabelled(namespace)) return unstored;
 
-  // A sidecar without the CA never lets its pod start. So the policy gets no first stable, and its
-  // pods get no sidecar.
+  // A sidecar without the CA would keep its pod from starting. So if the CA cannot be published,
+  // all sources are reported as not stored. The policy then gets no first stable revision, and the
+  // webhook adds no sidecars.
   const needsCa = getsFirstSidecars(observed, planned) && context.lead.isLeading();
   const caRefusal = needsCa ? await context.publishCa(namespace, labelsOf(reading)) : null;
 
@@ -63,8 +64,10 @@ export function asSourceFault(
 
 /**
  * Drops the sources that new pods must read live, so that neither the webhook nor the status offers
- * their copies. A pod that is pinned to a missing copy never starts. Neither does an app that fills
- * its own empty Secret, and waits to see the result.
+ * their copies. In two cases a pinned pod would never start:
+ * - The copy could not be stored.
+ * - The app fills an empty Secret on its first start, and waits to see the result. An immutable
+ *   copy would stay empty.
  */
 export function withPinnableSources(
   observed: Observed,
@@ -87,7 +90,10 @@ function isEmptySecret({ kind, digest, files }: SourceContent): boolean {
   return kind === 'Secret' && digest !== null && files.every(({ bytes }) => bytes.length === 0);
 }
 
-/** A cluster that demands labels on ConfigMaps also demands them on the ConfigMap with our CA. */
+/**
+ * The labels of the sources, for the ConfigMap with our CA. A cluster that requires certain labels
+ * on ConfigMaps would otherwise reject it.
+ */
 export function labelsOf(reading: Reading): object {
   return reading.kind === 'present'
     ? Object.assign({}, ...reading.revision.sources.map(({ labels }) => labels))

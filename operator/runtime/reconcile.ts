@@ -67,6 +67,8 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
 
   // This process may have been frozen since the reconcile began, and another replica may lead by now.
   if (!context.lead.isLeading()) return null;
+  // When `mode: Leave` completes, the policy's stored objects are deleted before the status says
+  // so. An unfinished cleanup is therefore repeated by the next reconcile.
   const wasActiveBefore = !hasPolicyLeft(observed.situation);
   if (hasLeft && wasActiveBefore && !(await forgetKept(observed.policy, context)))
     return observed.situation.now + CLEANUP_RETRY_MS;
@@ -82,7 +84,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
 
   // Acting comes before reporting, because a rollback must not wait for an Event. An error is thrown
   // only after the report: the next reconcile acts again, but would not report this change.
-  const [assigned] = await Promise.allSettled([assign(pinnable, planned, context)]);
+  const [actResult] = await Promise.allSettled([act(pinnable, planned, context)]);
   if (!context.lead.isLeading()) return null;
 
   context.gates.keep(policy, planned.measure);
@@ -90,8 +92,8 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   if (context.policies.get(key) !== undefined) updateMetrics(observed, planned, status, context);
   trace(observed, planned, context);
   await reportChange(observed, planned, status, context);
-  if (assigned.status === 'rejected') throw assigned.reason;
-  const tryAgainAt = assigned.value;
+  if (actResult.status === 'rejected') throw actResult.reason;
+  const tryAgainAt = actResult.value;
   // After a policy has left, nothing is kept for it.
   if (hasLeft) return null;
 
@@ -128,7 +130,7 @@ function trace(
 }
 
 /** Sends assignments to sidecars, or replaces pods. Returns when to try again if the API server refused, or null. */
-async function assign(observed: Observed, planned: Plan, context: Context): Promise<Millis | null> {
+async function act(observed: Observed, planned: Plan, context: Context): Promise<Millis | null> {
   const { policy, situation } = observed;
   const { progress, restarts, forSidecars } = planned;
   const { restart: replacesAlways, restartOn } = policy.spec.handle;
@@ -139,10 +141,12 @@ async function assign(observed: Observed, planned: Plan, context: Context): Prom
     restartOn !== undefined && (progress.stable !== stable || progress.candidate !== candidate);
   if (hasNewRevision) return null;
   context.slots.hold(policy.metadata.uid, planned.deletions);
+  // `restarts` is null only for a policy that observes. A policy with sidecars has it too.
   if (restarts === null) return null;
   const tryAgainAt = await restart(observed, planned, restarts, context);
   // A ReplicaSet grows only after the webhook has the offer, which says what its pods start with.
   const sizeAgainAt = await writeSets(observed, planned.sets, context);
+  // Tells act/sweep-bounds.ts that the bounds are being maintained, even if a later step fails.
   context.cache.failingSince.delete(policy.metadata.uid);
   if (replacesAlways === undefined && situation.isLeaving !== true)
     await publish(observed, { progress, assignments: forSidecars }, context);
@@ -157,10 +161,10 @@ function hasPolicyLeft({ progress }: { readonly progress: Progress | null }): bo
 
 /** If the plan needs a copy that cannot be stored, the planner is told so and decides again. */
 async function planAndKeep(observed: Observed, context: Context) {
-  const wanted = plan(observed.situation);
-  const unstored = await keepRevisions(observed, wanted.progress, context);
-  const fault = asSourceFault(observed, wanted.progress, unstored);
-  const planned = fault === null ? wanted : plan({ ...observed.situation, source: fault });
+  const firstPlan = plan(observed.situation);
+  const unstored = await keepRevisions(observed, firstPlan.progress, context);
+  const fault = asSourceFault(observed, firstPlan.progress, unstored);
+  const planned = fault === null ? firstPlan : plan({ ...observed.situation, source: fault });
   return { planned, unstored };
 }
 

@@ -1,4 +1,8 @@
-/** Keeps Secrets out of the messages in which sidecars quote their apps. */
+/**
+ * When a sidecar refuses a revision, its message may quote the app's error, and that error may
+ * quote a Secret. The link passes each such message through this filter before it is stored, logged
+ * or reported.
+ */
 
 import { mayQuote, withoutQuotes } from '../../lib/text/one-line.ts';
 import { hasSecret } from '../../lib/kube/pod-spec.ts';
@@ -7,7 +11,10 @@ import { createBuckets } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import type { Watches } from './watches/watches.ts';
 
-/** The rate at which refusals of one namespace may be compared with policies. 100,000 comparisons take up to 0.3 s. */
+/**
+ * Each refusal requires matching its pod against all policies of the namespace. This limits those
+ * comparisons for each namespace, because 100,000 of them take up to 0.3 s.
+ */
 const COMPARISON_RATE = { perSecond: 20_000, burst: 100_000 };
 
 /**

@@ -1,4 +1,7 @@
-/** What the leader does in place of a reconcile, while it cannot read a policy's `status.memory`. */
+/**
+ * Replaces the reconcile of a policy whose `status.memory` cannot be parsed, for example after a
+ * downgrade of the operator. That field holds the planner's state, so no rollout can continue.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
@@ -55,7 +58,10 @@ function stableOffer(policy: ReloadPolicy): Offer {
   };
 }
 
-/** The fields of the status that change. Both phases keep the bounds of ReplicaSets in place. */
+/**
+ * The fields of the status that change. The phase is Degraded or Paused, because ReplicaSets keep
+ * their bounds in these two phases: see `staysHeld`.
+ */
 function describeFault(
   { metadata, status = {} }: ReloadPolicy,
   fault: string,
@@ -64,7 +70,7 @@ function describeFault(
   const reason = { reason: REASON, text: cut(fault, MESSAGE_MAX) } as const;
   const message = cut(sayReasons([reason]), MESSAGE_MAX);
   const isDegraded = status.phase === 'Degraded';
-  const trueType = isDegraded ? 'Stalled' : 'Reconciling';
+  const trueConditionType = isDegraded ? 'Stalled' : 'Reconciling';
   // The planner reads its earlier reasons again when the memory is readable.
   const earlierReasons = (status.reasons ?? []).filter((it) => it.reason !== REASON);
   return {
@@ -72,7 +78,7 @@ function describeFault(
     message,
     reasons: [reason, ...earlierReasons].slice(0, REASONS_MAX),
     conditions: (['Ready', 'Reconciling', 'Stalled', 'Protected'] as const).map((type) => {
-      const value = type === trueType ? 'True' : 'False';
+      const value = type === trueConditionType ? 'True' : 'False';
       const last = status.conditions?.find((it) => it.type === type && it.status === value);
       return {
         type,

@@ -79,7 +79,10 @@ export function buildResponse(
   return JSON.stringify({ apiVersion: API_VERSION, kind: KIND, response });
 }
 
-/** A controller's client repeats a request ten times, so this covers MAX_DEFER_MS. */
+/**
+ * A controller's client retries a request ten times. That covers the 20 s for which a pod may be
+ * deferred: see defer-pods.ts.
+ */
 const RETRY_AFTER_SECONDS = 2;
 
 /** Builds a response that makes the client send the same request again. */

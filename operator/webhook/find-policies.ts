@@ -37,12 +37,14 @@ const TIMEOUT_MS = 2_200;
 const NEW_POLICY_MS = 3_000;
 
 /**
- * Returns the policies from the watch. If none of them selects the pod, it asks the API server, because the watch may be late.
+ * Returns the policies from the watch. If none of them selects the pod, it asks the API server,
+ * because the watch may be late.
  *
- * Helm creates a chart's policy after its Deployment, and so does the operator in a protected namespace. So a pod may wait about 2 s for two things:
- * - The policy. Without it, the pod would never get a sidecar.
- * - The policy's first reconcile. It copies the CA into the namespace, and measures the size of the sources.
- * Without the CA, the sidecar could not connect for a minute.
+ * Helm creates a chart's policy after its Deployment, and so does the operator in a protected
+ * namespace. So a pod may wait about 2 s for two things:
+ * - The policy. Without it, the pod would get no sidecar or pin.
+ * - The policy's first reconcile, which measures the size of the sources and copies the CA into the
+ *   namespace. Without the CA, the sidecar could not connect for a minute.
  */
 export function createPolicyFinder({
   known: watchedPolicies,
@@ -100,7 +102,7 @@ export function createPolicyFinder({
   };
 }
 
-/** The operator has not reconciled the policy yet. */
+/** Whether the policy still has the CRD's default status, `observedGeneration: 0`. */
 export function awaitsFirstReconcile({ status }: ReloadPolicy): boolean {
   return status?.observedGeneration === 0 && status.phase === undefined;
 }

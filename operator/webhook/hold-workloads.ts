@@ -176,7 +176,9 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     if (set.owner?.kind !== 'Deployment') return raw;
     const policy = boundingPolicy(set, policies(namespace), true);
     if (policy === null) return withBound(null);
-    // The Deployment has a new template, or goes back to an old one. Its first template has nothing to be compared with.
+    // `number` is the Deployment's revision of this set. It rises when the Deployment gets a new
+    // template, or goes back to an old one. Revision 1 is not held: it replaces no earlier
+    // template.
     const isNewTemplate = set.number > (before?.number ?? 1);
     if (isNewTemplate)
       return withBound(await boundOfNewTemplate(policy, set, before, dryRun === true));
@@ -203,7 +205,11 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     return null;
   }
 
-  /** Whether to keep the set's bound when its controller asks for a size outside it. */
+  /**
+   * Whether to keep the set's bound when its controller asks for a size outside it. With a leader,
+   * the bound is always kept. Without one, it is dropped between rollouts (the role `rest`), and if
+   * it would leave the Deployment without any pods.
+   */
   async function isEnforced(
     policy: ReloadPolicy,
     set: Template,
@@ -241,7 +247,8 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     }
     const hasHoldEnded = isHeld === 'away' && isLeaderLongGone() && !staysHeld(policy);
     if (hasHoldEnded) return null;
-    // The leader's refusal holds also if the API server is slow. The generation is needed only for a later time without a leader.
+    // The generation is remembered for a later time without a leader. If it cannot be read in time,
+    // the leader's refusal still applies to this request.
     const [generation, mustLeave] = await Promise.all([
       readGeneration(kube, pod),
       isHeld === 'away' ? isMisplaced(kube, pod) : Promise.resolve(false),
@@ -287,6 +294,7 @@ export function createHolding({ askHold, policies, scopes, kube, log, now, time 
     return items.map((it) => stripTemplate(it));
   }
 
+  /** Removes bounds after a long time without a leader, except for failed or paused rollouts. */
   async function endOldBounds(scope: string | null): Promise<void> {
     const setsByDeployment = Map.groupBy(
       await listBounded(scope),

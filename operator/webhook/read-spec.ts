@@ -1,6 +1,7 @@
 /**
- * Reads the pod spec from the template of a new pod's controller. The pod's own spec cannot be used
- * instead, because admission has already changed it.
+ * While no leader answers, pinning.ts has to find out whether a pod has a new pod spec, which may
+ * need the config that was applied with it. This file reads the spec from the template of the pod's
+ * controller. The pod's own spec cannot be used, because admission has already changed it.
  */
 
 import { findByName, type Kube, pathIn, pathOf } from '../../lib/kube/client.ts';

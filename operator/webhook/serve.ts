@@ -30,7 +30,11 @@ export type ServeOptions = {
 
 export type WebhookServer = Awaited<ReturnType<typeof serveWebhook>>;
 
-/** The paths for the first and the repeated review of a new pod, and for the writes of workloads' controllers. */
+/**
+ * The paths that the API server calls:
+ * - `inject`, `reinject`: the first and the repeated review of a new pod.
+ * - `hold`, `shield`: a controller writes a ReplicaSet or deletes a pod. See hold-workloads.ts.
+ */
 export const PATHS = { inject: '/inject', reinject: '/reinject', hold: '/hold', shield: '/shield' };
 /**
  * These limits apply to a connection until its first review is answered.

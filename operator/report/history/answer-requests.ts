@@ -37,7 +37,7 @@ export async function answerRequests(
         : answerAction(request, situation.progress, decision.progress);
     if (answer !== null) await writeAnswer(request, answer, context);
   }
-  await collectRequests(policy, context);
+  await deleteOldRequests(policy, context);
 }
 
 /** Returns null if the planner has not handled the retry or undo yet. */
@@ -46,6 +46,7 @@ function answerRevisionRequest(
   before: Progress | null,
   { progress: { rollout }, answer }: Decision,
 ): RequestAnswer | null {
+  // `answer.reload` names the request that the planner has answered.
   if (answer?.reload !== requestName(request)) return null;
   if (answer.refused !== null) return { refused: answer.refused };
   // A retry that only lifts a quarantine needs no rollout. Neither does an undo that stays on the adopted revision.
@@ -81,7 +82,7 @@ export async function writeAnswer(
   await kube.patch(requestsAt(namespace, name, 'status'), body, 'merge').catch(nullIf('NotFound'));
 }
 
-async function collectRequests(
+async function deleteOldRequests(
   policy: ReloadPolicy,
   { kube, requests }: AnswerContext,
 ): Promise<void> {

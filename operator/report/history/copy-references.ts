@@ -1,4 +1,7 @@
-/** Finds the stored copies of ConfigMaps and Secrets that policies, Reloads and pods refer to. */
+/**
+ * Finds the stored copies of ConfigMaps and Secrets that policies, Reloads and pods still refer to.
+ * collect.ts and forget-kept.ts check this before they delete a copy.
+ */
 
 import { listInPages, pathIn, PODS, POLICIES } from '../../../lib/kube/client.ts';
 import type { SourceData } from '../../../lib/sources/source-kinds.ts';

@@ -50,7 +50,7 @@ type CleanupContext = Pick<
 export async function forgetKept(policy: ReloadPolicy, context: CleanupContext): Promise<boolean> {
   const { namespace, name, uid } = policy.metadata;
   const entries = context.policies.list(namespace);
-  // A policy that this version cannot read may name anything.
+  // Delete nothing if this version cannot read a policy, which might refer to any of the objects.
   if (entries.some(hasUnreadableParts)) return true;
   // Other policies that are leaving do not count. Objects that their pods refer to are protected below.
   const otherPolicies = policiesIn(entries).filter(

@@ -88,7 +88,8 @@ export async function keepHistory(
       .patch(reloadsAt(namespace, metadata.name, 'status'), body, 'merge')
       .catch(nullIf('NotFound'));
     context.cache.reloads.written.set(metadata.uid, cachedFields(status));
-    // Cached Reloads have no log, so it would be written again in each reconcile.
+    // Forget the log once it is written. The watch's cache drops the logs of Reloads, so every
+    // later reconcile would find the log missing, and write it again.
     if (status.log !== undefined) context.cache.failedLogs.delete(policy.metadata.uid);
   }
 }
@@ -153,7 +154,9 @@ function reloadSpecOf(
   const from = after.stable;
   const fromSources = from === null ? undefined : sourcesOf(from);
   const changedBy = revision === from ? null : editorOfRevision(reading, revision);
-  // Tools apply the sources before the policy, so an annotation may be newer than spec.change. An undo or a restart is not the edit that either one names.
+  // The edit's name (`change`) applies only to a rollout of the live sources, not to an undo or a
+  // restart. If a source's annotation differs from `spec.change`, the annotation wins, because
+  // tools apply the sources before the policy.
   const isLive =
     reading.kind === 'present' &&
     reading.revision.name === revision &&

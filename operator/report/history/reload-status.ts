@@ -1,6 +1,8 @@
 /**
- * Computes the status of a Reload, the record of one rollout. When the rollout ends, the record is sealed with a digest.
- * The field `actions` lists the actions of people, such as pause or abort, that the operator has acknowledged.
+ * Computes the status of a Reload, the record of one rollout, for history.ts to write. When the
+ * rollout ends, the record is *sealed*: it gets a digest of its fields and of the previous record's
+ * digest, so that later changes can be detected. The field `actions` lists the actions of people,
+ * such as pause or abort, that the operator has acknowledged.
  */
 
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../../crds/kind.ts';
@@ -79,7 +81,10 @@ function approvalFields(
   return isOrWasWaiting ? { awaitsApproval: wave ?? 0 } : {};
 }
 
-/** A later rollout has gone back to the revision before this one, or a person has undone this one. The field is not part of the seal. */
+/**
+ * Sets `undoneIn` on a successful rollout if a later rollout has returned to the revision before
+ * it, or if a person has undone it. The digest does not cover this field.
+ */
 function undoneFields(
   { spec }: Reload,
   rollout: number,
@@ -179,8 +184,9 @@ function supersededFields(
 }
 
 /**
- * Counts the pods at the rollout's end. After a rollback no pod runs the revision any more.
- * The wave's own count is recorded only on transitions, so it may be too low.
+ * Counts the pods at the rollout's end. `assigned` is the larger of two counts, because either may
+ * be too low: the last wave's count is recorded only on transitions, and after a rollback no pod
+ * runs the revision any more.
  */
 function countPods(
   targetPods: readonly TargetPod[],

@@ -74,8 +74,10 @@ export function skewOf(pods: readonly TargetPod[]): {
 }
 
 /**
- * The time of the last progress. In a rollout, the deadline counts from this time, so a bake does not look like a standstill.
- * Between rollouts, it is when the last pod applied, or when the rollback began. Null if there are no started pods.
+ * When the policy last made progress. In a rollout, this is the time from which the progress
+ * deadline counts. During a bake that is the bake's end, so a bake does not look like a stall.
+ * Between rollouts, it is when the last pod applied a revision, or when the rollback began. Null if
+ * there are no started pods.
  */
 export function lastStepOf(situation: Situation, progress: Progress): Millis | null {
   const { policy, pods } = situation;

@@ -157,7 +157,7 @@ export function createLeadership(options: LeadershipOptions) {
     forgetPod: (pod: Pod) => {
       for (const { address } of sidecarsIn(pod)) link.forget(address);
     },
-    /** The operator has taken the pod `namespace/name` out of its ReplicaSet. It must end that state later. */
+    /** Tracks the detached pod `namespace/name` until it is deleted or back in its ReplicaSet. */
     podDetached: detachedPods.touch,
     /** The pod watch has delivered every change that the previous leader made. */
     caughtUp: () => {

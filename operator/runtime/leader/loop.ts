@@ -92,7 +92,8 @@ export function createChangedPods(enqueuePolicies: (pod: Pod) => void): (pod: Po
   return (pod) => {
     const pods = byNamespace.get(pod.namespace) ?? new Map<Pod['labels'], Pod>();
     // The watch gives pods with equal labels the same labels object, so the object can be the key.
-    // Two workloads may have the same labels, and a policy each.
+    // But two workloads may have the same labels and different policies. So a waiting pod of
+    // another workload is handled now, before its entry is overwritten.
     const waiting = pods.get(pod.labels);
     if (waiting !== undefined && waiting.owner?.key !== pod.owner?.key) enqueuePolicies(waiting);
     pods.set(pod.labels, pod);

@@ -112,7 +112,10 @@ const SHARED_FIELDS = [
   'users',
 ] as const;
 
-/** The prefix of a source's stored resourceVersion if it has COPY_LABEL. That label is on every object that the operator stores. */
+/**
+ * The cache keeps one string for each ConfigMap and Secret: its resourceVersion. This prefix, as in
+ * `+4711`, marks an object with COPY_LABEL, which is on every copy that the operator stores.
+ */
 export const KEPT_PREFIX = '+';
 
 const DEFAULT_NAMESPACE_STATE = stripNamespace({ metadata: {} });
@@ -128,6 +131,7 @@ export function watchObjects({
 }: WatchOptions) {
   const reflectors = createReflectors({ kube, log, signal });
   const concerned = createConcernedPolicies(() => policies);
+  // `intern` saves memory: objects with equal values in the named fields share one copy of them.
   const intern = createInterner();
   /** The options for one watch in each scope. A scope is a namespace, or null for the whole cluster. */
   const inScopes = (resource: Resource, scopes = watchedNamespaces(rights)) => ({
@@ -136,7 +140,7 @@ export function watchObjects({
     at: (scope: Scope) => ({ path: pathIn(resource, scope) }),
   });
   /** An `onChange` that reconciles the policies that `find` returns. It skips a change that leaves the kept part as it was. */
-  const touching =
+  const enqueueOnChange =
     <T>(find: (change: Change<T>) => Iterable<string>) =>
     (change: Change<T>) => {
       if (change.kind === 'changed' && isSame(change.before, change.object)) return;
@@ -207,7 +211,7 @@ export function watchObjects({
     // Nodes are cluster-scoped, so an operator that is limited to some namespaces sees none.
     ...inScopes({ apiVersion: 'v1', plural: 'nodes' }, rights.namespaces === null ? [null] : []),
     strip: stripNode,
-    onChange: touching<Node>((change) => {
+    onChange: enqueueOnChange<Node>((change) => {
       // Node labels matter only to policies that spread a wave over nodes or zones.
       const spreading = concerned.matching(undefined, ({ spec }) =>
         spec.waves.some(({ spread }) => spread !== undefined),
@@ -222,7 +226,7 @@ export function watchObjects({
   const budgets = reflectors.watch({
     ...inScopes({ apiVersion: 'policy/v1', plural: 'poddisruptionbudgets' }),
     strip: stripBudget,
-    onChange: touching<DisruptionBudget>((change) => {
+    onChange: enqueueOnChange<DisruptionBudget>((change) => {
       const { namespace } = change.object;
       const oldAndNewBudget =
         change.kind === 'changed' ? [change.before, change.object] : [change.object];
@@ -238,7 +242,7 @@ export function watchObjects({
     ifRefused: 'do without',
     strip: stripLimitRange,
     // New sidecars must fit the LimitRanges of their namespace, so a change concerns all its policies.
-    onChange: touching<LimitRange>(({ object }) =>
+    onChange: enqueueOnChange<LimitRange>(({ object }) =>
       concerned.matching(object.namespace, () => true),
     ),
   });
@@ -247,7 +251,7 @@ export function watchObjects({
     ...inScopes({ apiVersion: 'autoscaling/v2', plural: 'horizontalpodautoscalers' }),
     ifRefused: 'do without',
     strip: stripAutoscaler,
-    onChange: touching<ReturnType<typeof stripAutoscaler>>(({ key }) =>
+    onChange: enqueueOnChange<ReturnType<typeof stripAutoscaler>>(({ key }) =>
       concerned.matching(namespaceOf(key), isInRollout),
     ),
   });
@@ -260,7 +264,7 @@ export function watchObjects({
         ...stripWorkload(kind, raw),
         protectable: { ...readProtectable(kind, raw), namespace: raw.metadata.namespace ?? '' },
       }),
-      onChange: touching((change) => {
+      onChange: enqueueOnChange((change) => {
         const { namespace, owner, protectable } = change.object;
         if (change.kind !== 'changed' || !isSame(change.before.protectable, protectable))
           listener.protectionChanged(namespace);
@@ -279,7 +283,7 @@ export function watchObjects({
       ...inScopes({ apiVersion: 'apps/v1', plural }),
       ifRefused: 'do without',
       strip: (raw, before) => intern(stripTemplate(raw, before), 'owner', 'labels', 'usages'),
-      onChange: touching(({ object }) =>
+      onChange: enqueueOnChange(({ object }) =>
         concerned.matching(object.namespace, ({ spec }) => selects(spec.targets, object)),
       ),
     }),
@@ -296,7 +300,7 @@ export function watchObjects({
       metadataOnly: true,
       strip: ({ metadata }) =>
         (metadata.labels?.[COPY_LABEL] === undefined ? '' : KEPT_PREFIX) + metadata.resourceVersion,
-      onChange: touching(({ key }) => concerned.reading(kind, key)),
+      onChange: enqueueOnChange(({ key }) => concerned.reading(kind, key)),
     });
   const versions = { ConfigMap: watchVersions('ConfigMap'), Secret: watchVersions('Secret') };
 

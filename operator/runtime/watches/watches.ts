@@ -68,7 +68,8 @@ export function createWatches(options: WatchOptions) {
     workloadOf: (namespace: string, { kind, name, key }: WorkloadId): Workload | undefined => {
       const workload = workloads.get(kind)?.get(`${namespace}/${name}`);
       if (workload === undefined) return undefined;
-      // Flagger owns the Deployment `<name>-primary`, and scales the user's Deployment, too.
+      // `Driven` means that another tool controls the workload's releases. Flagger owns only the
+      // Deployment `<name>-primary`, but it also scales the user's Deployment, so both are driven.
       const primary = workloads.get(kind)?.get(`${namespace}/${name}-primary`);
       if (primary?.ownPace === 'Driven') return { ...workload, ownPace: 'Driven' };
       // If a single-pod workload has an autoscaler, its app can run in two pods at once.

@@ -23,7 +23,10 @@ export type Offer = {
   readonly names?: Names;
   /** The number of further pods that may start on the candidate. */
   readonly freeSlots: number;
-  /** The leader is new, and has not yet seen the last changes of the previous leader. `freeSlots` may rise in a moment. */
+  /**
+   * The offer is about to change, so new pods wait for the next one. For example, a new leader has
+   * not yet seen the previous leader's last changes, and `freeSlots` may rise in a moment.
+   */
   readonly isEarly?: boolean;
   /**
    * The time when `seen` was read. Set only while the API server is refusing new pods, for example
@@ -126,7 +129,11 @@ export function createSlots({
       else if (mayHaveRefusedSlots(state, request)) await awaitRefusedSlots(uid, request);
       return grant(state, request);
     },
-    /** Sets the `Deletion` of each pod, by its name. Each reconcile calls this. */
+    /**
+     * Sets, by pod name, whether a StatefulSet or DaemonSet may delete the pod. Each reconcile
+     * calls this. `deciding` means that the new template is waiting for a config edit that may
+     * follow it.
+     */
     hold: (uid: string, deletions: ReadonlyMap<string, Deletion>): void => {
       const state = stateOf(uid);
       state.deletions = deletions;
@@ -148,7 +155,9 @@ export function createSlots({
           DECISION_MS,
         );
       }
-      // The controller tries again after a refusal. But reconciles that keep failing must not stop it.
+      // If no reconcile has answered yet, the delete is refused, and the controller tries again.
+      // This ends after LATE_RECONCILE_MS, so that failing reconciles do not block the controller
+      // forever.
       const awaitsLateReconcile =
         deletion() !== 'allowed' &&
         state.deleteAskedAt !== null &&
@@ -176,7 +185,8 @@ export function createSlots({
     if (isHurried) return;
     const canAnswer = () => state.isDeleted || knowsPod(state.offer, request);
     await waitUntil(canAnswer, state.waiters, Math.min(waitMs, reconcileWaitMs(state, request)));
-    // The webhook looks for the policy's successor next, so its watch must have the deletion.
+    // The webhook will now look for a policy that has replaced the deleted one. Give its watch time
+    // to see the deletion.
     if (state.isDeleted) await new Promise((resolve) => setTimeout(resolve, WATCH_LAG_MS));
   }
 
@@ -223,7 +233,7 @@ function repeatGrant({ taken }: PolicySlots, request: SlotRequest): Grant | null
   if (earlier === undefined) return null;
   // A repeated review asks by a dry run, and may do so more than once.
   if (request.isTrial) return { content: earlier.content, slot };
-  // A third question with the same slot comes from a copied annotation.
+  // One pod causes at most two questions. A third comes from a pod that copied the slot annotation.
   if (earlier.wasAskedAgain) return null;
   earlier.wasAskedAgain = true;
   return { content: earlier.content, slot };
